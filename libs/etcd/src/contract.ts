@@ -5,7 +5,7 @@
 import type { Init, LogIndex, Revision, Term } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
-import type { RevisionRecord, StorageSizes } from "@keelson/mvcc";
+import type { HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { Permissions } from "./permissions.ts";
 
@@ -232,6 +232,11 @@ export interface StoreState {
 
   /** Removes up to `maxRows` compacted rows; false when none is left. Call it between batches while it returns true. */
   sweep(maxRows: number): boolean;
+
+  /** Which changes the tables have an index of. It is this member's own matter, and stays when a snapshot is loaded. */
+  readonly historyIndex: HistoryIndexKind;
+  /** Changes that, in steps; the caller flushes after each, and applies nothing until the last. */
+  reindex(kind: HistoryIndexKind): Iterable<void>;
   /** True while compacted rows wait for `sweep`. */
   readonly sweepPending: boolean;
 

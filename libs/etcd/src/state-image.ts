@@ -1,7 +1,7 @@
 // One complete state: the store and the books on one set of tables. The store state owns the current one; a
 // loader fills another beside it.
 import type { OrderedStorage } from "@keelson/ports";
-import { clearTables, type Generation, MvccStore, openTables } from "@keelson/mvcc";
+import { clearTables, type Generation, type HistoryIndexKind, MvccStore, openTables } from "@keelson/mvcc";
 import { AlarmBook } from "./alarm-book.ts";
 import { AuthBook } from "./auth-book.ts";
 import { DowngradeBook } from "./downgrade-book.ts";
@@ -16,8 +16,13 @@ export interface StateImage {
   readonly downgrade: DowngradeBook;
 }
 
-export function openImage(storage: OrderedStorage, generation: Generation): StateImage {
-  const store = new MvccStore(storage, generation);
+/** `historyIndex` is for an empty one. */
+export function openImage(
+  storage: OrderedStorage,
+  generation: Generation,
+  historyIndex?: HistoryIndexKind,
+): StateImage {
+  const store = new MvccStore(storage, generation, historyIndex);
   const { tables } = store;
   return {
     generation,

@@ -17,6 +17,7 @@ import type { DeferredChanges, FlushTime, OrderedStorage } from "@keelson/ports"
 import {
   currentGeneration,
   type Generation,
+  type HistoryIndexKind,
   type RevisionRecord,
   setCurrentGeneration,
   type StorageSizes,
@@ -194,6 +195,18 @@ class KeptState implements StoreState, DeferredChanges {
     return store.sweepPending;
   }
 
+  get historyIndex(): HistoryIndexKind {
+    return this.#image.store.historyIndex;
+  }
+
+  *reindex(kind: HistoryIndexKind): Generator<void, void> {
+    const steps = this.#image.store.reindex(kind);
+    for (let done = false; !done;) {
+      done = this.#write(() => steps.next().done === true);
+      yield;
+    }
+  }
+
   dump(): StateDump {
     return dumpImage(this.#image, (image) => image === this.#image);
   }
@@ -216,7 +229,7 @@ class KeptState implements StoreState, DeferredChanges {
   #beside(): { readonly image: StateImage; readonly makeCurrent: () => Generation } {
     const generation = otherGeneration(this.#image.generation);
     clearImage(this.#storage, generation);
-    const image = openImage(this.#storage, generation);
+    const image = openImage(this.#storage, generation, this.historyIndex);
     const makeCurrent = (): Generation => {
       setCurrentGeneration(this.#storage, generation);
       const old = this.#image.generation;

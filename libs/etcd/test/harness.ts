@@ -21,16 +21,20 @@ export class Harness {
   state: StoreState;
   readonly log: StateEntry[] = [];
   nowMs = 0;
+  /** Entries that the storage had before this harness. */
+  readonly #before: number;
 
   constructor(storage = new MemoryStorage()) {
     this.storage = storage;
     this.state = createStoreState({ storage });
+    this.#before = this.state.appliedIndex;
   }
 
   /** The entry that would carry the proposal, at the harness's time. */
   entry(proposal: Init<storepb.Proposal>): StateEntry {
     const payload = stampClusterTime(encodeProposal(proposal), this.nowMs);
-    const entry = { index: logIndex(this.log.length + 1), term: term(1 + Math.floor(this.log.length / 50)), payload };
+    const last = this.#before + this.log.length;
+    const entry = { index: logIndex(last + 1), term: term(1 + Math.floor(last / 50)), payload };
     this.log.push(entry);
     return entry;
   }

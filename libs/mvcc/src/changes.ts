@@ -7,6 +7,8 @@ export interface Change {
   /** Its place among the changes of that revision. */
   readonly sub: number;
   readonly deleted: boolean;
+  /** The key was not there before. */
+  readonly created: boolean;
   /** The encoded key-value; of a deletion only key and revision. A view. */
   readonly kv: Uint8Array;
 }
@@ -22,7 +24,11 @@ export function* segmentsBetween(log: EventLog, from: number, to: number): Gener
 }
 
 /** The changes of one segment in their order, of the revisions from `from` to `to`. */
-export function* changesOf({ bytes, first, offsets }: Segment, from: number, to: number): Generator<Change, void> {
+export function* changesOf(
+  { bytes, first, offsets }: Segment,
+  from = 0,
+  to = Number.POSITIVE_INFINITY,
+): Generator<Change, void> {
   const place = newPlace();
   for (let i = Math.max(0, from - first); i < offsets.length && first + i <= to; i++) {
     const record = offsets[i] as number;
@@ -31,7 +37,8 @@ export function* changesOf({ bytes, first, offsets }: Segment, from: number, to:
     for (let sub = 0; sub < events; sub++) {
       placeEvent(bytes, place.at, place);
       const deleted = (place.flags & flagDeleted) !== 0;
-      yield { revision: first + i, sub, deleted, kv: bytes.subarray(place.kvStart, place.kvEnd) };
+      const created = place.prevEnd === 0;
+      yield { revision: first + i, sub, deleted, created, kv: bytes.subarray(place.kvStart, place.kvEnd) };
     }
   }
 }

@@ -133,13 +133,13 @@ export class EventLog {
     return records;
   }
 
-  /** The first event on `key` after `revision` in the segment that begins at `first`. */
+  /** The first event on `key` after `revision` in the segment that has the revision `within`. */
   firstChange(
-    first: number,
+    within: number,
     key: Uint8Array,
     revision: number,
   ): { readonly previous: Uint8Array | undefined } | undefined {
-    const { bytes, offsets } = must(this.segmentFrom(first), "a history row names a segment");
+    const { bytes, first, offsets } = must(this.segmentFrom(within), "a change that can be read has a segment");
     const place = newPlace();
     for (let i = Math.max(0, revision + 1 - first); i < offsets.length; i++) {
       const record = must(offsets[i], "index inside");

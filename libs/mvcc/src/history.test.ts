@@ -5,6 +5,7 @@ import { utf8 } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
 import { mvccpb } from "@keelson/wire";
 import { scanAt, type PastView } from "./history.ts";
+import { encodeU64 } from "./row-keys.ts";
 
 it("closes its iterators when it is left early", () => {
   const open = new Set<string>();
@@ -13,7 +14,10 @@ it("closes its iterators when it is left early", () => {
       open.add(name);
       try {
         for (const key of keys)
-          yield { key: utf8(key), value: mvccpb.KeyValue.encode({ key: utf8(key), modRevision: 3 }) };
+          yield {
+            key: utf8(key),
+            value: name === "graves" ? encodeU64(4) : mvccpb.KeyValue.encode({ key: utf8(key), modRevision: 3 }),
+          };
       } finally {
         open.delete(name);
       }

@@ -1,8 +1,9 @@
 // What a key or a range was at a revision. The value of a key at R is the previous value of the first event on it
 // after R, or its current value when there is none; so events at or below the compacted revision are never
-// needed. A range at R merges what is current with the graves of deleted keys, in key order.
+// needed. That event is found by walking back from a later one (history-index.ts).
+// A range at R merges what is current with the graves of deleted keys, in key order.
 import type { TableEntry } from "@keelson/ports";
-import { compareBytes } from "@keelson/base";
+import { assert, compareBytes, must } from "@keelson/base";
 import type { EventLog } from "./event-log.ts";
 import { keyOf, modRevisionOf } from "./key-value-bytes.ts";
 import { countEventsMax } from "./limits.ts";
@@ -21,24 +22,24 @@ export interface PastView {
 export function valueAt(view: PastView, key: Uint8Array): Uint8Array | undefined {
   const current = view.tables.current.get(key);
   if (current !== undefined && modRevisionOf(current) <= view.revision) return current;
-  return valueBefore(view, key);
+  return valueBefore(view, key, current);
 }
 
 /** Entries of the range at the view's revision, in key order; values are encoded key-values. */
 export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undefined): Generator<TableEntry, void> {
-  const graves = view.tables.graves.range(from, to, { keysOnly: true });
+  const graves = view.tables.graves.range(from, to);
   try {
     let grave = graves.next();
     for (const entry of view.tables.current.range(from, to)) {
       while (grave.done !== true && compareBytes(grave.value.key, entry.key) < 0) {
-        yield* entryOf(grave.value.key, valueBefore(view, grave.value.key));
+        yield* entryOf(grave.value.key, buriedValue(view, grave.value));
         grave = graves.next();
       }
       if (modRevisionOf(entry.value) <= view.revision) yield entry;
-      else yield* entryOf(entry.key, valueBefore(view, entry.key));
+      else yield* entryOf(entry.key, valueBefore(view, entry.key, entry.value));
     }
     for (; grave.done !== true; grave = graves.next()) {
-      yield* entryOf(grave.value.key, valueBefore(view, grave.value.key));
+      yield* entryOf(grave.value.key, buriedValue(view, grave.value));
     }
   } finally {
     graves.return(undefined); // who stops early must not leave a reader of the storage behind
@@ -62,14 +63,32 @@ function countByScan(view: PastView, from: Uint8Array, to: Uint8Array | undefine
   return count;
 }
 
-function valueBefore(view: PastView, key: Uint8Array): Uint8Array | undefined {
+function buriedValue(view: PastView, grave: TableEntry): Uint8Array | undefined {
+  return decodeU64(grave.value) <= view.revision ? undefined : valueBefore(view, grave.key, undefined);
+}
+
+/** Every deletion has a row, so a walk that comes to the making of the key has passed none: the key was not there. */
+function valueBefore(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
+  let kv = nearestKnown(view, key, current);
+  for (let later = Number.POSITIVE_INFINITY; kv !== undefined;) {
+    const changed = modRevisionOf(kv);
+    if (changed <= view.revision) break;
+    assert(changed < later, "a previous value is older than its event", { changed, later });
+    kv = must(view.log.firstChange(changed, key, changed - 1), "a key-value names its event").previous;
+    later = changed;
+  }
+  return kv;
+}
+
+/** What the key was before the first change after the view's revision that a row leads to; without one, what it is now. */
+function nearestKnown(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   const { tables, log, revision } = view;
   const begin = log.segmentFrom(revision + 1)?.first ?? revision + 1;
   for (const row of tables.history.range(historyKey(key, begin), historyKey(key, Number.MAX_SAFE_INTEGER))) {
     const change = log.firstChange(decodeU64(row.key, row.key.length - 8), key, revision);
     if (change !== undefined) return change.previous;
   }
-  return undefined;
+  return current;
 }
 
 function* entryOf(key: Uint8Array, value: Uint8Array | undefined): Generator<TableEntry, void> {

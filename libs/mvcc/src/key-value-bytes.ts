@@ -120,46 +120,35 @@ export function keySpan(bytes: Uint8Array, at: number): { readonly start: number
 
 /** The key, as a view. */
 export function keyOf(kv: Uint8Array): Uint8Array {
-  assert(kv[0] === tagKey, "an encoded key-value starts with its key");
-  const [length, start] = varint(kv, 1);
-  return kv.subarray(start, start + length);
+  const { start, end } = keySpan(kv, 0);
+  return kv.subarray(start, end);
 }
 
 /** mod_revision. */
 export function modRevisionOf(kv: Uint8Array): number {
-  let at = afterKey(kv);
-  while (at < kv.length) {
-    const tag = kv[at] as number;
-    const [value, next] = varint(kv, at + 1);
-    if (tag >= tagMod) return tag === tagMod ? value : 0;
-    at = next;
-  }
-  return 0;
+  return numberField(kv, tagMod);
+}
+
+/** How often the key was put since it was made; 0 in the event of its deletion. */
+export function versionOf(kv: Uint8Array): number {
+  return numberField(kv, tagVersion);
 }
 
 /** The same key-value without value and lease, as keys-only ranges answer: a view of the front part. */
 export function withoutValue(kv: Uint8Array): Uint8Array {
-  let at = afterKey(kv);
-  while (at < kv.length && (kv[at] as number) < tagValue) at = varint(kv, at + 1)[1];
-  return kv.subarray(0, at);
+  return kv.subarray(0, placeOf(kv, tagValue));
 }
 
-function afterKey(kv: Uint8Array): number {
-  assert(kv[0] === tagKey, "an encoded key-value starts with its key");
-  const [length, start] = varint(kv, 1);
-  return start + length;
+function numberField(kv: Uint8Array, tag: number): number {
+  const at = placeOf(kv, tag);
+  if (at === kv.length || kv[at] !== tag) return 0;
+  readVarint(kv, at + 1, number);
+  return number.value;
 }
 
-/** Value and the offset behind it; values are safe integers. */
-function varint(bytes: Uint8Array, from: number): [number, number] {
-  let at = from;
-  let value = 0;
-  let scale = 1;
-  for (;;) {
-    const byte = bytes[at++];
-    assert(byte !== undefined, "a number ends inside its message");
-    value += (byte & 0x7f) * scale;
-    if (byte < 0x80) return [value, at];
-    scale *= 128;
-  }
+/** Where a field is, or would be, that has only the key and numbers before it. */
+function placeOf(kv: Uint8Array, tag: number): number {
+  let at = keySpan(kv, 0).end;
+  for (; at < kv.length && (kv[at] as number) < tag; at = number.next) readVarint(kv, at + 1, number);
+  return at;
 }

@@ -15,6 +15,15 @@ export const countBlockKeysMax = 512;
 /** Events looked through to count at an old revision; beyond it, and beyond the keys there are, the range is counted. */
 export const countEventsMax = 50_000;
 
+/**
+ * Of so many versions of a key one has a row in a sparse history index: a look at the past reads at most as many events of it.
+ * Part of the tables' format: a sweep finds the rows by it.
+ */
+export const versionsPerHistoryRow = 16;
+
+/** Segments that get the rows of a full history index in one step. */
+export const reindexStepSegments = 1_000;
+
 /** A row of the event table is closed at this size; a revision that is larger has a row of its own. */
 export const segmentBytes = 32 * 1024;
 

@@ -4,6 +4,7 @@ export type { RevisionRecord, StorageSizes, StoredEvent } from "./contract.ts";
 export type { EventLog } from "./event-log.ts";
 export { scanAt, valueAt } from "./history.ts";
 export type { PastView } from "./history.ts";
+export type { HistoryIndexKind } from "./history-index.ts";
 export { keyOf, modRevisionOf, withoutValue } from "./key-value-bytes.ts";
 export { keyBytesMax } from "./limits.ts";
 export { MvccStore } from "./mvcc-store.ts";

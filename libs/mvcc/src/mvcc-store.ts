@@ -3,16 +3,20 @@
 // Every method that changes something runs inside one `storage.write`; after a write that threw the object must be thrown away, because
 // what it keeps in memory is ahead of the tables.
 import type { OrderedStorage } from "@keelson/ports";
-import { AppError, assert, crc32c, emptyBytes, must, text, utf8 } from "@keelson/base";
+import { assert, crc32c, emptyBytes, must, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
+import { segmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
 import { EventLog } from "./event-log.ts";
 import { countAt, scanAt, valueAt, type PastView } from "./history.ts";
+import { HistoryIndex, type HistoryIndexKind } from "./history-index.ts";
 import { KeyCounts } from "./key-counts.ts";
 import { runRange, type RangeQuery, type RangeResult, type RangeSource } from "./range-query.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
+import { reindexStepSegments } from "./limits.ts";
 import { loadSegment } from "./load-segment.ts";
 import { openTables, type Generation, type Tables } from "./tables.ts";
+import type { StoreParts } from "./store-parts.ts";
 import { sweepRows } from "./sweep.ts";
 import { keyOf } from "./key-value-bytes.ts";
 import { type LeaseChange, liveBytesOf, WriteTxn, type StoreCounters, type TxnOrigin } from "./write-txn.ts";
@@ -28,14 +32,12 @@ export interface AppliedPosition {
 export type RevisionProblem = "compacted" | "future";
 
 const metaKey = new Uint8Array([1]);
-const formatKey = new Uint8Array([0]);
-/** Counts how often rows of these tables have changed their meaning. 2: events lie in segments. */
-const tablesFormat = 2;
 
 export class MvccStore {
   readonly tables: Tables;
   readonly log: EventLog;
   readonly #counts: KeyCounts;
+  readonly #parts: StoreParts;
   readonly #counters: StoreCounters;
   #compacted: number;
   /** Revisions below this are gone from the event rows. */
@@ -45,10 +47,11 @@ export class MvccStore {
   readonly #writer: WriteTxn;
   #txn: WriteTxn | undefined;
 
-  constructor(storage: OrderedStorage, generation: Generation) {
+  /** `historyIndex` is for empty tables; others keep the one they have. */
+  constructor(storage: OrderedStorage, generation: Generation, historyIndex: HistoryIndexKind = "sparse") {
     this.tables = openTables(storage, generation);
     const row = this.tables.meta.get(metaKey);
-    if (row !== undefined) requireFormat(this.tables.meta.get(formatKey));
+    const history = row === undefined ? new HistoryIndex(this.tables, historyIndex) : HistoryIndex.stored(this.tables);
     const meta = row === undefined ? freshMeta : storepb.MetaRow.decode(row);
     this.#counts = new KeyCounts(this.tables.current, this.tables.counts);
     const heads = new Map<string, number>();
@@ -59,7 +62,8 @@ export class MvccStore {
     this.#swept = meta.sweptRevision;
     this.#position = meta;
     this.log = new EventLog(this.tables.events);
-    this.#writer = new WriteTxn(this.tables, this.log, this.#counts, this.#counters);
+    this.#parts = { tables: this.tables, log: this.log, history, counts: this.#counts };
+    this.#writer = new WriteTxn(this.#parts, this.#counters);
   }
 
   get revision(): number {
@@ -158,7 +162,7 @@ export class MvccStore {
       this.tables.heads.put(utf8(resource), encodeU64(this.#counters.heads.get(resource) ?? 0));
     }
     this.#counters.headsChanged.clear();
-    if (this.tables.meta.get(formatKey) === undefined) this.tables.meta.put(formatKey, new Uint8Array([tablesFormat]));
+    this.#parts.history.persist();
     this.tables.meta.put(metaKey, storepb.MetaRow.encode(this.meta()));
   }
 
@@ -222,7 +226,28 @@ export class MvccStore {
   /** Removes at most about `maxRows` compacted rows; inside `write`. */
   sweep(maxRows: number): void {
     this.log.settle();
-    this.#swept = sweepRows(this.tables, this.log, { from: this.#swept, to: this.#sweepEnd(), maxRows });
+    this.#swept = sweepRows(this.#parts, { from: this.#swept, to: this.#sweepEnd(), maxRows });
+  }
+
+  get historyIndex(): HistoryIndexKind {
+    return this.#parts.history.kind;
+  }
+
+  /**
+   * Gives the tables the other kind of history index. Each step runs inside a write and leaves them whole, and nothing else changes
+   * them until the last.
+   */
+  *reindex(kind: HistoryIndexKind): Generator<void, void> {
+    const { history } = this.#parts;
+    if (kind === history.kind) return;
+    history.become("sparse", this.revision);
+    if (kind === "sparse") return;
+    let segments = 0;
+    for (const segment of segmentsBetween(this.log, this.#swept, this.revision)) {
+      history.addSegment(segment, "full");
+      if (++segments % reindexStepSegments === 0) yield;
+    }
+    history.become("full", this.revision);
   }
 
   /** Loading, in this order: heads and rows in any number of writes, then `load` in the last. */
@@ -243,7 +268,7 @@ export class MvccStore {
 
   /** Takes a run of revisions; runs come in order. Throws AppError `mvcc.bad-segment`. */
   loadEvents(run: Uint8Array): number {
-    return loadSegment(this.tables, this.log, new Uint8Array(run));
+    return loadSegment(this.#parts, new Uint8Array(run));
   }
 
   /** Takes a key-value as it was at a revision that nobody will read: over what the key had before, if it had anything. */
@@ -332,14 +357,3 @@ const freshMeta: storepb.MetaRow = {
   sweptRevision: 0,
   liveBytes: 0,
 };
-
-/** Rows of another format would be misread one by one, long after the start. */
-function requireFormat(row: Uint8Array | undefined): void {
-  const found = row?.[0] ?? 1;
-  if (found === tablesFormat) return;
-  throw new AppError(
-    "store.other-format",
-    `the data directory has tables of format ${found}, this version reads format ${tablesFormat}: ` +
-      "start the version that wrote it, save a snapshot with etcdctl, and restore that here",
-  );
-}

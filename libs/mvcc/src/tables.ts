@@ -15,7 +15,7 @@ export interface Tables {
   readonly graves: WideTable;
   /** First revision of a segment -> its records, see segment.ts. */
   readonly events: OrderedTable;
-  /** (escaped key, first revision of a segment) -> nothing, where an event on the key is in the segment. */
+  /** (escaped key, first revision of a segment) -> nothing, for some segments with an event on the key: history-index.ts. */
   readonly history: WideTable;
   /** Counted blocks of `current`. */
   readonly counts: WideTable;

@@ -4,10 +4,12 @@
 // Lives inside one storage write.
 import { mvccpb, resourceOfKey } from "@keelson/wire";
 import type { EventLog } from "./event-log.ts";
+import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";
 import { type KeyValueFields, type KeyValueFront, keyOf, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
-import { decodeU64, encodeU64, historyKey } from "./row-keys.ts";
+import { encodeU64 } from "./row-keys.ts";
+import type { StoreParts } from "./store-parts.ts";
 import type { Tables } from "./tables.ts";
 
 /** What a transaction changes besides rows; owned by the store. */
@@ -40,6 +42,7 @@ export interface LeaseChange {
 export class WriteTxn {
   readonly #tables: Tables;
   readonly #log: EventLog;
+  readonly #history: HistoryIndex;
   readonly #counts: KeyCounts;
   readonly #counters: StoreCounters;
   readonly #front: KeyValueFront = {
@@ -57,9 +60,10 @@ export class WriteTxn {
   /** Keys that changed the lease they are attached to, in order; 0n is no lease. */
   leaseChanges: LeaseChange[] = [];
 
-  constructor(tables: Tables, log: EventLog, counts: KeyCounts, counters: StoreCounters) {
+  constructor({ tables, log, history, counts }: StoreParts, counters: StoreCounters) {
     this.#tables = tables;
     this.#log = log;
+    this.#history = history;
     this.#counts = counts;
     this.#counters = counters;
   }
@@ -135,11 +139,9 @@ export class WriteTxn {
     const kvBytes = this.#log.event(false, kv, before);
     const ownKey = keyOf(kvBytes); // a view of `key` itself would keep the whole proposal alive
     this.#tables.current.put(ownKey, kvBytes);
+    this.#history.add(key, kv.version, this.#log.openFirst);
     if (before === undefined) this.#born(ownKey);
-    else {
-      this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-      this.#noteHistory(ownKey, front.modRevision);
-    }
+    else this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#counters.liveBytes += liveBytesPerKey + key.length + value.length;
     const leaseBefore = before !== undefined && front.hasLease ? mvccpb.KeyValue.decode(before).lease : 0n;
     if (leaseBefore !== lease) this.leaseChanges.push({ key: ownKey, from: leaseBefore, to: lease });
@@ -155,7 +157,7 @@ export class WriteTxn {
     this.#tables.current.delete(ownKey);
     this.#counts.removed(ownKey);
     this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
-    this.#noteHistory(ownKey, front.modRevision);
+    this.#history.add(key, 0, this.#log.openFirst);
     this.#tables.graves.put(ownKey, encodeU64(revision));
     if (front.hasLease) this.leaseChanges.push({ key: ownKey, from: mvccpb.KeyValue.decode(before).lease, to: 0n });
     this.#touched(key);
@@ -164,15 +166,7 @@ export class WriteTxn {
   #born(key: Uint8Array): void {
     const { graves } = this.#tables;
     this.#counts.added(key);
-    const grave = graves.get(key);
-    this.#noteHistory(key, grave === undefined ? 0 : decodeU64(grave));
-    if (grave !== undefined) graves.delete(key);
-  }
-
-  /** One history row for a key and a segment: there is one when its last change was in the same segment. */
-  #noteHistory(key: Uint8Array, changedAt: number): void {
-    const first = this.#log.openFirst;
-    if (changedAt < first) this.#tables.history.put(historyKey(key, first), present);
+    if (graves.get(key) !== undefined) graves.delete(key);
   }
 
   #touched(key: Uint8Array): void {
@@ -187,8 +181,6 @@ export class WriteTxn {
 }
 
 const nothing = new Uint8Array(0);
-/** A row with a value, because some storages cannot tell an empty value from none. */
-const present = new Uint8Array([1]);
 
 /** What a current key costs: the same on every member, whatever its storage does. */
 export function liveBytesOf(kv: { readonly key: Uint8Array; readonly value: Uint8Array }): number {

@@ -1,4 +1,5 @@
 // From flags, ETCD_* variables and a configuration file to what the store runs with. Pure; all problems at once.
+import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
 import { type LoadFile, readConfigFile } from "./config-file.ts";
@@ -57,6 +58,8 @@ export type StoreConfig = {
   readonly token: string;
   readonly heartbeatMs: number;
   readonly electionMs: number;
+  /** Undefined: as the data directory has it. */
+  readonly historyIndex: HistoryIndexKind | undefined;
   readonly snapshotCount: number;
   readonly snapshotCatchupEntries: number;
   /** Undefined: no limit. */
@@ -170,6 +173,7 @@ function build(values: Values, given: ReadonlySet<string>, problems: string[]): 
     token: values["initial-cluster-token"],
     heartbeatMs,
     electionMs,
+    historyIndex: (["sparse", "full"] as const).find((kind) => kind === values["history-index"]),
     snapshotCount: values["snapshot-count"],
     snapshotCatchupEntries: renamed("snapshot-catchup-entries"),
     quotaBytes: quota < 0 ? undefined : quota === 0 ? defaultQuotaBytes : quota,

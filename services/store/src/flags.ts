@@ -63,6 +63,12 @@ export const storeFlags = {
     unit: "ms",
     help: "lower bound of the randomised election timeout",
   },
+  "history-index": {
+    kind: "string",
+    default: "keep",
+    oneOf: ["keep", "sparse", "full"],
+    help: "sparse writes faster, full is read by earlier releases too; keep: as the directory has it, sparse in a new one",
+  },
   "snapshot-count": { kind: "int", default: 10_000, min: 1, help: "applied entries between two log compactions" },
   "snapshot-catchup-entries": {
     kind: "int",

@@ -314,6 +314,7 @@ async function startMember(
     },
     maxRequestBytes: config.maxRequestBytes,
     maxTxnOps: config.maxTxnOps,
+    historyIndex: config.historyIndex,
     quotaBytes: config.quotaBytes,
     progressNotifyMs: config.progressNotifyMs,
     autoCompaction: config.autoCompaction,

@@ -2,6 +2,7 @@
 // services/store) use nothing else. Order of start: state, loops that the state machine calls, Raft group, then
 // what needs the group. `stop` hands leadership over before anything is closed.
 import { clusterTimeStamp, createStoreState, type ApplyResult, type StoreState } from "@keelson/etcd";
+import type { HistoryIndexKind } from "@keelson/mvcc";
 import type { Clock, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Init } from "@keelson/base";
 import { etcdserverpb, type storepb } from "@keelson/wire";
@@ -47,6 +48,8 @@ export type StoreNodeOptions = {
   readonly maxTxnOps: number;
   /** Bytes of the database beyond which writes are refused; undefined: no limit. */
   readonly quotaBytes: number | undefined;
+  /** Undefined: as the tables have it. */
+  readonly historyIndex?: HistoryIndexKind | undefined;
   readonly progressNotifyMs: number;
   readonly autoCompaction: AutoCompactionPolicy | undefined;
   readonly authTokens: AuthTokenKind;
@@ -95,7 +98,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const { metrics, logger } = telemetry;
   const timeoutMs = requestTimeoutBaseMs + 2 * raft.electionMs;
   const random32 = (): number => randomU32(options.entropy);
-  const state = createStoreState({ storage: options.storage });
+  const state = await openState(options);
   const time = new ClusterClock({ monoMs: () => clock.monoMs(), appliedMs: () => state.clusterTimeMs });
   const proposer = new Proposer({ metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
   const barrier = new ReadBarrier({ timeoutMs });
@@ -232,6 +235,14 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       await options.storage.close();
     },
   };
+}
+
+async function openState({ storage, historyIndex, telemetry }: StoreNodeOptions): Promise<StoreState> {
+  const state = createStoreState({ storage });
+  if (historyIndex === undefined || historyIndex === state.historyIndex) return state;
+  telemetry.logger.log("info", "changing the history index", { from: state.historyIndex, to: historyIndex });
+  for (const _ of state.reindex(historyIndex)) await state.flush();
+  return state;
 }
 
 function randomU32(entropy: Entropy): number {

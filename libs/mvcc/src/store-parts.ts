@@ -1,0 +1,12 @@
+// What a store is made of, for the code that changes several parts together: transactions, sweeping and loading.
+import type { EventLog } from "./event-log.ts";
+import type { HistoryIndex } from "./history-index.ts";
+import type { KeyCounts } from "./key-counts.ts";
+import type { Tables } from "./tables.ts";
+
+export interface StoreParts {
+  readonly tables: Tables;
+  readonly log: EventLog;
+  readonly history: HistoryIndex;
+  readonly counts: KeyCounts;
+}
