@@ -17,6 +17,6 @@ export type { BaseWorld, MainOptions, ParsedConfig } from "./run-main.ts";
 export { productVersion, runMain } from "./run-main.ts";
 export { createNodeSecrets } from "./secrets.ts";
 export { journalVariable, stderrIsJournal, takeServiceManager } from "./service-manager.ts";
-export { collectStartGarbage } from "./start-garbage.ts";
+export { careForHeap } from "./heap-care.ts";
 export { createYoungCollection } from "./young-collection.ts";
 export { readTextFile } from "./text-file.ts";

@@ -12,7 +12,7 @@ import { createNodeEntropy } from "./entropy.ts";
 import { LifelineFollowers, serveHealth } from "./health-server.ts";
 import { networkHere } from "./lifelines.ts";
 import { stderrIsJournal, takeServiceManager } from "./service-manager.ts";
-import { collectStartGarbage } from "./start-garbage.ts";
+import { careForHeap } from "./heap-care.ts";
 import { readTextFile } from "./text-file.ts";
 
 /** The part of the outside world that every service gets. */
@@ -161,7 +161,7 @@ async function live<Config>(
     flushCompileCache();
     await service.start();
     started = true;
-    collectStartGarbage();
+    careForHeap();
     logger.log("info", "started", { version: productVersion, node: process.version });
     systemd?.ready(`${options.name} serves`);
   } catch (error) {

@@ -4,7 +4,7 @@ import { fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { collectStartGarbage, requireRoom, takeServiceManager } from "@keelson/adapters/node";
+import { careForHeap, requireRoom, takeServiceManager } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import {
   askControl,
@@ -113,7 +113,7 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
   }
   if (stopping) return end;
   progress.done();
-  collectStartGarbage();
+  careForHeap();
   const report = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
   const tookMs = performance.now() - started;
   if (request.json) context.out(`${JSON.stringify(jsonOf(report, request), null, 2)}\n`);

@@ -1,0 +1,37 @@
+// Proves that memory is given back after the start and after work, never during it, and that a week at rest does not fill the room.
+import { expect, test } from "vitest";
+import { type HeapLook, HeapPolicy } from "./heap-policy.ts";
+
+const mb = 1024 * 1024;
+const rest = (held: number, old = 20): HeapLook => ({ busyMs: 50, oldBytes: old * mb, heldBytes: held * mb });
+const work = (held: number): HeapLook => ({ ...rest(held), busyMs: 4_000 });
+const times = (count: number, look: HeapLook): HeapLook[] => Array.from({ length: count }, () => look);
+
+/** At which of the looks memory is given back. */
+function givenBack(looks: readonly HeapLook[]): number[] {
+  const policy = new HeapPolicy();
+  return looks.flatMap((look, i) => (policy.look(look).giveBack ? [i] : []));
+}
+
+test("what the start left goes at the first rest, and then nothing is done", () => {
+  expect(givenBack([work(60), work(60), rest(60), ...times(100, rest(25))])).toEqual([2]);
+});
+
+test("a pause between two bursts is no rest, a minute is, and what stays then is not asked for again", () => {
+  const bursts = [work(200), ...times(5, rest(200)), work(200)];
+  expect(givenBack([rest(60), rest(25), ...bursts, ...times(50, rest(200))])).toEqual([0, 14]);
+});
+
+test("a large heap is left to the engine", () => {
+  expect(new HeapPolicy().look(rest(400, 300))).toEqual({ room: false, giveBack: false });
+});
+
+test("garbage that gathers in a week at rest stays within bounds", () => {
+  const policy = new HeapPolicy();
+  let [held, most] = [25, 0];
+  for (let look = 0; look < 7 * 8_640; look++) {
+    held = policy.look(rest(held)).giveBack ? 25 : held + 0.05;
+    most = Math.max(most, held);
+  }
+  expect(most).toBeLessThan(42);
+});
