@@ -1,7 +1,6 @@
 // One HTTP/2 connection on which a fixed number of requests is kept in flight: when an answer has come, the next request goes.
-// Output is written once per turn.
-import { connect, type Socket } from "node:net";
-import { Connection, type MessageHead, type StreamReceiver } from "@keelson/http2";
+import type { Connection, MessageHead, StreamReceiver } from "@keelson/http2";
+import { type BareConnection, connectBare } from "../bare-connection.ts";
 import { answerStartBytes, readAnswerStart } from "./answer-start.ts";
 import type { NextRequest, Request } from "./requests.ts";
 
@@ -12,50 +11,22 @@ export interface Run {
   failed(error: Error): void;
 }
 
-const receiveBytes = 256 * 1024;
-
 export class LoadConnection {
-  readonly #socket: Socket;
-  readonly #connection: Connection;
+  readonly #bare: BareConnection;
   #run: Run | undefined;
 
   constructor(port: number) {
-    const onread = { buffer: Buffer.alloc(receiveBytes), callback: this.#receive.bind(this) };
-    this.#socket = connect({ port, host: "127.0.0.1", noDelay: true, onread });
-    this.#socket.on("error", (error) => this.#run?.failed(error));
-    this.#socket.on("close", () => this.#run?.failed(new Error("a server closed its connection")));
-    this.#connection = new Connection("client", {
-      onOutput: () => queueMicrotask(() => process.nextTick(() => this.#flush())),
-      onRequest: () => {},
-      onGoaway: (_, text) => this.#run?.failed(new Error(`a server goes away: ${text}`)),
-      onPong: () => {},
-      onEnd: ({ text }) => this.#run?.failed(new Error(`a connection ends: ${text}`)),
-    });
-    this.#connection.start();
+    this.#bare = connectBare(port, (error) => this.#run?.failed(error));
   }
 
   begin(run: Run, inFlight: number): void {
     this.#run = run;
-    for (let i = 0; i < inFlight; i++) new Slot(this.#connection, run).ask();
+    for (let i = 0; i < inFlight; i++) new Slot(this.#bare.connection, run).ask();
   }
 
   close(): void {
     this.#run = undefined;
-    this.#socket.destroy();
-  }
-
-  #receive(length: number, buffer: Uint8Array): boolean {
-    this.#connection.receive(buffer.subarray(0, length), performance.now());
-    return true;
-  }
-
-  #flush(): void {
-    const { outputBytes } = this.#connection;
-    if (outputBytes === 0 || this.#socket.destroyed) return;
-    const output = this.#connection.takeOutput();
-    this.#socket.write(output);
-    if (this.#socket.writableLength === 0) this.#connection.recycle(output);
-    this.#connection.pump();
+    this.#bare.socket.destroy();
   }
 }
 
