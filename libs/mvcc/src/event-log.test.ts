@@ -23,7 +23,7 @@ function write(log: EventLog, revision: number, hash: number, { value, keys }: P
     const previous = name === 0 ? undefined : encodeKeyValue({ ...kv, version: 9 });
     log.event(name === 1, kv, previous);
   }
-  return log.commit({ term: 3, cause: utf8("me"), previous: new Map([["pods", revision - 1]]) });
+  return log.commit({ term: 3, cause: utf8("me"), previous: [{ resource: "pods", revision: revision - 1 }] });
 }
 
 test("what was written is read, before and after it is stored", () => {

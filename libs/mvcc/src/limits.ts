@@ -27,9 +27,6 @@ export const reindexStepSegments = 1_000;
 /** A row of the event table is closed at this size; a revision that is larger has a row of its own. */
 export const segmentBytes = 32 * 1024;
 
-/** Key-values written in one of two generations that are found without the storage: of 512 bytes about 20,000. */
-export const recentBytesMax = 12 * 1024 * 1024;
-
 /** Memory that segments are written into, several to one. */
 export const segmentSlabBytes = 256 * 1024;
 

@@ -7,11 +7,16 @@ import { flagDeleted, flagPrevious, recordHeadBytes, type Segment, writeU32 } fr
 
 const two32 = 0x1_0000_0000;
 
+/** A resource that a revision touches, and the last one before it that did. */
+export interface PreviousHead {
+  readonly resource: string;
+  readonly revision: number;
+}
+
 export interface RecordEnd {
   readonly term: number;
   readonly cause: Uint8Array;
-  /** Resource -> last revision before this one that touched it. */
-  readonly previous: ReadonlyMap<string, number>;
+  readonly previous: readonly PreviousHead[];
 }
 
 export class SegmentWriter {
@@ -98,15 +103,15 @@ export class SegmentWriter {
   commit(end: RecordEnd): number {
     const { term, cause, previous } = end;
     let size = lengthOfVarint(term) + 5 + cause.length + 5;
-    for (const name of previous.keys()) size += 5 + this.#nameOf(name).length + 9;
+    for (const { resource } of previous) size += 5 + 3 * resource.length + 9;
     this.#reserve(size);
     const slab = this.#slab;
     const trailer = this.#used;
     let at = putVarint(slab, trailer, term);
     at = putVarint(slab, at, cause.length);
-    slab.set(cause, at);
-    at = putVarint(slab, at + cause.length, previous.size);
-    for (const [resource, revision] of previous) {
+    if (cause.length > 0) slab.set(cause, at);
+    at = putVarint(slab, at + cause.length, previous.length);
+    for (const { resource, revision } of previous) {
       const name = this.#nameOf(resource);
       at = putVarint(slab, at, name.length);
       slab.set(name, at);

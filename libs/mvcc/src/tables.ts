@@ -2,7 +2,6 @@
 // while a snapshot is being installed, the one that is being filled; one row says which is current.
 import type { OrderedStorage, OrderedTable } from "@keelson/ports";
 import { text, utf8 } from "@keelson/base";
-import { RecentTable } from "./recent-table.ts";
 import { WideTable } from "./wide-table.ts";
 
 /** Which of the two places in the storage a state occupies. */
@@ -10,7 +9,7 @@ export type Generation = "a" | "b";
 
 export interface Tables {
   /** key -> encoded mvccpb.KeyValue. */
-  readonly current: RecentTable;
+  readonly current: WideTable;
   /** key -> revision that deleted it, for keys that are absent now and existed at a readable revision. */
   readonly graves: WideTable;
   /** First revision of a segment -> its records, see segment.ts. */
@@ -50,7 +49,7 @@ export function openTables(storage: OrderedStorage, generation: Generation): Tab
   const table = (name: string): OrderedTable => storage.table(`${generation}.${name}`);
   const wide = (name: string): WideTable => new WideTable(table(name), table(`${name}.long`));
   return {
-    current: new RecentTable(wide("current")),
+    current: wide("current"),
     graves: wide("graves"),
     events: table("events"),
     history: wide("history"),

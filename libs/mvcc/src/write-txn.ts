@@ -9,6 +9,7 @@ import type { KeyCounts } from "./key-counts.ts";
 import { type KeyValueFields, type KeyValueFront, keyOf, readFront } from "./key-value-bytes.ts";
 import { liveBytesPerKey } from "./limits.ts";
 import { encodeU64 } from "./row-keys.ts";
+import type { PreviousHead } from "./segment-writer.ts";
 import type { StoreParts } from "./store-parts.ts";
 import type { Tables } from "./tables.ts";
 
@@ -53,7 +54,7 @@ export class WriteTxn {
     valueLength: 0,
     hasLease: false,
   };
-  readonly #previous = new Map<string, number>();
+  #previous: PreviousHead[] = [];
   #revision = 0;
   #origin: TxnOrigin = { term: 0, cause: nothing };
   #events = 0;
@@ -82,7 +83,7 @@ export class WriteTxn {
     this.#origin = origin;
     this.#revision = this.#counters.revision + 1;
     this.#events = 0;
-    this.#previous.clear();
+    this.#previous = [];
     if (this.leaseChanges.length > 0) this.leaseChanges = [];
     this.#log.begin(this.#revision, this.#counters.stateHash);
   }
@@ -137,14 +138,13 @@ export class WriteTxn {
     const { key, value, lease } = kv;
     const front = this.#front;
     const kvBytes = this.#log.event(false, kv, before);
-    const ownKey = keyOf(kvBytes); // a view of `key` itself would keep the whole proposal alive
-    this.#tables.current.put(ownKey, kvBytes);
+    this.#tables.current.put(key, kvBytes);
     this.#history.add(key, kv.version, this.#log.openFirst);
-    if (before === undefined) this.#born(ownKey);
+    if (before === undefined) this.#born(key);
     else this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#counters.liveBytes += liveBytesPerKey + key.length + value.length;
     const leaseBefore = before !== undefined && front.hasLease ? mvccpb.KeyValue.decode(before).lease : 0n;
-    if (leaseBefore !== lease) this.leaseChanges.push({ key: ownKey, from: leaseBefore, to: lease });
+    if (leaseBefore !== lease) this.leaseChanges.push({ key: keyOf(kvBytes), from: leaseBefore, to: lease });
     this.#touched(key);
   }
 
@@ -173,8 +173,9 @@ export class WriteTxn {
     this.#events++;
     const { heads, headsChanged } = this.#counters;
     const resource = resourceOfKey(key);
-    if (this.#previous.has(resource)) return;
-    this.#previous.set(resource, heads.get(resource) ?? 0);
+    const revision = heads.get(resource) ?? 0;
+    if (revision === this.#revision) return;
+    this.#previous.push({ resource, revision });
     heads.set(resource, this.#revision);
     headsChanged.add(resource);
   }

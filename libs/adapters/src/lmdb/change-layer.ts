@@ -1,51 +1,67 @@
-// Changes of one table that are not in lmdb yet. A table has up to two such layers over lmdb: one that is being
-// filled by writes and one that is sealed and on its way to disk. A journal takes a failed write back.
-import { OrderedMap } from "@keelson/base";
+// Changes of one table between two commits, in memory. The changes of a write count when it ends well (`keep`); until then they
+// can be taken back (`undo`).
+import { hashOf, KeyNumbers } from "./key-numbers.ts";
+import { KeyOrder } from "./key-order.ts";
 
 /** Stands for the value of a deleted key; recognised by identity. */
 export const deleted: Uint8Array = new Uint8Array(0);
 
-/** The changes of one table. */
-export interface TableChanges {
+export type Change = readonly [key: Uint8Array, value: Uint8Array];
+
+export class ChangeLayer {
   /** True when the table was cleared first: nothing below shows through. */
-  cleared: boolean;
-  entries: OrderedMap<Uint8Array>;
-}
+  readonly cleared: boolean;
+  readonly #keys = new KeyNumbers();
+  readonly #order = new KeyOrder(this.#keys);
+  /** By the number of the key; undefined where its only change was taken back. */
+  readonly #values: (Uint8Array | undefined)[] = [];
+  /** How many keys there were before the running write, and what it replaced of theirs. */
+  #kept = 0;
+  readonly #replaced: { readonly number: number; readonly value: Uint8Array | undefined }[] = [];
 
-export function noChanges(): TableChanges {
-  return { cleared: false, entries: new OrderedMap() };
-}
+  constructor(options: { readonly cleared: boolean }) {
+    this.cleared = options.cleared;
+  }
 
-type Step =
-  | {
-      readonly changes: TableChanges;
-      readonly key: Uint8Array;
-      /** What the layer held before. */
-      readonly before: Uint8Array | undefined;
+  get isEmpty(): boolean {
+    return this.#values.length === 0 && !this.cleared;
+  }
+
+  /** The value or `deleted`; undefined when the layers below have to say. `hash` is that of the key. */
+  get(key: Uint8Array, hash: number): Uint8Array | undefined {
+    const number = this.#keys.find(key, hash);
+    return (number < 0 ? undefined : this.#values[number]) ?? (this.cleared ? deleted : undefined);
+  }
+
+  /** Returns what the layer had for the key. */
+  set(key: Uint8Array, value: Uint8Array): Uint8Array | undefined {
+    const number = this.#keys.add(key, hashOf(key));
+    if (number === this.#values.length) {
+      this.#values.push(value);
+      return undefined;
     }
-  | { readonly changes: TableChanges; readonly key: undefined; readonly before: TableChanges };
-
-/** What one write has changed, in order. */
-export class ChangeJournal {
-  #steps: Step[] = [];
-
-  note(step: Step): void {
-    this.#steps.push(step);
+    const before = this.#values[number];
+    if (number < this.#kept) this.#replaced.push({ number, value: before });
+    this.#values[number] = value;
+    return before;
   }
 
-  forget(): void {
-    this.#steps = [];
+  keep(): void {
+    this.#kept = this.#values.length;
+    if (this.#replaced.length > 0) this.#replaced.length = 0;
   }
 
-  /** Takes everything back, newest first. */
   undo(): void {
-    for (let step = this.#steps.pop(); step !== undefined; step = this.#steps.pop()) {
-      const { changes } = step;
-      if (step.key === undefined) {
-        changes.cleared = step.before.cleared;
-        changes.entries = step.before.entries;
-      } else if (step.before === undefined) changes.entries.delete(step.key);
-      else changes.entries.set(step.key, step.before);
+    this.#values.fill(undefined, this.#kept);
+    for (const { number, value } of this.#replaced.toReversed()) this.#values[number] = value;
+    this.keep();
+  }
+
+  /** The changes of from <= key < to, in order. */
+  *range(from: Uint8Array, to: Uint8Array | undefined, reverse: boolean): Generator<Change, void> {
+    for (const number of this.#order.range(from, to, reverse)) {
+      const value = this.#values[number];
+      if (value !== undefined) yield [this.#keys.key(number), value];
     }
   }
 }

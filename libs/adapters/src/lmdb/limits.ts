@@ -17,7 +17,7 @@ export const commitChangesMax = 30_000;
 export const burstChangesMin = 1_000;
 export const calmMs = 200;
 /** Bytes of changes. */
-export const commitBytesMax = 16 * 1024 * 1024;
+export const commitBytesMax = 40 * 1024 * 1024;
 
 /** Bytes in memory beyond which the storage gives up: the disk cannot follow. */
 export const backlogBytesMax = 512 * 1024 * 1024;

@@ -1,19 +1,11 @@
 // OrderedStorage on lmdb. A write goes to layers of changes in memory, one per table, and is visible at once; from time
 // to time the layers are sealed and committed as one lmdb transaction on lmdb's own thread, so that the event loop never
 // waits for a page write or an fsync. Right before, the owner of deferred changes puts what it held back. lmdb therefore
-// always holds the state after some whole write, and a crash leaves one of those: the raft log is replayed over it. Reads
-// look through the unsealed layer, the sealed one and lmdb, in this order. See README.md for what was measured.
-import { type Database, open, type RootDatabase } from "lmdb";
+// always holds the state after some whole write, and a crash leaves one of those: the raft log is replayed over it.
+// See README.md for what was measured.
+import { open, type RootDatabase } from "lmdb";
 import { AppError, assert, messageOf } from "@keelson/base";
-import type {
-  DeferredChanges,
-  FlushTime,
-  OrderedStorage,
-  OrderedTable,
-  RangeOptions,
-  TableEntry,
-} from "@keelson/ports";
-import { ChangeJournal, deleted, noChanges, type TableChanges } from "./change-layer.ts";
+import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable } from "@keelson/ports";
 import {
   backlogBytesMax,
   burstChangesMin,
@@ -22,13 +14,12 @@ import {
   commitChangesMax,
   commitDelayMs,
   commitRowsMax,
-  keyBytesMax,
   mapBytesInitial,
   reasonLimitMs,
   tablesMax,
 } from "./limits.ts";
+import { LmdbTable, type OpenChanges, type TreeStats } from "./lmdb-table.ts";
 import { bytesEncoder, keyEncoder } from "./plain-bytes.ts";
-import { mergeChanges, presentEntries } from "./merged-range.ts";
 import { requireWholeFile } from "./whole-file.ts";
 
 export type LmdbOptions = {
@@ -48,21 +39,14 @@ export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
  */
 const safeRestore: object = { safeRestore: true };
 
-type Store = Database<Uint8Array, Uint8Array>;
-
 class LmdbStorage implements OrderedStorage {
   readonly #root: RootDatabase<Uint8Array, Uint8Array>;
   readonly #onCommit: (seconds: number) => void;
   readonly #tables = new Map<string, LmdbTable>();
-  readonly #journal = new ChangeJournal();
   #deferred: DeferredChanges | undefined;
-  /** Of the unsealed layers: changes made, rows and bytes they hold. */
-  #count = 0;
-  #rows = 0;
-  #bytes = 0;
+  readonly #open: OpenChanges = { writing: false, count: 0, rows: 0, bytes: 0 };
   #sealedBytes = 0;
   #written = false;
-  #writing = false;
   #commit: Promise<void> | undefined;
   /** The next commit has begun, or there will be none. */
   #nextCommit = Promise.withResolvers<void>();
@@ -91,13 +75,13 @@ class LmdbStorage implements OrderedStorage {
     // lmdb-js takes an encoder of the caller's, though its types do not say so.
     const options = { name, encoder: bytesEncoder, keyEncoder, cache: false };
     const store = this.#root.openDB<Uint8Array, Uint8Array>(options);
-    const table = new LmdbTable(store, (changes, key, value) => this.#changed(changes, key, value));
+    const table = new LmdbTable(store, this.#open);
     this.#tables.set(name, table);
     return table;
   }
 
   write<T>(body: () => T): T {
-    assert(!this.#writing, "writes are not nested");
+    assert(!this.#open.writing, "writes are not nested");
     assert(!this.#closed, "the storage is open");
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#waiting > backlogBytesMax) {
@@ -153,42 +137,26 @@ class LmdbStorage implements OrderedStorage {
 
   /** Bytes that are not on their way to the disk yet. */
   get #waiting(): number {
-    return this.#bytes + (this.#deferred?.bytes ?? 0);
+    return this.#open.bytes + (this.#deferred?.bytes ?? 0);
   }
 
   #attempt<T>(body: () => T): T {
-    this.#writing = true;
+    this.#open.writing = true;
+    let succeeded = false;
     try {
       const result = body();
-      this.#journal.forget();
+      succeeded = true;
       return result;
-    } catch (error) {
-      this.#journal.undo();
-      throw error;
     } finally {
-      this.#writing = false;
+      this.#open.writing = false;
+      for (const table of this.#tables.values()) table.endWrite(succeeded);
     }
-  }
-
-  /** Sets, or deletes with `deleted`; without a key, clears. */
-  #changed(changes: TableChanges, key: Uint8Array | undefined, value: Uint8Array): void {
-    assert(this.#writing, "tables change only inside write");
-    this.#count++;
-    if (key === undefined) {
-      this.#journal.note({ changes, key, before: { ...changes } });
-      Object.assign(changes, noChanges(), { cleared: true });
-      return;
-    }
-    const before = changes.entries.set(key, value);
-    if (before === undefined) this.#rows++;
-    this.#bytes += before === undefined ? key.length + value.length : value.length - before.length;
-    this.#journal.note({ changes, key, before });
   }
 
   /** Commits soon, or now when much has collected; while a commit runs, its end looks again. */
   #schedule(): void {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
-    if (this.#waiting >= commitBytesMax || this.#rows >= commitRowsMax || this.#count >= commitChangesMax) {
+    if (this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax) {
       clearTimeout(this.#timer);
       this.#timer = undefined;
       this.#seal();
@@ -197,15 +165,15 @@ class LmdbStorage implements OrderedStorage {
         this.#timer = undefined;
         if (this.#commit === undefined && this.#written) this.#seal();
       }, commitDelayMs);
-      if (this.#count >= burstChangesMin) this.#calmTimer ??= this.#commitWhenCalm(this.#count);
+      if (this.#open.count >= burstChangesMin) this.#calmTimer ??= this.#commitWhenCalm(this.#open.count);
     }
   }
 
   #commitWhenCalm(before: number): NodeJS.Timeout {
     return setTimeout(() => {
       this.#calmTimer = undefined;
-      if (this.#count === before) this.#seal();
-      else if (this.#count >= burstChangesMin) this.#calmTimer = this.#commitWhenCalm(this.#count);
+      if (this.#open.count === before) this.#seal();
+      else if (this.#open.count >= burstChangesMin) this.#calmTimer = this.#commitWhenCalm(this.#open.count);
     }, calmMs);
   }
 
@@ -220,10 +188,10 @@ class LmdbStorage implements OrderedStorage {
       return;
     }
     for (const table of this.#tables.values()) table.seal();
-    this.#sealedBytes = this.#bytes;
-    this.#bytes = 0;
-    this.#count = 0;
-    this.#rows = 0;
+    this.#sealedBytes = this.#open.bytes;
+    this.#open.bytes = 0;
+    this.#open.count = 0;
+    this.#open.rows = 0;
     this.#written = false;
     this.#commit = this.#committed().finally(() => {
       this.#commit = undefined;
@@ -246,7 +214,7 @@ class LmdbStorage implements OrderedStorage {
       });
       this.#onCommit((performance.now() - since) / 1000);
       this.#root.resetReadTxn();
-      for (const table of this.#tables.values()) table.dropSealed();
+      for (const table of this.#tables.values()) table.committed();
       this.#sealedBytes = 0;
     } catch (error) {
       this.#fail(`lmdb: ${await reasonOf(error)}`, error);
@@ -270,143 +238,9 @@ async function reasonOf(error: unknown): Promise<string> {
   return await Promise.race([fallback, ...(commitError === undefined ? [] : [commitError.catch(messageOf)])]);
 }
 
-/** Whether a change was written is what its whole batch says. */
-function unheard(written: Promise<unknown>): void {
-  written.catch(() => {});
-}
-
-interface TreeStats {
-  readonly treeBranchPageCount: number;
-  readonly treeLeafPageCount: number;
-  readonly overflowPages: number;
-}
-
 interface EnvironmentStats extends TreeStats {
   readonly pageSize: number;
   readonly lastPageNumber: number;
   readonly free: TreeStats;
   readonly root: TreeStats;
-}
-
-type Change = (changes: TableChanges, key: Uint8Array | undefined, value: Uint8Array) => void;
-
-class LmdbTable implements OrderedTable {
-  readonly #store: Store;
-  readonly #change: Change;
-  #active = noChanges();
-  #sealed: TableChanges | undefined;
-
-  constructor(store: Store, change: Change) {
-    this.#store = store;
-    this.#change = change;
-  }
-
-  get(key: Uint8Array): Uint8Array | undefined {
-    const active = this.#active;
-    if (active.entries.size > 0) {
-      const value = active.entries.get(key);
-      if (value !== undefined) return value === deleted ? undefined : value;
-    }
-    if (active.cleared) return undefined;
-    const sealed = this.#sealed;
-    if (sealed !== undefined) {
-      const value = sealed.entries.get(key);
-      if (value !== undefined) return value === deleted ? undefined : value;
-      if (sealed.cleared) return undefined;
-    }
-    if (key.length === 0 || key.length > keyBytesMax) return undefined;
-    return this.#store.get(key);
-  }
-
-  range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): Iterable<TableEntry> {
-    const reverse = options.reverse === true;
-    const limit = options.limit ?? Number.POSITIVE_INFINITY;
-    const above: Iterable<readonly [Uint8Array, Uint8Array]>[] = [];
-    let base = true;
-    for (const changes of [this.#active, this.#sealed]) {
-      if (changes === undefined) continue;
-      if (changes.entries.size > 0)
-        above.push(reverse ? changes.entries.rangeReverse(from, to) : changes.entries.range(from, to));
-      base = !changes.cleared;
-      if (!base) break;
-    }
-    const limited = above.length === 0;
-    let merged: Iterable<readonly [Uint8Array, Uint8Array]> = base
-      ? this.#stored(from, to, { ...options, limit: limited ? limit : Number.POSITIVE_INFINITY })
-      : none();
-    for (const layer of above.reverse()) merged = mergeChanges(layer, merged, { reverse });
-    return presentEntries(merged, limit);
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    assert(key.length > 0 && key.length <= keyBytesMax, "a key has 1 to 1,900 bytes", { length: key.length });
-    this.#change(this.#active, key, value);
-  }
-
-  delete(key: Uint8Array): void {
-    this.#change(this.#active, key, deleted);
-  }
-
-  clear(): void {
-    this.#change(this.#active, undefined, deleted);
-  }
-
-  /** What was changed so far is on its way; the next change begins a new layer. */
-  seal(): void {
-    const active = this.#active;
-    if (active.entries.size === 0 && !active.cleared) return;
-    this.#sealed = active;
-    this.#active = noChanges();
-  }
-
-  /** Adds the sealed changes to lmdb's current batch. */
-  enqueue(): void {
-    const sealed = this.#sealed;
-    if (sealed === undefined) return;
-    if (sealed.cleared) unheard(this.#store.clearAsync());
-    let last: Promise<boolean> | undefined;
-    sealed.entries.forEach((key, value) => {
-      const written = value === deleted ? this.#store.remove(key) : this.#store.put(key, value);
-      if (written !== last) unheard(written); // a batch gives the same promise for all of its rows
-      last = written;
-    });
-  }
-
-  dropSealed(): void {
-    this.#sealed = undefined;
-  }
-
-  stats(): TreeStats {
-    return this.#store.getStats() as TreeStats;
-  }
-
-  *#stored(
-    from: Uint8Array,
-    to: Uint8Array | undefined,
-    options: RangeOptions,
-  ): Generator<readonly [Uint8Array, Uint8Array], void> {
-    // Always given: what lmdb-js takes for the first key of all depends on how keys are encoded.
-    const lower = from.length === 0 ? firstKey : from;
-    if (to?.length === 0) return;
-    const bounds =
-      options.reverse === true
-        ? { reverse: true, exclusiveStart: true, inclusiveEnd: true, ...given(to, lower) }
-        : given(lower, to);
-    const limit = options.limit !== undefined && Number.isFinite(options.limit) ? { limit: options.limit } : {};
-    if (options.keysOnly === true) {
-      for (const key of this.#store.getKeys({ ...bounds, ...limit })) yield [key, empty];
-    } else {
-      for (const { key, value } of this.#store.getRange({ ...bounds, ...limit })) yield [key, value];
-    }
-  }
-}
-
-const empty = new Uint8Array(0);
-/** No key is less. */
-const firstKey = new Uint8Array([0]);
-
-function* none(): Generator<readonly [Uint8Array, Uint8Array], void> {}
-
-function given(start: Uint8Array | undefined, end: Uint8Array | undefined): { start?: Uint8Array; end?: Uint8Array } {
-  return { ...(start === undefined ? {} : { start }), ...(end === undefined ? {} : { end }) };
 }

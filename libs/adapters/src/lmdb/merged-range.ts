@@ -2,9 +2,7 @@
 // counts; a deleted entry hides what lies below and is left out.
 import { compareBytes } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
-import { deleted } from "./change-layer.ts";
-
-type Change = readonly [Uint8Array, Uint8Array];
+import { type Change, deleted } from "./change-layer.ts";
 
 /** `upper` over `lower`, both in the same direction. */
 export function* mergeChanges(

@@ -1,0 +1,72 @@
+// The byte order of numbered keys, worked out when somebody asks for a range: a write pays nothing for it, and a range pays for the
+// keys that came since the last one.
+import type { KeyNumbers } from "./key-numbers.ts";
+
+export class KeyOrder {
+  readonly #keys: KeyNumbers;
+  /** The first `#count` numbers, by their keys. */
+  #sorted = new Int32Array(0);
+  #count = 0;
+
+  constructor(keys: KeyNumbers) {
+    this.#keys = keys;
+  }
+
+  /** The numbers of from <= key < to. Keys that are added meanwhile may or may not be among them. */
+  *range(from: Uint8Array, to: Uint8Array | undefined, reverse: boolean): Generator<number, void> {
+    this.#sortIn();
+    const step = reverse ? -1 : 1;
+    let low = this.#rank(from);
+    let high = this.#rank(to);
+    for (let at = reverse ? high - 1 : low; at >= low && at < high; at += step) {
+      const count = this.#count;
+      const number = this.#sorted[at] as number;
+      yield number;
+      if (count === this.#count) continue;
+      // Another range has sorted keys in.
+      low = this.#rank(from);
+      high = this.#rank(to);
+      at = this.#rank(this.#keys.key(number));
+    }
+  }
+
+  /** How many keys are less; undefined stands behind all. */
+  #rank(key: Uint8Array | undefined): number {
+    if (key === undefined) return this.#count;
+    return this.#countBelow(this.#count, (number) => this.#keys.compareWith(number, key));
+  }
+
+  /** Merges the new keys in from the back, so that no number moves twice. */
+  #sortIn(): void {
+    const keys = this.#keys;
+    if (this.#count === keys.size) return;
+    const added: number[] = [];
+    for (let number = this.#count; number < keys.size; number++) added.push(number);
+    added.sort((a, b) => keys.compare(a, b));
+    if (keys.size > this.#sorted.length) {
+      const larger = new Int32Array(2 * keys.size);
+      larger.set(this.#sorted);
+      this.#sorted = larger;
+    }
+    for (let i = added.length - 1, unmoved = this.#count; i >= 0; i--) {
+      const number = added[i] as number;
+      const at = this.#countBelow(unmoved, (other) => keys.compare(other, number));
+      if (at < unmoved) this.#sorted.copyWithin(at + i + 1, at, unmoved);
+      this.#sorted[at + i] = number;
+      unmoved = at;
+    }
+    this.#count = keys.size;
+  }
+
+  /** Of the first `end` sorted numbers, those for which `compare` is negative. */
+  #countBelow(end: number, compare: (number: number) => number): number {
+    let low = 0;
+    let high = end;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (compare(this.#sorted[middle] as number) < 0) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

@@ -1,0 +1,164 @@
+// One table: lmdb's tree under layers of changes. A read looks at the layer that writes fill, then at the sealed one that is on its
+// way to the disk, then into lmdb. The layer that was committed last stays until the next is sealed, because every write of a key
+// looks at what it had, and clients come back to what they wrote.
+import type { Database } from "lmdb";
+import { assert, equalBytes } from "@keelson/base";
+import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
+import { type Change, ChangeLayer, deleted } from "./change-layer.ts";
+import { hashOf } from "./key-numbers.ts";
+import { keyBytesMax } from "./limits.ts";
+import { mergeChanges, presentEntries } from "./merged-range.ts";
+
+type Store = Database<Uint8Array, Uint8Array>;
+
+/** What the open layers of all tables of a storage hold together. */
+export interface OpenChanges {
+  /** Whether a write runs: tables change at no other time. */
+  writing: boolean;
+  /** Changes made, also of the same rows. */
+  count: number;
+  rows: number;
+  bytes: number;
+}
+
+export interface TreeStats {
+  readonly treeBranchPageCount: number;
+  readonly treeLeafPageCount: number;
+  readonly overflowPages: number;
+}
+
+export class LmdbTable implements OrderedTable {
+  readonly #store: Store;
+  readonly #changes: OpenChanges;
+  #open = new ChangeLayer({ cleared: false });
+  /** The open layer as the running write found it, once that has changed the table: clearing begins another. */
+  #found: ChangeLayer | undefined;
+  #sealed: ChangeLayer | undefined;
+  #committed: ChangeLayer | undefined;
+  /** lmdb's last answer inside a write: a transaction compares a key and then puts it. */
+  #read: { readonly key: Uint8Array; readonly hash: number; readonly value: Uint8Array | undefined } | undefined;
+
+  constructor(store: Store, changes: OpenChanges) {
+    this.#store = store;
+    this.#changes = changes;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    if (key.length === 0 || key.length > keyBytesMax) return undefined;
+    const hash = hashOf(key);
+    const value = this.#open.get(key, hash) ?? (this.#sealed ?? this.#committed)?.get(key, hash);
+    if (value !== undefined) return value === deleted ? undefined : value;
+    if (!this.#changes.writing) return this.#store.get(key);
+    if (this.#read?.hash !== hash || !equalBytes(this.#read.key, key))
+      this.#read = { key, hash, value: this.#store.get(key) };
+    return this.#read.value;
+  }
+
+  range(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions = {}): Iterable<TableEntry> {
+    const reverse = options.reverse === true;
+    const limit = options.limit ?? Number.POSITIVE_INFINITY;
+    const layers = [this.#sealed, this.#open].filter((layer): layer is ChangeLayer => layer?.isEmpty === false);
+    let merged = this.#stored(from, to, { ...options, limit: layers.length === 0 ? limit : Number.POSITIVE_INFINITY });
+    for (const layer of layers) {
+      const changes = layer.range(from, to, reverse);
+      merged = layer.cleared ? changes : mergeChanges(changes, merged, { reverse });
+    }
+    return presentEntries(merged, limit);
+  }
+
+  put(key: Uint8Array, value: Uint8Array): void {
+    assert(key.length > 0 && key.length <= keyBytesMax, "a key has 1 to 1,900 bytes", { length: key.length });
+    this.#beginChange();
+    const before = this.#open.set(key, value);
+    if (before === undefined) this.#changes.rows++;
+    this.#changes.bytes += before === undefined ? key.length + value.length : value.length - before.length;
+  }
+
+  delete(key: Uint8Array): void {
+    if (key.length > 0 && key.length <= keyBytesMax) this.put(key, deleted);
+  }
+
+  clear(): void {
+    this.#beginChange();
+    this.#open = new ChangeLayer({ cleared: true });
+  }
+
+  /** Keeps what the write has changed, or takes it back. */
+  endWrite(succeeded: boolean): void {
+    this.#read = undefined;
+    if (this.#found === undefined) return;
+    if (succeeded) this.#open.keep();
+    else {
+      this.#open = this.#found;
+      this.#open.undo();
+    }
+    this.#found = undefined;
+  }
+
+  /** What was changed so far is on its way; the next change begins a new layer. */
+  seal(): void {
+    this.#committed = undefined;
+    if (this.#open.isEmpty) return;
+    this.#sealed = this.#open;
+    this.#open = new ChangeLayer({ cleared: false });
+  }
+
+  /** Adds the sealed changes to lmdb's current batch. */
+  enqueue(): void {
+    const sealed = this.#sealed;
+    if (sealed === undefined) return;
+    if (sealed.cleared) unheard(this.#store.clearAsync());
+    let last: Promise<boolean> | undefined;
+    // In order, so that lmdb finds a page again while it is in the processor's cache.
+    for (const [key, value] of sealed.range(empty, undefined, false)) {
+      const written = value === deleted ? this.#store.remove(key) : this.#store.put(key, value);
+      if (written !== last) unheard(written); // a batch gives the same promise for all of its rows
+      last = written;
+    }
+  }
+
+  /** lmdb has the sealed changes now. */
+  committed(): void {
+    this.#committed = this.#sealed;
+    this.#sealed = undefined;
+  }
+
+  stats(): TreeStats {
+    return this.#store.getStats() as TreeStats;
+  }
+
+  #beginChange(): void {
+    assert(this.#changes.writing, "tables change only inside write");
+    this.#changes.count++;
+    this.#found ??= this.#open;
+  }
+
+  *#stored(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions): Generator<Change, void> {
+    // Always given: what lmdb-js takes for the first key of all depends on how keys are encoded.
+    const lower = from.length === 0 ? firstKey : from;
+    if (to?.length === 0) return;
+    const bounds =
+      options.reverse === true
+        ? { reverse: true, exclusiveStart: true, inclusiveEnd: true, ...given(to, lower) }
+        : given(lower, to);
+    const limit = options.limit !== undefined && Number.isFinite(options.limit) ? { limit: options.limit } : {};
+    if (options.keysOnly === true) {
+      for (const key of this.#store.getKeys({ ...bounds, ...limit })) yield [key, empty];
+    } else {
+      for (const { key, value } of this.#store.getRange({ ...bounds, ...limit })) yield [key, value];
+    }
+  }
+}
+
+const empty = new Uint8Array(0);
+/** No key is less. */
+const firstKey = new Uint8Array([0]);
+
+function given(start: Uint8Array | undefined, end: Uint8Array | undefined): { start?: Uint8Array; end?: Uint8Array } {
+  return { ...(start === undefined ? {} : { start }), ...(end === undefined ? {} : { end }) };
+}
+
+/** Whether a change was written is what its whole batch says. */
+function unheard(written: Promise<unknown>): void {
+  written.catch(() => {});
+}
