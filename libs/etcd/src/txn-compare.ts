@@ -14,14 +14,14 @@ export function allHold(store: MvccStore, compares: readonly etcdserverpb.Compar
 }
 
 function holds(store: MvccStore, compare: etcdserverpb.Compare): boolean {
-  const range = keyRange(compare.key, compare.rangeEnd);
-  if (range.single) {
-    const kv = store.get(range.from);
+  if (compare.rangeEnd.length === 0) {
+    const kv = store.get(compare.key);
     if (kv === undefined) return holdsForNone(compare);
     // What Kubernetes asks with every update needs no decoding.
     if (compare.target === target.MOD) return agrees(compare, modRevisionOf(kv) - (compare.modRevision ?? 0));
     return holdsFor(compare, mvccpb.KeyValue.decode(kv));
   }
+  const range = keyRange(compare.key, compare.rangeEnd);
   let found = false;
   for (const kv of store.scan(range.from, range.to)) {
     found = true;

@@ -22,11 +22,14 @@ export type HasLease = (id: bigint) => boolean;
 
 /** True when neither branch, nor any nested one, writes: such a transaction needs no Raft entry. */
 export function isReadOnlyTxn(request: etcdserverpb.TxnRequest): boolean {
-  return [...request.success, ...request.failure].every(
-    (op) =>
-      op.requestPut === undefined &&
-      op.requestDeleteRange === undefined &&
-      (op.requestTxn === undefined || isReadOnlyTxn(op.requestTxn)),
+  return request.success.every(onlyReads) && request.failure.every(onlyReads);
+}
+
+function onlyReads({ requestPut, requestDeleteRange, requestTxn }: etcdserverpb.RequestOp): boolean {
+  return (
+    requestPut === undefined &&
+    requestDeleteRange === undefined &&
+    (requestTxn === undefined || isReadOnlyTxn(requestTxn))
   );
 }
 

@@ -61,6 +61,7 @@ export function sequenceFor(mark: Uint8Array, data: Uint8Array): number | undefi
 }
 
 function readU32(data: Uint8Array, at: number): number {
-  const [a = 0, b = 0, c = 0, d = 0] = data.subarray(at, at + 4);
-  return (a | (b << 8) | (c << 16) | (d << 24)) >>> 0;
+  let value = 0;
+  for (let i = 3; i >= 0; i--) value = value * 256 + (data[at + i] as number);
+  return value;
 }

@@ -154,7 +154,9 @@ export class WalWriter {
       while (this.#queue.size > 0) {
         const batch = this.#takeBatch();
         this.#busySinceMs = this.#options.clock.monoMs();
-        await this.#write(batch.flatMap((waiting) => waiting.records));
+        const records: RawRecord[] = [];
+        for (const waiting of batch) for (const record of waiting.records) records.push(record);
+        await this.#write(records);
         this.#syncSeconds.record((this.#options.clock.monoMs() - this.#busySinceMs) / 1000);
         this.#busySinceMs = undefined;
         for (const waiting of batch) waiting.onDurable();

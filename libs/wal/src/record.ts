@@ -91,7 +91,7 @@ export function encodeBatch(
     assert(length <= walPayloadBytesMax, "a record's payload is within its limit", { length });
     if (lead !== undefined) bytes[start] = lead;
     bytes.set(payload, end - payload.length);
-    bytes.fill(0, end, next);
+    for (let padding = end; padding < next; padding++) bytes[padding] = 0;
     view.setUint8(at, record.type);
     view.setUint8(at + 1, formatVersion);
     view.setUint16(at + 2, records.length - 1 - i, true);

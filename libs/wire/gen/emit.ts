@@ -54,7 +54,8 @@ class Emitter {
 
   imports(body: string): string {
     const lines: string[] = [];
-    if (body.includes("Init<")) lines.push('import type { Init } from "@keelson/base";');
+    if (body.includes("emptyBytes")) lines.push('import { emptyBytes, type Init } from "@keelson/base";');
+    else if (body.includes("Init<")) lines.push('import type { Init } from "@keelson/base";');
     if (body.includes("RpcMethod<")) lines.push('import type { RpcMethod } from "@keelson/ports";');
     if (body.includes("ByteReader")) lines.push('import { ByteReader } from "../byte-reader.ts";');
     if (body.includes("ByteWriter")) lines.push('import { ByteWriter } from "../byte-writer.ts";');
@@ -148,7 +149,7 @@ ${reads.join("\n")}
     if (isBigint(field)) return "0n";
     if (field.type === "bool") return "false";
     if (field.type === "string") return '""';
-    if (field.type === "bytes") return "new Uint8Array(0)";
+    if (field.type === "bytes") return "emptyBytes";
     return "0";
   }
 
@@ -236,7 +237,7 @@ ${reads.join("\n")}
   #readMap(field: protobuf.MapField, target: string): string {
     const fallback =
       field.resolvedType instanceof protobuf.Type
-        ? `${this.#nameOf(field.resolvedType)}.decode(new Uint8Array(0))`
+        ? `${this.#nameOf(field.resolvedType)}.decode(emptyBytes)`
         : this.#default(plain(field));
     return readCase(
       field,

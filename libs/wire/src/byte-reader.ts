@@ -21,6 +21,8 @@ export class WireError extends Error {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #at: number;
+  /** The upper 32 bits of the number read last, signed. */
+  #high = 0;
   readonly end: number;
   readonly depth: number;
 
@@ -44,27 +46,29 @@ export class ByteReader {
   }
 
   uint32(): number {
-    return this.#varintLow();
+    return this.int32() >>> 0;
   }
 
   int32(): number {
-    return this.#varintLow() | 0;
+    const first = this.#at < this.end ? this.#bytes[this.#at] : undefined;
+    if (first === undefined || first >= 0x80) return this.#varint64();
+    this.#at++;
+    return first;
   }
 
   bool(): boolean {
-    const [low, high] = this.#varint64();
-    return low !== 0 || high !== 0;
+    return this.#varint64() !== 0 || this.#high !== 0;
   }
 
   /** Signed 64-bit as a number; values beyond ±(2^53 - 1) saturate, which keeps every comparison with a real value right. */
   int64(): number {
-    const [low, high] = this.#varint64();
-    return saturate((high | 0) * two32 + low);
+    const low = this.#varint64() >>> 0;
+    return this.#high === 0 ? low : saturate(this.#high * two32 + low);
   }
 
   uint64(): number {
-    const [low, high] = this.#varint64();
-    return saturate(high * two32 + low);
+    const low = this.#varint64() >>> 0;
+    return this.#high === 0 ? low : saturate((this.#high >>> 0) * two32 + low);
   }
 
   bigint64(): bigint {
@@ -72,8 +76,8 @@ export class ByteReader {
   }
 
   biguint64(): bigint {
-    const [low, high] = this.#varint64();
-    return (BigInt(high) << 32n) | BigInt(low);
+    const low = this.#varint64() >>> 0;
+    return (BigInt(this.#high >>> 0) << 32n) | BigInt(low);
   }
 
   double(): number {
@@ -121,16 +125,8 @@ export class ByteReader {
     return at;
   }
 
-  #varintLow(): number {
-    const first = this.#bytes[this.#at];
-    if (first !== undefined && first < 0x80 && this.#at < this.end) {
-      this.#at++;
-      return first;
-    }
-    return this.#varint64()[0];
-  }
-
-  #varint64(): [number, number] {
+  /** Returns the lower 32 bits, signed, and leaves the others in `#high`. */
+  #varint64(): number {
     let low = 0;
     let high = 0;
     for (let shift = 0; shift < 70; shift += 7) {
@@ -143,7 +139,9 @@ export class ByteReader {
         low |= bits << 28;
         high |= bits >>> 4;
       } else high |= bits << (shift - 32);
-      if (byte < 0x80) return [low >>> 0, high >>> 0];
+      if (byte >= 0x80) continue;
+      this.#high = high;
+      return low;
     }
     throw new WireError("number longer than 10 bytes");
   }

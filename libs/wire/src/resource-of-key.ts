@@ -45,16 +45,32 @@ function validLength(length: number): boolean {
 }
 
 function segmentEnd(key: Uint8Array, start: number): number {
-  const end = key.indexOf(slash, start);
-  return end === -1 ? key.length : end;
+  let end = start;
+  while (end < key.length && key[end] !== slash) end++;
+  return end;
 }
 
 function hasDot(key: Uint8Array, start: number, end: number): boolean {
-  const at = key.indexOf(dot, start);
-  return at !== -1 && at < end;
+  for (let i = start; i < end; i++) if (key[i] === dot) return true;
+  return false;
 }
 
+/** Names made lately, by first letter and length: there are few, and a string that was seen before is found in a map at once. */
+const knownNames = Array.from({ length: 256 }, () => "");
+
 function segmentText(key: Uint8Array, start: number, end: number): string {
+  if (start === end) return "";
+  const place = (7 * (key[start] as number) + end - start) % knownNames.length;
+  const known = knownNames[place] as string;
+  let same = known.length === end - start;
+  for (let i = start; same && i < end; i++) same = key[i] === known.charCodeAt(i - start);
+  if (same) return known;
+  const name = escaped(key, start, end);
+  if (name.length === end - start) knownNames[place] = name;
+  return name;
+}
+
+function escaped(key: Uint8Array, start: number, end: number): string {
   let out = "";
   for (let i = start; i < end; i++) {
     const byte = key[i] as number;

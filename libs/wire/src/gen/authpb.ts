@@ -1,5 +1,5 @@
 // Generated from proto/ (package authpb) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 
@@ -75,8 +75,8 @@ export const Permission = {
   },
   read(r: ByteReader): Permission {
     let permType: number = 0;
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let rangeEnd: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let rangeEnd: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -143,8 +143,8 @@ export const User = {
     return w.finish();
   },
   read(r: ByteReader): User {
-    let name: Uint8Array = new Uint8Array(0);
-    let password: Uint8Array = new Uint8Array(0);
+    let name: Uint8Array = emptyBytes;
+    let password: Uint8Array = emptyBytes;
     let roles: string[] = [];
     let options: UserAddOptions | undefined = undefined;
     while (!r.done) {
@@ -207,7 +207,7 @@ export const Role = {
     return w.finish();
   },
   read(r: ByteReader): Role {
-    let name: Uint8Array = new Uint8Array(0);
+    let name: Uint8Array = emptyBytes;
     let keyPermission: Permission[] = [];
     while (!r.done) {
       const key = r.tag();

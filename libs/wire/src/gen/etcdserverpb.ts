@@ -1,5 +1,5 @@
 // Generated from proto/ (package etcdserverpb) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -166,8 +166,8 @@ export const RangeRequest = {
     return w.finish();
   },
   read(r: ByteReader): RangeRequest {
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let rangeEnd: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let rangeEnd: Uint8Array = emptyBytes;
     let limit: number = 0;
     let revision: number = 0;
     let sortOrder: number = 0;
@@ -409,8 +409,8 @@ export const PutRequest = {
     return w.finish();
   },
   read(r: ByteReader): PutRequest {
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let value: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let value: Uint8Array = emptyBytes;
     let lease: bigint = 0n;
     let prevKv: boolean = false;
     let ignoreValue: boolean = false;
@@ -538,8 +538,8 @@ export const DeleteRangeRequest = {
     return w.finish();
   },
   read(r: ByteReader): DeleteRangeRequest {
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let rangeEnd: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let rangeEnd: Uint8Array = emptyBytes;
     let prevKv: boolean = false;
     while (!r.done) {
       const key = r.tag();
@@ -911,13 +911,13 @@ export const Compare = {
   read(r: ByteReader): Compare {
     let result: number = 0;
     let target: number = 0;
-    let keyValue: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
     let version: number | undefined = undefined;
     let createRevision: number | undefined = undefined;
     let modRevision: number | undefined = undefined;
     let value: Uint8Array | undefined = undefined;
     let lease: bigint | undefined = undefined;
-    let rangeEnd: Uint8Array = new Uint8Array(0);
+    let rangeEnd: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1363,8 +1363,8 @@ export const WatchCreateRequest = {
     return w.finish();
   },
   read(r: ByteReader): WatchCreateRequest {
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let rangeEnd: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let rangeEnd: Uint8Array = emptyBytes;
     let startRevision: number = 0;
     let progressNotify: boolean = false;
     let filters: number[] = [];
@@ -3524,7 +3524,7 @@ export const SnapshotResponse = {
   read(r: ByteReader): SnapshotResponse {
     let header: ResponseHeader | undefined = undefined;
     let remainingBytes: number = 0;
-    let blob: Uint8Array = new Uint8Array(0);
+    let blob: Uint8Array = emptyBytes;
     let version: string = "";
     while (!r.done) {
       const key = r.tag();
@@ -5187,8 +5187,8 @@ export const AuthRoleRevokePermissionRequest = {
   },
   read(r: ByteReader): AuthRoleRevokePermissionRequest {
     let role: string = "";
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let rangeEnd: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let rangeEnd: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {

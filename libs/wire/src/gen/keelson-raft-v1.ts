@@ -1,5 +1,5 @@
 // Generated from proto/ (package keelson.raft.v1) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -572,7 +572,7 @@ export const RaftMessage = {
     let term: number = 0;
     let index: number = 0;
     let logTerm: number = 0;
-    let entries: Uint8Array = new Uint8Array(0);
+    let entries: Uint8Array = emptyBytes;
     let commit: number = 0;
     let flag: boolean = false;
     let hintIndex: number = 0;
@@ -761,7 +761,7 @@ export const Proposal = {
   read(r: ByteReader): Proposal {
     let sequence: number = 0;
     let membership: boolean = false;
-    let payload: Uint8Array = new Uint8Array(0);
+    let payload: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1441,7 +1441,7 @@ export const ImagePart = {
   },
   read(r: ByteReader): ImagePart {
     let head: ImageHead | undefined = undefined;
-    let chunk: Uint8Array = new Uint8Array(0);
+    let chunk: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {

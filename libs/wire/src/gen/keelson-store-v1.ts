@@ -1,5 +1,5 @@
 // Generated from proto/ (package keelson.store.v1) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -130,7 +130,7 @@ export const StoredRevision = {
   },
   read(r: ByteReader): StoredRevision {
     let revision: number = 0;
-    let cause: Uint8Array = new Uint8Array(0);
+    let cause: Uint8Array = emptyBytes;
     let events: Event[] = [];
     while (!r.done) {
       const key = r.tag();
@@ -312,7 +312,7 @@ export const Proposal = {
   },
   read(r: ByteReader): Proposal {
     let clusterTimeMs: number = 0;
-    let cause: Uint8Array = new Uint8Array(0);
+    let cause: Uint8Array = emptyBytes;
     let actor: Actor | undefined = undefined;
     let put: PutRequest | undefined = undefined;
     let deleteRange: DeleteRangeRequest | undefined = undefined;
@@ -994,7 +994,7 @@ export const AuthUser = {
   },
   read(r: ByteReader): AuthUser {
     let name: string = "";
-    let password: Uint8Array = new Uint8Array(0);
+    let password: Uint8Array = emptyBytes;
     let roles: string[] = [];
     let noPassword: boolean = false;
     while (!r.done) {
@@ -1104,8 +1104,8 @@ export const SettingRow = {
     return w.finish();
   },
   read(r: ByteReader): SettingRow {
-    let keyValue: Uint8Array = new Uint8Array(0);
-    let value: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
+    let value: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -1498,7 +1498,7 @@ export const DumpPart = {
   read(r: ByteReader): DumpPart {
     let head: DumpHead | undefined = undefined;
     let current: Uint8Array[] = [];
-    let events: Uint8Array = new Uint8Array(0);
+    let events: Uint8Array = emptyBytes;
     let end: DumpEnd | undefined = undefined;
     while (!r.done) {
       const key = r.tag();

@@ -1,5 +1,5 @@
 // Generated from proto/ (package mvccpb) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 
@@ -45,11 +45,11 @@ export const KeyValue = {
     return w.finish();
   },
   read(r: ByteReader): KeyValue {
-    let keyValue: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
     let createRevision: number = 0;
     let modRevision: number = 0;
     let version: number = 0;
-    let value: Uint8Array = new Uint8Array(0);
+    let value: Uint8Array = emptyBytes;
     let lease: bigint = 0n;
     while (!r.done) {
       const key = r.tag();

@@ -1,5 +1,5 @@
 // Generated from proto/ (package runtime.v1) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -5744,8 +5744,8 @@ export const ExecSyncResponse = {
     return w.finish();
   },
   read(r: ByteReader): ExecSyncResponse {
-    let stdout: Uint8Array = new Uint8Array(0);
-    let stderr: Uint8Array = new Uint8Array(0);
+    let stdout: Uint8Array = emptyBytes;
+    let stderr: Uint8Array = emptyBytes;
     let exitCode: number = 0;
     while (!r.done) {
       const key = r.tag();

@@ -1,5 +1,5 @@
 // Generated from proto/ (package v2) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -131,7 +131,7 @@ export const DecryptRequest = {
     return w.finish();
   },
   read(r: ByteReader): DecryptRequest {
-    let ciphertext: Uint8Array = new Uint8Array(0);
+    let ciphertext: Uint8Array = emptyBytes;
     let uid: string = "";
     let keyId: string = "";
     let annotations: Record<string, Uint8Array> = Object.create(null);
@@ -153,7 +153,7 @@ export const DecryptRequest = {
         case 34: {
           const entry = r.nested();
           let mapKey = "";
-          let mapValue: Uint8Array = new Uint8Array(0);
+          let mapValue: Uint8Array = emptyBytes;
           while (!entry.done) {
             const entryKey = entry.tag();
             if (entryKey === 10) mapKey = entry.string();
@@ -192,7 +192,7 @@ export const DecryptResponse = {
     return w.finish();
   },
   read(r: ByteReader): DecryptResponse {
-    let plaintext: Uint8Array = new Uint8Array(0);
+    let plaintext: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -234,7 +234,7 @@ export const EncryptRequest = {
     return w.finish();
   },
   read(r: ByteReader): EncryptRequest {
-    let plaintext: Uint8Array = new Uint8Array(0);
+    let plaintext: Uint8Array = emptyBytes;
     let uid: string = "";
     while (!r.done) {
       const key = r.tag();
@@ -293,7 +293,7 @@ export const EncryptResponse = {
     return w.finish();
   },
   read(r: ByteReader): EncryptResponse {
-    let ciphertext: Uint8Array = new Uint8Array(0);
+    let ciphertext: Uint8Array = emptyBytes;
     let keyId: string = "";
     let annotations: Record<string, Uint8Array> = Object.create(null);
     while (!r.done) {
@@ -310,7 +310,7 @@ export const EncryptResponse = {
         case 26: {
           const entry = r.nested();
           let mapKey = "";
-          let mapValue: Uint8Array = new Uint8Array(0);
+          let mapValue: Uint8Array = emptyBytes;
           while (!entry.done) {
             const entryKey = entry.tag();
             if (entryKey === 10) mapKey = entry.string();
@@ -376,9 +376,9 @@ export const EncryptedObject = {
     return w.finish();
   },
   read(r: ByteReader): EncryptedObject {
-    let encryptedData: Uint8Array = new Uint8Array(0);
+    let encryptedData: Uint8Array = emptyBytes;
     let keyId: string = "";
-    let encryptedDekSource: Uint8Array = new Uint8Array(0);
+    let encryptedDekSource: Uint8Array = emptyBytes;
     let annotations: Record<string, Uint8Array> = Object.create(null);
     let encryptedDekSourceType: number = 0;
     while (!r.done) {
@@ -399,7 +399,7 @@ export const EncryptedObject = {
         case 34: {
           const entry = r.nested();
           let mapKey = "";
-          let mapValue: Uint8Array = new Uint8Array(0);
+          let mapValue: Uint8Array = emptyBytes;
           while (!entry.done) {
             const entryKey = entry.tag();
             if (entryKey === 10) mapKey = entry.string();

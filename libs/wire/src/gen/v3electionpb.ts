@@ -1,5 +1,5 @@
 // Generated from proto/ (package v3electionpb) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -33,9 +33,9 @@ export const CampaignRequest = {
     return w.finish();
   },
   read(r: ByteReader): CampaignRequest {
-    let name: Uint8Array = new Uint8Array(0);
+    let name: Uint8Array = emptyBytes;
     let lease: bigint = 0n;
-    let value: Uint8Array = new Uint8Array(0);
+    let value: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -95,8 +95,8 @@ export const LeaderKey = {
     return w.finish();
   },
   read(r: ByteReader): LeaderKey {
-    let name: Uint8Array = new Uint8Array(0);
-    let keyValue: Uint8Array = new Uint8Array(0);
+    let name: Uint8Array = emptyBytes;
+    let keyValue: Uint8Array = emptyBytes;
     let rev: number = 0;
     let lease: bigint = 0n;
     while (!r.done) {
@@ -204,7 +204,7 @@ export const LeaderRequest = {
     return w.finish();
   },
   read(r: ByteReader): LeaderRequest {
-    let name: Uint8Array = new Uint8Array(0);
+    let name: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -309,7 +309,7 @@ export const ProclaimRequest = {
   },
   read(r: ByteReader): ProclaimRequest {
     let leader: LeaderKey | undefined = undefined;
-    let value: Uint8Array = new Uint8Array(0);
+    let value: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {

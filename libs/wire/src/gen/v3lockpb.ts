@@ -1,5 +1,5 @@
 // Generated from proto/ (package v3lockpb) by libs/wire/gen. Do not edit; change the .proto and run `npm run gen`.
-import type { Init } from "@keelson/base";
+import { emptyBytes, type Init } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
@@ -27,7 +27,7 @@ export const LockRequest = {
     return w.finish();
   },
   read(r: ByteReader): LockRequest {
-    let name: Uint8Array = new Uint8Array(0);
+    let name: Uint8Array = emptyBytes;
     let lease: bigint = 0n;
     while (!r.done) {
       const key = r.tag();
@@ -80,7 +80,7 @@ export const LockResponse = {
   },
   read(r: ByteReader): LockResponse {
     let header: ResponseHeader | undefined = undefined;
-    let keyValue: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -121,7 +121,7 @@ export const UnlockRequest = {
     return w.finish();
   },
   read(r: ByteReader): UnlockRequest {
-    let keyValue: Uint8Array = new Uint8Array(0);
+    let keyValue: Uint8Array = emptyBytes;
     while (!r.done) {
       const key = r.tag();
       switch (key) {

@@ -42,7 +42,8 @@ export function kvService(node: StoreNode): RpcRegistration[] {
       const result = await traced(node, context, "store.put", (cause) =>
         node.proposeGrowth({ put: request, cause, actor: node.tokens.of(context) }),
       );
-      return PutResponse.encode({ ...messageOf("put", result), header: node.headers.at(result.revision) });
+      const { prevKv } = messageOf("put", result);
+      return PutResponse.encode({ header: node.headers.at(result.revision), prevKv });
     }),
     unary(KV.DeleteRange, async (request, context) => {
       refuse(checkDeleteRange(request));
@@ -68,7 +69,8 @@ export function kvService(node: StoreNode): RpcRegistration[] {
           ? node.proposeGrowth({ txn: request, cause, actor })
           : node.proposer.propose({ txn: request, cause, actor }),
       );
-      return TxnResponse.encode({ ...messageOf("txn", result), header: node.headers.at(result.revision) });
+      const { succeeded, responses } = messageOf("txn", result);
+      return TxnResponse.encode({ header: node.headers.at(result.revision), succeeded, responses });
     }),
     unary(KV.Compact, async (request) => {
       const result = await node.proposer.propose({ compaction: request });
@@ -119,9 +121,11 @@ async function inSpan<T>(
 
 /** Whether any branch puts: what only deletes is let through when space is short. */
 function txnGrows(txn: etcdserverpb.TxnRequest): boolean {
-  return [...txn.success, ...txn.failure].some(
-    (op) => op.requestPut !== undefined || (op.requestTxn !== undefined && txnGrows(op.requestTxn)),
-  );
+  return txn.success.some(grows) || txn.failure.some(grows);
+}
+
+function grows({ requestPut, requestTxn }: etcdserverpb.RequestOp): boolean {
+  return requestPut !== undefined || (requestTxn !== undefined && txnGrows(requestTxn));
 }
 
 type StreamEnds = {
