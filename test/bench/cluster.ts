@@ -16,6 +16,8 @@ const options = {
   nodes: { type: "string", default: "1000" },
   /** The control plane that `keelson up` makes by itself: three members, two API servers and so on. */
   full: { type: "boolean", default: false },
+  /** "own" or "kwok": only these nodes. */
+  only: { type: "string" },
   /** Further flags of `keelson up`, such as "--nats-servers=0". */
   up: { type: "string", default: "" },
   /** Directory for CPU profiles of every process. */
@@ -42,8 +44,11 @@ export async function cluster(args: readonly string[]): Promise<void> {
   print(
     `${pods} pods on ${nodes} nodes, ${cpus().length} cores, ${values.full ? "a redundant" : "a small"} control plane`,
   );
-  const own = await startLocalCluster([...flags, `--nodes=${nodes}`]);
-  await measure(own, pods).finally(own.remove);
+  if (values.only !== "kwok") {
+    const own = await startLocalCluster([...flags, `--nodes=${nodes}`]);
+    await measure(own, pods).finally(own.remove);
+  }
+  if (values.only === "own") return;
   if (!onPath("kwok")) return print("kwok is not on PATH: its nodes are left out");
   const empty = await startLocalCluster([...flags, "--nodes=0"]);
   try {
