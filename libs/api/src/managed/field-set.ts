@@ -1,6 +1,5 @@
 // Sets of field paths as a tree, in the notation of FieldsV1: `f:name` a field or map key, `k:{…}` an item of a keyed
 // list, `v:…` an item of a set, `.` the path itself. Trees are never changed; operations build new ones.
-import { emptyObject, isJsonObject } from "../object/json.ts";
 
 export type FieldSet = {
   /** The path that leads here is in the set. */
@@ -64,49 +63,6 @@ export function withoutElements(a: FieldSet, elements: readonly string[]): Field
 export function equalFields(a: FieldSet, b: FieldSet): boolean {
   if (a.self !== b.self || a.children.size !== b.children.size) return false;
   return [...a.children].every(([element, child]) => equalFields(child, b.children.get(element) ?? emptyFieldSet));
-}
-
-/** What was read or written: entries go from one version of an object to the next as they are. */
-const known = new WeakMap<object, FieldSet>();
-
-/** Reads FieldsV1; anything that is not one reads as empty. */
-export function readFieldsV1(json: unknown): FieldSet {
-  if (!isJsonObject(json)) return emptyFieldSet;
-  let set = known.get(json);
-  if (set === undefined) known.set(json, (set = parseFieldsV1(json)));
-  return set;
-}
-
-/** The same of an object that is gone after this. */
-export function parseFieldsV1(json: unknown): FieldSet {
-  if (!isJsonObject(json)) return emptyFieldSet;
-  const entries = Object.entries(json);
-  const children = entries
-    .filter(([element]) => element !== ".")
-    .map(([element, child]) => [element, childOf(child)] as const);
-  return { self: Object.hasOwn(json, "."), children: new Map(children) };
-}
-
-function childOf(json: unknown): FieldSet {
-  const set = parseFieldsV1(json);
-  return set.children.size === 0 ? ownedLeaf : set;
-}
-
-/** FieldsV1 that is to be kept. */
-export function writeFieldsV1(set: FieldSet): Record<string, unknown> {
-  const json = formatFieldsV1(set);
-  known.set(json, set);
-  return json;
-}
-
-/** FieldsV1 with elements in order. */
-export function formatFieldsV1(set: FieldSet): Record<string, unknown> {
-  const out = emptyObject();
-  if (set.self && set.children.size > 0) out["."] = emptyObject();
-  const elements = [...set.children.keys()];
-  if (elements.length > 1) elements.sort();
-  for (const element of elements) out[element] = formatFieldsV1(set.children.get(element) as FieldSet);
-  return out;
 }
 
 /** Every path of the set as people read it: `.spec.template.spec.containers[name="c"].image`. */

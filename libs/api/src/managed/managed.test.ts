@@ -6,7 +6,8 @@ import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import { pageOf } from "../pages/pages.ts";
 import { applyConfiguration } from "./apply.ts";
-import { formatFieldsV1, parseFieldsV1, pathsOfFields } from "./field-set.ts";
+import { pathsOfFields } from "./field-set.ts";
+import { readFieldsV1, writeFieldsV1 } from "./fields-v1.ts";
 import { managerOfUserAgent } from "./managers.ts";
 import { sameButForTimes, trackManagedFields } from "./track.ts";
 
@@ -54,7 +55,7 @@ const owners = (object: KubeObject): Record<string, string[]> =>
   Object.fromEntries(
     (object.metadata.managedFields ?? []).map((entry) => [
       `${entry.manager}/${entry.operation}`,
-      pathsOfFields(parseFieldsV1(entry.fieldsV1)),
+      pathsOfFields(readFieldsV1(entry.fieldsV1)),
     ]),
   );
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
@@ -278,6 +279,6 @@ describe("an apply", () => {
 
 it("FieldsV1 survives reading and writing", () => {
   const fields = { "f:a": { ".": {}, "f:b": {}, 'k:{"name":"x"}': { ".": {}, "f:c": {} } }, 'v:"s"': {} };
-  expect(plain(formatFieldsV1(parseFieldsV1(fields)))).toEqual(fields);
+  expect(plain(writeFieldsV1(readFieldsV1(fields)))).toEqual(fields);
   expect(managerOfUserAgent("kubectl/v1.32.4 (linux/amd64)")).toBe("kubectl");
 });

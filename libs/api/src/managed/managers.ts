@@ -1,17 +1,15 @@
 // metadata.managedFields: who owns which fields, one entry per manager, operation, version and subresource.
 import type { ManagedFieldsEntry } from "../gen/meta-v1.ts";
-import type { JsonObject } from "../object/json.ts";
 import {
   differenceFields,
   emptyFieldSet,
   fieldSet,
   type FieldSet,
   isEmptyFieldSet,
-  readFieldsV1,
   unionFields,
   withoutElements,
-  writeFieldsV1,
 } from "./field-set.ts";
+import { readFieldsV1, writeFieldsV1 } from "./fields-v1.ts";
 
 export type Manager = {
   readonly name: string;
@@ -58,7 +56,7 @@ function writeManager({ name, operation, apiVersion, subresource, time, fields, 
     apiVersion,
     ...(time === undefined ? {} : { time }),
     fieldsType: "FieldsV1",
-    fieldsV1: writeFieldsV1(fields) as JsonObject,
+    fieldsV1: writeFieldsV1(fields),
     ...(subresource === "" ? {} : { subresource }),
   };
 }
