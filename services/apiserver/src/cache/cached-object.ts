@@ -13,7 +13,7 @@ export class CachedObject {
   /** What led to this revision, as the store keeps it; undefined when the object came from a snapshot. */
   readonly #cause: Uint8Array | undefined;
   #object: KubeObject | undefined;
-  readonly #encoded = new Map<string, Uint8Array>();
+  #encoded: Map<string, Uint8Array> | undefined;
 
   /** `object`: what the value says, where that is known. */
   constructor(
@@ -52,11 +52,12 @@ export class CachedObject {
 
   /** Like `encoded`, but nothing that is made for it is kept: for who passes through very many objects. */
   passing(variant: string, encode: (object: KubeObject) => string): Uint8Array {
-    return this.#encoded.get(variant) ?? utf8(encode(this.#object ?? parseStored(this.value, this.revision)));
+    return this.#encoded?.get(variant) ?? utf8(encode(this.#object ?? parseStored(this.value, this.revision)));
   }
 
   /** Bytes made by `encode` for `variant`, made once. */
   encoded(variant: string, encode: (object: KubeObject) => string): Uint8Array {
+    this.#encoded ??= new Map();
     let bytes = this.#encoded.get(variant);
     if (bytes === undefined) {
       bytes = utf8(encode(this.object));

@@ -60,10 +60,8 @@ export class WatchCache {
     this.#snapshotRevision = revision;
     for (const entry of entries) {
       const collection = this.collection(resourceOfKey(entry.key));
-      collection.objects.set(
-        entry.key,
-        new CachedObject(entry.key.slice(), entry.value.slice(), entry.modRevision, entry.createRevision),
-      );
+      const key = entry.key.slice();
+      collection.objects.set(key, new CachedObject(key, entry.value.slice(), entry.modRevision, entry.createRevision));
     }
     this.#advance(revision);
     for (const collection of before.values()) for (const watcher of collection.watchers) watcher.wake();
