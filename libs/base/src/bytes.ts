@@ -8,8 +8,24 @@ const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
+/** Up to this a loop is faster than the encoder, and the engine keeps the bytes inside its heap. */
+const shortCharactersMax = 64;
+
 export function utf8(text: string): Uint8Array {
-  return encoder.encode(text);
+  if (text.length > shortCharactersMax) return encoder.encode(text);
+  const bytes = new Uint8Array(text.length);
+  return putShortAscii(bytes, 0, text) ? bytes : encoder.encode(text);
+}
+
+/** Writes a byte for each character. False, with some of them written, when the text is long or not ASCII. */
+export function putShortAscii(out: Uint8Array, at: number, text: string): boolean {
+  if (text.length > shortCharactersMax) return false;
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code > 0x7f) return false;
+    out[at + i] = code;
+  }
+  return true;
 }
 
 /** Decodes UTF-8; malformed sequences become U+FFFD. */

@@ -11,6 +11,7 @@ export {
   equalBytes,
   keyAfter,
   prefixEnd,
+  putShortAscii,
   startsWithBytes,
   strictText,
   text,

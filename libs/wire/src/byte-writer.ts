@@ -1,7 +1,7 @@
 // Protobuf wire format, writing side: one growing buffer, no intermediate objects. A nested message is written
 // in place; its length is known only afterwards, so one byte is kept free for it and the bytes are moved up in
 // the rarer case that it needs more. Called by generated codecs only.
-import { allocateBytes, assert, emptyBytes } from "@keelson/base";
+import { allocateBytes, assert, emptyBytes, putShortAscii } from "@keelson/base";
 
 const encoder = new TextEncoder();
 const two32 = 0x1_0000_0000;
@@ -12,6 +12,8 @@ const spareBytes = 4 * 1024;
 const spareBytesMax = 64 * 1024;
 /** Kept free behind a long value, for the fields that follow it. */
 const afterLongBytes = 1024;
+/** Text up to this length is encoded where it belongs, which needs room for three bytes a character. */
+const inPlaceCharactersMax = 4096;
 
 export class ByteWriter {
   #buffer: Uint8Array;
@@ -78,14 +80,13 @@ export class ByteWriter {
   }
 
   string(value: string): void {
-    if (value.length < 40) {
-      const start = this.open();
-      this.#reserve(value.length * 3);
-      this.#length += encoder.encodeInto(value, this.#buffer.subarray(this.#length)).written;
-      this.close(start);
-    } else {
-      this.bytes(encoder.encode(value));
-    }
+    if (value.length > inPlaceCharactersMax) return this.bytes(encoder.encode(value));
+    const start = this.open();
+    this.#reserve(value.length * 3);
+    this.#length += putShortAscii(this.#buffer, start, value)
+      ? value.length
+      : encoder.encodeInto(value, this.#buffer.subarray(start)).written;
+    this.close(start);
   }
 
   /** Starts a length-delimited value; give the result to `close`. */

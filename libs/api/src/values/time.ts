@@ -2,31 +2,36 @@
 // on milliseconds since the epoch; no clock is read here.
 
 const pattern = /^(\d{4})-(\d\d)-(\d\d)[Tt](\d\d):(\d\d):(\d\d)(?:[.,](\d{1,9})\d*)?([Zz]|[+-]\d\d:\d\d)$/;
+const secondsOf400Years = 146_097 * 86_400;
 
 /** Milliseconds and remaining nanoseconds of a time; `nanos` covers what lies below a second. */
 export type Instant = { readonly seconds: number; readonly nanos: number };
 
+/** The times of one object, and of those around it, are mostly the same. */
+const lastParsed: { text: string; instant: Instant | undefined } = { text: "", instant: undefined };
+
 /** Parses RFC 3339; undefined when the text or the date is not valid. */
 export function parseInstant(text: string): Instant | undefined {
+  if (text !== lastParsed.text) {
+    lastParsed.instant = instantOf(text);
+    lastParsed.text = text;
+  }
+  return lastParsed.instant;
+}
+
+function instantOf(text: string): Instant | undefined {
   const match = pattern.exec(text);
   if (match === null) return undefined;
-  const [year, month, day, hour, minute, second] = match.slice(1, 7).map(Number) as [
-    number,
-    number,
-    number,
-    number,
-    number,
-    number,
-  ];
+  const part = (group: number): number => Number(match[group]);
+  const [year, month, day, hour, minute, second] = [part(1), part(2), part(3), part(4), part(5), part(6)];
   if (month < 1 || month > 12 || day < 1 || day > daysIn(year, month) || hour > 23 || minute > 59 || second > 59)
     return undefined;
   const zone = match[8] as string;
   const offset =
     zone.length === 1 ? 0 : Number(`${zone.charAt(0)}1`) * (Number(zone.slice(1, 3)) * 60 + Number(zone.slice(4, 6)));
-  const date = new Date(0);
-  date.setUTCFullYear(year, month - 1, day);
-  date.setUTCHours(hour, minute, second);
-  return { seconds: date.getTime() / 1000 - offset * 60, nanos: Number((match[7] ?? "").padEnd(9, "0")) };
+  // Date.UTC takes the years before 100 for those of the last century; the calendar repeats itself after 400.
+  const seconds = Date.UTC(year + 400, month - 1, day, hour, minute - offset, second) / 1000 - secondsOf400Years;
+  return { seconds, nanos: match[7] === undefined ? 0 : Number(match[7].padEnd(9, "0")) };
 }
 
 function daysIn(year: number, month: number): number {
