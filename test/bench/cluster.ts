@@ -18,6 +18,8 @@ const options = {
   full: { type: "boolean", default: false },
   /** "own" or "kwok": only these nodes. */
   only: { type: "string" },
+  /** Then stop the cluster and start it again, with its pods. */
+  restart: { type: "boolean", default: false },
   /** Further flags of `keelson up`, such as "--nats-servers=0". */
   up: { type: "string", default: "" },
   /** Directory for CPU profiles of every process. */
@@ -26,7 +28,7 @@ const options = {
 
 const deployment = "/apis/apps/v1/namespaces/default/deployments/web";
 const lookMs = 200;
-const patienceMs = 540_000;
+const patienceMs = 1_800_000;
 /** Nodes and leases are made before the measurement; what follows them has ended by then. */
 const settleMs = 5_000;
 
@@ -46,7 +48,12 @@ export async function cluster(args: readonly string[]): Promise<void> {
   );
   if (values.only !== "kwok") {
     const own = await startLocalCluster([...flags, `--nodes=${nodes}`]);
-    await measure(own, pods).finally(own.remove);
+    try {
+      await measure(own, pods);
+      if (values.restart) await restart(own, pods);
+    } finally {
+      await own.remove();
+    }
   }
   if (values.only === "own") return;
   if (!onPath("kwok")) return print("kwok is not on PATH: its nodes are left out");
@@ -87,6 +94,26 @@ async function measure(
     `${(pods / seconds).toFixed(0)} pods/s: all ${pods} Running and ready ${seconds.toFixed(1)} s after kubectl scale`,
   );
   report(spent, requests, pods);
+}
+
+/** The cluster is back when it has made one more pod run. */
+async function restart(stopped: LocalCluster, pods: number): Promise<void> {
+  await stopped.down();
+  const startedMs = performance.now();
+  const elapsed = (): string => `${((performance.now() - startedMs) / 1000).toFixed(1)} s`;
+  const cluster = await startLocalCluster([], stopped.dataDir);
+  print(`\nstarted again with ${pods} pods: every process ready after ${elapsed()}`);
+  const servers = clientsOf(cluster);
+  await cluster.kubectl("scale", "deployment/web", `--replicas=${pods + 1}`);
+  await untilReady(servers[0] as ApiClient, pods + 1, startedMs);
+  print(`one more pod Running and ready after ${elapsed()}`);
+  const spent = processesOf(cluster, {}).map(({ name, pid }) => ({
+    name,
+    cpu: cpuSeconds(pid),
+    memoryMb: residentMb(pid),
+  }));
+  report(spent, await readRequests(servers), pods);
+  for (const server of servers) server.close();
 }
 
 async function untilReady(client: ApiClient, pods: number, startedMs: number): Promise<void> {
