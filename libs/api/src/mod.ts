@@ -132,7 +132,12 @@ export { parseJson } from "./decode/json-parser.ts";
 export { parseYaml } from "./decode/yaml-parser.ts";
 export { formatYaml } from "./decode/yaml-writer.ts";
 export type { ProtobufEnvelope, ProtobufResult } from "./protobuf/decode-protobuf.ts";
-export { encodeProtobuf, encodeProtobufObject } from "./protobuf/encode-protobuf.ts";
+export {
+  encodeProtobuf,
+  encodeProtobufEvent,
+  encodeProtobufObject,
+  hasProtobufForm,
+} from "./protobuf/encode-protobuf.ts";
 export { decodeStored, type Stored } from "./decode/decode-stored.ts";
 export { decodeProtobuf, openProtobuf, protobufMagic } from "./protobuf/decode-protobuf.ts";
 

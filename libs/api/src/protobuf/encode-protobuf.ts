@@ -1,130 +1,155 @@
-// JSON objects to Kubernetes protobuf, the inverse of decodeProtobuf over the same tables: for clients that send
-// protobuf, and as the other half of the round-trip proof. Fields are written in number order, like Go does.
-import { concatBytes, decodeBase64, parseDuration, utf8 } from "@keelson/base";
+// JSON objects to Kubernetes protobuf, the inverse of decodeProtobuf over the same tables. Fields are written in number order, like
+// Go does, all into one buffer. It never throws: anybody may have written an object into the store, and a list, map or message that
+// is something else there is written as an empty one.
+import { concatBytes, decodeBase64, emptyBytes, parseDuration } from "@keelson/base";
+import { isJsonObject } from "../object/json.ts";
 import { plainText } from "../values/plain-text.ts";
 import { parseInstant } from "../values/time.ts";
 import { protobufMagic } from "./decode-protobuf.ts";
-import { findMessage, type Message, type MessageField } from "./message-table.ts";
+import { findMessage, type MessageField } from "./message-table.ts";
 import { ProtoWriter } from "./proto-writer.ts";
 
+type Fields = Readonly<Record<string, unknown>>;
+
+const magic = Uint8Array.from(protobufMagic);
+
+/** Whether objects of the definition can be encoded. */
+export function hasProtobufForm(definition: string): boolean {
+  return findMessage(definition) !== undefined;
+}
+
 /** Wraps an object's message in the `k8s\0` envelope; undefined when the definition has no message table. */
-export function encodeProtobufObject(
-  definition: string,
-  object: Readonly<Record<string, unknown>>,
-): Uint8Array | undefined {
-  const raw = encodeProtobuf(definition, object);
-  if (raw === undefined) return undefined;
-  const meta = new ProtoWriter();
-  meta.text(1, plainText(object["apiVersion"]));
-  meta.text(2, plainText(object["kind"]));
-  const envelope = new ProtoWriter();
-  envelope.bytes(1, meta.finish());
-  envelope.bytes(2, raw);
-  envelope.text(3, "");
-  envelope.text(4, "");
-  return concatBytes([Uint8Array.from(protobufMagic), envelope.finish()]);
+export function encodeProtobufObject(definition: string, object: Fields): Uint8Array | undefined {
+  if (!hasProtobufForm(definition)) return undefined;
+  const writer = new ProtoWriter();
+  const typeMeta = writer.open(1);
+  writer.text(1, plainText(object["apiVersion"]));
+  writer.text(2, plainText(object["kind"]));
+  writer.close(typeMeta);
+  const raw = writer.open(2);
+  writeMessage(writer, definition, object);
+  writer.close(raw);
+  writer.text(3, "");
+  writer.text(4, "");
+  return concatBytes([magic, writer.finish()]);
+}
+
+/** One frame of a watch: four bytes of length, then a `meta.v1.WatchEvent` around an object in its envelope. */
+export function encodeProtobufEvent(type: string, object: Uint8Array): Uint8Array {
+  const writer = new ProtoWriter();
+  writer.text(1, type);
+  const extension = writer.open(2);
+  writer.bytes(1, object);
+  writer.close(extension);
+  const event = writer.finish();
+  const { length } = event;
+  return concatBytes([Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length), event]);
 }
 
 /** The bytes of one message; undefined when the definition has no message table. */
-export function encodeProtobuf(definition: string, value: Readonly<Record<string, unknown>>): Uint8Array | undefined {
-  const message = findMessage(definition);
-  return message === undefined ? undefined : writeMessage(message, value);
-}
-
-function writeMessage(message: Message, value: Readonly<Record<string, unknown>>): Uint8Array {
+export function encodeProtobuf(definition: string, value: Fields): Uint8Array | undefined {
+  if (!hasProtobufForm(definition)) return undefined;
   const writer = new ProtoWriter();
-  for (const field of message.fields) writeField(writer, field, value);
+  writeMessage(writer, definition, value);
   return writer.finish();
 }
 
-function writeField(writer: ProtoWriter, field: MessageField, parent: Readonly<Record<string, unknown>>): void {
-  if (field.inline) {
-    const inner = findMessage(field.type);
-    if (inner !== undefined) writer.bytes(field.number, writeMessage(inner, parent));
-    return;
+function writeMessage(writer: ProtoWriter, type: string, value: unknown): void {
+  if (!isJsonObject(value)) return;
+  for (const field of findMessage(type)?.fields ?? []) {
+    const inner = field.inline ? value : value[field.json];
+    if (inner !== undefined && inner !== null) writeField(writer, field, inner);
   }
-  const value = parent[field.json];
-  if (value === undefined || value === null) return;
-  if (field.map) {
-    for (const [key, item] of Object.entries(value as object)) {
-      const entry = new ProtoWriter();
-      entry.text(1, key);
-      writeValue(entry, 2, field.type, item);
-      writer.bytes(field.number, entry.finish());
+}
+
+function writeField(writer: ProtoWriter, { number, type, map, repeated }: MessageField, value: unknown): void {
+  if (repeated) for (const item of itemsOf(value)) writeValue(writer, number, type, item);
+  else if (!map) writeValue(writer, number, type, value);
+  else if (isJsonObject(value)) {
+    for (const key in value) {
+      const entry = writer.open(number);
+      writer.text(1, key);
+      writeValue(writer, 2, type, value[key]);
+      writer.close(entry);
     }
-  } else if (field.repeated) for (const item of value as unknown[]) writeValue(writer, field.number, field.type, item);
-  else writeValue(writer, field.number, field.type, value);
+  }
 }
 
 function writeValue(writer: ProtoWriter, number: number, type: string, value: unknown): void {
   switch (type) {
     case "string":
-      return writer.text(number, String(value));
+      return writer.text(number, plainText(value));
     case "bytes":
-      return writer.bytes(number, bytesOf(String(value)));
+      return writer.bytes(number, bytesOf(plainText(value)));
     case "bool":
       return writer.int(number, value === true ? 1 : 0);
     case "double":
-      return writer.double(number, Number(value));
+      return writer.double(number, numberOf(value));
     case "int32":
     case "int64":
     case "uint32":
     case "uint64":
-      return writer.int(number, Number(value));
-    default:
-      return writer.bytes(number, writeNamed(type, value));
+      return writer.int(number, Math.trunc(numberOf(value)));
+    default: {
+      const message = writer.open(number);
+      writeNamed(writer, type, value);
+      writer.close(message);
+    }
   }
 }
 
-function writeNamed(type: string, value: unknown): Uint8Array {
-  const writer = new ProtoWriter();
+function writeNamed(writer: ProtoWriter, type: string, value: unknown): void {
   switch (type) {
     case "resource.Quantity":
-      writer.text(1, String(value));
-      return writer.finish();
+      return writer.text(1, plainText(value ?? 0));
     case "intstr.IntOrString":
       writer.int(1, typeof value === "string" ? 1 : 0);
-      writer.int(2, typeof value === "number" ? value : 0);
-      writer.text(3, typeof value === "string" ? value : "");
-      return writer.finish();
+      writer.int(2, typeof value === "number" ? Math.trunc(numberOf(value)) : 0);
+      return writer.text(3, typeof value === "string" ? value : "");
     case "meta.v1.Time":
     case "meta.v1.MicroTime": {
-      const instant = parseInstant(String(value)) ?? { seconds: 0, nanos: 0 };
+      const instant = parseInstant(plainText(value)) ?? { seconds: 0, nanos: 0 };
       writer.int(1, instant.seconds);
-      writer.int(2, type === "meta.v1.Time" ? 0 : instant.nanos);
-      return writer.finish();
+      return writer.int(2, type === "meta.v1.Time" ? 0 : instant.nanos);
     }
     case "meta.v1.Duration":
-      writer.int(1, (parseDuration(String(value)) ?? 0) * 1e6);
-      return writer.finish();
+      return writer.int(1, Math.round(numberOf((parseDuration(plainText(value)) ?? 0) * 1e6)));
     case "meta.v1.FieldsV1":
     case "runtime.RawExtension":
     case "apiextensions.v1.JSON":
-      writer.bytes(1, utf8(JSON.stringify(value)));
-      return writer.finish();
+      return writer.text(1, JSON.stringify(value));
     case "authentication.v1.AttestationValue":
     case "authentication.v1.ExtraValue":
     case "authorization.v1.ExtraValue":
     case "certificates.v1.ExtraValue":
     case "meta.v1.Verbs":
-      for (const item of value as unknown[]) writer.text(1, String(item));
-      return writer.finish();
+      for (const item of itemsOf(value)) writer.text(1, plainText(item));
+      return;
     case "apiextensions.v1.JSONSchemaPropsOrBool":
-      return writeFields(type, typeof value === "boolean" ? { allows: value } : { allows: true, schema: value });
+      return writeMessage(
+        writer,
+        type,
+        typeof value === "boolean" ? { allows: value } : { allows: true, schema: value },
+      );
     case "apiextensions.v1.JSONSchemaPropsOrArray":
-      return writeFields(type, Array.isArray(value) ? { jSONSchemas: value } : { schema: value });
+      return writeMessage(writer, type, Array.isArray(value) ? { jSONSchemas: value } : { schema: value });
     case "apiextensions.v1.JSONSchemaPropsOrStringArray":
-      return writeFields(type, Array.isArray(value) ? { property: value } : { schema: value });
+      return writeMessage(writer, type, Array.isArray(value) ? { property: value } : { schema: value });
     default:
-      return writeFields(type, value as Readonly<Record<string, unknown>>);
+      return writeMessage(writer, type, value);
   }
 }
 
-function writeFields(type: string, value: Readonly<Record<string, unknown>>): Uint8Array {
-  return encodeProtobuf(type, value) ?? new Uint8Array(0);
+function itemsOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function numberOf(value: unknown): number {
+  const number = typeof value === "object" ? 0 : Number(value);
+  return Number.isFinite(number) ? number : 0;
 }
 
 function bytesOf(base64: string): Uint8Array {
   const decoded = decodeBase64(base64);
-  return decoded.ok ? decoded.bytes : new Uint8Array(0);
+  return decoded.ok ? decoded.bytes : emptyBytes;
 }

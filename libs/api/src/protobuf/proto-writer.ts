@@ -1,6 +1,9 @@
 // Fields of a message that no generated codec knows, by number.
 import { ByteWriter } from "@keelson/wire";
 
+/** As a number it is rounded up, and would come out negative. */
+const int64Max = 2n ** 63n - 1n;
+
 /** Writes tagged fields in call order. */
 export class ProtoWriter {
   readonly #out = new ByteWriter();
@@ -12,7 +15,7 @@ export class ProtoWriter {
   int(number: number, value: number): void {
     this.#out.uint32(number * 8);
     if (Number.isSafeInteger(value)) this.#out.int64(value);
-    else this.#out.bigint64(BigInt(value));
+    else this.#out.bigint64(value >= 2 ** 63 ? int64Max : BigInt(value));
   }
 
   double(number: number, value: number): void {
@@ -23,6 +26,16 @@ export class ProtoWriter {
   text(number: number, value: string): void {
     this.#out.uint32(number * 8 + 2);
     this.#out.string(value);
+  }
+
+  /** Begins a message inside this one; give the result to `close` when its fields are written. */
+  open(number: number): number {
+    this.#out.uint32(number * 8 + 2);
+    return this.#out.open();
+  }
+
+  close(opened: number): void {
+    this.#out.close(opened);
   }
 
   bytes(number: number, value: Uint8Array): void {

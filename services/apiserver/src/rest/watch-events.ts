@@ -10,9 +10,10 @@ import { atVersion, partialMetadata, variantOf, wholeBytes } from "./forms.ts";
 import { tableAnswer } from "./list.ts";
 
 export type EventWriter = {
+  readonly contentType: string;
   /** False when the client's connection is full and the caller should wait. */
   event(type: ChangeType, object: CachedObject): boolean;
-  bookmark(object: unknown): void;
+  bookmark(object: object): void;
   error(status: FailureStatus): void;
 };
 
@@ -34,6 +35,7 @@ export function createEventWriter(
   const traces = request.headers["keelson-watch-trace"] === "true" && shape.kind === "object";
   const line = (value: object): void => void response.write(utf8(`${JSON.stringify(value)}\n`));
   const rest = {
+    contentType: "application/json",
     bookmark: (object: unknown) => line({ type: "BOOKMARK", object }),
     error: (status: FailureStatus) => line({ type: "ERROR", object: status }),
   };

@@ -1,4 +1,4 @@
-// WATCH: where it begins, and what the client gets before changes come (watch-follow.ts): newline-separated events until
+// WATCH: where it begins, and what the client gets before changes come (watch-follow.ts): events until
 // it leaves, the time is up or the server drains. Headers go out at once; a slow client slows only its own loop.
 import { utf8 } from "@keelson/base";
 import {
@@ -24,6 +24,7 @@ import { type ObjectSelector, selectorOf } from "./selectors.ts";
 import { replayFromStore } from "./watch-replay.ts";
 import { createEventWriter, type EventWriter } from "./watch-events.ts";
 import { follow } from "./watch-follow.ts";
+import { createProtobufWriter } from "./watch-protobuf.ts";
 
 export async function watch(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
   const parsed = parseListOptions(context.query, true);
@@ -72,7 +73,8 @@ class WatchSession {
     this.#shape = shape;
     // Nobody looks into an object for whom every one will do.
     this.#matches = selective ? (cached) => matches(cached.object) : () => true;
-    this.#writer = createEventWriter(server, context, kind, shape);
+    const binary = shape.kind === "object" ? createProtobufWriter(server.watches.frames, context, kind) : undefined;
+    this.#writer = binary ?? createEventWriter(server, context, kind, shape);
     this.#prefix = utf8(storagePrefix(kind, context.info.namespace));
     this.#collection = collectionOf(server, kind);
   }
@@ -201,7 +203,7 @@ class WatchSession {
     this.#headSent = true;
     this.#context.response.head(
       200,
-      { ...commonHeaders(this.#context), "content-type": "application/json" },
+      { ...commonHeaders(this.#context), "content-type": this.#writer.contentType },
       { flush: true },
     );
   }

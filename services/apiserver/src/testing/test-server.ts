@@ -25,6 +25,8 @@ import { createMemoryStore, type MemoryStore } from "./memory-store.ts";
 export type TestAnswer = {
   readonly code: number;
   readonly headers: HttpHeaders;
+  /** What a watch has written so far, piece by piece. */
+  readonly writes: readonly Uint8Array[];
   /** The body so far. */
   text(): string;
   json(): Record<string, unknown>;
@@ -140,6 +142,7 @@ function send(handler: ReturnType<typeof createHandler>, asked: TestRequest): Pr
 
 function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & { readonly response: HttpResponse } {
   let body = "";
+  const writes: Uint8Array[] = [];
   let head = { code: 0, headers: {} as HttpHeaders };
   let ended = false;
   let closed = false;
@@ -166,6 +169,7 @@ function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & 
       if (options?.flush === true) headSent();
     },
     write: (bytes) => {
+      writes.push(bytes);
       body += text(bytes);
       return true;
     },
@@ -191,6 +195,7 @@ function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & 
     get ended() {
       return ended;
     },
+    writes,
     text: () => body,
     json: () => JSON.parse(body) as Record<string, unknown>,
     events: () =>

@@ -1,0 +1,63 @@
+// Proves that a watch in protobuf tells what one in JSON does, and that everybody else still gets JSON.
+import { decodeStored } from "@keelson/api";
+import { text } from "@keelson/base";
+import { createVirtualClock } from "@keelson/sim";
+import { ByteReader } from "@keelson/wire";
+import { beforeEach, expect, it } from "vitest";
+import { createTestServer, type TestAnswer, type TestServer } from "../testing/test-server.ts";
+
+const pods = "/api/v1/namespaces/default/pods";
+const protobuf = "application/vnd.kubernetes.protobuf";
+const headers = { accept: `${protobuf},application/json` };
+let test: TestServer;
+beforeEach(async () => {
+  test = await createTestServer(createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve))));
+});
+
+function eventsOf(watch: TestAnswer): unknown[] {
+  return watch.writes.map((frame) => {
+    expect(new DataView(frame.buffer, frame.byteOffset).getUint32(0)).toBe(frame.length - 4);
+    const event = new ByteReader(frame, 4);
+    expect(event.tag()).toBe(0x0a);
+    const type = text(event.bytes());
+    expect(event.tag()).toBe(0x12);
+    const extension = event.nested();
+    expect(extension.tag()).toBe(0x0a);
+    const decoded = decodeStored(extension.bytes());
+    return { type, object: decoded.ok ? (JSON.parse(JSON.stringify(decoded.object)) as unknown) : decoded.message };
+  });
+}
+
+it("has the same events as a watch in JSON", async () => {
+  const path = `${pods}?watch=true`;
+  const [binary, json] = [await test.send({ path, headers }), await test.send({ path })];
+  const containers = [{ name: "web", image: "web", resources: { requests: { cpu: "250m" } }, args: ["größer", ""] }];
+  await test.send({
+    method: "POST",
+    path: "/api/v1/namespaces/default/serviceaccounts",
+    body: { metadata: { name: "default" } },
+  });
+  await test.send({ method: "POST", path: pods, body: { metadata: { name: "a" }, spec: { containers } } });
+  const merge = { "content-type": "application/merge-patch+json" };
+  await test.send({ method: "PATCH", path: `${pods}/a`, headers: merge, body: { metadata: { labels: { a: "" } } } });
+  await test.send({ method: "DELETE", path: `${pods}/a` });
+  await expect.poll(() => json.events().at(-1)?.type).toBe("DELETED");
+  expect(binary.headers["content-type"]).toBe(`${protobuf};stream=watch`);
+  expect(eventsOf(binary)).toEqual(json.events());
+});
+
+it("ends its initial events with a bookmark", async () => {
+  const query = "watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan";
+  const watch = await test.send({ path: `${pods}?${query}`, headers });
+  const metadata = { annotations: { "k8s.io/initial-events-end": "true" } };
+  await expect.poll(() => eventsOf(watch)).toMatchObject([{ type: "BOOKMARK", object: { kind: "Pod", metadata } }]);
+});
+
+it.each([
+  `application/json,${protobuf}`,
+  `${protobuf};q=0,application/json`,
+  `${protobuf};as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json`,
+])("is not what %s gets", async (accept) => {
+  const watch = await test.send({ path: `${pods}?watch=true`, headers: { accept } });
+  expect(watch.headers["content-type"]).toBe("application/json");
+});
