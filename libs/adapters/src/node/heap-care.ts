@@ -1,32 +1,39 @@
 // Looks at the heap of this process now and then, and tells the engine what heap-policy.ts makes of it.
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { type HeapLook, heapLookMs, HeapPolicy } from "./heap-policy.ts";
+import { type HeapLook, busyLookMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
 
-/** Four times what is alive is the most that the engine would choose by itself. */
-const roomyFlags = ["--heap-growing-percent=300", "--no-memory-reducer-favors-memory"];
-const defaultFlags = ["--heap-growing-percent=0", "--memory-reducer-favors-memory"];
+const buffersApart = "--no-external-memory-accounted-in-global-limit";
+const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
+  // Four times what is alive is the most that the engine would choose by itself.
+  small: ["--heap-growing-percent=300", "--no-memory-reducer-favors-memory", buffersApart],
+  medium: ["--heap-growing-percent=0", "--memory-reducer-favors-memory", buffersApart],
+  large: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", "--external-memory-accounted-in-global-limit"],
+};
 
 /** For as long as the process lives. To be called after its start: other flags make compiled modules on disk useless. */
 export function careForHeap(): void {
   const policy = new HeapPolicy();
   let before = process.cpuUsage();
-  let hasRoom = true;
-  setRoom(hasRoom);
-  setInterval(() => {
+  let told: HeapSize = "small";
+  tell(told);
+  const lookAfter = (passedMs: number): void => void setTimeout(look, passedMs, passedMs).unref();
+  const look = (passedMs: number): void => {
     const { system, user } = process.cpuUsage(before);
-    const { room, giveBack } = policy.look({ ...sizes(), busyMs: (user + system) / 1_000 });
-    if (room !== hasRoom) setRoom((hasRoom = room));
+    const { size, giveBack, nextMs } = policy.look({ ...sizes(), passedMs, busyMs: (user + system) / 1_000 });
+    if (size !== told) tell((told = size));
     if (giveBack) collect();
     before = process.cpuUsage();
-  }, heapLookMs).unref();
+    lookAfter(nextMs);
+  };
+  lookAfter(busyLookMs);
 }
 
-function setRoom(room: boolean): void {
-  for (const flag of room ? roomyFlags : defaultFlags) setFlagsFromString(flag);
+function tell(size: HeapSize): void {
+  for (const flag of flagsOf[size]) setFlagsFromString(flag);
 }
 
-function sizes(): Omit<HeapLook, "busyMs"> {
+function sizes(): Pick<HeapLook, "oldBytes" | "heldBytes"> {
   const heap = getHeapStatistics();
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
   return {

@@ -3,7 +3,12 @@ import { expect, test } from "vitest";
 import { type HeapLook, HeapPolicy } from "./heap-policy.ts";
 
 const mb = 1024 * 1024;
-const rest = (held: number, old = 20): HeapLook => ({ busyMs: 50, oldBytes: old * mb, heldBytes: held * mb });
+const rest = (held: number, old = 20): HeapLook => ({
+  passedMs: 10_000,
+  busyMs: 50,
+  oldBytes: old * mb,
+  heldBytes: held * mb,
+});
 const work = (held: number): HeapLook => ({ ...rest(held), busyMs: 4_000 });
 const times = (count: number, look: HeapLook): HeapLook[] => Array.from({ length: count }, () => look);
 
@@ -22,8 +27,9 @@ test("a pause between two bursts is no rest, a minute is, and what stays then is
   expect(givenBack([rest(60), rest(25), ...bursts, ...times(50, rest(200))])).toEqual([0, 14]);
 });
 
-test("a large heap is left to the engine", () => {
-  expect(new HeapPolicy().look(rest(400, 300))).toEqual({ room: false, giveBack: false });
+test("a heap that is not small is collected by the engine alone", () => {
+  expect(new HeapPolicy().look(rest(400, 100))).toMatchObject({ size: "medium", giveBack: false });
+  expect(new HeapPolicy().look(rest(400, 300))).toMatchObject({ size: "large", giveBack: false });
 });
 
 test("garbage that gathers in a week at rest stays within bounds", () => {
