@@ -69,7 +69,7 @@ export const generateNameAttemptsMax = 8;
 export const listObjectsAtOnce = 1_000;
 export const listPieceBytes = 256 * 1024;
 /** Objects that a selector looks at before others have their turn. */
-export const selectedPerTurn = 500;
+export const selectedPerTurn = 1_000;
 /** Keys per page when a list is read from the store. */
 export const storePageKeys = 1_000;
 /** Between two searches for reserved addresses that nobody holds. */

@@ -96,6 +96,23 @@ it("a selector finds its objects in a long list", async () => {
   expect((await sent).json()["items"]).toHaveLength(count / 2);
 });
 
+it.each([100, 2_000])(
+  "a page of %i with a selector is of one moment, whatever changes while it is read",
+  async (limit) => {
+    fill();
+    const sent = test.send({
+      path: `${pods}?labelSelector=odd%3D1&resourceVersion=1&resourceVersionMatch=NotOlderThan&limit=${limit}`,
+    });
+    await new Promise((resolve) => setImmediate(resolve)); // it is done, or waits for its next turn
+    const name = `p${String(2 * limit - 1).padStart(6, "0")}`;
+    test.server.cache.collection("pods").remove(utf8(`/registry/pods/default/${name}`), 1_001, 0);
+    await clock.advance(100);
+    const items = (await sent).json()["items"] as readonly object[];
+    expect(items).toHaveLength(limit);
+    expect(items.at(-1)).toMatchObject({ metadata: { name } });
+  },
+);
+
 it("pages outlive a compaction: the client is told how to go on", async () => {
   for (const name of ["a", "b", "c"]) await test.send({ method: "POST", path: maps, body: { metadata: { name } } });
   type List = {

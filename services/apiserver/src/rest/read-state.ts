@@ -107,36 +107,26 @@ export async function readNextPage(
 
 /**
  * Objects never change, so those that are there at this moment are the page's. A selector has to read them: on a long list
- * others have their turn in between.
+ * others have their turn in between, and only then is the rest of it noted first.
  */
 async function pageFromCache(server: ApiServer, request: PageRequest, revision: number): Promise<Page> {
   const { objects } = collectionOf(server, request.kind);
   const prefix = storagePrefix(request.kind, request.namespace);
   const { end } = prefixRange(prefix);
   const start = utf8(prefix + request.start);
-  if (request.limit > 0 && request.selective === false) {
-    const found: CachedObject[] = [];
-    for (const [key, object] of objects.range(start, end)) {
-      if (found.length === request.limit)
-        return {
-          revision,
-          objects: found,
-          next: nextStart(prefix, found),
-          remaining: objects.rank(end) - objects.rank(key),
-        };
-      found.push(object);
-    }
-    return { revision, objects: found, next: undefined, remaining: 0 };
-  }
-  const all = [...objects.range(start, end)].map(([, object]) => object);
-  if (request.selective === false) return { revision, objects: all, next: undefined, remaining: 0 };
   const found: CachedObject[] = [];
-  for (const [index, object] of all.entries()) {
+  let remaining = objects.rank(end) - objects.rank(start);
+  let entries: IterableIterator<readonly [Uint8Array, CachedObject]> = objects.range(start, end);
+  for (let read = 0; ; read++, remaining--) {
+    const entry = entries.next();
+    if (entry.done === true) break;
     if (request.limit > 0 && found.length === request.limit)
-      return { revision, objects: found, next: nextStart(prefix, found), remaining: all.length - index };
-    if (request.matches(object)) found.push(object);
-    if (index % selectedPerTurn === selectedPerTurn - 1)
-      await new Promise<void>((resolve) => server.world.clock.soon(resolve));
+      return { revision, objects: found, next: nextStart(prefix, found), remaining };
+    const [, object] = entry.value;
+    if (request.selective === false || request.matches(object)) found.push(object);
+    if (request.selective === false || read === 0 || read % selectedPerTurn !== 0) continue;
+    if (read === selectedPerTurn) entries = [...entries].values();
+    await new Promise<void>((resolve) => server.world.clock.soon(resolve));
   }
   return { revision, objects: found, next: undefined, remaining: 0 };
 }
