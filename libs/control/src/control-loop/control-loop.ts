@@ -29,6 +29,7 @@ import {
   retryMaxMs,
 } from "./limits.ts";
 import { OpenNames } from "./open-names.ts";
+import { Pacing } from "./pacing.ts";
 import { Expectations } from "./settle.ts";
 import { untilStopped } from "@keelson/process";
 import { type KeyCause, type QueueItem, WorkQueue } from "./work-queue.ts";
@@ -75,6 +76,7 @@ class ControlLoop {
   readonly #prng: Prng;
   readonly #executor: Executor;
   readonly #expectations: Expectations;
+  readonly #pacing = new Pacing();
   readonly #openNames: OpenNames;
   readonly #failures = new Map<ObjectKey, PlanFailure>();
   readonly #memories = new Map<ObjectKey, unknown>();
@@ -130,9 +132,19 @@ class ControlLoop {
       } catch (error) {
         this.#survive(item.key, error);
       } finally {
-        this.#queue.done(item.key);
+        this.#release(scope, item.key);
       }
     }
+  }
+
+  /** Until then the queue gathers what comes for the key; no worker waits. */
+  #release(scope: Scope, key: ObjectKey): void {
+    const pauseMs = this.#pacing.pauseMs(key, this.#world.clock.monoMs());
+    if (pauseMs === 0 || scope.stopped) return this.#queue.done(key);
+    scope.run("pause", async () => {
+      await scope.sleep(pauseMs);
+      this.#queue.done(key);
+    });
   }
 
   /** One object that a controller stumbles over must not keep it from all others. */
@@ -150,7 +162,9 @@ class ControlLoop {
       return;
     }
     const nowMs = this.#world.clock.wallMs();
+    const beganMs = this.#world.clock.monoMs();
     const first = this.#plan(item);
+    this.#pacing.planned(key, { beganMs, endedMs: this.#world.clock.monoMs() });
     const isIdle = first.why === "" && first.steps.length === 0 && first.status === undefined;
     const viewRevision = isIdle && first.asks === undefined ? 0 : this.#world.informers.revision();
     const plan =

@@ -14,6 +14,12 @@ export const conflictMaxMs = 2_000;
 export const stepWritesMax = 32;
 /** Keys of one controller planned at the same time, unless its spec says otherwise. */
 export const concurrencyDefault = 8;
+/** A key whose plans take so long gets this share of the time for them, but no longer a pause than this. */
+export const slowPlanMs = 3;
+export const planShareMax = 0.05;
+export const planPauseMsMax = 1_000;
+/** Such keys that one controller remembers; the oldest is forgotten. */
+export const slowKeysMax = 1_000;
 /** Decisions kept for `why`. */
 export const decisionsMax = 5_000;
 /** Keys that need a newer view are gathered for so long before streams are asked for it. */
