@@ -16,6 +16,7 @@ import type {
   WriteOptions,
 } from "./contract.ts";
 import { callJson, type Exchange, openStream } from "./exchange.ts";
+import { dropOwners } from "./field-owners.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { listPageSize } from "./limits.ts";
 import { collectionPath, objectPath, withQuery } from "./paths.ts";
@@ -198,7 +199,8 @@ async function listAll<T extends ObjectLike>(
     const outcome = await callJson(exchange, { method: "GET", target, repeatable: true, options });
     if (!outcome.ok) return outcome;
     const page = outcome.object as RawList;
-    for (const item of page.items ?? []) items.push(withKind(type, item));
+    for (const item of page.items ?? [])
+      items.push(withKind(type, options.withoutOwners === true ? dropOwners(item) : item));
     // Every page is of the same revision; the first one that names it counts.
     if (revision === 0) revision = Number(page.metadata?.resourceVersion ?? 0);
     next = page.metadata?.continue;

@@ -54,6 +54,8 @@ export type ListOptions = CallOptions & {
   readonly fieldSelector?: string | undefined;
   /** Objects per page; all pages are fetched at one revision. Default 500. */
   readonly pageSize?: number | undefined;
+  /** Each page loses metadata.managedFields as it comes, so that those of all objects are never in memory together. */
+  readonly withoutOwners?: boolean | undefined;
   readonly resourceVersion?: string | undefined;
   readonly resourceVersionMatch?: "Exact" | "NotOlderThan" | undefined;
 };

@@ -17,6 +17,8 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
   type: ResourceType<T>;
   readonly options: InformerOptions<T>;
   readonly #store: ObjectStore<T>;
+  /** The store has another list after every change. */
+  readonly #presentOf = new WeakMap<readonly T[], readonly Change<T>[]>();
   readonly #handlers = new Set<(change: Change<T>) => void>();
   #waiting: { readonly check: () => boolean; readonly resolve: () => void }[] = [];
   /** How far the source of changes says this resource is complete. */
@@ -74,11 +76,7 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
   }
 
   onChange(handler: (change: Change<T>) => void): () => void {
-    const present = this.#store.list().map((object): Change<T> => {
-      const revision = Number(object.metadata?.resourceVersion ?? 0);
-      return { kind: "added", key: keyOf(object), object, previous: undefined, revision };
-    });
-    for (const change of present.toSorted((a, b) => a.revision - b.revision)) handler(change);
+    for (const change of this.#present()) handler(change);
     this.#handlers.add(handler);
     return () => void this.#handlers.delete(handler);
   }
@@ -125,6 +123,22 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
 
   progress(revision: number): void {
     if (this.#synced && revision > this.#revision) this.#advance(revision);
+  }
+
+  /** Every object as added, oldest first. Controllers start together, and each of them asks. */
+  #present(): readonly Change<T>[] {
+    const objects = this.#store.list();
+    let changes = this.#presentOf.get(objects);
+    if (changes === undefined) {
+      changes = objects
+        .map((object): Change<T> => {
+          const revision = Number(object.metadata?.resourceVersion ?? 0);
+          return { kind: "added", key: keyOf(object), object, previous: undefined, revision };
+        })
+        .sort((a, b) => a.revision - b.revision);
+      this.#presentOf.set(objects, changes);
+    }
+    return changes;
   }
 
   #kept(object: T): T {

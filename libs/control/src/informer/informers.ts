@@ -216,6 +216,7 @@ class SharedInformers implements Informers {
           namespace,
           labelSelector,
           fieldSelector,
+          withoutOwners: true,
           timeoutMs: listTimeoutMs,
         });
         if (outcome.ok) {
