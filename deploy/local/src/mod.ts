@@ -67,7 +67,7 @@ export { renderKubeconfig } from "./kubeconfig.ts";
 export { containerdConfig } from "./machines/containerd-config.ts";
 export { cniFolder, nodePrograms, whyNoContainers } from "./machines/containers-possible.ts";
 export { mayProtectFromOom } from "./machines/oom-score.ts";
-export { natsConfig } from "./nats/config.ts";
+export { natsConfig, natsEnvironment } from "./nats/config.ts";
 export { type NatsUserClass, natsUserClasses } from "./nats/permissions.ts";
 export { createNatsUserKey, natsUserKeyOf } from "@keelson/adapters/nkey";
 export { accepts, portIsFreeAt } from "./probes.ts";

@@ -1,5 +1,6 @@
 // The servers of the event log (NATS).
 import { ports } from "../layout.ts";
+import { natsEnvironment } from "../nats/config.ts";
 import type { ProcessSpec } from "../process-spec.ts";
 import { environment, type ComponentInput } from "./contract.ts";
 
@@ -13,7 +14,7 @@ export function eventLogServer(input: ComponentInput, index: number): ProcessSpe
     stage: 0,
     command: nats?.binary ?? "nats-server",
     args: ["-c", nats?.configFile(index) ?? ""],
-    env: environment(input),
+    env: { ...environment(input), ...natsEnvironment },
     address: `127.0.0.1:${port}`,
     logFile: layout.log(`nats-${index}`),
     // What happens is delivered from then on. What is kept for later has leaders after some seconds more, and nobody waits for that.

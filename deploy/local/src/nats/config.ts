@@ -44,6 +44,9 @@ export type NatsRoutes = {
 /** Upper end of one message: etcd's request limit of 1.5 MiB with room for keys and headers. */
 export const natsPayloadBytesMax = 4 * 1024 * 1024;
 
+/** A server's heap is so small that by default it is collected all the time: a third of its work, to save ten megabytes. */
+export const natsEnvironment = { GOGC: "400" } as const;
+
 const defaultStoreBytesMax = 8 * 1024 * 1024 * 1024;
 
 /** Text for `nats-server -c <file>`. */

@@ -1,6 +1,6 @@
 // This machine's server of the event log. Servers find each other: each needs to know some that are there.
 import { readFileSync } from "node:fs";
-import { natsConfig, natsUserKeyOf, type ProcessSpec, writeWhole } from "@keelson/local";
+import { natsConfig, natsEnvironment, natsUserKeyOf, type ProcessSpec, writeWhole } from "@keelson/local";
 import { natsSeedFile, natsUsers } from "../pki/authorities.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import type { MachineInput } from "./home.ts";
@@ -41,7 +41,7 @@ export function eventLogServer(input: MachineInput, natsServer: string): Process
     stage: 0,
     command: natsServer,
     args: ["-c", configFile(input)],
-    env: { KEELSON_DATA_DIR: files.layout.dataDir },
+    env: { KEELSON_DATA_DIR: files.layout.dataDir, ...natsEnvironment },
     address: `${host}:${machinePorts.natsClient}`,
     logFile: files.layout.log("nats"),
     probe: { kind: "http", host, port: machinePorts.natsMonitor, path: "/healthz" },
