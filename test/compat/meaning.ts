@@ -1,7 +1,7 @@
 // What the data of an earlier release say to today's code, as lines of text: a store member's identity, tables and log, and the
 // messages of the event log. The lines of a release are kept beside its data; one that changes is data that changed its meaning.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -12,15 +12,17 @@ import { parseStreamDescription } from "@keelson/eventlog";
 import { decodeLogMark, loggedEntries } from "@keelson/replication";
 import { restoreMember } from "../../services/cli/src/commands/snapshot.ts";
 import { LogRecovery, parseSegmentName, type RecoveredLog } from "@keelson/wal";
-import { decodeBeacon, decodeEnvelope, mvccpb } from "@keelson/wire";
+import { decodeBeacon, decodeEnvelope, etcdserverpb, mvccpb } from "@keelson/wire";
 
-/** `folder` is that of a format, with its archives. */
+/** `folder` is that of a format, with its archives; one that changed only the store has no others. */
 export async function meaningOf(folder: string): Promise<readonly string[]> {
   const directory = mkdtempSync(join(tmpdir(), "keelson-meaning-"));
   try {
     execFileSync("tar", ["-xzf", join(folder, "store.tar.gz"), "-C", directory]);
+    const member = await memberMeaning(join(directory, "m1"));
+    if (!existsSync(join(folder, "event-log.json"))) return member;
     return [
-      ...(await memberMeaning(join(directory, "m1"))),
+      ...member,
       ...eventLogMeaning(join(folder, "event-log.json")),
       ...(await backupMeaning(join(folder, "backup.snapshot.gz"), directory)),
       ...(await backupMeaning(join(folder, "backup.db.gz"), directory)),
@@ -100,9 +102,19 @@ function stateMeaning(state: StoreState): readonly string[] {
         kv,
         previous: prevKvBytes === undefined ? undefined : mvccpb.KeyValue.decode(prevKvBytes),
       }));
-      return `revision ${show({ ...record, events })}`;
+      return `revision ${show({ ...record, events, keys: keysAt(state, record.revision) })}`;
     }),
   ];
+}
+
+/** What a look at the past finds: every key, with the revision that wrote it. */
+function keysAt(state: StoreState, revision: number): unknown {
+  const { RangeRequest } = etcdserverpb;
+  const answer = state.range(
+    RangeRequest.decode(RangeRequest.encode({ key: new Uint8Array(1), rangeEnd: new Uint8Array(1), revision })),
+  );
+  if (!answer.ok) return answer.error;
+  return answer.value.kvs.map((kv) => mvccpb.KeyValue.decode(kv)).map(({ key, modRevision }) => [key, modRevision]);
 }
 
 type EventLogFile = {

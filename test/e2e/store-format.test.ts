@@ -2,6 +2,7 @@
 // changes that only its log has, and one that had half of another's state. test/compat/README.md says how they were made.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
+import { openLmdbStorage } from "@keelson/adapters";
 import { must, text, utf8 } from "@keelson/base";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -69,6 +70,21 @@ test.each(["first", "second"])(
     }
   },
 );
+
+test("the directory stays one that its release reads, until a flag says otherwise", async () => {
+  const before = (await read(44)).kvs;
+  const formats: unknown[] = [];
+  for (const next of ["sparse", "keep", "full", "keep"]) {
+    await store.kill(1);
+    const storage = openLmdbStorage({ directory: join(store.directory, "m1/data") });
+    formats.push(storage.table("a.meta").get(new Uint8Array(1))?.[0]);
+    await storage.close();
+    store.spawn(1, { flags: { ...flags, "history-index": next } });
+    await store.ready();
+    expect((await retried(() => read(44))).kvs).toEqual(before);
+  }
+  expect(formats).toEqual([2, 3, 3, 2]);
+}, 60_000);
 
 test("a member that was killed while it took over the state of another has its own, and then that", async () => {
   const half = join(import.meta.dirname, "../compat/format-1/half-image.tar.gz");
