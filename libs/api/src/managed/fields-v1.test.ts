@@ -22,7 +22,9 @@ test("every set comes back as it was, among very many that look alike", () => {
           .tuple(fc.dictionary(element, tree(depth - 1), { maxKeys: 3 }), fc.boolean())
           .map(([children, self]) => (self && Object.keys(children).length > 0 ? { ".": {}, ...children } : children));
   fc.assert(
-    fc.property(tree(3), (json) => expect(again(json)).toEqual(json)),
+    fc.property(tree(3), (json) => {
+      expect(again(json)).toEqual(json);
+    }),
     { seed: 1, numRuns: 1_000 },
   );
 });
