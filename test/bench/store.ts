@@ -24,16 +24,18 @@ type Settings = {
   readonly etcd: string;
   readonly seed: string;
   readonly keyCount: number;
+  readonly watcherCounts: readonly number[];
 };
 
 const help = `npm run bench -- store [--only REGEX] [--kinds etcd,keelson] [--etcd PATH] [--seconds N] [--turns N] [--warm N]
-    [--rounds N] [--keys N] [--seed TEXT] [--port-base N] [--cpu-prof DIR]
+    [--rounds N] [--keys N] [--watchers N,N] [--seed TEXT] [--port-base N] [--cpu-prof DIR]
   --only      groups among get range put txn kubernetes watch kill term return (all)
   --etcd      the peer's program (etcd, from PATH)
   --seconds   length of each load (3); --turns: how often each is measured, by turns with the peer (3)
   --warm      seconds of load before reads and before writes that are not counted (6)
   --rounds    failovers per kind (10)
   --keys      how many there are (20000); --seed: what they and the values are made from
+  --watchers  how many watch at a time (1,100,1000)
 `;
 
 type Group = {
@@ -146,14 +148,11 @@ async function measureGroup(
 
 async function measureWatchers(
   all: readonly Contender[],
-  { seconds, turns }: Settings,
+  { seconds, turns, watcherCounts }: Settings,
   table: ComparisonTable,
 ): Promise<void> {
-  for (const [watchers, wanted, cpuWanted] of [
-    [1, "≥ 1.2", ""],
-    [100, "≥ 1.5", "≤ 0.8 s"],
-    [1_000, "≥ 1.5", "≤ 0.8 s"],
-  ] as const) {
+  for (const watchers of watcherCounts) {
+    const [wanted, cpuWanted] = watchers < 100 ? ["≥ 1.2", ""] : ["≥ 1.5", "≤ 0.8 s"];
     const name = `${watchers} watchers: `;
     for (let turn = 0; turn < turns; turn++) {
       for (const { cluster, load } of turn % 2 === 0 ? all : all.toReversed()) {
@@ -204,6 +203,7 @@ const defaults: Readonly<Record<string, string>> = {
   "--etcd": "etcd",
   "--seed": "1",
   "--keys": "20000",
+  "--watchers": "1,100,1000",
 };
 
 function readSettings(args: readonly string[]): Settings | undefined {
@@ -224,6 +224,7 @@ function readSettings(args: readonly string[]): Settings | undefined {
     profileTo: option("--cpu-prof") === "" ? undefined : option("--cpu-prof"),
     etcd: option("--etcd"),
     seed: option("--seed"),
+    watcherCounts: option("--watchers").split(",").map(Number),
     keyCount: Number(option("--keys")),
   };
 }
