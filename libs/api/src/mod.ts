@@ -150,6 +150,7 @@ export { ConfigFields } from "./config/config-fields.ts";
 export type { FieldRequirement, FieldSelector, ParsedFieldSelector } from "./selectors/field-selector.ts";
 export {
   fieldSelectorMatches,
+  outlineOf,
   parseFieldSelector,
   parseFieldTerms,
   requiredValue,

@@ -30,6 +30,8 @@ export const historyEventsMax = 8_192;
 export const historyEventsMin = 512;
 /** Changes older than this are dropped once more than `historyEventsMin` are kept. */
 export const historyAgeMs = 300_000;
+/** Stored bytes of the objects that stay parsed; the oldest are parsed again when somebody looks into them. */
+export const parsedBytesMax = 16 * 1024 * 1024;
 /** Changes that one watch writes before others have their turn. */
 export const watchEventsPerTurn = 500;
 /** Objects whose events are kept as bytes for the next watch, and the bytes of all of them. */
@@ -107,6 +109,6 @@ export const quotaRecountMs = 300_000;
 /** Between two looks for policies whose expressions have not been checked against types. */
 export const policyStatusEveryMs = 1_000;
 /** Written objects that have not come back from the store yet; further ones are parsed like those of others. */
-export const ownWritesMax = 2_000;
+export const ownWritesMax = 1_000;
 /** Decisions of one kind that are remembered; then all are forgotten. */
 export const rememberedAnswersMax = 10_000;

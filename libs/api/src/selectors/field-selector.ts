@@ -1,7 +1,8 @@
 // Field selectors: `status.phase!=Failed,spec.nodeName=n1`. Which fields a kind offers is a table; all others are
 // refused with the text clients know.
 import type { Kind } from "../kinds/kind.ts";
-import type { GroupVersionKind, KubeObject } from "../object/kube-object.ts";
+import { isJsonObject } from "../object/json.ts";
+import { type GroupVersionKind, type KubeObject, parseApiVersion } from "../object/kube-object.ts";
 import { plainText } from "../values/plain-text.ts";
 
 export type FieldRequirement = { readonly field: string; readonly equal: boolean; readonly value: string };
@@ -97,9 +98,39 @@ export type Selectable = GroupVersionKind & Pick<Kind, "custom">;
 function readerOf(kind: Selectable, field: string): Read | undefined {
   const custom = kind.custom?.selectable.get(field);
   if (custom !== undefined) return custom;
-  const own = fieldsOfKind[kind.group === "" ? kind.kind : `${kind.kind}.${kind.group}`];
+  const own = fieldsOfKind[nameInTable(kind)];
   if (own !== undefined && Object.hasOwn(own, field)) return own[field];
   return Object.hasOwn(metadataFields, field) ? metadataFields[field] : undefined;
+}
+
+function nameInTable({ group, kind }: Pick<GroupVersionKind, "group" | "kind">): string {
+  return group === "" ? kind : `${kind}.${group}`;
+}
+
+/** Fields that selectors call otherwise than objects do. */
+const storedAs: Readonly<Record<string, string>> = { "status.successful": "status.succeeded" };
+
+/** By kind: the paths that its fields are read from. None is longer than two steps. */
+const pathsOfKind: ReadonlyMap<string, readonly (readonly string[])[]> = new Map(
+  Object.entries(fieldsOfKind).map(([kind, fields]) => [
+    kind,
+    Object.keys(fields).map((field) => (storedAs[field] ?? field).split(".")),
+  ]),
+);
+
+/** All that label and field selectors see of an object of a built-in kind, with its type: a small part of it. */
+export function outlineOf(object: KubeObject): KubeObject {
+  const { kind, apiVersion } = object;
+  const { name, namespace, labels } = object.metadata;
+  const outline: Record<string, unknown> = { kind, apiVersion, metadata: { name, namespace, labels } };
+  const group = parseApiVersion(plainText(apiVersion))?.group ?? "";
+  for (const [first = "", second] of pathsOfKind.get(nameInTable({ group, kind: plainText(kind) })) ?? []) {
+    const value = object[first];
+    if (second === undefined) outline[first] = value;
+    else if (isJsonObject(value) && value[second] !== undefined)
+      ((outline[first] ??= {}) as Record<string, unknown>)[second] = value[second];
+  }
+  return outline as KubeObject;
 }
 
 /** Parses a field selector and checks that the kind offers every field. */
@@ -124,9 +155,7 @@ export function parseFieldTerms(text: string): ParsedFieldSelector {
 
 function unsupported(kind: Selectable, field: string): string {
   const core = `field label not supported: ${field}`;
-  const generic =
-    kind.custom === undefined &&
-    fieldsOfKind[kind.group === "" ? kind.kind : `${kind.kind}.${kind.group}`] === undefined;
+  const generic = kind.custom === undefined && fieldsOfKind[nameInTable(kind)] === undefined;
   return generic
     ? `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`
     : core;

@@ -1,6 +1,6 @@
 // Proves which objects selectors choose, and the texts for selectors that are refused.
 import { describe, expect, it } from "vitest";
-import { fieldSelectorMatches, parseFieldSelector } from "./field-selector.ts";
+import { fieldSelectorMatches, outlineOf, parseFieldSelector } from "./field-selector.ts";
 import { everything, formatSelector, parseSelector, selectorMatches, selectorOf } from "./label-selector.ts";
 
 const labels = { app: "web", tier: "front", weight: "5" };
@@ -80,5 +80,33 @@ describe("field selectors", () => {
   it("refuse other fields", () => {
     expect(select("spec.foo=1")).toBe("field label not supported: spec.foo");
     expect(select("spec")).toBe("invalid selector: 'spec'; can't understand 'spec'");
+  });
+});
+
+describe("the outline of an object", () => {
+  it.each([
+    [
+      "v1 Pod",
+      { spec: { nodeName: "n", hostNetwork: true }, status: { phase: "Running", podIPs: [{ ip: "a" }] } },
+      "spec.nodeName=n,spec.host=n,spec.hostNetwork=true,status.phase=Running,status.podIPs=a,spec.schedulerName=",
+    ],
+    [
+      "v1 Event",
+      { source: { component: "c" }, involvedObject: { uid: "u" }, reason: "r" },
+      "source=c,reportingComponent=c,involvedObject.uid=u,reason=r",
+    ],
+    ["events.k8s.io/v1 Event", { regarding: { name: "a" } }, "regarding.name=a"],
+    ["batch/v1 Job", { status: { succeeded: 2 } }, "status.successful=2"],
+    ["v1 Secret", { type: "t" }, "type=t"],
+    ["v1 ConfigMap", {}, "metadata.name=a,metadata.namespace=b"],
+  ])("of %s is selected as the whole, and has nothing else", (type, fields, text) => {
+    const [apiVersion = "", name = ""] = type.split(" ");
+    const kind = { group: apiVersion.split("/").at(-2) ?? "", version: "v1", kind: name };
+    const metadata = { name: "a", namespace: "b", labels, annotations: { large: "else" } };
+    const outline = outlineOf({ apiVersion, kind: name, metadata, data: "else", ...fields });
+    const parsed = parseFieldSelector(text, kind);
+    expect(parsed.ok && fieldSelectorMatches(parsed.selector, kind, outline)).toBe(true);
+    expect(outline.metadata.labels).toEqual(labels);
+    expect(JSON.stringify(outline)).not.toContain("else");
   });
 });

@@ -1,6 +1,6 @@
 // The Node authorizer: a kubelet may do what the role system:node lists, and of secrets, config maps, claims,
 // volumes and tokens only what a pod bound to its node uses; of pods, nodes, leases and CSINodes only its own.
-import { utf8 } from "@keelson/base";
+import { startsWithBytes, utf8 } from "@keelson/base";
 import { type KubeObject, localPath } from "@keelson/api";
 import { type Attributes, bootstrapClusterRoles, child, type Decision, items, ruleAllows, textAt } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
@@ -43,7 +43,7 @@ function graphRefusal(asked: Attributes, node: string, cache: WatchCache): strin
         return "can only list/watch pods with spec.nodeName field selector";
       const pod = cache.collection("pods").objects.get(utf8(`/registry/pods/${asked.namespace}/${asked.name}`));
       // What is not there may be asked for, and found missing; not waited for.
-      const isOwn = pod === undefined ? asked.verb === "get" : textAt(child(pod.object, "spec"), "nodeName") === node;
+      const isOwn = pod === undefined ? asked.verb === "get" : isOn(pod.object, node);
       return isOwn ? undefined : noRelationship(node, asked.name);
     }
     case "secrets.":
@@ -89,12 +89,12 @@ function noRelationship(node: string, name: string): string {
 
 function podsOn(cache: WatchCache, node: string, namespace: string): KubeObject[] {
   const prefix = utf8(`/registry/pods/${namespace}/`);
-  const end = utf8(`/registry/pods/${namespace}0`);
-  const found: KubeObject[] = [];
-  for (const [, cached] of cache.collection("pods").objects.range(prefix, end)) {
-    if (textAt(child(cached.object, "spec"), "nodeName") === node) found.push(cached.object);
-  }
-  return found;
+  const pods = cache.collection("pods").onNode(node);
+  return pods.flatMap((pod) => (startsWithBytes(pod.key, prefix) && isOn(pod.object, node) ? [pod.object] : []));
+}
+
+function isOn(pod: KubeObject, node: string): boolean {
+  return textAt(child(pod, "spec"), "nodeName") === node;
 }
 
 /** True when the pod refers to the secret, config map or claim; without a name, to any. */

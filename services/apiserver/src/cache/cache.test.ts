@@ -1,16 +1,19 @@
 // Proves that the cache keeps state and history together: positions, what is dropped, who is woken, who waits.
-import { utf8 } from "@keelson/base";
+import { must, utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import type { RevisionRecord } from "@keelson/wire";
 import { describe, expect, it } from "vitest";
-import { historyEventsMax } from "../limits.ts";
+import { historyEventsMax, parsedBytesMax } from "../limits.ts";
 import { WatchCache } from "./watch-cache.ts";
+import { wholeResource } from "./watchers.ts";
 
 const drain = () => new Promise<void>((resolve) => setImmediate(resolve));
 const key = (name: string) => utf8(`/registry/pods/a/${name}`);
 
-function put(revision: number, name: string): RevisionRecord {
-  const value = utf8(JSON.stringify({ metadata: { name } }));
+const podOn = (nodeName: string) => ({ apiVersion: "v1", kind: "Pod", spec: { nodeName } });
+
+function put(revision: number, name: string, fields: object = {}): RevisionRecord {
+  const value = utf8(JSON.stringify({ metadata: { name }, ...fields }));
   return {
     revision,
     term: 1,
@@ -41,6 +44,8 @@ function remove(revision: number, name: string): RevisionRecord {
     ],
   };
 }
+
+const podIn = (cache: WatchCache, name: string) => must(cache.collection("pods").objects.get(key(name)), "it is there");
 
 const filled = () => {
   const cache = new WatchCache(createVirtualClock(drain));
@@ -85,8 +90,8 @@ describe("watch cache", () => {
   it("wakes only the watchers of what changed, and all of them after a new snapshot", () => {
     const cache = filled();
     const woken: string[] = [];
-    cache.collection("pods").watchers.add({ wake: () => woken.push("pods") });
-    cache.collection("secrets").watchers.add({ wake: () => woken.push("secrets") });
+    cache.collection("pods").watchers.add({ wake: () => woken.push("pods") }, wholeResource, 0);
+    cache.collection("secrets").watchers.add({ wake: () => woken.push("secrets") }, wholeResource, 0);
     cache.apply(put(11, "p"));
     expect(woken).toEqual(["pods"]);
     const before = cache.collection("pods");
@@ -94,6 +99,55 @@ describe("watch cache", () => {
     expect(woken.sort()).toEqual(["pods", "pods", "secrets"]);
     expect(cache.collection("pods")).not.toBe(before);
     expect(cache.collection("pods").positionAfter(49)).toBeUndefined();
+  });
+
+  it("wakes those who watch a node, a namespace or one object for that alone", () => {
+    const cache = filled();
+    const { watchers } = cache.collection("pods");
+    const woken: string[] = [];
+    for (const node of ["n1", "n2"]) watchers.add({ wake: () => woken.push(node) }, { by: "node", node }, 0);
+    for (const end of ["a/", "b/", "a/p", "a/q"])
+      watchers.add({ wake: () => woken.push(end) }, { by: "key", key: `/registry/pods/${end}` }, 0);
+    const wokenBy = (record: RevisionRecord) => (cache.apply(record), woken.splice(0).sort());
+    expect(wokenBy(put(11, "p", podOn("")))).toEqual(["a/", "a/p"]);
+    expect(wokenBy(put(12, "p", podOn("n1")))).toEqual(["a/", "a/p", "n1"]);
+    expect(wokenBy(put(13, "p", podOn("n2")))).toEqual(["a/", "a/p", "n1", "n2"]);
+    expect(wokenBy(remove(14, "p"))).toEqual(["a/", "a/p", "n2"]);
+  });
+
+  it("holds only the latest objects parsed, and those that somebody keeps", () => {
+    const cache = filled();
+    const pods = cache.collection("pods");
+    cache.apply(put(11, "passing", podOn("n1")));
+    cache.apply(put(12, "kept", podOn("n1")));
+    const [passing, kept] = [podIn(cache, "passing"), podIn(cache, "kept")];
+    const [first, second] = [passing.object, kept.kept];
+    expect(pods.onNode("n1")).toEqual([kept, passing]);
+    for (let i = 0; i < 20; i++) {
+      cache.apply(put(13 + i, `large-${i}`, { ...podOn("n2"), data: "x".repeat(parsedBytesMax / 16) }));
+      expect(podIn(cache, `large-${i}`).object["data"]).toHaveLength(parsedBytesMax / 16);
+    }
+    expect(kept.object).toBe(second);
+    expect(passing.outline.metadata.resourceVersion).toBeUndefined();
+    expect(passing.object).not.toBe(first);
+    expect(passing.object).toEqual(first);
+    cache.apply(remove(40, "large-0"));
+    expect(pods.onNode("n2")).toHaveLength(19);
+  });
+
+  it("takes what comes back for its own write only if the bytes are the same", () => {
+    const cache = filled();
+    const own = cache.ownWrites.begin("/registry/pods/a/p", { ...podOn("mine"), metadata: { name: "p" } });
+    const other = put(11, "p", podOn("other"));
+    cache.apply(other);
+    expect(podIn(cache, "p").object["spec"]).toEqual({ nodeName: "other" });
+    cache.apply({
+      ...other,
+      revision: 12,
+      events: other.events.map((event) => ({ ...event, value: own.value.slice() })),
+    });
+    expect(podIn(cache, "p").object).toBe(own.at(12));
+    expect(own.at(12).metadata.resourceVersion).toBe("12");
   });
 
   it("tells who waits for a revision whether it came in time", async () => {

@@ -1,8 +1,18 @@
-// One stored object at one revision. It is parsed when first looked at and encoded once per API version; both
-// results are shared by every list and watch, so nobody may change them.
+// One stored object at one revision. It is parsed when looked at and encoded once per API version; both results are
+// shared by every list and watch, so nobody may change them.
 import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
-import { decodeStored, isJsonObject, type KubeObject } from "@keelson/api";
+import { decodeStored, isJsonObject, type KubeObject, outlineOf } from "@keelson/api";
 import { sealedPrefix } from "../encryption/provider.ts";
+import type { ParsedObjects } from "./parsed-objects.ts";
+
+export type CachedParts = {
+  /** What led to this revision, as the store keeps it; undefined when the object came from a snapshot. */
+  readonly cause?: Uint8Array | undefined;
+  /** What the value says, where that is known. */
+  readonly object?: KubeObject | undefined;
+  /** Decides how long the object stays parsed; undefined: for ever. */
+  readonly parsed?: ParsedObjects | undefined;
+};
 
 export class CachedObject {
   readonly key: Uint8Array;
@@ -10,26 +20,20 @@ export class CachedObject {
   /** The mod revision: the object's resourceVersion. */
   readonly revision: number;
   readonly createRevision: number;
-  /** What led to this revision, as the store keeps it; undefined when the object came from a snapshot. */
   readonly #cause: Uint8Array | undefined;
+  #parsed: ParsedObjects | undefined;
   #object: KubeObject | undefined;
+  #outline: KubeObject | undefined;
   #encoded: Map<string, Uint8Array> | undefined;
 
-  /** `object`: what the value says, where that is known. */
-  constructor(
-    key: Uint8Array,
-    value: Uint8Array,
-    revision: number,
-    createRevision: number,
-    cause?: Uint8Array,
-    object?: KubeObject,
-  ) {
+  constructor(key: Uint8Array, value: Uint8Array, revision: number, createRevision: number, parts: CachedParts = {}) {
     this.key = key;
     this.value = value;
     this.revision = revision;
     this.createRevision = createRevision;
-    this.#cause = cause;
-    this.#object = object;
+    this.#cause = parts.cause;
+    this.#parsed = parts.parsed;
+    if (parts.object !== undefined) this.#hold(parts.object);
   }
 
   /** Trace of the request that wrote this revision. */
@@ -39,15 +43,41 @@ export class CachedObject {
     return typeof trace === "string" ? trace : undefined;
   }
 
-  /** The stored object with its resourceVersion. Shared: never changed. */
+  /** The stored object with its resourceVersion. Shared: never changed. Asked for later, it may be another, equal one. */
   get object(): KubeObject {
-    this.#object ??= parseStored(this.value, this.revision);
-    return this.#object;
+    return this.#object ?? this.#hold(parseStored(this.value, this.revision));
+  }
+
+  /** The object, which stays parsed from now on: for who goes through the same ones again and again. */
+  get kept(): KubeObject {
+    this.#parsed = undefined;
+    return this.object;
+  }
+
+  /** At least its type and what selectors see of it. Parses it once at most. */
+  get outline(): KubeObject {
+    if (this.#object !== undefined || this.#parsed === undefined) return this.object;
+    return (this.#outline ??= outlineOf(parseStored(this.value, this.revision)));
+  }
+
+  #hold(object: KubeObject): KubeObject {
+    this.#object = object;
+    this.#parsed?.add(this);
+    return object;
+  }
+
+  /** Leaves bytes and outline. */
+  shrink(): void {
+    if (this.#object === undefined || this.#parsed === undefined) return;
+    this.#outline ??= outlineOf(this.#object);
+    this.#object = undefined;
   }
 
   /** The same object at a later revision: what a DELETED event shows. */
   at(revision: number): CachedObject {
-    return new CachedObject(this.key, this.value, revision, this.createRevision);
+    const later = new CachedObject(this.key, this.value, revision, this.createRevision, { parsed: this.#parsed });
+    later.#outline = this.#outline;
+    return later;
   }
 
   /** Like `encoded`, but nothing that is made for it is kept: for who passes through very many objects. */

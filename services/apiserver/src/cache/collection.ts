@@ -2,7 +2,9 @@
 // changes are applied synchronously; a watcher is a position in the history and never gets ahead of it.
 import { Deque, OrderedMap } from "@keelson/base";
 import { historyAgeMs, historyEventsMax, historyEventsMin } from "../limits.ts";
-import { CachedObject } from "./cached-object.ts";
+import type { CachedObject } from "./cached-object.ts";
+import { PodsByNode } from "./pods-by-node.ts";
+import { Watchers } from "./watchers.ts";
 
 export type ChangeType = "ADDED" | "MODIFIED" | "DELETED";
 
@@ -16,14 +18,11 @@ export type Change = {
   readonly atMs: number;
 };
 
-/** A reader of the history; `wake` is called after each batch of changes and must not throw. */
-export type Watcher = { readonly wake: () => void };
-
 export class Collection {
   /** As resourceOfKey names it. */
   readonly name: string;
   readonly objects = new OrderedMap<CachedObject>();
-  readonly watchers = new Set<Watcher>();
+  readonly watchers = new Watchers();
   /** Revision of the newest change; at least the revision of the snapshot. */
   lastRevision: number;
   readonly #history = new Deque<Change>();
@@ -31,6 +30,8 @@ export class Collection {
   #firstSequence = 0;
   /** Every change with a greater revision is in the history. */
   #floor: number;
+  /** Made when it is first asked for. */
+  #byNode: PodsByNode | undefined;
 
   constructor(name: string, revision: number) {
     this.name = name;
@@ -51,9 +52,22 @@ export class Collection {
     return this.#firstSequence + this.#history.size;
   }
 
+  /** False: `onNode` has to look into every object first. */
+  get knowsNodes(): boolean {
+    return this.#byNode !== undefined;
+  }
+
+  /** Of pods: those of one node, in key order. */
+  onNode(node: string): readonly CachedObject[] {
+    if (this.#byNode !== undefined) return this.#byNode.on(node);
+    const byNode = new PodsByNode();
+    this.objects.forEach((_key, pod) => byNode.add(pod));
+    return (this.#byNode = byNode).on(node);
+  }
+
   put(next: CachedObject, nowMs: number): void {
-    const previous = this.objects.get(next.key);
-    this.objects.set(next.key, next);
+    const previous = this.objects.set(next.key, next);
+    this.#byNode?.add(next);
     this.#record({
       type: previous === undefined ? "ADDED" : "MODIFIED",
       revision: next.revision,
@@ -90,6 +104,10 @@ export class Collection {
   }
 
   #record(change: Change): void {
+    const { object, previous } = change;
+    if (previous !== undefined) this.#byNode?.delete(previous);
+    this.watchers.note(this.end, object, previous);
+    previous?.shrink();
     this.#history.pushBack(change);
     this.lastRevision = change.revision;
     while (

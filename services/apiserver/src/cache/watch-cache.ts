@@ -2,11 +2,11 @@
 // order and without gaps by the event log or the store's watch; everything here is synchronous.
 import { resourceOfKey } from "@keelson/wire";
 import type { RevisionRecord } from "@keelson/wire";
-import type { KubeObject } from "@keelson/api";
 import type { Clock, Timer } from "@keelson/ports";
 import { CachedObject } from "./cached-object.ts";
 import { Collection } from "./collection.ts";
 import { OwnWrites } from "./own-writes.ts";
+import { ParsedObjects } from "./parsed-objects.ts";
 
 export type SnapshotEntry = {
   readonly key: Uint8Array;
@@ -24,7 +24,8 @@ export class WatchCache {
   #snapshotRevision = 0;
   readonly #waiters = new Set<Waiter>();
   readonly #listeners = new Set<() => void>();
-  readonly #own = new OwnWrites();
+  readonly #parsed = new ParsedObjects();
+  readonly ownWrites = new OwnWrites();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -61,15 +62,19 @@ export class WatchCache {
     for (const entry of entries) {
       const collection = this.collection(resourceOfKey(entry.key));
       const key = entry.key.slice();
-      collection.objects.set(key, new CachedObject(key, entry.value.slice(), entry.modRevision, entry.createRevision));
+      const parts = { parsed: this.#parsedOf(collection) };
+      collection.objects.set(
+        key,
+        new CachedObject(key, entry.value.slice(), entry.modRevision, entry.createRevision, parts),
+      );
     }
     this.#advance(revision);
-    for (const collection of before.values()) for (const watcher of collection.watchers) watcher.wake();
+    for (const collection of before.values()) collection.watchers.wakeAll();
   }
 
-  /** The revision is about to come, with this object in it and no other. */
-  wrote(revision: number, object: KubeObject): void {
-    if (revision > this.#revision) this.#own.add(revision, object);
+  /** Custom resources stay parsed: what a webhook has converted is known by the object that it was made of. */
+  #parsedOf({ name }: Collection): ParsedObjects | undefined {
+    return name.includes(".") ? undefined : this.#parsed;
   }
 
   /** Applies the next revision, of which it takes copies, too. */
@@ -77,19 +82,19 @@ export class WatchCache {
     const nowMs = this.#clock.monoMs();
     const touched = new Set<Collection>();
     const cause = record.cause?.slice();
-    const own = this.#own.take(record.revision);
-    for (const event of record.events) {
-      const collection = this.collection(resourceOfKey(event.key));
+    const { revision } = record;
+    for (const { type, key, value, createRevision } of record.events) {
+      const collection = this.collection(resourceOfKey(key));
       touched.add(collection);
-      if (event.type === "put")
-        collection.put(
-          new CachedObject(event.key.slice(), event.value.slice(), record.revision, event.createRevision, cause, own),
-          nowMs,
-        );
-      else collection.remove(event.key, record.revision, nowMs);
+      if (type === "put") {
+        const ownKey = key.slice();
+        const own = this.ownWrites.take(ownKey, value);
+        const parts = { cause, object: own?.at(revision), parsed: this.#parsedOf(collection) };
+        collection.put(new CachedObject(ownKey, own?.value ?? value.slice(), revision, createRevision, parts), nowMs);
+      } else collection.remove(key, revision, nowMs);
     }
-    this.#advance(record.revision);
-    for (const collection of touched) for (const watcher of collection.watchers) watcher.wake();
+    this.#advance(revision);
+    for (const collection of touched) collection.watchers.wakeConcerned();
   }
 
   /** True as soon as everything up to `revision` has been applied; false after `timeoutMs`. */

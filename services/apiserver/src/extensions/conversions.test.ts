@@ -104,6 +104,10 @@ it.each<[string, typeof answer, string]>([
   ],
 ])("a webhook that %s is named", async (_what, given, why) => {
   answer = given;
+  // What was converted for its writer is not converted again.
+  const body = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "a" }, spec: { address: "h:2" } };
+  await test.send({ method: "DELETE", path: path("v1", "/a") });
+  await test.send({ method: "POST", path: path("v1"), body });
   expect((await test.send({ path: path("v2") })).json()).toMatchObject({
     code: 500,
     message: `Internal error occurred: conversion webhook for example.com/v1, Kind=Widget failed: ${why}`,

@@ -37,8 +37,7 @@ export async function keepDefinitions(server: ApiServer, scope: Scope): Promise<
 
 /** Watches of custom resources look whether theirs is still served as it was. */
 function wakeWatches(server: ApiServer): void {
-  for (const { name, watchers } of server.cache.collections())
-    if (name.includes(".")) for (const watcher of watchers) watcher.wake();
+  for (const { name, watchers } of server.cache.collections()) if (name.includes(".")) watchers.wakeAll();
 }
 
 /** Brings every definition up to date; false when something is left to do. */

@@ -9,8 +9,9 @@ export function seatRequestOf(server: ApiServer, context: RequestContext): SeatR
   const { info, query, response, user } = context;
   const asked = attributesOf(info, user);
   const onGone = (callback: () => void): void => response.onClose(callback);
-  // A list of one name is a read of one object.
-  if (info.verb !== "list" || info.name !== "") return { asked, list: undefined, onGone };
+  // A list of one name is a read of one object, and the pods of a node are known without a search.
+  const isNarrow = info.name !== "" || (info.nodeName !== "" && info.resource === "pods");
+  if (info.verb !== "list" || isNarrow) return { asked, list: undefined, onGone };
   const kind = server.kinds().byResource(info.group, info.version, info.resource);
   if (kind === undefined || kind.keyPrefix === "") return { asked, list: undefined, onGone };
   const limit = Number(first(query, "limit"));

@@ -29,10 +29,8 @@ export async function serveMetrics(server: ApiServer, context: RequestContext, k
   const options = parseListOptions(context.query, false);
   if (!options.ok) return answerFailure(options.status);
   if (subject === undefined) return answerFailure(notFound(kind, info.name));
-  const { labelSelector, fieldSelector } = options.value;
-  const selector = selectorOf(subject, labelSelector, fieldSelector, info.name);
+  const selector = selectorOf(subject, options.value, info);
   if (!selector.ok) return answerFailure(selector.status);
-  const { matches } = selector.value;
   const page = await readPage(
     server,
     { kind: "any" },
@@ -41,7 +39,7 @@ export async function serveMetrics(server: ApiServer, context: RequestContext, k
       namespace: info.namespace,
       start: "",
       limit: 0,
-      matches: ({ object }) => matches(object),
+      selector: selector.value,
     },
   );
   if (!page.ok) return answerFailure(page.status);

@@ -47,7 +47,7 @@ export async function removeCollection(server: ApiServer, context: RequestContex
   if (!options.ok) return answerFailure(options.status);
   const listed = parseListOptions(context.query, false);
   if (!listed.ok) return answerFailure(listed.status);
-  const selector = selectorOf(kind, listed.value.labelSelector, listed.value.fieldSelector, "");
+  const selector = selectorOf(kind, listed.value, { namespace: context.info.namespace, name: "" });
   if (!selector.ok) return answerFailure(selector.status);
   const page = await readPage(
     server,
@@ -57,13 +57,13 @@ export async function removeCollection(server: ApiServer, context: RequestContex
       namespace: context.info.namespace,
       start: "",
       limit: 0,
-      matches: (cached) => selector.value.matches(cached.object),
+      selector: selector.value,
     },
   );
   if (!page.ok) return answerFailure(page.status);
   const items: unknown[] = [];
   for (const cached of page.value.objects) {
-    const { name = "", namespace = "" } = cached.object.metadata;
+    const { name = "", namespace = "" } = cached.outline.metadata;
     const deleted = await removeObject(server, context, { kind, namespace, name }, options.value);
     if (deleted.ok) items.push(atVersion(deleted.value.object, kind));
     else if (deleted.status.code !== 404) return answerFailure(deleted.status);

@@ -65,7 +65,7 @@ const nothing = new Uint8Array(0);
 /** Of a value that is an object of this kind, and not only begins like one: it may come from a stranger. */
 function fieldsOf(cached: CachedObject, kind: Kind): Uint8Array | undefined {
   const fields = storedFields(cached.value, kind);
-  return fields !== undefined && cached.object.kind === kind.kind ? fields : undefined;
+  return fields !== undefined && cached.outline.kind === kind.kind ? fields : undefined;
 }
 
 const quote = 0x22;

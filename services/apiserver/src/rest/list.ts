@@ -28,9 +28,9 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
   const options = parsed.value;
   const form = negotiate(context.request.headers["accept"] ?? "", { transforms: true });
   if (form === undefined) return answerFailure(notAcceptable(supportedMedia));
-  const selector = selectorOf(kind, options.labelSelector, options.fieldSelector, context.info.name);
+  const selector = selectorOf(kind, options, context.info);
   if (!selector.ok) return answerFailure(selector.status);
-  const { matches, selective } = selector.value;
+  const { selective } = selector.value;
   const token = options.continue === "" ? undefined : decodeContinue(options.continue);
   if (token?.ok === false) return answerFailure(badRequest(token.problem));
   if (token !== undefined && options.resourceVersion !== undefined && options.resourceVersion !== 0) {
@@ -43,8 +43,7 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
     namespace: context.info.namespace,
     start: token?.token.start ?? "",
     limit,
-    matches: (found: CachedObject) => matches(found.object),
-    selective,
+    selector: selector.value,
   };
   const read =
     token === undefined ? await readPage(server, wanted, request) : await readNextPage(server, token.token, request);

@@ -1,6 +1,6 @@
 // The state of one resource at the revision that a list or the start of a watch asks for: from the cache whenever
 // the cache holds exactly that state, else from the store at that revision.
-import { AppError, text, utf8 } from "@keelson/base";
+import { AppError, compareBytes, startsWithBytes, text, utf8 } from "@keelson/base";
 import {
   expired,
   type FailureStatus,
@@ -14,9 +14,12 @@ import { resourceOfKey } from "@keelson/wire";
 import { type ContinueToken, encodeContinue, type ListOptions } from "@keelson/rest";
 import { CachedObject } from "../cache/cached-object.ts";
 import type { Collection } from "../cache/collection.ts";
+import { nodeOf } from "../cache/pods-by-node.ts";
+import type { Topic } from "../cache/watchers.ts";
 import { futureRevisionWaitMs, selectedPerTurn, storePageKeys } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ApiServer } from "../server.ts";
+import type { ObjectSelector } from "./selectors.ts";
 
 export type Wanted =
   /** Confirmed with the store. */
@@ -33,9 +36,7 @@ export type PageRequest = {
   readonly start: string;
   /** 0: everything. */
   readonly limit: number;
-  readonly matches: (object: CachedObject) => boolean;
-  /** False: everything matches, and nothing has to be read for that. */
-  readonly selective?: boolean;
+  readonly selector: ObjectSelector;
 };
 
 /** Matching objects in key order. */
@@ -44,7 +45,7 @@ export type Page = {
   readonly objects: readonly CachedObject[];
   /** Where the next page starts, relative to the prefix; undefined when this was the last. */
   readonly next: string | undefined;
-  /** Objects after this page, matching or not. */
+  /** Objects after this page, where there is no selector. */
   readonly remaining: number;
 };
 
@@ -64,6 +65,7 @@ export function wantedOf(options: ListOptions): Wanted {
 /** Reads one page. After its awaits the cache is read in one step, so that page and revision belong together. */
 export async function readPage(server: ApiServer, wanted: Wanted, request: PageRequest): Promise<Outcome<Page>> {
   const { cache } = server;
+  if (request.selector.topic.by === "node") await outlinePods(server, collectionOf(server, request.kind));
   switch (wanted.kind) {
     case "any":
       return { ok: true, value: await pageFromCache(server, request, cache.revision) };
@@ -110,25 +112,60 @@ export async function readNextPage(
  * others have their turn in between, and only then is the rest of it noted first.
  */
 async function pageFromCache(server: ApiServer, request: PageRequest, revision: number): Promise<Page> {
-  const { objects } = collectionOf(server, request.kind);
+  const { matches, selective } = request.selector;
   const prefix = storagePrefix(request.kind, request.namespace);
-  const { end } = prefixRange(prefix);
-  const start = utf8(prefix + request.start);
   const found: CachedObject[] = [];
-  let remaining = objects.rank(end) - objects.rank(start);
-  let entries: IterableIterator<readonly [Uint8Array, CachedObject]> = objects.range(start, end);
+  let { entries, remaining } = candidatesOf(collectionOf(server, request.kind), request);
   for (let read = 0; ; read++, remaining--) {
     const entry = entries.next();
     if (entry.done === true) break;
     if (request.limit > 0 && found.length === request.limit)
       return { revision, objects: found, next: nextStart(prefix, found), remaining };
     const [, object] = entry.value;
-    if (request.selective === false || request.matches(object)) found.push(object);
-    if (request.selective === false || read === 0 || read % selectedPerTurn !== 0) continue;
+    if (matches(object)) found.push(object);
+    if (!selective || read === 0 || read % selectedPerTurn !== 0) continue;
     if (read === selectedPerTurn) entries = [...entries].values();
     await new Promise<void>((resolve) => server.world.clock.soon(resolve));
   }
   return { revision, objects: found, next: undefined, remaining: 0 };
+}
+
+type Candidates = {
+  readonly entries: IterableIterator<readonly [Uint8Array, CachedObject]>;
+  readonly remaining: number;
+};
+
+/** In key order, from the start of the page on: all that its selector can be true of. */
+function candidatesOf(collection: Collection, { kind, namespace, start, selector }: PageRequest): Candidates {
+  const { objects } = collection;
+  const prefix = storagePrefix(kind, namespace);
+  const { from, end } = prefixRange(prefix);
+  const first = utf8(prefix + start);
+  const few = fewOf(collection, selector.topic);
+  if (few === undefined)
+    return { entries: objects.range(first, end), remaining: objects.rank(end) - objects.rank(first) };
+  const entries = few
+    .filter(({ key }) => startsWithBytes(key, from) && compareBytes(key, first) >= 0)
+    .map((object) => [object.key, object] as const);
+  return { entries: entries.values(), remaining: entries.length };
+}
+
+/** Undefined when the topic is a range of keys. */
+function fewOf(collection: Collection, topic: Topic): readonly CachedObject[] | undefined {
+  if (topic.by === "node") return collection.onNode(topic.node);
+  if (topic.by === "nothing" || topic.key.endsWith("/")) return undefined;
+  const one = collection.objects.get(utf8(topic.key));
+  return one === undefined ? [] : [one];
+}
+
+/** The first question for the pods of a node has to look into every pod: others have their turn in between. */
+async function outlinePods({ world }: ApiServer, pods: Collection): Promise<void> {
+  let read = 0;
+  for (const [, pod] of pods.objects.range(new Uint8Array(0), undefined)) {
+    if (pods.knowsNodes) return;
+    nodeOf(pod);
+    if (++read % selectedPerTurn === 0) await new Promise<void>((resolve) => world.clock.soon(resolve));
+  }
 }
 
 async function pageAtRevision(server: ApiServer, request: PageRequest, revision: number): Promise<Outcome<Page>> {
@@ -157,7 +194,7 @@ async function pageFromStore(server: ApiServer, request: PageRequest, atRevision
         return { revision, objects: found, next: nextStart(prefix, found), remaining: read.count - index };
       }
       const object = new CachedObject(entry.key, entry.value, entry.modRevision, entry.createRevision);
-      if (request.matches(object)) found.push(object);
+      if (request.selector.matches(object)) found.push(object);
     }
     const last = read.entries.at(-1);
     if (last === undefined || read.count <= read.entries.length)

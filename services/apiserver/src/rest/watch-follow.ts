@@ -3,10 +3,12 @@
 import type { FailureStatus, Kind } from "@keelson/api";
 import type { HttpResponse, Timer } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
-import type { Change, Collection, Watcher } from "../cache/collection.ts";
+import type { Change, Collection } from "../cache/collection.ts";
+import type { Audience, Watcher } from "../cache/watchers.ts";
 import { bookmarkEveryMs, watchEventsPerTurn } from "../limits.ts";
 import type { ApiServer } from "../server.ts";
 import { prepareAll } from "./list.ts";
+import type { ObjectSelector } from "./selectors.ts";
 import type { EventWriter } from "./watch-events.ts";
 
 export type Following = {
@@ -19,7 +21,7 @@ export type Following = {
   readonly response: HttpResponse;
   readonly writer: EventWriter;
   readonly prefix: Uint8Array;
-  readonly matches: (object: CachedObject) => boolean;
+  readonly selector: ObjectSelector;
   readonly timeoutMs: number;
   /** Tells how far the watch is; undefined when the client takes no bookmarks. */
   readonly bookmark: ((revision: number) => void) | undefined;
@@ -44,6 +46,7 @@ class ChangeFollower implements Watcher {
   readonly #what: Following;
   readonly #end: End;
   readonly #deadlineMs: number;
+  readonly #audience: Audience;
   #position: number;
   /** Changes up to here have been converted to the version that is watched. */
   #prepared = 0;
@@ -59,17 +62,16 @@ class ChangeFollower implements Watcher {
     this.#what = what;
     this.#end = end;
     this.#position = what.position;
+    this.#audience = what.collection.watchers.add(this, what.selector.topic, what.collection.end);
     const now = server.world.clock.monoMs();
     this.#deadlineMs = now + what.timeoutMs;
     this.#bookmarkMs = now + (what.bookmarkFirst ? 0 : bookmarkEveryMs);
   }
 
   start(): void {
-    const { collection, response } = this.#what;
     const wake = (): void => this.wake();
-    collection.watchers.add(this);
     this.#forget = this.#server.onDrain(wake);
-    response.onClose(wake);
+    this.#what.response.onClose(wake);
     this.wake();
   }
 
@@ -85,7 +87,7 @@ class ChangeFollower implements Watcher {
 
   #finish(tell: () => void): void {
     this.#isOver = true;
-    this.#what.collection.watchers.delete(this);
+    this.#what.collection.watchers.delete(this, this.#what.selector.topic);
     this.#forget?.();
     this.#timer?.cancel();
     tell();
@@ -96,6 +98,7 @@ class ChangeFollower implements Watcher {
     const { collection, response } = this.#what;
     const server = this.#server;
     if (response.closed || server.draining() || server.cache.collection(collection.name) !== collection) return false;
+    this.#position = this.#audience.skip(this.#position, collection.end);
     const isPrepared = this.#prepared > this.#position;
     const last = isPrepared ? this.#prepared : Math.min(collection.end, this.#position + watchEventsPerTurn);
     if (!isPrepared && this.#prepare(last)) return true;
@@ -123,7 +126,8 @@ class ChangeFollower implements Watcher {
 
   /** Writes changes up to `last`. */
   #write(last: number): "all" | "full" | "gone" {
-    const { collection, after, prefix, matches, writer } = this.#what;
+    const { collection, after, prefix, selector, writer } = this.#what;
+    const { matches } = selector;
     while (this.#position < last) {
       const change = collection.changeAt(this.#position);
       if (change === undefined) return "gone";

@@ -10,7 +10,6 @@ import {
   tooManyRequests,
 } from "@keelson/api";
 import { negotiate, parseListOptions, type ListOptions, type Shape } from "@keelson/rest";
-import type { CachedObject } from "../cache/cached-object.ts";
 import type { Collection } from "../cache/collection.ts";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
@@ -32,7 +31,7 @@ export async function watch(server: ApiServer, context: RequestContext, kind: Ki
   const options = parsed.value;
   const form = negotiate(context.request.headers["accept"] ?? "", { transforms: true });
   if (form === undefined) return answerFailure(notAcceptable(["application/json"]));
-  const selector = selectorOf(kind, options.labelSelector, options.fieldSelector, context.info.name);
+  const selector = selectorOf(kind, options, context.info);
   if (!selector.ok) return answerFailure(selector.status);
   if (server.watches.open >= watchesMax)
     return answerFailure(tooManyRequests("too many watches, please try again later", 1));
@@ -52,7 +51,7 @@ class WatchSession {
   readonly #context: RequestContext;
   readonly #kind: Kind;
   readonly #options: ListOptions;
-  readonly #matches: (object: CachedObject) => boolean;
+  readonly #selector: ObjectSelector;
   readonly #writer: EventWriter;
   readonly #shape: Shape;
   readonly #prefix: Uint8Array;
@@ -63,7 +62,7 @@ class WatchSession {
     context: RequestContext,
     kind: Kind,
     options: ListOptions,
-    { matches, selective }: ObjectSelector,
+    selector: ObjectSelector,
     shape: Shape,
   ) {
     this.#server = server;
@@ -71,8 +70,7 @@ class WatchSession {
     this.#kind = kind;
     this.#options = options;
     this.#shape = shape;
-    // Nobody looks into an object for whom every one will do.
-    this.#matches = selective ? (cached) => matches(cached.object) : () => true;
+    this.#selector = selector;
     const binary = shape.kind === "object" ? createProtobufWriter(server.watches.frames, context, kind) : undefined;
     this.#writer = binary ?? createEventWriter(server, context, kind, shape);
     this.#prefix = utf8(storagePrefix(kind, context.info.namespace));
@@ -105,7 +103,7 @@ class WatchSession {
       namespace: this.#context.info.namespace,
       start: "",
       limit: 0,
-      matches: this.#matches,
+      selector: this.#selector,
     });
     if (!read.ok) return answerFailure(read.status);
     const { revision, objects } = read.value;
@@ -131,7 +129,7 @@ class WatchSession {
     const replayed = await replayFromStore(this.#server, this.#collection, {
       prefix: this.#prefix,
       after: revision,
-      matches: this.#matches,
+      matches: this.#selector.matches,
       begin: () => this.#sendHead(),
       emit: (type, object) => this.#writer.event(type, object),
       drained: () => this.#context.response.drained(),
@@ -166,7 +164,7 @@ class WatchSession {
       response: this.#context.response,
       writer: this.#writer,
       prefix: this.#prefix,
-      matches: this.#matches,
+      selector: this.#selector,
       timeoutMs: this.#timeoutMs(),
       bookmark: this.#options.allowWatchBookmarks ? (revision) => this.#bookmark(revision, {}) : undefined,
       bookmarkFirst,

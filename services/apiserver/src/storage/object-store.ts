@@ -5,7 +5,7 @@ import type { FailureStatus, KubeObject } from "@keelson/api";
 import type { EtcdClient, StoreEntry, StoreGuard, StoreWriteOptions, WriteCause } from "@keelson/feeds";
 import { resourceOfKey } from "@keelson/wire";
 import { withMeta } from "@keelson/rest";
-import { type CachedObject, encodeStored, keepEncoding, parseStored } from "../cache/cached-object.ts";
+import { type CachedObject, parseStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { cacheLagMs, eventTtlSeconds, updateAttemptsMax } from "../limits.ts";
 
@@ -72,11 +72,11 @@ export class ObjectStore {
     return found === undefined ? undefined : { object: found.object, revision: found.revision };
   }
 
-  /** Objects of one resource whose keys begin with `prefix`, as the cache has them. */
+  /** Objects of one resource whose keys begin with `prefix`, as the cache has them. They stay parsed. */
   cachedBelow(prefix: string): readonly KubeObject[] {
     const from = utf8(prefix);
     const { objects } = this.#cache.collection(resourceOfKey(from));
-    return [...objects.range(from, prefixEnd(from))].map(([, { object }]) => object);
+    return [...objects.range(from, prefixEnd(from))].map(([, { kept }]) => kept);
   }
 
   /** As the store has it now. */
@@ -116,13 +116,13 @@ export class ObjectStore {
   ): Promise<KubeObject | undefined> {
     if (options.dryRun) return (await this.fresh(key)) === undefined ? object : undefined;
     const lease = key.startsWith("/registry/events/") ? await this.#leaseForEvent() : undefined;
-    const value = encodeStored(object);
-    const written = await this.#store.create(key, value, {
+    const write = this.#cache.ownWrites.begin(key, object);
+    const written = await this.#store.create(key, write.value, {
       cause: options.cause,
       guard: options.guard,
       ...(lease === undefined ? {} : { lease }),
     });
-    return written.ok ? this.#written(atRevision(object, written.revision), value, written.revision) : undefined;
+    return written.ok ? write.at(written.revision) : undefined;
   }
 
   async modify(
@@ -153,16 +153,15 @@ export class ObjectStore {
         const object = wanted.kind === "write" ? wanted.object : stored.object;
         return { ok: true, object, removed: wanted.kind === "remove", revision: stored.revision };
       }
-      const value = wanted.kind === "write" ? encodeStored(wanted.object) : undefined;
+      const write = wanted.kind === "write" ? this.#cache.ownWrites.begin(key, wanted.object) : undefined;
       const written =
-        value === undefined
+        write === undefined
           ? await this.#store.delete(key, stored.revision, { cause: options.cause, guard: options.guard })
-          : await this.#store.update(key, value, stored.revision, await this.#updateOptions(key, options));
+          : await this.#store.update(key, write.value, stored.revision, await this.#updateOptions(key, options));
       if (written.ok) {
-        const object = atRevision(wanted.object ?? stored.object, written.revision);
         return {
           ok: true,
-          object: value === undefined ? object : this.#written(object, value, written.revision),
+          object: write?.at(written.revision) ?? atRevision(wanted.object ?? stored.object, written.revision),
           removed: wanted.kind === "remove",
           revision: written.revision,
         };
@@ -171,11 +170,6 @@ export class ObjectStore {
       confirmed = true;
       if (attempt >= (options.attempts ?? updateAttemptsMax)) return { ok: false, status: options.exhausted() };
     }
-  }
-
-  #written(object: KubeObject, value: Uint8Array, revision: number): KubeObject {
-    this.#cache.wrote(revision, object);
-    return keepEncoding(object, value);
   }
 
   #storedOf(entry: StoreEntry): Stored {
