@@ -34,7 +34,7 @@ const retainKeys = "$retainKeys";
 const orderPrefix = "$setElementOrder/";
 const deletePrefix = "$deleteFromPrimitiveList/";
 
-/** Merges `patch` into `target`, an object of the definition; neither is changed. */
+/** Merges `patch` into `target`, an object of the definition; neither is changed. What the patch leaves alone is shared with `target`. */
 export function strategicMergePatch(target: Fields, patch: unknown, definition: string): StrategicResult {
   if (!isJsonObject(patch))
     return {
@@ -66,7 +66,7 @@ function ruleOf(type: ValueType | undefined, field: string): Rule {
 function mergeObject(original: Fields, patch: Fields, type: ValueType | undefined): Record<string, unknown> {
   const action = patch[directive];
   if (action !== undefined) {
-    if (action === "replace") return cleanObject(patch, true);
+    if (action === "replace") return cleanObject(patch);
     if (action === "delete") return emptyObject();
     if (action !== "merge") throw new PatchRefused("malformed", `unknown patch type found: ${plainText(action)}`);
   }
@@ -92,19 +92,18 @@ function retained(original: Fields, patch: Fields): Record<string, unknown> {
     for (const key of Object.keys(patch))
       if (!key.startsWith("$") && patch[key] !== null && !kept.has(key))
         throw new PatchRefused("malformed", "invalid patch format of retainKeys list: $retainKeys");
-  for (const [key, value] of Object.entries(original))
-    if (kept === undefined || kept.has(key)) out[key] = clean(value, false);
+  for (const key of Object.keys(original)) if (kept === undefined || kept.has(key)) out[key] = original[key];
   return out;
 }
 
 function mergeField(original: unknown, patch: unknown, rule: Rule, field: string): unknown {
   if (isJsonObject(patch)) {
-    if (rule.replace) return cleanObject(patch, true);
+    if (rule.replace) return cleanObject(patch);
     return mergeObject(isJsonObject(original) ? original : emptyObject(), patch, rule.type);
   }
   if (Array.isArray(patch)) {
     const current = Array.isArray(original) ? original : [];
-    return rule.merge ? mergeList(current, patch, rule, field) : clean(patch, true);
+    return rule.merge ? mergeList(current, patch, rule, field) : clean(patch);
   }
   return patch;
 }
@@ -152,9 +151,7 @@ function mergeList(original: readonly unknown[], patch: readonly unknown[], rule
     throw new PatchRefused("inapplicable", `cannot merge lists without merge key for ${field}`);
   const itemType = rule.type?.of === "list" ? rule.type.item : undefined;
   if (patch.some((item) => isJsonObject(item) && item[directive] === "replace"))
-    return patch
-      .filter((item) => !(isJsonObject(item) && Object.hasOwn(item, directive)))
-      .map((item) => clean(item, true));
+    return patch.filter((item) => !(isJsonObject(item) && Object.hasOwn(item, directive))).map(clean);
   const merged: unknown[] = [...original];
   const places = placesByKey(merged, mergeKey);
   const named: unknown[] = [];
@@ -210,27 +207,18 @@ function deleteFromList(out: Record<string, unknown>, field: string, values: unk
 }
 
 /** A copy of patch content that has nothing to merge with: without nulls and directives. */
-function clean(value: unknown, fromPatch: boolean): unknown {
+function clean(value: unknown): unknown {
   if (Array.isArray(value))
-    return value
-      .filter((item) => !(fromPatch && isJsonObject(item) && item[directive] === "delete"))
-      .map((item) => clean(item, fromPatch));
-  return isJsonObject(value) ? cleanObject(value, fromPatch) : value;
+    return value.filter((item) => !(isJsonObject(item) && item[directive] === "delete")).map(clean);
+  return isJsonObject(value) ? cleanObject(value) : value;
 }
 
-function cleanObject(value: Fields, fromPatch: boolean): Record<string, unknown> {
+function cleanObject(value: Fields): Record<string, unknown> {
   const out = emptyObject();
   for (const [key, inner] of Object.entries(value)) {
-    if (
-      fromPatch &&
-      (inner === null ||
-        key === directive ||
-        key === retainKeys ||
-        key.startsWith(orderPrefix) ||
-        key.startsWith(deletePrefix))
-    )
-      continue;
-    out[key] = clean(inner, fromPatch);
+    const isDirective =
+      key === directive || key === retainKeys || key.startsWith(orderPrefix) || key.startsWith(deletePrefix);
+    if (inner !== null && !isDirective) out[key] = clean(inner);
   }
   return out;
 }

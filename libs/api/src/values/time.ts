@@ -69,7 +69,9 @@ export function formatMicroTime(ms: number): string {
 export function canonicalTime(text: string): string | undefined {
   if (text === latest.text) return text;
   const instant = parseInstant(text);
-  return instant === undefined ? undefined : formatTime(instant.seconds * 1000);
+  if (instant === undefined) return undefined;
+  const isCanonical = text.length === 20 && text[10] === "T" && text[19] === "Z";
+  return isCanonical ? text : formatTime(instant.seconds * 1000);
 }
 
 /** Canonical text of a MicroTime field. */

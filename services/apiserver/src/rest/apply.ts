@@ -39,7 +39,7 @@ export async function apply(
     const wanted = merge(undefined);
     if (!wanted.ok) return answerFailure(wanted.status);
     const created = await createObject(server, context, kind, wanted.value, options, alreadyTracked);
-    if (created.ok) return present(context, kind, created.value, 201);
+    if (created.ok) return present(server, context, kind, created.value, 201);
     // Somebody else created it a moment ago: apply to that.
     if (created.status.reason !== "AlreadyExists") return answerFailure(created.status);
   }
@@ -54,7 +54,7 @@ export async function apply(
       return stale ? { ok: false, status: modifiedConflict(kind, target.name) } : wanted;
     },
   });
-  return changed.ok ? present(context, kind, changed.value, 200) : answerFailure(changed.status);
+  return changed.ok ? present(server, context, kind, changed.value, 200) : answerFailure(changed.status);
 }
 
 type Sources = { readonly live: KubeObject | undefined; readonly bytes: Uint8Array };

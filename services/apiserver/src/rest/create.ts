@@ -44,7 +44,7 @@ export async function create(server: ApiServer, context: RequestContext, kind: K
   if (!body.ok) return answerFailure(body.status);
   if (!isStored(kind)) return answerFailure(badRequest(`${kind.kind} is not stored`));
   const created = await createObject(server, context, kind, body.value, options.value);
-  return created.ok ? present(context, kind, created.value, 201) : answerFailure(created.status);
+  return created.ok ? present(server, context, kind, created.value, 201) : answerFailure(created.status);
 }
 
 /** Why an update or apply that finds nothing may not create: that takes the verb create. */

@@ -38,7 +38,7 @@ export async function remove(server: ApiServer, context: RequestContext, kind: K
   if (gone && !returnsDeleted.has(`${kind.resource}.${kind.group}`)) {
     return answerObject(deletedStatus(kind, target.name, object.metadata.uid ?? ""));
   }
-  return present(context, kind, object, 200);
+  return present(server, context, kind, object, 200);
 }
 
 /** Deletes what the selectors match; the answer is the list of what was there. */

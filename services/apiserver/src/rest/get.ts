@@ -19,7 +19,7 @@ export async function get(server: ApiServer, context: RequestContext, kind: Kind
   const { value } = found;
   const ready = (): Uint8Array | undefined =>
     value instanceof CachedObject ? storedBytes(value, kind) : writtenBytes(value.object, kind);
-  return present(context, kind, value.object, 200, ready);
+  return present(server, context, kind, value.object, 200, ready);
 }
 
 /** The object that the path names, as new as the query asks for. */

@@ -2,6 +2,7 @@
 // resource version, it is applied again to the newer object when somebody else wrote meanwhile.
 import {
   applyPatch,
+  isJsonObject,
   type Kind,
   type KubeObject,
   modifiedConflict,
@@ -11,7 +12,14 @@ import {
   shape,
   unsupportedMediaType,
 } from "@keelson/api";
-import { checkIdentity, checkPreconditions, parseWriteOptions, type WriteOptions } from "@keelson/rest";
+import {
+  checkIdentity,
+  checkPreconditions,
+  child,
+  parseWriteOptions,
+  withMeta,
+  type WriteOptions,
+} from "@keelson/rest";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import { patchAttemptsMax } from "../limits.ts";
@@ -53,7 +61,7 @@ export async function patch(
     },
   });
   context.warnings.push(...warnings);
-  return changed.ok ? present(context, kind, changed.value, 200) : answerFailure(changed.status);
+  return changed.ok ? present(server, context, kind, changed.value, 200) : answerFailure(changed.status);
 }
 
 /** The result of a patch as the wanted object of an update: right name, version not outdated, defaults filled in. */
@@ -73,30 +81,35 @@ type Patched = { readonly object: KubeObject; readonly warnings: readonly string
 
 type Patch = { readonly bytes: Uint8Array; readonly mediaType: string; readonly options: WriteOptions };
 
-/** What a kubelet tells every moment: the spec, most of the object, is as it was. Undefined: the patch speaks of it. */
+/**
+ * What a kubelet tells every moment: the spec and who owns which field, most of the object, are as they were. Undefined: the
+ * patch speaks of them.
+ */
 function patchedStatus(target: ChangeTarget, old: KubeObject, patch: Patch): Outcome<Patched> | undefined {
   const { spec, ...rest } = old;
-  const patched = patchedObject(target.kind, rest, patch, "spec");
-  if (!patched?.ok) return patched;
+  const { managedFields, ...metadata } = old.metadata;
+  const outcome = applyPatch({ ...rest, metadata }, patch.bytes, patch.mediaType, target.kind.definition);
+  if (!outcome.ok) return outcome;
+  const result = isJsonObject(outcome.value) ? outcome.value : {};
+  if (Object.hasOwn(result, "spec") || child(result, "metadata")?.["managedFields"] !== undefined) return undefined;
+  const patched = shaped(target.kind, outcome, patch.options);
+  if (!patched.ok) return patched;
   const accepted = acceptPatched(target, patched.value.object, old);
   if (!accepted.ok) return accepted;
-  return { ok: true, value: { ...patched.value, object: { ...accepted.value, spec } } };
+  return { ok: true, value: { ...patched.value, object: { ...withMeta(accepted.value, { managedFields }), spec } } };
 }
 
-/** Applies the patch and gives the result the shape of the kind again. */
-function patchedObject(kind: Kind, old: KubeObject, patch: Patch): Outcome<Patched>;
-/** Undefined when there is a field of the name `without` afterwards. */
-function patchedObject(kind: Kind, old: KubeObject, patch: Patch, without: string): Outcome<Patched> | undefined;
-function patchedObject(
-  kind: Kind,
-  old: KubeObject,
-  { bytes, mediaType, options }: Patch,
-  without?: string,
-): Outcome<Patched> | undefined {
+function patchedObject(kind: Kind, old: KubeObject, { bytes, mediaType, options }: Patch): Outcome<Patched> {
   const outcome = applyPatch(old, bytes, mediaType, kind.definition);
-  if (!outcome.ok) return outcome;
-  if (without !== undefined && Object.hasOwn(outcome.value as object, without)) return undefined;
-  const { fieldValidation } = options;
-  const shaped = shape(outcome.value, outcome.duplicates, { expected: expectedOf(kind), fieldValidation });
-  return shaped.ok ? { ok: true, value: shaped } : shaped;
+  return outcome.ok ? shaped(kind, outcome, options) : outcome;
+}
+
+/** Gives the result of a patch the shape of the kind again. */
+function shaped(
+  kind: Kind,
+  { value, duplicates }: { readonly value: unknown; readonly duplicates: readonly string[] },
+  { fieldValidation }: WriteOptions,
+): Outcome<Patched> {
+  const decoded = shape(value, duplicates, { expected: expectedOf(kind), fieldValidation });
+  return decoded.ok ? { ok: true, value: decoded } : decoded;
 }

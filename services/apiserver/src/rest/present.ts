@@ -4,11 +4,14 @@ import { negotiate } from "@keelson/rest";
 import { type Answer, answerFailure, answerJson, answerObject } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import { supportedMedia } from "../http/respond.ts";
+import type { ApiServer } from "../server.ts";
 import { atVersion, partialMetadata, writtenBytes } from "./forms.ts";
 import { tableAnswer } from "./list.ts";
+import { protobufBytes, protobufMedia, wantsProtobuf } from "./protobuf-form.ts";
 
 /** `ready` is asked for the JSON of the whole object, which who has it need not make again. */
 export function present(
+  server: Pick<ApiServer, "watches">,
   context: RequestContext,
   kind: Kind,
   object: KubeObject,
@@ -20,6 +23,11 @@ export function present(
   const current = atVersion(object, kind);
   switch (form.shape.kind) {
     case "object": {
+      // The audit log reads the answers that it holds as JSON.
+      if (wantsProtobuf(context.request.headers, kind) && context.trail?.level !== "RequestResponse") {
+        const bytes = protobufBytes(server.watches.frames, object, kind);
+        return { kind: "bytes", code, contentType: protobufMedia, bytes };
+      }
       const bytes = form.media === "json" ? ready() : undefined;
       return bytes === undefined ? answerObject(current, code) : answerJson(bytes, code);
     }

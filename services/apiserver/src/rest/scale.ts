@@ -31,7 +31,7 @@ export async function getScale(server: ApiServer, context: RequestContext, kind:
   if (!found.ok) return answerFailure(found.status);
   const scale = { group: "autoscaling", version: "v1", kind: "Scale", definition: "autoscaling.v1.Scale" };
   const shown = { ...kind, ...scale, custom: undefined };
-  return present(context, shown, scaleOf(atVersion(found.value, kind), kind), 200);
+  return present(server, context, shown, scaleOf(atVersion(found.value, kind), kind), 200);
 }
 
 export async function updateScale(

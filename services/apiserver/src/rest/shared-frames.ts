@@ -1,18 +1,22 @@
 // The events of the last changes as they go out. Thousands who watch the same thing get the same bytes, made once.
+import type { KubeObject } from "@keelson/api";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { sharedFrameBytesMax, sharedFramesMax } from "../limits.ts";
+
+/** What the bytes are made of. */
+type Source = CachedObject | KubeObject;
 
 type Frames = { readonly byVariant: Map<string, Uint8Array>; bytes: number };
 
 export class SharedFrames {
-  readonly #kept = new Map<CachedObject, Frames>();
+  readonly #kept = new Map<Source, Frames>();
   #bytes = 0;
   // Mostly the next one asks for what the one before got.
-  #object: CachedObject | undefined;
+  #object: Source | undefined;
   #variant = "";
   #frame: Uint8Array | undefined;
 
-  find(object: CachedObject, variant: string): Uint8Array | undefined {
+  find(object: Source, variant: string): Uint8Array | undefined {
     if (object === this.#object && variant === this.#variant) return this.#frame;
     const frame = this.#kept.get(object)?.byVariant.get(variant);
     if (frame !== undefined) this.#remember(object, variant, frame);
@@ -20,7 +24,7 @@ export class SharedFrames {
   }
 
   /** Returns the frame. The oldest ones are forgotten. */
-  keep(object: CachedObject, variant: string, frame: Uint8Array): Uint8Array {
+  keep(object: Source, variant: string, frame: Uint8Array): Uint8Array {
     let frames = this.#kept.get(object);
     if (frames === undefined) {
       frames = { byVariant: new Map(), bytes: 0 };
@@ -38,7 +42,7 @@ export class SharedFrames {
     return frame;
   }
 
-  #remember(object: CachedObject, variant: string, frame: Uint8Array): void {
+  #remember(object: Source, variant: string, frame: Uint8Array): void {
     this.#object = object;
     this.#variant = variant;
     this.#frame = frame;

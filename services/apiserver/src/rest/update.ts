@@ -53,7 +53,7 @@ export async function update(
       withMeta(wanted, { resourceVersion: undefined, uid: undefined }),
       options.value,
     );
-    return made.ok ? present(context, kind, made.value, 201) : answerFailure(made.status);
+    return made.ok ? present(server, context, kind, made.value, 201) : answerFailure(made.status);
   }
   const updated = await changeObject(server, context, { ...target, subresource }, options.value, {
     make: (stored) => {
@@ -61,7 +61,7 @@ export async function update(
       return refused === undefined ? { ok: true, value: wanted } : { ok: false, status: refused };
     },
   });
-  return updated.ok ? present(context, kind, updated.value, 200) : answerFailure(updated.status);
+  return updated.ok ? present(server, context, kind, updated.value, 200) : answerFailure(updated.status);
 }
 
 async function currentOf(server: ApiServer, target: VerbTarget): Promise<Stored | undefined> {

@@ -1,6 +1,6 @@
-// Proves that a watch in protobuf tells what one in JSON does, and that everybody else still gets JSON.
+// Proves that watches and single objects in protobuf tell what those in JSON do, and that everybody else still gets JSON.
 import { decodeStored } from "@keelson/api";
-import { text } from "@keelson/base";
+import { concatBytes, text } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { ByteReader } from "@keelson/wire";
 import { beforeEach, expect, it } from "vitest";
@@ -44,6 +44,20 @@ it("has the same events as a watch in JSON", async () => {
   await expect.poll(() => json.events().at(-1)?.type).toBe("DELETED");
   expect(binary.headers["content-type"]).toBe(`${protobuf};stream=watch`);
   expect(eventsOf(binary)).toEqual(json.events());
+});
+
+it("one object is protobuf too, for its writer and for who reads it; a refusal is JSON", async () => {
+  const path = "/api/v1/namespaces/default/configmaps";
+  const body = { metadata: { name: "a" }, data: { size: "größer" } };
+  const made = await test.send({ method: "POST", path, headers, body });
+  const read = await test.send({ path: `${path}/a`, headers });
+  const object = (await test.send({ path: `${path}/a` })).json();
+  expect([made.code, read.code]).toEqual([201, 200]);
+  for (const answer of [made, read]) {
+    expect(answer.headers["content-type"]).toBe(protobuf);
+    expect(decodeStored(concatBytes(answer.writes))).toEqual({ ok: true, object });
+  }
+  expect((await test.send({ method: "POST", path, headers, body })).json()).toMatchObject({ reason: "AlreadyExists" });
 });
 
 it("ends its initial events with a bookmark", async () => {

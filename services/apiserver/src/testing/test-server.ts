@@ -25,7 +25,7 @@ import { createMemoryStore, type MemoryStore } from "./memory-store.ts";
 export type TestAnswer = {
   readonly code: number;
   readonly headers: HttpHeaders;
-  /** What a watch has written so far, piece by piece. */
+  /** What has been written so far, piece by piece. */
   readonly writes: readonly Uint8Array[];
   /** The body so far. */
   text(): string;
@@ -175,7 +175,7 @@ function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & 
     },
     drained: async () => undefined,
     end: (bytes) => {
-      if (bytes !== undefined) body += text(bytes);
+      if (bytes !== undefined) response.write(bytes);
       ended = true;
     },
     get closed() {
