@@ -2,6 +2,8 @@
 
 /** Pods created or deleted by one plan. */
 export const burstReplicas = 500;
+/** A plan of a ReplicaSet looks at all its pods: of a very large one it creates or deletes this share, so that a pod costs the same. */
+export const burstShare = 1 / 40;
 /** A pod of a node that is not there is removed after this much silence about it. */
 export const orphanQuarantineMs = 40_000;
 /** What was said of a pod this recently may come from the kubelet of a node that is only about to be heard again. */

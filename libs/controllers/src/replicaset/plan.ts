@@ -18,7 +18,7 @@ import {
   formatTime,
   hasLabels,
 } from "@keelson/api";
-import { burstReplicas } from "../limits.ts";
+import { burstReplicas, burstShare } from "../limits.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart, type PodMaker } from "../shared/pod-from-template.ts";
@@ -83,8 +83,9 @@ function planReplicas(view: ObjectView, subject: Subject): Plan {
     const why = rest.status === undefined ? "" : `its nodes refuse its pods: the next ones at ${formatTime(againMs)}`;
     return { steps: [], ...rest, ...earliest(wakeAtMs, againMs), why };
   }
+  const burst = Math.max(burstReplicas, Math.floor(active.length * burstShare));
   if (missing > 0) {
-    const count = Math.min(missing, burstReplicas);
+    const count = Math.min(missing, burst);
     const actions = creations(subject, count);
     // The first pods were made slowly; those that follow them need not prove it again.
     const isProven = context.memory === proven && context.failure === undefined;
@@ -96,7 +97,7 @@ function planReplicas(view: ObjectView, subject: Subject): Plan {
     };
   }
   if (missing < 0) {
-    const count = Math.min(-missing, burstReplicas);
+    const count = Math.min(-missing, burst);
     const related = siblings(view, owner, active);
     const actions = podsToDelete(active, related, { count, nowMs: context.nowMs }).map((pod) =>
       deletePod(type, owner, pod),

@@ -216,6 +216,15 @@ describe("deletion takes first", () => {
   });
 });
 
+it.each([
+  [1_000, 5_000, 500],
+  [40_000, 100_000, 1_000],
+  [40_000, 0, 1_000],
+])("with %i pods and %i wanted one plan makes or deletes %i", (present, wanted, count) => {
+  const pods = Array.from({ length: present }, (_, i) => pod(`p${i}`));
+  expect(plan([replicaSet(wanted), ...pods]).steps.flat()).toHaveLength(count);
+});
+
 describe("slow start", () => {
   it.each([
     [0, []],
