@@ -1,5 +1,6 @@
 // Proves changes that are legal and less usual: parts that a configuration no longer names, Services that get simpler,
 // many patches at once, a second delete, and watches of metadata only.
+import { AppError } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "./testing/test-server.ts";
@@ -21,6 +22,12 @@ it("says what took the place of Endpoints", async () => {
   expect(String(headers["warning"])).toContain(
     "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
   );
+});
+
+it("a write that the store has no room for is to be sent again later", async () => {
+  test.store.create = () => Promise.reject(new AppError("store.overloaded", "etcdserver: too many requests"));
+  const { code, headers } = await send("POST", `${core}/configmaps`, { metadata: { name: "a" } });
+  expect([code, headers["retry-after"]]).toEqual([429, "1"]);
 });
 
 describe("a configuration that is applied again", () => {

@@ -103,7 +103,7 @@ export class Endpoints {
         ambiguous ||= mayHaveEffect(error);
         if (!failure.retryable) throw failure; // an answer, and no fault of the member
         this.leave(index);
-        if (this.#closed || this.#clock.monoMs() + backoff >= deadline) throw failure;
+        if (this.#closed || this.#clock.monoMs() + backoff >= deadline) throw ambiguous ? unsettled(failure) : failure;
       } finally {
         silence.ended();
       }
@@ -151,6 +151,12 @@ const refusedTexts: ReadonlySet<string> = new Set([
   "etcdserver: too many requests",
   "etcdserver: rpc not supported for learner",
 ]);
+
+/** "Too many requests" says that nothing has happened, which is not known of an earlier attempt. */
+function unsettled(failure: AppError): AppError {
+  if (failure.code !== "store.overloaded") return failure;
+  return new AppError("store.unavailable", failure.message, { retryable: true, cause: failure });
+}
 
 /** False when the request was never sent, or refused before anything was proposed. */
 export function mayHaveEffect(error: unknown): boolean {

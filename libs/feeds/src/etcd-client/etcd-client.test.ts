@@ -44,6 +44,20 @@ describe("endpoints", () => {
     expect(asked).toEqual(["member:0", "member:1", "member:1"]);
   });
 
+  it.each([
+    ["all of them refuse", "store.overloaded", []],
+    ["one has lost its answer before", "store.unavailable", [unavailable]],
+  ])("that are busy: where %s, the call ends as %s", async (_what, code, before) => {
+    const busy = (): never => {
+      throw new RpcError(rpcStatus.resourceExhausted, "etcdserver: too many requests");
+    };
+    const answers = [...before];
+    const { client, clock } = clientOver(() => (answers.shift() ?? busy)(), busy);
+    const ended = client.update("k", utf8("v"), 3).catch((error: unknown) => error);
+    await clock.advance(20_000);
+    expect(await ended).toMatchObject({ code });
+  });
+
   it("are left for the first one when it serves again", async () => {
     let isThere = false;
     const answer = () => ({ header, kvs: [], count: 0 });

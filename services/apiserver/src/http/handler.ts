@@ -199,8 +199,9 @@ function statusOf(error: unknown, { info }: RequestContext): FailureStatus {
     case "store.uncertain":
       // The client has to decide, with what it knows by then; most wait for a second and ask again.
       return serverTimeout(info, info.verb, 1);
-    case "store.unavailable":
     case "store.overloaded":
+      return tooManyRequests("the store has too many requests, please try again later", 1);
+    case "store.unavailable":
       return serviceUnavailable(`the store is not available: ${error.message}`);
     case "store.too-large":
       return requestEntityTooLarge(bodyBytesMax);
