@@ -85,12 +85,16 @@ const answer = new HeaderList([[":status", "200"]]);
 const trailers = new HeaderList([["grpc-status", "0"]]);
 
 /** A server that answers every request, fed with these chunks. */
-function serve(chunks: Iterable<Uint8Array>): { lines: string[]; output: Uint8Array; over: boolean } {
+function serve(
+  chunks: Iterable<Uint8Array>,
+  interrupts = false,
+): { lines: string[]; output: Uint8Array; over: boolean } {
   const server = new Recorder("server");
   server.onStream = (stream) => {
     stream.headers(answer);
     stream.data(new Uint8Array(500));
     if (stream.id % 4 === 1) stream.end(trailers);
+    if (interrupts) server.connection.interrupt();
   };
   for (const chunk of chunks) server.receive(chunk);
   return { lines: server.lines, output: server.output(), over: server.connection.over };
@@ -109,7 +113,7 @@ function* cut(bytes: Uint8Array, sizes: readonly number[]): Generator<Uint8Array
 }
 
 describe("any input", () => {
-  it("means the same in any chunks", () => {
+  it("means the same in any chunks, and for a host that interrupts", () => {
     fc.assert(
       fc.property(
         fc.array(fc.oneof(step, anyFrame), { maxLength: 30 }),
@@ -117,6 +121,7 @@ describe("any input", () => {
         (steps, sizes) => {
           const bytes = bytesOf(steps);
           expect(serve(cut(bytes, sizes))).toEqual(serve([bytes]));
+          expect(serve(cut(bytes, sizes), true)).toEqual(serve([bytes]));
         },
       ),
       { numRuns: 300 },

@@ -33,6 +33,8 @@ export interface ConnectionHost {
   onOutput(): void;
   /** A server's peer opened a stream. Sets `stream.receiver`, now. */
   onRequest(stream: Stream, head: MessageHead, ended: boolean): void;
+  /** The last data of a stream has been handed to its receiver. */
+  onBodyEnd?(): void;
   /** The peer takes no more streams; those above the last one it took have been reset with REFUSED_STREAM. */
   onGoaway(code: number, text: string): void;
   /** The peer answered `ping()`. */
@@ -65,6 +67,7 @@ export class Connection implements StreamHost {
   #lastServed: number | undefined;
   #goneAway = false;
   #over = false;
+  #isInterrupted = false;
 
   /** `streamsMax`: streams that the peer of a server may have open at once. */
   constructor(role: Role, host: ConnectionHost, streamsMax = concurrentStreamsMax) {
@@ -73,7 +76,7 @@ export class Connection implements StreamHost {
     this.#host = host;
     this.#reader = new FrameReader(defaultFrameBytesMax, (type, flags, id, bytes, start, end) => {
       this.#frame(type, flags, id, bytes, start, end);
-      return !this.#over;
+      return !this.#over && !this.#isInterrupted;
     });
     this.#sender = new Sender({
       onOutput: () => host.onOutput(),
@@ -123,17 +126,28 @@ export class Connection implements StreamHost {
     return this.#sender.out.length;
   }
 
-  /** Takes a chunk that the peer sent; it is not kept. `nowMs` never goes back. */
-  receive(chunk: Uint8Array, nowMs: number): void {
-    if (this.#over) return;
+  /**
+   * Takes a chunk that the peer sent; it is not kept. `nowMs` never goes back. Returns how many bytes were taken: all, unless the
+   * host has interrupted.
+   */
+  receive(chunk: Uint8Array, nowMs: number): number {
+    if (this.#over) return chunk.length;
     this.#budgets.nowMs = nowMs;
+    this.#isInterrupted = false;
     try {
-      this.#reader.read(chunk, this.#readPreface(chunk));
+      const taken = this.#reader.read(chunk, this.#readPreface(chunk));
       if (this.outputBytes > outputBytesMax) throw new ConnectionError(errorCode.enhanceYourCalm, "nothing is read");
+      return this.#over ? chunk.length : taken;
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.#fail({ code: error.code, text: error.message });
+      return chunk.length;
     }
+  }
+
+  /** From inside `receive`: it returns behind the present frame, and the host brings the rest later. */
+  interrupt(): void {
+    this.#isInterrupted = true;
   }
 
   /** Everything to be written now; give it back with `recycle` when it has been. */
@@ -249,7 +263,9 @@ export class Connection implements StreamHost {
     if (!this.#settled && type !== frameType.settings) throw broken("the first frame is not SETTINGS");
     switch (type) {
       case frameType.data:
-        return frames.data(flags, id, bytes, start, end);
+        frames.data(flags, id, bytes, start, end);
+        if ((flags & frameFlag.endStream) !== 0) this.#host.onBodyEnd?.();
+        return;
       case frameType.headers:
         return frames.headers(flags, id, bytes, start, end);
       case frameType.continuation:

@@ -4,7 +4,7 @@
 import { ConnectionError, errorCode } from "./errors.ts";
 import { frameHeadBytes, readUint32 } from "./frame.ts";
 
-/** Takes the payload `bytes[start..end)`. False: no more frames are wanted. */
+/** Takes the payload `bytes[start..end)`. False: no more frames are wanted for now. */
 export type OnFrame = (
   type: number,
   flags: number,
@@ -27,26 +27,31 @@ export class FrameReader {
     this.#held = new Uint8Array(0);
   }
 
-  /** Throws ConnectionError FRAME_SIZE_ERROR for a frame beyond the size that was announced. */
-  read(chunk: Uint8Array, from: number): void {
+  /**
+   * Returns where the bytes begin that were not wanted; the chunk's length when all were. Throws ConnectionError FRAME_SIZE_ERROR
+   * for a frame beyond the size that was announced.
+   */
+  read(chunk: Uint8Array, from: number): number {
+    const { length } = chunk;
     let at = from;
     if (this.#heldLength > 0) {
       at = this.#complete(chunk, at);
-      if (at < 0) return;
+      if (at < 0) return length;
+      if (!this.#tellHeld()) return at;
     }
-    const { length } = chunk;
     while (length - at >= frameHeadBytes) {
       const payload = at + frameHeadBytes;
       const end = payload + this.#payloadBytes(chunk, at);
       if (end > length) break;
       const streamId = readUint32(chunk, at + 5) & 0x7fff_ffff;
-      if (!this.#onFrame(chunk[at + 3] as number, chunk[at + 4] as number, streamId, chunk, payload, end)) return;
+      if (!this.#onFrame(chunk[at + 3] as number, chunk[at + 4] as number, streamId, chunk, payload, end)) return end;
       at = end;
     }
     if (at < length) this.#hold(chunk, at, length);
+    return length;
   }
 
-  /** Finishes the held frame from the chunk. Returns where the rest begins, or -1 when nothing is to be done. */
+  /** Finishes the held frame from the chunk. Returns where the rest begins, or -1 when the frame needs still more. */
   #complete(chunk: Uint8Array, from: number): number {
     let at = from;
     if (this.#heldLength < frameHeadBytes) {
@@ -58,12 +63,15 @@ export class FrameReader {
     const whole = frameHeadBytes + this.#payloadBytes(this.#held, 0);
     const end = Math.min(chunk.length, at + whole - this.#heldLength);
     this.#hold(chunk, at, end);
-    if (this.#heldLength < whole) return -1;
-    this.#heldLength = 0;
+    return this.#heldLength < whole ? -1 : end;
+  }
+
+  #tellHeld(): boolean {
     const held = this.#held;
+    const whole = this.#heldLength;
+    this.#heldLength = 0;
     const streamId = readUint32(held, 5) & 0x7fff_ffff;
-    const more = this.#onFrame(held[3] as number, held[4] as number, streamId, held, frameHeadBytes, whole);
-    return more ? end : -1;
+    return this.#onFrame(held[3] as number, held[4] as number, streamId, held, frameHeadBytes, whole);
   }
 
   #payloadBytes(bytes: Uint8Array, at: number): number {

@@ -31,7 +31,9 @@ export class Recorder implements ConnectionHost {
   }
 
   receive(bytes: Uint8Array, nowMs = 0): this {
-    this.connection.receive(bytes, nowMs);
+    let rest = bytes;
+    do rest = rest.subarray(this.connection.receive(rest, nowMs));
+    while (rest.length > 0);
     return this;
   }
 

@@ -12,6 +12,7 @@ import {
   type ConnectionHost,
   type Role,
 } from "@keelson/http2";
+import type { Intake, Taken } from "./intake.ts";
 import { lingerMs, prefaceTimeoutMs } from "./limits.ts";
 import { asBytes } from "./raw-bytes.ts";
 
@@ -23,6 +24,14 @@ export type PumpEvents = Pick<ConnectionHost, "onRequest" | "onGoaway" | "onPong
   readonly onClosed: (end: ConnectionEnd | undefined) => void;
 };
 
+/** Of the server's side of a connection. */
+export type Serving = {
+  /** Shared by all connections of a server. */
+  readonly intake: Intake;
+  /** Streams that a client may have open at once. */
+  readonly streamsMax?: number;
+};
+
 export class ConnectionPump {
   readonly socket: Socket;
   readonly connection: Connection;
@@ -31,7 +40,11 @@ export class ConnectionPump {
   #writable = true;
   /** What the socket has not written yet, in order. */
   readonly #unwritten = new Deque<Uint8Array>();
+  /** Nothing is read while output piles up, nor while the connection waits for the next round of its server. */
   #held = false;
+  #awaitsRound = false;
+  readonly #intake: Intake | undefined;
+  readonly #taken: Taken = { round: 0, steps: 0 };
   #settled = false;
   #timer: NodeJS.Timeout | undefined;
   readonly #flushLater = (): void => process.nextTick(this.#flush);
@@ -39,22 +52,26 @@ export class ConnectionPump {
   /** TLS tells of every write a turn later; only then is its memory free. */
   readonly #written: (() => void) | undefined;
 
-  /** `streamsMax`: streams that a client may have open at once. */
-  constructor(socket: Socket, role: Role, events: PumpEvents, streamsMax?: number) {
+  constructor(socket: Socket, role: Role, events: PumpEvents, serving?: Serving) {
+    this.#intake = serving?.intake;
     this.socket = socket;
     this.#events = events;
     this.#written = socket instanceof TLSSocket ? () => this.#recycle() : undefined;
     const host: ConnectionHost = {
       // Behind the promises that are due: a tick that is asked for by the last of them comes after all of them.
       onOutput: () => queueMicrotask(this.#flushLater),
-      onRequest: events.onRequest,
+      onRequest: (stream, head, ended) => {
+        events.onRequest(stream, head, ended);
+        this.#countStep();
+      },
+      onBodyEnd: () => this.#countStep(),
       onGoaway: events.onGoaway,
       onPong: events.onPong,
       onEnd: (end) => this.#close(end),
     };
-    this.connection = new Connection(role, host, streamsMax);
+    this.connection = new Connection(role, host, serving?.streamsMax);
     this.#timer = setTimeout(() => socket.destroy(), prefaceTimeoutMs);
-    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
+    socket.on("data", (chunk: Buffer) => this.#receive(asBytes(chunk)));
     socket.on("drain", () => this.#drained());
     socket.once("close", () => this.#closed());
     this.connection.start();
@@ -83,9 +100,13 @@ export class ConnectionPump {
     this.connection.end(errorCode.noError, "");
   }
 
-  #receive(chunk: Buffer): void {
+  #receive(chunk: Uint8Array): void {
     const { connection } = this;
-    connection.receive(asBytes(chunk), performance.now());
+    const taken = connection.receive(chunk, performance.now());
+    if (this.#awaitsRound) {
+      this.socket.pause();
+      this.#intake?.wait(() => this.#goOn(chunk.subarray(taken)));
+    }
     if (!this.#settled && connection.settled) {
       this.#settled = true;
       if (this.#end === undefined) clearTimeout(this.#timer);
@@ -95,6 +116,22 @@ export class ConnectionPump {
       this.#held = true;
       this.socket.pause();
     }
+  }
+
+  #countStep(): void {
+    if (this.#intake?.step(this.#taken) !== false) return;
+    this.#awaitsRound = true;
+    this.connection.interrupt();
+  }
+
+  #goOn(rest: Uint8Array): void {
+    this.#awaitsRound = false;
+    this.#receive(rest);
+    this.#resume();
+  }
+
+  #resume(): void {
+    if (!this.#held && !this.#awaitsRound) this.socket.resume();
   }
 
   #recycle(): void {
@@ -108,7 +145,7 @@ export class ConnectionPump {
     if (this.#written === undefined) this.#recycle();
     if (this.#held) {
       this.#held = false;
-      this.socket.resume();
+      this.#resume();
     }
     this.connection.setWritable(true);
     this.flush();

@@ -45,3 +45,8 @@ export const timerMsMax = 0x7fff_ffff;
 
 /** Certificates looked at, from a client's up to its root. */
 export const chainLengthMax = 10;
+
+/** Steps, two for a call, that a server's busy connections take together before timers, peers and other clients have their turn. */
+export const callStepsPerRound = 512;
+/** Steps that one connection may take in a round, however many are busy. */
+export const roundShareMin = 16;

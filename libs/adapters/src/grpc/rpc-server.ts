@@ -20,9 +20,16 @@ import {
   type UnaryHandler,
 } from "@keelson/ports";
 import { openAcceptor } from "./acceptor.ts";
-import { ConnectionPump } from "./connection-pump.ts";
+import { ConnectionPump, type PumpEvents } from "./connection-pump.ts";
+import { Intake } from "./intake.ts";
 import { Inbox } from "./inbox.ts";
-import { receiveHeadroomBytes, runningCallsMax, serverKeepaliveMs, serverKeepaliveTimeoutMs } from "./limits.ts";
+import {
+  callStepsPerRound,
+  receiveHeadroomBytes,
+  runningCallsMax,
+  serverKeepaliveMs,
+  serverKeepaliveTimeoutMs,
+} from "./limits.ts";
 import { answerPlainly, createPlainHttpServer } from "./plain-http.ts";
 import { refuseOversized, ServerCall, type CallHost, type Route } from "./server-call.ts";
 import { readTimeout, statusOnly } from "./status.ts";
@@ -55,6 +62,7 @@ class GrpcServer implements RpcListener {
   readonly #logger: Logger;
   readonly #methods: ReadonlyMap<string, Serve>;
   readonly #pumps = new Set<ConnectionPump>();
+  readonly #intake = new Intake(callStepsPerRound);
   #acceptor: Awaited<ReturnType<typeof openAcceptor>> | undefined;
   #http1: ReturnType<typeof createPlainHttpServer>;
   #http1Calls = 0;
@@ -119,7 +127,7 @@ class GrpcServer implements RpcListener {
 
   #connect(socket: Socket): void {
     const host = new ServerConnection(socket, this.#logger);
-    const pump = new ConnectionPump(socket, "server", {
+    const events: PumpEvents = {
       onRequest: (stream, head) => this.#onRequest(stream, head, host),
       onGoaway: () => {}, // the client ends its streams, then the connection
       onPong: () => host.alive(),
@@ -127,7 +135,8 @@ class GrpcServer implements RpcListener {
         this.#pumps.delete(pump);
         host.closed();
       },
-    });
+    };
+    const pump = new ConnectionPump(socket, "server", events, { intake: this.#intake });
     this.#pumps.add(pump);
     host.keepAlive(pump);
   }

@@ -4,13 +4,15 @@ import type { TLSSocket } from "node:tls";
 import { errorCode, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpHandler } from "@keelson/ports";
 import { ConnectionPump } from "../grpc/connection-pump.ts";
+import { Intake } from "../grpc/intake.ts";
 import { type Client, Http2Exchange } from "./http2-exchange.ts";
-import { handlersPerSessionMax, streamsPerSessionMax } from "./limits.ts";
+import { handlersPerSessionMax, requestStepsPerRound, streamsPerSessionMax } from "./limits.ts";
 import { certificateShown } from "./request.ts";
 
 export class Http2Connections {
   readonly #handler: HttpHandler;
   readonly #pumps = new Set<ConnectionPump>();
+  readonly #intake = new Intake(requestStepsPerRound);
 
   constructor(handler: HttpHandler) {
     this.#handler = handler;
@@ -45,7 +47,7 @@ export class Http2Connections {
         onPong: () => undefined,
         onClosed: () => this.#pumps.delete(pump),
       },
-      streamsPerSessionMax,
+      { intake: this.#intake, streamsMax: streamsPerSessionMax },
     );
     this.#pumps.add(pump);
   }

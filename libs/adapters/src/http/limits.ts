@@ -13,6 +13,8 @@ export const requestTimeoutMs = 60_000;
 export const keepAliveTimeoutMs = 90_000;
 /** Concurrent requests on one HTTP/2 connection. */
 export const streamsPerSessionMax = 250;
+/** Steps, two for a write, that a server's busy connections take together before timers and other clients have their turn. */
+export const requestStepsPerRound = 256;
 /** Connections of one client to one origin; each HTTP/1.1 watch holds one. */
 export const clientSocketsMax = 512;
 /** HTTP/2 connections of one client to one origin, each with as many requests as the server allows; more wait. */
