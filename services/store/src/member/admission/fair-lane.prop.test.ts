@@ -11,6 +11,7 @@ const limits: LaneLimits = {
   clientCostMax: 60,
   queuedPerClientMax: 10,
   queuedMax: 25,
+  queuedShared: 10_000,
   quantum: 7,
 };
 
@@ -84,7 +85,7 @@ it("keeps its bounds and loses nothing", () => {
   let refusedOnce = 0;
   fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 200 }), (steps) => {
-      const bench = new Bench({ queuedPerClientMax: 3, queuedMax: 8 });
+      const bench = new Bench({ queuedPerClientMax: 3, queuedMax: 8, queuedShared: 5 });
       for (const one of steps) {
         if (one.kind === "enter") bench.enter(`c${one.client}`, one.cost, one.gone);
         else if (one.kind === "try" && bench.lane.tryEnter(one.cost)) bench.unnamed.push(one.cost);
@@ -111,6 +112,14 @@ it("keeps its bounds and loses nothing", () => {
   );
   expect(waitedOnce).toBeGreaterThan(0);
   expect(refusedOnce).toBeGreaterThan(0);
+});
+
+it("refuses those who flood it, and not who comes with little after them", () => {
+  const bench = new Bench({ inFlightMax: 1, queuedPerClientMax: 1_000, queuedMax: 200, queuedShared: 40 });
+  for (let i = 0; i < 400; i++) bench.enter(`flood-${i % 4}`, 1);
+  expect([bench.lane.queued, bench.refused]).toEqual([40, 359]);
+  for (let i = 0; i < 5; i++) bench.enter("polite", 1);
+  expect([bench.lane.queued, bench.refused]).toEqual([45, 359]);
 });
 
 it("gives clients that all wait equal cost, whatever sizes they ask for", () => {

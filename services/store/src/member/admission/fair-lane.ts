@@ -1,7 +1,7 @@
 // Shares a bounded amount of work among clients: deficit round robin over cost (Shreedhar and Varghese 1996), one
 // queue per client. While there is room and nobody waits, entering is two comparisons. Pure: the caller turns
 // `start` into whatever wakes the request. Invariants: a client that waits gets its share whatever the others ask
-// for; work of any size gets through; queues are bounded, and what exceeds them is refused at once.
+// for; work of any size gets through; queues are bounded, and what exceeds them is refused at once, the longest first.
 import { assert, Deque } from "@keelson/base";
 
 export interface LaneLimits {
@@ -13,6 +13,8 @@ export interface LaneLimits {
   readonly clientCostMax: number;
   readonly queuedPerClientMax: number;
   readonly queuedMax: number;
+  /** Once so many wait, only a client that has less than its share of them may add one. */
+  readonly queuedShared: number;
   /** Cost that a client may spend per round. */
   readonly quantum: number;
 }
@@ -105,7 +107,7 @@ export class FairLane {
   /** Starts the waiter now or later. False: refused, the queues are full. */
   enter(name: string, waiter: Waiter): boolean {
     const client = this.#client(name);
-    if (client.queue.size >= this.limits.queuedPerClientMax || this.#queued >= this.limits.queuedMax) {
+    if (!this.#mayWait(client)) {
       this.#refused++;
       this.#forgetIdle(client);
       return false;
@@ -152,6 +154,12 @@ export class FairLane {
     }
     this.#rejoin(client);
     this.#forgetIdle(client);
+  }
+
+  #mayWait({ queue }: Client): boolean {
+    const { queuedPerClientMax, queuedMax, queuedShared } = this.limits;
+    if (queue.size >= queuedPerClientMax || this.#queued >= queuedMax) return false;
+    return this.#queued < queuedShared || queue.size * this.#round.size < queuedShared;
   }
 
   #hasRoom(cost: number): boolean {

@@ -4,11 +4,14 @@ import type { LaneLimits } from "./fair-lane.ts";
 
 /** Writes on their way through the log. What is queued is shared out among clients by bytes. */
 export const writeLane: LaneLimits = {
-  inFlightMax: 2_048,
+  // They end together, and the next begin together: for so long the member hears no peer.
+  inFlightMax: 512,
   costMax: 16 * 1024 * 1024,
   clientCostMax: Number.POSITIVE_INFINITY,
   queuedPerClientMax: 16_384,
   queuedMax: 65_536,
+  // About a second of writes, and what one connection can have open.
+  queuedShared: 10_000,
   quantum: 16 * 1024,
 };
 
@@ -25,6 +28,7 @@ export const answerLane: LaneLimits = {
   clientCostMax: 24 * 1024 * 1024,
   queuedPerClientMax: 1_024,
   queuedMax: 8_192,
+  queuedShared: 4_096,
   quantum: 1024 * 1024,
 };
 
@@ -35,6 +39,7 @@ export const walkLane: LaneLimits = {
   clientCostMax: 4,
   queuedPerClientMax: 64,
   queuedMax: 256,
+  queuedShared: 128,
   quantum: 1,
 };
 
