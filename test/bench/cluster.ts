@@ -6,7 +6,7 @@ import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type LocalCluster, onPath, smallControlPlane, startLocalCluster } from "../e2e/local-cluster.ts";
-import { type ApiClient, connect } from "./apiserver/client.ts";
+import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
 import { startKwok } from "./cluster/kwok.ts";
 import { quantile, readRequests, type Requests, since } from "./cluster/requests.ts";
 import { cpuSeconds, residentMb } from "./store/cluster.ts";
@@ -167,9 +167,7 @@ function processesOf(
 }
 
 function clientsOf({ dataDir, report: { apiservers } }: LocalCluster): readonly ApiClient[] {
-  const read = (name: string): string => readFileSync(`${dataDir}/pki/${name}`, "utf8");
-  const keys = { ca: read("cluster-ca.crt"), cert: read("admin.crt"), key: read("admin.key") };
-  return apiservers.map((url) => connect(url, keys));
+  return apiservers.map((url) => connect(url, adminKeys(dataDir)));
 }
 
 function print(line: string): void {

@@ -1,8 +1,9 @@
 // Requests over HTTP/2 with a client certificate, as client libraries send them: many at once on few connections.
+import { readFileSync } from "node:fs";
 import { type ClientHttp2Session, connect as openSession } from "node:http2";
 
 export type ClientKeys = { readonly ca: string; readonly cert: string; readonly key: string };
-export type Answer = { readonly status: number; readonly body: Buffer };
+export type Answer = { readonly status: number; readonly body: Buffer; readonly retryAfter: string | undefined };
 
 export type ApiClient = {
   readonly ask: (method: string, path: string, body?: object, headers?: Headers) => Promise<Answer>;
@@ -12,11 +13,21 @@ export type ApiClient = {
 };
 type Headers = Readonly<Record<string, string>>;
 
-const connections = 8;
 /** Watches of one connection. Windows are those of Go's client. */
 const followersOfOne = 100;
 
-export function connect(url: string, keys: ClientKeys): ApiClient {
+/** Of the administrator of a local cluster. */
+export function adminKeys(dataDir: string): ClientKeys {
+  const read = (name: string): string => readFileSync(`${dataDir}/pki/${name}`, "utf8");
+  return { ca: read("cluster-ca.crt"), cert: read("admin.crt"), key: read("admin.key") };
+}
+
+/** The headers with which an administrator acts as a node. */
+export function asNode(name: string): Headers {
+  return { "impersonate-user": `system:node:${name}`, "impersonate-group": "system:nodes" };
+}
+
+export function connect(url: string, keys: ClientKeys, connections = 8): ApiClient {
   const sessions: (ClientHttp2Session | undefined)[] = [];
   const followers: ClientHttp2Session[] = [];
   let [asked, followed] = [0, 0];
@@ -44,11 +55,11 @@ export function connect(url: string, keys: ClientKeys): ApiClient {
           ...(body === undefined ? {} : { "content-type": type }),
           ...headers,
         });
-        let status = 0;
+        let head = { status: 0, retryAfter: undefined as string | undefined };
         const pieces: Buffer[] = [];
-        stream.on("response", (got) => (status = Number(got[":status"])));
+        stream.on("response", (got) => (head = { status: Number(got[":status"]), retryAfter: got["retry-after"] }));
         stream.on("data", (piece: Buffer) => pieces.push(piece));
-        stream.on("end", () => resolve({ status, body: Buffer.concat(pieces) }));
+        stream.on("end", () => resolve({ ...head, body: Buffer.concat(pieces) }));
         stream.on("error", reject);
         stream.end(body === undefined ? undefined : JSON.stringify(body));
       }),
