@@ -2,7 +2,7 @@
 // many patches at once, a second delete, and watches of metadata only.
 import { AppError } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "./testing/test-server.ts";
 
 const core = "/api/v1/namespaces/default";
@@ -28,6 +28,16 @@ it("a write that the store has no room for is to be sent again later", async () 
   test.store.create = () => Promise.reject(new AppError("store.overloaded", "etcdserver: too many requests"));
   const { code, headers } = await send("POST", `${core}/configmaps`, { metadata: { name: "a" } });
   expect([code, headers["retry-after"]]).toEqual([429, "1"]);
+});
+
+it("a quiet watch that takes no bookmarks looks at the clock once a minute", async () => {
+  const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
+  const { send } = await createTestServer(clock);
+  const watch = await send({ path: `${core}/configmaps?watch=true` });
+  const after = vi.spyOn(clock, "after");
+  await clock.advance(150_000);
+  expect(after).toHaveBeenCalledTimes(2);
+  expect([watch.ended, watch.events()]).toEqual([false, []]);
 });
 
 describe("a configuration that is applied again", () => {

@@ -179,8 +179,8 @@ class ChangeFollower implements Watcher {
     const now = clock.monoMs();
     const lastBookmarkMs = this.#deadlineMs - bookmarkLeadMs;
     const isLast = now >= lastBookmarkMs;
-    if (bookmark !== undefined && (now >= this.#bookmarkMs || isLast)) {
-      bookmark(Math.max(after, this.#server.cache.revision));
+    if (now >= this.#bookmarkMs || isLast) {
+      bookmark?.(Math.max(after, this.#server.cache.revision));
       this.#bookmarkMs = now + bookmarkEveryMs;
     }
     const next = isLast ? this.#deadlineMs : Math.min(lastBookmarkMs, this.#bookmarkMs);
