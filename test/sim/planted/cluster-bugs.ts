@@ -65,8 +65,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 1,
     what: "a bookmark promises what has not been delivered yet",
     file: "services/apiserver/src/rest/watch-follow.ts",
-    find: "bookmark(Math.max(after, this.#server.cache.revision));",
-    replace: "bookmark(Math.max(after, this.#server.cache.revision) + 2);",
+    find: "bookmark?.(Math.max(after, this.#server.cache.revision));",
+    replace: "bookmark?.(Math.max(after, this.#server.cache.revision) + 2);",
   },
   {
     name: "history-without-a-floor",
