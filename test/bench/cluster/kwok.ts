@@ -9,6 +9,9 @@ import { kwokConfiguration } from "./kwok-configuration.ts";
 
 export type Kwok = { readonly pid: number; readonly version: string; readonly stop: () => Promise<void> };
 
+const readyMsMin = 30_000;
+const readyMsPerNode = 15;
+
 /** Resolves when all nodes are Ready. */
 export async function startKwok(cluster: LocalCluster, nodes: number): Promise<Kwok> {
   const version = spawnSync("kwok", ["--version"], { encoding: "utf8" }).stdout.trim();
@@ -32,10 +35,11 @@ export async function startKwok(cluster: LocalCluster, nodes: number): Promise<K
   try {
     const made = await cluster.kubectlApply(JSON.stringify(manifest));
     if (made.code !== 0) throw new Error(made.err);
-    await eventually("Ready nodes of kwok", async () => {
+    const areReady = async (): Promise<boolean> => {
       const { out } = await cluster.kubectl("get", "nodes", "--no-headers");
       return (out.match(/ Ready /g) ?? []).length === nodes;
-    });
+    };
+    await eventually("Ready nodes of kwok", areReady, readyMsMin + nodes * readyMsPerNode);
   } catch (error) {
     await stop();
     throw error;
