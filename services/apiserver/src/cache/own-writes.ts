@@ -51,6 +51,7 @@ function holdsUndefined(value: unknown): boolean {
   if (value === undefined) return true;
   if (Array.isArray(value)) return value.some(holdsUndefined);
   if (!isJsonObject(value)) return false;
+  // Sets of managed fields are half of an object, and hold nothing but names.
   for (const field in value) if (field !== "fieldsV1" && holdsUndefined(value[field])) return true;
   return false;
 }
