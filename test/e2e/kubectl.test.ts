@@ -173,10 +173,11 @@ data: {colour: blue}
       } finally {
         watch.kill();
       }
-      // On a busy machine one may come and go for other reasons; a server that cuts its clients cuts them all.
+      // Clients choose their server by chance, so one may have none, and on a busy machine one may come and go for other
+      // reasons. Servers that cut their clients cut them all.
       const natsAfter = await Promise.all(monitors.map(natsView));
-      for (const [i, { clients }] of natsAfter.entries())
-        expect(clients.filter((client) => natsBefore[i]?.clients.includes(client))).not.toEqual([]);
+      const stayed = natsBefore.flatMap(({ clients }, i) => clients.map((id) => natsAfter[i]?.clients.includes(id)));
+      expect(stayed.filter(Boolean).length).toBeGreaterThan(stayed.length / 2);
       const after = await cluster.status();
       expect(after.processes.map(({ pid }) => pid)).toEqual(processes.map(({ pid }) => pid));
       expect(after.warnings).toEqual([]);
