@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { type LocalCluster, onPath, smallControlPlane, startLocalCluster } from "../e2e/local-cluster.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
 import { startKwok } from "./cluster/kwok.ts";
+import { readySince } from "./cluster/ready-nodes.ts";
 import { quantile, readRequests, type Requests, since } from "./cluster/requests.ts";
 import { cpuSeconds, residentMb } from "./store/cluster.ts";
 
@@ -75,6 +76,7 @@ async function measure(
   const servers = clientsOf(cluster);
   const { out, err, code } = await cluster.kubectl("create", "deployment", "web", "--image=web", "--replicas=0");
   if (code !== 0) throw new Error(`${out}${err}`);
+  const nodesBefore = await readySince(servers[0] as ApiClient);
   await sleep(settleMs);
   const processes = processesOf(cluster, others);
   const before = processes.map(({ pid }) => cpuSeconds(pid));
@@ -89,10 +91,13 @@ async function measure(
     memoryMb: residentMb(pid),
   }));
   const requests = since(requestsBefore, await readRequests(servers));
+  const nodesAfter = await readySince(servers[0] as ApiClient);
   for (const server of servers) server.close();
   print(
     `${(pods / seconds).toFixed(0)} pods/s: all ${pods} Running and ready ${seconds.toFixed(1)} s after kubectl scale`,
   );
+  const stayed = [...nodesBefore].filter(([name, time]) => nodesAfter.get(name) === time).length;
+  print(`${stayed} of ${nodesBefore.size} nodes stayed Ready meanwhile`);
   report(spent, requests, pods);
 }
 

@@ -5,6 +5,7 @@ import { parseArgs } from "node:util";
 import { temporaryDirectory } from "../e2e/local-cluster.ts";
 import { type Answer, type ApiClient, asNode } from "./apiserver/client.ts";
 import { podStatus } from "./apiserver/objects.ts";
+import { repeat } from "./apiserver/repeat.ts";
 import { startServer } from "./apiserver/servers.ts";
 
 const options = {
@@ -13,7 +14,6 @@ const options = {
   requests: { type: "string", default: "2000" },
 } as const;
 
-const inFlight = 32;
 const core = "/api/v1/namespaces/default";
 const podsOf = (node: string): string => `/api/v1/pods?fieldSelector=spec.nodeName%3D${node}`;
 
@@ -63,15 +63,4 @@ async function measure({ nodes, pods, count }: Readonly<Record<"nodes" | "pods" 
 function podOn(nodeName: string, index: number): object {
   const containers = [{ name: "web", image: `web:${index % 13}`, envFrom: [{ configMapRef: { name: "settings" } }] }];
   return { metadata: { name: `pod-${index}`, labels: { app: `app-${index % 97}` } }, spec: { nodeName, containers } };
-}
-
-async function repeat(count: number, send: (index: number) => Promise<Answer>): Promise<void> {
-  let next = 0;
-  const one = async (): Promise<void> => {
-    while (next < count) {
-      const { status, body } = await send(next++);
-      if (status >= 300) throw new Error(`${status}: ${String(body)}`);
-    }
-  };
-  await Promise.all(Array.from({ length: inFlight }, one));
 }

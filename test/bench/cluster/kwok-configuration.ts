@@ -52,18 +52,20 @@ const stages: Readonly<Record<string, string>> = {
     delete: true`,
 };
 
-/** By default kwok changes four pods at a time, which then is what is measured. */
-const settings = `apiVersion: config.kwok.x-k8s.io/v1alpha1
-kind: KwokConfiguration
-options: { nodeLeaseDurationSeconds: 40, podPlayStageParallelism: 64, nodePlayStageParallelism: 64, nodeLeaseParallelism: 16 }
----
-`;
-
-/** A configuration file for `kwok --config`. */
-export const kwokConfiguration: string =
-  settings +
-  Object.entries(stages)
-    .map(
-      ([name, spec]) => `apiVersion: kwok.x-k8s.io/v1alpha1\nkind: Stage\nmetadata: { name: ${name} }\nspec:${spec}\n`,
-    )
-    .join("---\n");
+/**
+ * A configuration file for `kwok --config`. By default kwok has four changes of pods and four renewals of Leases under way, which then is
+ * what is measured, and with which it loses thousands of nodes wherever an answer takes a tenth of a second.
+ */
+export function kwokConfiguration(nodes: number): string {
+  const options = {
+    nodeLeaseDurationSeconds: 40,
+    nodeLeaseParallelism: 16 * Math.ceil(nodes / 1_000),
+    nodePlayStageParallelism: 64,
+    podPlayStageParallelism: 64,
+  };
+  const settings = `apiVersion: config.kwok.x-k8s.io/v1alpha1\nkind: KwokConfiguration\noptions: ${JSON.stringify(options)}\n`;
+  const played = Object.entries(stages).map(
+    ([name, spec]) => `apiVersion: kwok.x-k8s.io/v1alpha1\nkind: Stage\nmetadata: { name: ${name} }\nspec:${spec}\n`,
+  );
+  return [settings, ...played].join("---\n");
+}

@@ -4,20 +4,25 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { eventually, type LocalCluster } from "../../e2e/local-cluster.ts";
+import { adminKeys, connect } from "../apiserver/client.ts";
+import { repeat } from "../apiserver/repeat.ts";
 import { kwokConfiguration } from "./kwok-configuration.ts";
+import { readySince } from "./ready-nodes.ts";
 
 export type Kwok = { readonly pid: number; readonly version: string; readonly stop: () => Promise<void> };
 
 const readyMsMin = 30_000;
 const readyMsPerNode = 15;
+const nodesLookedAtPerMs = 2;
 
 /** Resolves when all nodes are Ready. */
 export async function startKwok(cluster: LocalCluster, nodes: number): Promise<Kwok> {
   const version = spawnSync("kwok", ["--version"], { encoding: "utf8" }).stdout.trim();
   const folder = mkdtempSync(join(tmpdir(), "kwok-"));
   const configuration = join(folder, "kwok.yaml");
-  writeFileSync(configuration, kwokConfiguration);
+  writeFileSync(configuration, kwokConfiguration(nodes));
   const flags = [
     `--config=${configuration}`,
     `--kubeconfig=${cluster.report.kubeconfig ?? ""}`,
@@ -31,18 +36,19 @@ export async function startKwok(cluster: LocalCluster, nodes: number): Promise<K
     await ended;
     rmSync(folder, { recursive: true });
   };
-  const manifest = { apiVersion: "v1", kind: "List", items: Array.from({ length: nodes }, (_, i) => nodeOf(i + 1)) };
+  const client = connect(cluster.report.apiservers[0] ?? "", adminKeys(cluster.dataDir));
   try {
-    const made = await cluster.kubectlApply(JSON.stringify(manifest));
-    if (made.code !== 0) throw new Error(made.err);
+    await repeat(nodes, (index) => client.ask("POST", "/api/v1/nodes", nodeOf(index + 1)));
     const areReady = async (): Promise<boolean> => {
-      const { out } = await cluster.kubectl("get", "nodes", "--no-headers");
-      return (out.match(/ Ready /g) ?? []).length === nodes;
+      await sleep(nodes / nodesLookedAtPerMs);
+      return (await readySince(client)).size === nodes;
     };
     await eventually("Ready nodes of kwok", areReady, readyMsMin + nodes * readyMsPerNode);
   } catch (error) {
     await stop();
     throw error;
+  } finally {
+    client.close();
   }
   return { pid: child.pid ?? 0, version, stop };
 }
