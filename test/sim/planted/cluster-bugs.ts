@@ -143,12 +143,12 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "lease-by-anothers-clock",
-    seed: 1,
+    seed: 3,
     what: "a standby compares the renewal time, which the holder's clock wrote, with its own clock",
     file: "libs/control/src/leadership/leader-elector.ts",
-    find: "return Math.max(this.#notBeforeMs, this.#seen.atMs + durationMs) - this.#world.clock.monoMs();",
+    find: "return Math.max(this.#notBeforeMs, untilMs) - this.#world.clock.monoMs();",
     replace:
-      'return Date.parse((this.#seen.lease.spec?.renewTime ?? "").replace("000Z", "Z")) + durationMs - this.#world.clock.wallMs();',
+      'return Date.parse((this.#seen.lease.spec?.renewTime ?? "").replace("000Z", "Z")) + untilMs - this.#seen.atMs - this.#world.clock.wallMs();',
     narrow: deposed,
   },
   {

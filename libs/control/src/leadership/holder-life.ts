@@ -2,6 +2,9 @@
 // elector asks it before it waits for a lease to run out; the takeover itself is still decided by the Lease's resourceVersion.
 import type { Clock, Lifelines } from "@keelson/ports";
 
+/** A silence of `patienceMs` after it says that the holder does not lead any more. */
+export type Beat = { readonly atMs: number; readonly patienceMs: number };
+
 export class HolderLife {
   readonly #lifelines: Lifelines | undefined;
   readonly #clock: Clock;
@@ -10,10 +13,9 @@ export class HolderLife {
   #followed: string | undefined;
   #held: { close(): void } | undefined;
   #ended = false;
+  #beat: Beat | undefined;
 
-  #silentAtMs: number | undefined;
-
-  /** `onNews` is called when the holder has ended, and when its beats begin to be heard. */
+  /** `onNews` is called when the holder has ended, and at each of its beats. */
   constructor(lifelines: Lifelines | undefined, clock: Clock, onNews: (isEnd: boolean) => void) {
     this.#lifelines = lifelines;
     this.#clock = clock;
@@ -25,9 +27,9 @@ export class HolderLife {
     return this.#ended;
   }
 
-  /** From when on its silence says that it does not lead any more; undefined: its beats are not heard. */
-  get silentAtMs(): number | undefined {
-    return this.#silentAtMs;
+  /** The last one; undefined: its beats are not heard. */
+  get beat(): Beat | undefined {
+    return this.#beat;
   }
 
   /** The lifeline that the Lease now names; undefined: none, or our own. */
@@ -44,9 +46,8 @@ export class HolderLife {
     };
     this.#held = this.#lifelines?.follow({ address, boot, network }, ended, (patienceMs) => {
       if (this.#followed !== annotation) return;
-      const isFirst = this.#silentAtMs === undefined;
-      this.#silentAtMs = patienceMs === undefined ? undefined : this.#clock.monoMs() + patienceMs;
-      if (isFirst && patienceMs !== undefined) this.#onNews(false);
+      this.#beat = patienceMs === undefined ? undefined : { atMs: this.#clock.monoMs(), patienceMs };
+      if (patienceMs !== undefined) this.#onNews(false);
     });
   }
 
@@ -55,6 +56,6 @@ export class HolderLife {
     this.#held = undefined;
     this.#followed = undefined;
     this.#ended = false;
-    this.#silentAtMs = undefined;
+    this.#beat = undefined;
   }
 }

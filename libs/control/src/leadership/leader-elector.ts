@@ -82,6 +82,7 @@ class LeaderElector implements Leadership {
     this.#life = new HolderLife(world.lifelines, world.clock, (isEnd) => {
       const which = { lease: options.name, holder: this.holder ?? "" };
       if (isEnd) world.logger.log("info", "the holder's process has ended", which);
+      else this.#answerTime.is(0);
       this.#wakeUp?.();
     });
     this.#key = objectKey(options.namespace, options.name);
@@ -232,10 +233,13 @@ class LeaderElector implements Leadership {
     const own = this.#options.leaseDurationMs;
     // The Lease says whole seconds; a holder with our configuration means our milliseconds.
     const saidMs = seconds === wholeSeconds(own) ? own : seconds * 1000;
-    const grownMs = this.#lengthMs();
-    const leaseMs = grownMs > own ? Math.max(saidMs, grownMs) : saidMs;
-    const durationMs = Math.min(leaseMs, (this.#life.silentAtMs ?? Number.POSITIVE_INFINITY) - this.#seen.atMs);
-    return Math.max(this.#notBeforeMs, this.#seen.atMs + durationMs) - this.#world.clock.monoMs();
+    const grownMs = this.#lengthMs() > own ? this.#lengthMs() : 0;
+    let untilMs = this.#seen.atMs + Math.max(saidMs, grownMs);
+    const { beat } = this.#life;
+    // A holder whose answers are slow writes every renewal, and is late with its beats: then the Lease alone counts.
+    if (beat !== undefined && saidMs >= beatenLeaseMs)
+      untilMs = Math.min(untilMs, Math.max(beat.atMs, this.#seen.atMs) + Math.max(beat.patienceMs, grownMs));
+    return Math.max(this.#notBeforeMs, untilMs) - this.#world.clock.monoMs();
   }
 
   #lengthMs(): number {
@@ -335,7 +339,7 @@ class LeaderElector implements Leadership {
   /** Of one request: another server must get its turn before the holder has to pause. */
   #timeoutMs(): number {
     const leftMs = this.#actsUntilMs - this.#world.clock.monoMs();
-    return Math.max(requestTimeoutMinMs, (leftMs > 0 ? leftMs : this.#lengthMs()) / 2);
+    return Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#lengthMs()) / 2));
   }
 
   #see(lease: Lease): void {

@@ -3,7 +3,7 @@
 import { resources, type ObjectLike } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { expect, test } from "vitest";
-import { type Candidate, Election } from "../../test/candidates.ts";
+import { type Candidate, Election, Lives } from "../../test/candidates.ts";
 import { followWatch } from "../informer/watch-stream.ts";
 import { grownLeaseMaxMs, leaseLengthMs } from "./lease-length.ts";
 import { defaultLeadershipTerms } from "./contract.ts";
@@ -18,9 +18,9 @@ async function leaseOf(election: Election): Promise<Lease["spec"]> {
 }
 
 /** Three candidates, of which one leads; what they have in common becomes slow from one moment to the next. */
-async function three(): Promise<readonly [Election, Candidate]> {
+async function three(lives?: Lives): Promise<readonly [Election, Candidate]> {
   const election = new Election();
-  for (const name of ["a", "b", "c"]) election.add(name);
+  for (const name of ["a", "b", "c"]) election.add(name, lives?.of(name));
   await election.clock.advance(10_000);
   const [leader] = election.acting;
   if (leader === undefined) throw new Error("one leads");
@@ -65,6 +65,31 @@ test("a leader stays on a machine whose answers take anything from nothing to fo
     expect(restedMs).toBeLessThan(30_000);
     await election.stop();
   }
+});
+
+test.each([500, 900, 1_300, 1_800])(
+  "a leader whose beats are heard stays when answers suddenly take %i ms, and is replaced as soon as ever afterwards",
+  async (answerMs) => {
+    const [election, leader] = await three(new Lives());
+    for (const { machine } of election.candidates) machine.answerMs = () => answerMs;
+    await election.clock.advance(60_000);
+    for (const { machine } of election.candidates) machine.answerMs = () => 5;
+    await election.clock.advance(120_000);
+    expect([election.terms, election.acting]).toEqual([1, [leader]]);
+    leader.machine.pause();
+    await election.clock.advance(defaultLeadershipTerms.leaseDurationMs + 100);
+    expect(election.terms).toBe(2);
+    leader.machine.resume();
+    await election.stop();
+  },
+);
+
+test("a leader whose beats are heard stays when only its own renewals are slow, as long as they arrive", async () => {
+  const [election, leader] = await three(new Lives());
+  leader.machine.answerMs = () => 1_300;
+  await election.clock.advance(60_000);
+  expect([election.terms, election.acting]).toEqual([1, [leader]]);
+  await election.stop();
 });
 
 test("a leader that stands still is replaced, by one of two standbys, within its Lease; awake again it follows", async () => {
