@@ -50,7 +50,7 @@ function graphRefusal(asked: Attributes, node: string, cache: WatchCache): strin
     case "configmaps.":
     case "persistentvolumeclaims.": {
       if (asked.name === "" || asked.namespace === "") return `can only read resources of this type by name`;
-      const used = podsOn(cache, node, asked.namespace).some((pod) => uses(pod, asked.resource, asked.name));
+      const used = somePodOn(cache, node, asked.namespace, (pod) => uses(pod, asked.resource, asked.name));
       return used ? undefined : noRelationship(node, asked.name);
     }
     case "persistentvolumes.": {
@@ -62,10 +62,9 @@ function graphRefusal(asked: Attributes, node: string, cache: WatchCache): strin
       return isHolder ? undefined : noRelationship(node, asked.name);
     }
     case "serviceaccounts.": {
-      const used = podsOn(cache, node, asked.namespace).some(
-        // Mirror pods, which nodes make up, have none.
-        (pod) => textAt(child(pod, "spec"), "serviceAccountName") === asked.name,
-      );
+      // Mirror pods, which nodes make up, have none.
+      const hasIt = (pod: KubeObject): boolean => textAt(child(pod, "spec"), "serviceAccountName") === asked.name;
+      const used = somePodOn(cache, node, asked.namespace, hasIt);
       return used ? undefined : noRelationship(node, asked.name);
     }
     case "leases.coordination.k8s.io":
@@ -87,10 +86,11 @@ function noRelationship(node: string, name: string): string {
   return `no relationship found between node '${node}' and this object (${name})`;
 }
 
-function podsOn(cache: WatchCache, node: string, namespace: string): KubeObject[] {
+/** Parses no more pods than it takes to find one. */
+function somePodOn(cache: WatchCache, node: string, namespace: string, is: (pod: KubeObject) => boolean): boolean {
   const prefix = utf8(`/registry/pods/${namespace}/`);
   const pods = cache.collection("pods").onNode(node);
-  return pods.flatMap((pod) => (startsWithBytes(pod.key, prefix) && isOn(pod.object, node) ? [pod.object] : []));
+  return pods.some((pod) => startsWithBytes(pod.key, prefix) && isOn(pod.object, node) && is(pod.object));
 }
 
 function isOn(pod: KubeObject, node: string): boolean {
