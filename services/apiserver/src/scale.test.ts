@@ -5,6 +5,7 @@ import type { HttpRequest, HttpResponse } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createHandler } from "./http/handler.ts";
+import { historyAgeMs, historyEventsMin } from "./limits.ts";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
 
 const count = 5_000;
@@ -146,4 +147,29 @@ it("a client that does not read its watch slows no other", async () => {
   }
   await idle;
   expect(slow.pieces.filter((line) => line.includes('"ADDED"'))).toHaveLength(50);
+});
+
+it("a watch whose initial events take longer than the history lasts misses nothing, also while changes go on", async () => {
+  const names: string[] = [];
+  const create = async (): Promise<void> => {
+    names.push(`m${names.length}`);
+    await test.send({ method: "POST", path: maps, body: { metadata: { name: names.at(-1) } } });
+  };
+  await create();
+  const slow = slowClient();
+  void open(maps, "watch=1&resourceVersion=0", slow);
+  await clock.advance(1);
+  for (let index = 0; index < 2 * historyEventsMin; index++) await create();
+  await clock.advance(historyAgeMs + 1);
+  // It reads twice as fast as objects are made, which come in bursts.
+  for (let round = 0; round < 120; round++) {
+    for (let index = 0; index < 10; index++) await create();
+    for (let index = 0; index < 20; index++) {
+      slow.take();
+      await clock.advance(1);
+    }
+  }
+  expect(slow.ended()).toBe(false);
+  const events = slow.pieces.map((line) => JSON.parse(line) as { object: { metadata: { name: string } } });
+  expect(events.map(({ object }) => object.metadata.name)).toEqual(names);
 });

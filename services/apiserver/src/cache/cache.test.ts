@@ -82,8 +82,8 @@ describe("watch cache", () => {
     for (let i = 0; i < total; i++) cache.apply(put(11 + i, `p${i % 50}`));
     const pods = cache.collection("pods");
     expect(pods.historySize).toBe(historyEventsMax);
-    expect(pods.floor).toBe(11 + 99);
-    expect(pods.positionAfter(pods.floor - 1)).toBeUndefined();
+    expect(pods.positionAfter(11 + 99)).toBeDefined();
+    expect(pods.positionAfter(11 + 98)).toBeUndefined();
     expect(pods.objects.size).toBe(50);
   });
 

@@ -39,8 +39,10 @@ export class Collection {
     this.#floor = revision;
   }
 
-  get floor(): number {
-    return this.#floor;
+  /** The revision that half of the history comes after: a watcher that goes on from there can pause without losing its place. */
+  get middle(): number {
+    const half = this.#history.size >> 1;
+    return half === 0 ? this.#floor : this.#history.at(half - 1).revision;
   }
 
   get historySize(): number {

@@ -24,8 +24,8 @@ function put(revision: number): StoreEvent {
   return { type: 0, kv, prevKv: undefined };
 }
 
-/** Replays after revision 10 to a history that begins at `floor`; `say` is what the store's stream says. */
-async function replay(floor: number, say: (handler: StoreWatchHandler) => Promise<void>) {
+/** Replays after revision 10 to a history whose middle is at `middle`; `say` is what the store's stream says. */
+async function replay(middle: number, say: (handler: StoreWatchHandler) => Promise<void>) {
   const clock = createVirtualClock(async () => undefined);
   const emitted: number[] = [];
   const store: Pick<EtcdClient, "watch" | "progressIsTrue"> = {
@@ -37,7 +37,7 @@ async function replay(floor: number, say: (handler: StoreWatchHandler) => Promis
   };
   const scope = createScope("test", { clock, onFailure: () => undefined });
   const server = { world: { scope, clock }, store, draining: () => false } as unknown as ApiServer;
-  const result = await replayFromStore(server, { floor } as Collection, {
+  const result = await replayFromStore(server, { middle } as Collection, {
     prefix,
     after: 10,
     matches: () => true,

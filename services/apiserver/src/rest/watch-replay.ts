@@ -32,8 +32,8 @@ export async function replayFromStore(
     ? { key: request.prefix, rangeEnd: prefixEnd(request.prefix) }
     : { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
   let done = request.after;
-  // Everything after `floor` is in the cache's history; the target is read again because history may move on.
-  const reached = (): boolean => done >= collection.floor || request.closed() || server.draining();
+  // The target is read again because history may move on.
+  const reached = (): boolean => done >= collection.middle || request.closed() || server.draining();
   try {
     const end = await server.store.watch(
       { ...range, startRevision: request.after + 1, prevKv: true, progress: marks },

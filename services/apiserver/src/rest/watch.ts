@@ -116,16 +116,20 @@ class WatchSession {
         await new Promise<void>((resolve) => this.#server.world.clock.soon(resolve));
     }
     if (sendInitialEvents === true) this.#bookmark(revision, { "k8s.io/initial-events-end": "true" });
-    return this.#after(revision, false);
+    // Writing the state may take longer than the history lasts. Cut off here, a client would ask for the state again, for ever.
+    return this.#from(revision, false);
   }
 
   async #fromRevision(revision: number): Promise<Answer> {
     // A revision of another server may be ahead of this cache for a moment.
     await this.#server.cache.reached(revision, futureRevisionWaitMs);
-    if (this.#collection.positionAfter(revision) !== undefined) {
-      this.#sendHead();
-      return this.#after(revision, true);
-    }
+    return this.#from(revision, true);
+  }
+
+  /** The changes after a revision: from the cache's history, and before it from the store. */
+  async #from(revision: number, bookmarkFirst: boolean): Promise<Answer> {
+    const position = this.#collection.positionAfter(revision);
+    if (position !== undefined) return this.#follow(position, revision, bookmarkFirst);
     const replayed = await replayFromStore(this.#server, this.#collection, {
       prefix: this.#prefix,
       after: revision,
@@ -136,7 +140,9 @@ class WatchSession {
       closed: () => this.#context.response.closed,
     });
     if (!replayed.ok) return this.#refuseStart(replayed.status);
-    return this.#after(replayed.value, true);
+    const reached = this.#collection.positionAfter(replayed.value);
+    // The replay was broken off: the client resumes from what it has.
+    return reached === undefined ? this.#end() : this.#follow(reached, replayed.value, bookmarkFirst);
   }
 
   /** As upstream: a revision that is gone is an event of the watch, by which clients know that they must list anew. */
@@ -145,13 +151,6 @@ class WatchSession {
     this.#sendHead();
     this.#writer.error(status);
     return this.#end();
-  }
-
-  async #after(revision: number, bookmarkFirst: boolean): Promise<Answer> {
-    const position = this.#collection.positionAfter(revision);
-    // The history moved on past it while the state was being written: the client resumes from what it has.
-    if (position === undefined) return this.#end();
-    return this.#follow(position, revision, bookmarkFirst);
   }
 
   async #follow(position: number, after: number, bookmarkFirst: boolean): Promise<Answer> {
