@@ -18,7 +18,7 @@ import {
 } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import type { ApiClient, ApiFailure, ApiOutcome, ApiWatch, WatchEvent } from "@keelson/control";
+import type { ApiClient, ApiFailure, ApiOutcome, ApiWatch, ListOptions, WatchEvent } from "@keelson/control";
 import {
   checkPreconditions,
   decideDelete,
@@ -85,11 +85,11 @@ class MemoryApiServer implements MemoryApi {
     });
   }
 
-  list: ApiClient["list"] = async <T extends ObjectLike>(type: ResourceType<T>, options: Selection = {}) =>
+  list: ApiClient["list"] = async <T extends ObjectLike>(type: ResourceType<T>, options: ListOptions<T> = {}) =>
     this.#serve("list", type, () => {
       const items = [...this.#rows.values()]
         .filter((row) => sameType(row.type, type) && selects(options, row.object))
-        .map(({ object }) => object as T);
+        .map(({ object }) => options.transform?.(object as T) ?? (object as T));
       return { ok: true as const, object: { items, revision: this.revision } };
     });
 

@@ -158,6 +158,16 @@ describe("requests", () => {
       "1 GET /apis/apps/v1/namespaces/x/deployments?labelSelector=a%3Db&limit=500&continue=more",
     ]);
   });
+
+  it("keep of each object only what is asked for", async () => {
+    const items = [{ metadata: { name: "a", managedFields: [{ manager: "m" }] }, data: { secret: "x" } }];
+    const { client, clock } = world(() => ({ status: 200, body: { metadata: { resourceVersion: "9" }, items } }));
+    const listed = client.list(resources.secrets, { withoutOwners: true, transform: (one) => ({ ...one, data: {} }) });
+    expect(await finish(clock, listed)).toEqual({
+      ok: true,
+      object: { revision: 9, items: [{ apiVersion: "v1", kind: "Secret", metadata: { name: "a" }, data: {} }] },
+    });
+  });
 });
 
 describe("answers", () => {

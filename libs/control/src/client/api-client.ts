@@ -182,7 +182,7 @@ type RawList = {
 async function listAll<T extends ObjectLike>(
   exchange: Exchange,
   type: ResourceType<T>,
-  options: ListOptions,
+  options: ListOptions<T>,
 ): Promise<ApiOutcome<ObjectList<T>>> {
   const items: T[] = [];
   let next: string | undefined;
@@ -199,8 +199,10 @@ async function listAll<T extends ObjectLike>(
     const outcome = await callJson(exchange, { method: "GET", target, repeatable: true, options });
     if (!outcome.ok) return outcome;
     const page = outcome.object as RawList;
-    for (const item of page.items ?? [])
-      items.push(withKind(type, options.withoutOwners === true ? dropOwners(item) : item));
+    for (const item of page.items ?? []) {
+      const object = withKind(type, options.withoutOwners === true ? dropOwners(item) : item);
+      items.push(options.transform?.(object) ?? object);
+    }
     // Every page is of the same revision; the first one that names it counts.
     if (revision === 0) revision = Number(page.metadata?.resourceVersion ?? 0);
     next = page.metadata?.continue;

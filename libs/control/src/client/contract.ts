@@ -47,7 +47,7 @@ export type CallOptions = {
   readonly authority?: Authority | undefined;
 };
 
-export type ListOptions = CallOptions & {
+export type ListOptions<T = never> = CallOptions & {
   /** All namespaces when absent. */
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
@@ -56,6 +56,8 @@ export type ListOptions = CallOptions & {
   readonly pageSize?: number | undefined;
   /** Each page loses metadata.managedFields as it comes, so that those of all objects are never in memory together. */
   readonly withoutOwners?: boolean | undefined;
+  /** What to keep of each object, also as its page comes. */
+  readonly transform?: ((object: T) => T) | undefined;
   readonly resourceVersion?: string | undefined;
   readonly resourceVersionMatch?: "Exact" | "NotOlderThan" | undefined;
 };
@@ -113,7 +115,7 @@ export interface ApiClient {
     options?: CallOptions & { readonly subresource?: string },
   ): Promise<ApiOutcome<T>>;
   /** Every object at one revision, however many pages it takes. */
-  list<T extends ObjectLike>(type: ResourceType<T>, options?: ListOptions): Promise<ApiOutcome<ObjectList<T>>>;
+  list<T extends ObjectLike>(type: ResourceType<T>, options?: ListOptions<T>): Promise<ApiOutcome<ObjectList<T>>>;
   create<T extends ObjectLike>(
     type: ResourceType<T>,
     object: T,

@@ -90,13 +90,9 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
     return new Promise((resolve) => void this.#waiting.push({ check, resolve }));
   }
 
-  /** A complete list of revision `revision`. */
+  /** A complete list of revision `revision`, with no more of each object than is to be kept. */
   replace(items: readonly T[], revision: number): void {
-    for (const change of this.#store.replace(
-      items.map((item) => this.#kept(item)),
-      revision,
-    ))
-      this.#tell(change);
+    for (const change of this.#store.replace(items, revision)) this.#tell(change);
     this.#synced = true;
     this.#advance(revision);
   }

@@ -71,6 +71,20 @@ describe("informers on the watch", () => {
     await scope.stop();
   });
 
+  it("keep what their transform makes of an object, once, whether it is listed or comes later", async () => {
+    const { clock, api, scope, informers } = world();
+    await api.create(maps, map("listed"));
+    const informer = informers.of(maps, {
+      transform: (one) => ({ ...one, data: { value: `${one.data?.["value"]}!` } }),
+    });
+    informers.start(scope);
+    await clock.advance(10);
+    await api.create(maps, map("later", "2"));
+    await clock.advance(10);
+    expect(informer.list().map(({ data }) => data)).toEqual([{ value: "2!" }, { value: "1!" }]);
+    await scope.stop();
+  });
+
   it("tell of what is there in the order in which it changed", async () => {
     const { clock, api, scope, informers } = world();
     const informer = informers.of(maps);

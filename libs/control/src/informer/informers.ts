@@ -208,7 +208,7 @@ class SharedInformers implements Informers {
 
   /** Lists until it works; undefined when the scope stopped. */
   async #list(scope: Scope, informer: ResourceInformer<ObjectLike>): Promise<number | undefined> {
-    const { namespace, labelSelector, fieldSelector } = informer.options;
+    const { namespace, labelSelector, fieldSelector, transform } = informer.options;
     let pauseMs = retryBaseMs;
     while (!scope.stopped) {
       try {
@@ -217,6 +217,7 @@ class SharedInformers implements Informers {
           labelSelector,
           fieldSelector,
           withoutOwners: true,
+          transform,
           timeoutMs: listTimeoutMs,
         });
         if (outcome.ok) {
