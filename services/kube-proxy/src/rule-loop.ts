@@ -121,7 +121,9 @@ export class RuleLoop {
   async #check(): Promise<void> {
     const { forwarder, logger } = this.#world;
     try {
-      if (!(await forwarder.check())) logger.log("warn", "somebody changed the rules: writing them again");
+      const isIntact = await forwarder.check();
+      if (!isIntact && this.#problem === undefined)
+        logger.log("warn", "somebody changed the rules: writing them again");
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       logger.log("warn", "cannot look at the rules", { reason: messageOf(error) });

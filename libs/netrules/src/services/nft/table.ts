@@ -13,6 +13,8 @@ export function fixedChains(
   { nodePortCidrs }: RuleOptions,
 ): Readonly<Record<string, FixedChain>> {
   const found = `${ip} daddr . meta l4proto . th dport`;
+  // With `meta l4proto` in the key of a set of ranges, nft 1.0.6 swaps two bytes of that one, which newer kernels refuse.
+  const foundFrom = `${ip} daddr . ct protocol . th dport . ${ip} saddr`;
   const places = nodePortCidrs === undefined ? "" : ` ${ip} daddr { ${nodePortCidrs.join(", ")} }`;
   const toThisNode = `fib daddr type local ${ip} daddr != ${loopback}${places}`;
   const atNodePort = (verdicts: string): readonly string[] =>
@@ -32,9 +34,7 @@ export function fixedChains(
     },
     "filter-prerouting": {
       hook: "filter hook prerouting priority -110",
-      rules: [
-        `ct state new ${found} @guarded ${found} . ${ip} saddr != @allowed drop comment "loadBalancerSourceRanges"`,
-      ],
+      rules: [`ct state new ${found} @guarded ${foundFrom} != @allowed drop comment "loadBalancerSourceRanges"`],
     },
     "nat-prerouting": { hook: "nat hook prerouting priority -100", rules: ["jump find-service"] },
     "nat-output": { hook: "nat hook output priority -100", rules: ["jump find-service"] },
