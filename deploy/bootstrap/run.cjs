@@ -28,6 +28,10 @@ const commands = {
       ["etcdctl", "etcd-client"],
       ["etcd", "etcd-server"],
       ["kubectl", "kubernetes-client"],
+      ["ip", "iproute2"],
+      ["nft", "nftables"],
+      ["iptables", "iptables"],
+      ["conntrack", "conntrack"],
     ]) {
       if (!ensureTool(tool, debianPackage)) say(`${tool} is missing: tests that need it will be skipped`);
     }
