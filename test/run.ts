@@ -59,12 +59,12 @@ const hunts: readonly { readonly name: string; readonly args: readonly string[] 
   },
 ];
 
-/** Each counts as one test: passed when it ends with 0. */
+/** Each counts as one test: passed when it ends with 0. Only a hundred seeds or more must have met every dimension. */
 const programs: readonly { readonly name: string; readonly args: readonly string[] }[] = [
   { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] },
   {
     name: "simulation: seeds of the store, each twice",
-    args: ["test/sim/main.ts", "--seed", "1001", "--seeds", "60", "--workers", "2", "--quiet"],
+    args: ["test/sim/main.ts", "--seed", "1001", "--seeds", isWhole ? "120" : "60", "--workers", "2", "--quiet"],
   },
   ...(isWhole ? hunts : []),
 ];
