@@ -9,15 +9,13 @@ import {
   type StreamHandler,
   type UnaryHandler,
 } from "@keelson/ports";
-import { etcdErrors, isReadOnlyTxn, type Judgement } from "@keelson/etcd";
+import { isReadOnlyTxn } from "@keelson/etcd";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
-import { nobody } from "../member/auth-tokens.ts";
 import type { LaneTicket } from "../member/admission/fair-lane.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "@keelson/wire";
 
-import { refuse, valueOf } from "./outcome.ts";
-import { mayCall, policyOf } from "./policy.ts";
+import { isDenial, isRead, judgedMessages, serveJudged } from "./judge.ts";
 import { RpcTallies } from "./rpc-tallies.ts";
 import { SlowRequests } from "./slow-requests.ts";
 
@@ -76,13 +74,6 @@ type Guarded<Handler> = { readonly tallies: RpcTallies; readonly slow: SlowReque
 
 function guardedUnary(node: StoreNode, path: string, { tallies, slow, inner }: Guarded<Unary>): Unary {
   const gate = node.admission.gateOf(path);
-  const serveJudged: Unary = async (request, context) => {
-    const judge = await judged(node, path, context);
-    judge.message(request);
-    const answer = await inner(request, context);
-    judge.answer();
-    return answer;
-  };
   // One async function for all of it: every further one would cost each request a promise.
   return async (request, context) => {
     tallies.started(path);
@@ -102,11 +93,16 @@ function guardedUnary(node: StoreNode, path: string, { tallies, slow, inner }: G
         await leader;
         if (context.cancelled) throw toRpcError(loopErrors.callerGone);
       }
-      if (node.state.auth.enabled) return await serveJudged(request, context);
-      const answer = await inner(request, context);
-      // Users were turned on while the handler waited: what it read may be a secret by now.
-      if (node.state.auth.enabled && isRead(path)) refuse(etcdErrors.authOldRevision);
-      return answer;
+      if (!node.state.auth.enabled) {
+        // If users are turned on while the handler waits, the call begins again: what it read may be a secret by then.
+        try {
+          const answer = await inner(request, context);
+          if (!node.state.auth.enabled || !isRead(path)) return answer;
+        } catch (error) {
+          if (!node.state.auth.enabled || !isDenial(error)) throw error;
+        }
+      }
+      return await serveJudged(node, { path, request, context }, inner);
     } catch (error) {
       code = codeOf(error);
       failure = messageOf(error);
@@ -132,8 +128,7 @@ function guardedStream(node: StoreNode, path: string, { tallies, slow, inner }: 
       admit(node, path, undefined);
       await awaitedLeader(node, context);
       if (context.cancelled) throw toRpcError(loopErrors.callerGone);
-      const judge = node.state.auth.enabled ? await judged(node, path, context) : undefined;
-      await inner(checkedMessages(node, path, { requests, context, judge }), sink, context);
+      await inner(await judgedMessages(node, { path, requests, context }), sink, context);
     } catch (error) {
       code = codeOf(error);
       throw error;
@@ -158,64 +153,6 @@ function isReadOnly(path: string, request: unknown): boolean {
 
 function codeOf(error: unknown): number {
   return error instanceof RpcError ? error.status : rpcStatus.unknown;
-}
-
-type Judge = {
-  /** Throws the RpcError when the caller may not ask this. */
-  readonly message: (request: unknown) => void;
-  /** Throws the RpcError when what was read may not be told any more. */
-  readonly answer: () => void;
-};
-
-/** Finds out who calls and what the policy says to that. */
-async function judged(node: StoreNode, path: string, context: RpcCallContext): Promise<Judge> {
-  const policy = policyOf(path);
-  // A stale token does not keep anybody from getting a new one; a handler that asks finds out itself who calls.
-  const unasked = policy?.kind === "open" || policy?.kind === "handler";
-  const identity = unasked ? { ok: true as const, value: nobody } : await node.tokens.identify(context);
-  const actor = valueOf(identity);
-  // Who keeps a lease alive says so once, for as long as the stream lasts; what he may is looked up each time.
-  const lasting = path === Lease.LeaseKeepAlive.path && actor.user !== "";
-  const judgement = (): Judgement => {
-    const { auth, leases } = node.state;
-    return { auth, leases, actor: lasting ? { ...actor, revision: auth.revision } : actor };
-  };
-  refuse(mayCall(policy, judgement()));
-  return {
-    message: (request) => {
-      if (policy?.kind === "request") refuse(policy.check(judgement(), request));
-    },
-    answer: () => {
-      const { auth } = node.state;
-      const reads = policy?.kind === "request" && policy.reads && auth.enabled;
-      if (reads && actor.revision !== auth.revision) refuse(etcdErrors.authOldRevision);
-    },
-  };
-}
-
-/** A stream may be older than users are, and outlive roles: each message is judged by what holds now. */
-async function* checkedMessages(
-  node: StoreNode,
-  path: string,
-  stream: {
-    readonly requests: AsyncIterable<unknown>;
-    readonly context: RpcCallContext;
-    readonly judge: Judge | undefined;
-  },
-): AsyncGenerator<unknown> {
-  let { judge } = stream;
-  for await (const request of stream.requests) {
-    if (node.state.auth.enabled) {
-      judge ??= await judged(node, path, stream.context);
-      judge.message(request);
-    }
-    yield request;
-  }
-}
-
-function isRead(path: string): boolean {
-  const policy = policyOf(path);
-  return policy?.kind === "request" && policy.reads;
 }
 
 function admitOnLearner(path: string, request: unknown): void {

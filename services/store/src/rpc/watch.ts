@@ -3,6 +3,8 @@ import { mayRead } from "@keelson/etcd";
 import { streaming, type RpcCallContext, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
+import { byCurrentRoles, isDenial } from "./judge.ts";
+import { refuse, valueOf } from "./outcome.ts";
 import { codeName } from "./rpc-tallies.ts";
 import type { StopSignal } from "./stop-signal.ts";
 
@@ -39,12 +41,21 @@ async function refusalOf(
   context: RpcCallContext,
 ): Promise<string | undefined> {
   if (createRequest === undefined || !node.state.auth.enabled) return undefined;
-  const identity = await node.tokens.identify(context);
-  const { auth, leases } = node.state;
-  const key = createRequest.key.length === 0 ? firstKey : createRequest.key;
-  const { rangeEnd } = createRequest;
-  const problem = identity.ok ? mayRead({ auth, leases, actor: identity.value }, { key, rangeEnd }) : identity.error;
-  return problem === undefined ? undefined : `rpc error: code = ${codeName(problem.code)} desc = ${problem.text}`;
+  const range = {
+    key: createRequest.key.length === 0 ? firstKey : createRequest.key,
+    rangeEnd: createRequest.rangeEnd,
+  };
+  try {
+    await byCurrentRoles(node, async () => {
+      const actor = valueOf(await node.tokens.identify(context));
+      const { auth, leases } = node.state;
+      refuse(mayRead({ auth, leases, actor }, range));
+    });
+    return undefined;
+  } catch (error) {
+    if (!isDenial(error)) throw error;
+    return `rpc error: code = ${codeName(error.status)} desc = ${error.message}`;
+  }
 }
 
 const firstKey = new Uint8Array([0]);
