@@ -5,6 +5,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import type { Answer } from "./apiserver/client.ts";
+import { repeat } from "./apiserver/repeat.ts";
 import { type BenchServer, type ServerKind, startServer } from "./apiserver/servers.ts";
 import { lease, namespaceOf, namespaces, pod, podStatus } from "./apiserver/objects.ts";
 import { watchers } from "./apiserver/watchers.ts";
@@ -22,7 +24,7 @@ type Load = {
   readonly name: string;
   /** Share of the requests of one round: dear ones are asked less often. */
   readonly share: number;
-  readonly send: (server: BenchServer, count: number, numbers: Numbers) => Promise<{ readonly status: number }>;
+  readonly send: (server: BenchServer, count: number, numbers: Numbers) => Promise<Answer>;
 };
 
 const podPath = (index: number): string => `/api/v1/namespaces/${namespaceOf(index)}/pods/pod-${index}`;
@@ -34,7 +36,7 @@ const scattered = (count: number, below: number): number => (count * 7_919) % be
 /** The version that each server has of a lease: who renews one sends what it was last told. */
 const versions = new WeakMap<BenchServer, Map<number, string>>();
 
-async function renew(server: BenchServer, count: number): Promise<{ readonly status: number }> {
+async function renew(server: BenchServer, count: number): Promise<Answer> {
   const index = count % leasesHeld;
   const known = versions.get(server) ?? new Map<number, string>();
   versions.set(server, known);
@@ -181,17 +183,10 @@ async function run(
   server: BenchServer,
   { inFlight }: Numbers,
   count: number,
-  send: (index: number) => Promise<{ readonly status: number }>,
+  send: (index: number) => Promise<Answer>,
 ): Promise<Rate> {
   const [started, cpu] = [performance.now(), server.cpu()];
-  let next = 0;
-  const work = async (): Promise<void> => {
-    for (let index = next++; index < count; index = next++) {
-      const { status } = await send(index);
-      if (status >= 300) throw new Error(`${server.kind} answered ${status} to request ${index}`);
-    }
-  };
-  await Promise.all(Array.from({ length: inFlight }, work));
+  await repeat(count, send, inFlight);
   const seconds = (performance.now() - started) / 1_000;
   return { perSecond: count / seconds, perCpuSecond: count / Math.max(0.01, server.cpu() - cpu) };
 }

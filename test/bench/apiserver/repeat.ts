@@ -1,10 +1,8 @@
 // Many requests, a few at a time.
 import type { Answer } from "./client.ts";
 
-const inFlight = 32;
-
 /** Throws at the first that is refused. */
-export async function repeat(count: number, send: (index: number) => Promise<Answer>): Promise<void> {
+export async function repeat(count: number, send: (index: number) => Promise<Answer>, inFlight = 32): Promise<void> {
   let next = 0;
   const one = async (): Promise<void> => {
     while (next < count) {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ObjectLike, Pod } from "@keelson/api";
 import { endProcess } from "../../end-process.ts";
+import { repeat } from "../apiserver/repeat.ts";
 import { type BenchServer, startServer, stopMs } from "../apiserver/servers.ts";
 import { cpuSeconds } from "../store/cluster.ts";
 import { makeNode, makePod, type Result, type Shape } from "./shapes.ts";
@@ -68,14 +69,7 @@ async function createPods(server: BenchServer, pods: readonly Pod[]): Promise<vo
 }
 
 async function create({ client }: BenchServer, path: string, objects: readonly ObjectLike[]): Promise<void> {
-  let next = 0;
-  const work = async (): Promise<void> => {
-    for (let object = objects[next++]; object !== undefined; object = objects[next++]) {
-      const { status, body } = await client.ask("POST", path, object);
-      if (status >= 300) throw new Error(`${path}: ${status} ${body.toString()}`);
-    }
-  };
-  await Promise.all(Array.from({ length: inFlight }, work));
+  await repeat(objects.length, (index) => client.ask("POST", path, objects[index]), inFlight);
 }
 
 /** Waits until so many pods were decided on and none is left without a node; returns the 99th percentile of a decision. */
