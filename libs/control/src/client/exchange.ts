@@ -87,7 +87,7 @@ async function withRetries<T>(
       const leftMs = deadline - clock.monoMs();
       if (leftMs <= 0) break;
       if (call.options?.authority?.holds() === false) throw givenUp(call, "its sender may not act any more", last);
-      const timeoutMs = Math.min(leftMs, attemptTimeoutMs);
+      const timeoutMs = Math.min(Math.ceil(leftMs), attemptTimeoutMs);
       try {
         const outcome = await attempt(server, timeoutMs);
         const waitMs = busyFor(outcome);
