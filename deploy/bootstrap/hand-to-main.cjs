@@ -15,7 +15,12 @@ function handToMain(folder, args) {
   // As `keelson up` starts them (deploy/local/src/installation.ts).
   const quick = `--import=${join(sources, "deploy/local/src/own-modules", `main${ending}`)}`;
   const main = join(sources, folder, `main${ending}`);
-  handOver(nodeBinary(), [quick, main, ...args], { env: { ...compileCache(), ...environment() } });
+  handOver(nodeBinary(), [quick, main, ...args], { env: compiledOnce() });
+}
+
+/** The environment in which Node keeps what it has compiled, for itself and for what it starts. */
+function compiledOnce() {
+  return { ...compileCache(), ...environment() };
 }
 
 /** Node does without where nobody may write. */
@@ -28,4 +33,4 @@ function compileCache() {
   }
 }
 
-module.exports = { handToMain };
+module.exports = { compiledOnce, handToMain };

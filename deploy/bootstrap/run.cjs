@@ -4,7 +4,7 @@
 const { spawnSync } = require("node:child_process");
 const { isAbsolute, join } = require("node:path");
 const { handOver } = require("./hand-over.cjs");
-const { handToMain } = require("./hand-to-main.cjs");
+const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
 const {
   ensureClusterPrograms,
   ensureDependencies,
@@ -35,7 +35,7 @@ const commands = {
     ]) {
       if (!ensureTool(tool, debianPackage)) say(`${tool} is missing: tests that need it will be skipped`);
     }
-    handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: () => {
     for (const [command, ...args] of require("./checks.cjs")) {
@@ -46,7 +46,7 @@ const commands = {
   gen: () => handOver(nodeBinary(), [join(root, "libs/wire/gen/main.ts")], { env: environment(), cwd: root }),
   docs: () => handOver(nodeBinary(), [join(root, "test/docs/main.ts")], { env: environment(), cwd: root }),
   e2e: (args) =>
-    handOver("vitest", ["run", "--config", "test/e2e/vitest.config.ts", ...args], { env: environment(), cwd: root }),
+    handOver("vitest", ["run", "--config", "test/e2e/vitest.config.ts", ...args], { env: compiledOnce(), cwd: root }),
   conformance: (args) => {
     if (!process.env.KUBECONFIG && !args.includes("--list")) ensureClusterPrograms([]);
     if (!ensureTool("kubectl", "kubernetes-client"))
@@ -79,7 +79,7 @@ const commands = {
     const planted = first === "planted";
     const script = join(root, `test/sim/${planted ? "planted/" : ""}main.ts`);
     const args = planted || first === undefined ? rest : [first, ...rest];
-    handOver(nodeBinary(), [script, ...args], { env: environment(), cwd: root });
+    handOver(nodeBinary(), [script, ...args], { env: compiledOnce(), cwd: root });
   },
   parity: (args) => {
     if (!ensureTool("etcd", "etcd-server")) say("etcd is missing: there is nothing to compare with");
