@@ -151,7 +151,8 @@ export class EtcdctlCluster {
       "initial-cluster-state": state,
       "initial-cluster-token": this.directory,
       ...certificates?.serverFlags(),
-      ...(kind === "etcd" ? { "bcrypt-cost": "4", logger: "zap", "log-outputs": "stderr" } : {}),
+      "bcrypt-cost": "4", // every command logs in
+      ...(kind === "etcd" ? { logger: "zap", "log-outputs": "stderr" } : {}),
       ...this.options.flags,
     };
     const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);

@@ -1,7 +1,7 @@
 // Proves users, roles and tokens with etcdctl against real members: who may do what on whichever member he asks, that a
 // change counts at once everywhere, that a leader change forgets no token, and tokens that sign for themselves.
 import { execFile } from "node:child_process";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -50,7 +50,7 @@ async function enable(): Promise<void> {
 
 describe.skipIf(!installed("etcdctl"))("auth with simple tokens", () => {
   beforeAll(async () => {
-    store = await StoreProcesses.start();
+    store = await StoreProcesses.start({ flags: { "bcrypt-cost": "5" } });
   }, 60_000);
   afterAll(() => store.stop());
 
@@ -76,6 +76,12 @@ describe.skipIf(!installed("etcdctl"))("auth with simple tokens", () => {
     expect(await etcdctl(root, "lease", "grant", "60")).toMatch(/^lease [0-9a-f]+ granted/);
     expect(await etcdctl("ann:secret", "lock", "app/lock", "echo", "held")).toBe("held");
     expect(await etcdctl("ann:secret", "lock", "lock", "echo", "held")).toContain("permission denied");
+  });
+
+  it("hashes passwords at the cost that it is given", () => {
+    const wal = join(store.directory, "m1", "wal");
+    const log = readdirSync(wal).map((name) => readFileSync(join(wal, name), "latin1"));
+    expect(new Set(log.join().match(/\$2b\$\d\d\$/g))).toEqual(new Set(["$2b$05$"]));
   });
 
   it(

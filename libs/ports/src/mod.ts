@@ -80,6 +80,7 @@ export type {
 export { RpcError, RpcPieces, rpcStatus, streaming, unary } from "./rpc.ts";
 export type { OwnedScope, Scope } from "./scope.ts";
 export type { SelfSignedOrder, Secrets, Sha256, TokenSigner, TokenSignerOptions } from "./secrets.ts";
+export { bcryptCosts } from "./secrets.ts";
 export type {
   AttributeValue,
   Attributes,

@@ -1,5 +1,8 @@
 // Cryptography of the host, as far as loops and services need it. What is expensive on purpose runs off the event loop.
 
+/** Of the hash of a password: bcrypt's least, etcd's default, and the highest that a stored one may ask for (four seconds). */
+export const bcryptCosts = { min: 4, usual: 10, max: 16 } as const;
+
 /** SHA-256 over pieces. */
 export interface Sha256 {
   update(bytes: Uint8Array): void;

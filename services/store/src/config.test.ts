@@ -36,6 +36,16 @@ describe("defaults", () => {
   });
 });
 
+it("takes the usual cost for passwords in place of one out of range, and says so", () => {
+  expect(config("--bcrypt-cost=12").bcryptCost).toBe(12);
+  for (const cost of [0, 3, 17]) {
+    expect(parseStoreConfig([`--bcrypt-cost=${cost}`], {})).toMatchObject({
+      config: { bcryptCost: 10 },
+      warnings: ["--bcrypt-cost is not from 4 to 16: 10 is used"],
+    });
+  }
+});
+
 describe("members", () => {
   const cluster = "a=http://127.0.0.1:1,b=http://127.0.0.1:2,b=http://127.0.0.1:3";
 

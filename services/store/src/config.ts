@@ -1,6 +1,7 @@
 // From flags, ETCD_* variables and a configuration file to what the store runs with. Pure; all problems at once.
 import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
+import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
 import { type LoadFile, readConfigFile } from "./config-file.ts";
 import { storeFlags } from "./flags.ts";
@@ -71,6 +72,7 @@ export type StoreConfig = {
   /** The common name of a client's certificate is a user. */
   readonly certificateUsers: boolean;
   readonly authToken: AuthTokenConfig;
+  readonly bcryptCost: number;
   readonly peerTls: TlsFiles | undefined;
   /** What other members are called with. */
   readonly peerClientTls: TlsFiles | undefined;
@@ -114,8 +116,13 @@ export function parseStoreConfig(
   if (!parsed.ok) return { ok: false, problems: [...problems, ...parsed.problems] };
   problems.push(...findRefusals(parsed.values as unknown as Parameters<typeof findRefusals>[0], parsed.given));
   if (parsed.positional.length > 0) problems.push(`unexpected argument: ${parsed.positional.join(" ")}`);
-  const config = build(withoutEmpty(parsed.values as unknown as Values), parsed.given, problems);
-  return problems.length > 0 ? { ok: false, problems } : { ok: true, config, warnings: parsed.warnings };
+  const values = withoutEmpty(parsed.values as unknown as Values);
+  const config = build(values, parsed.given, problems);
+  const warnings = [...parsed.warnings];
+  // etcd starts with such a cost, too.
+  if (!isBcryptCost(values["bcrypt-cost"]))
+    warnings.push(`--bcrypt-cost is not from ${bcryptCosts.min} to ${bcryptCosts.max}: ${bcryptCosts.usual} is used`);
+  return problems.length > 0 ? { ok: false, problems } : { ok: true, config, warnings };
 }
 
 /** As in etcd, a file or name that is given as nothing is not given; what has a default keeps the type it has. */
@@ -183,6 +190,7 @@ function build(values: Values, given: ReadonlySet<string>, problems: string[]): 
     clientTls,
     certificateUsers: values["client-cert-auth"],
     authToken: authToken(values, problems),
+    bcryptCost: isBcryptCost(values["bcrypt-cost"]) ? values["bcrypt-cost"] : bcryptCosts.usual,
     peerTls,
     peerClientTls: asClient(peerTls, values, problems),
     metricsUrls,
@@ -209,6 +217,10 @@ function rhythm(values: Values, given: ReadonlySet<string>): Pick<StoreConfig, "
 
 const jwtTtlMs = 5 * 60_000;
 const jwtOptions: ReadonlySet<string> = new Set(["sign-method", "priv-key", "pub-key", "ttl"]);
+
+function isBcryptCost(cost: number): boolean {
+  return cost >= bcryptCosts.min && cost <= bcryptCosts.max;
+}
 
 /** `simple`, or `jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m`. */
 function authToken(values: Values, problems: string[]): AuthTokenConfig {

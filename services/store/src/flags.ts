@@ -1,5 +1,6 @@
 // The flags of `keelson-store`: etcd's names and defaults, plus the event log.
 // What etcd has and this store does not act on is in foreign-flags.ts.
+import { bcryptCosts } from "@keelson/ports";
 import type { Flag, FlagSpec } from "@keelson/process";
 
 const text = (help: string, value: string): Flag & { kind: "string"; default: string } => ({
@@ -128,6 +129,11 @@ export const storeFlags = {
   "cipher-suites": { kind: "list", default: [], help: "cipher suites of TLS 1.2 by their Go names (default: Node's)" },
   "tls-min-version": { kind: "string", default: "TLS1.2", oneOf: ["TLS1.2", "TLS1.3"], help: "lowest TLS version" },
   "tls-max-version": { kind: "string", default: "", oneOf: ["", "TLS1.2", "TLS1.3"], help: "highest TLS version" },
+  "bcrypt-cost": {
+    kind: "int",
+    default: bcryptCosts.usual,
+    help: `cost of the hash of a new password, from ${bcryptCosts.min} to ${bcryptCosts.max}`,
+  },
   "auth-token-ttl": {
     kind: "int",
     default: 300,

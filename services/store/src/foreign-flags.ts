@@ -57,7 +57,6 @@ export const ignoredFlags = {
   "max-concurrent-streams": ignored("a client may open as many streams as it can feed; heavy ones wait their turn"),
   "max-learners": ignored("one learner at a time"),
   "experimental-max-learners": ignored("one learner at a time"),
-  "bcrypt-cost": ignored("passwords are hashed at etcd's default cost"),
   "backend-batch-interval": ignored("every batch of the log is one commit"),
   "backend-batch-limit": ignored("every batch of the log is one commit"),
   "backend-bbolt-freelist-type": ignored(online),

@@ -48,7 +48,7 @@ await runMain({
         readRevocationList,
         requireRoom,
         collect: createYoungCollection(),
-        secrets: createNodeSecrets(),
+        secrets: createNodeSecrets(config.bcryptCost),
         rpcServer: createGrpcServer({ logger }),
         rpcClient: createGrpcClient(),
         netProbe: createNodeNetProbe(),

@@ -1,12 +1,9 @@
 // Cryptography from node:crypto. Passwords are hashed with bcrypt, so that users can move to an etcd and from one; those that
 // bcrypt would cut off, and those of earlier releases, are kept as `scrypt$N$r$p$salt$key` (base64). Both in libuv's threads.
 import { createHash, createPrivateKey, randomBytes, scrypt, timingSafeEqual, X509Certificate } from "node:crypto";
-import type { Secrets } from "@keelson/ports";
+import { bcryptCosts, type Secrets } from "@keelson/ports";
 import { createTokenSigner } from "./token-signer.ts";
 
-/** etcd's default, and the highest that a stored hash may ask for: four seconds. */
-const bcryptCost = 10;
-const bcryptCostMax = 16;
 /** What bcrypt looks at. */
 const bcryptBytesMax = 72;
 const bcryptForm = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
@@ -17,7 +14,7 @@ const saltBytes = 16;
 /** Parameters beyond these would let a stored hash eat the machine. */
 const costMax = { N: 1 << 20, r: 32, p: 16 } as const;
 
-export function createNodeSecrets(): Secrets {
+export function createNodeSecrets(bcryptCost: number = bcryptCosts.usual): Secrets {
   return {
     sha256: () => {
       const hash = createHash("sha256");
@@ -34,7 +31,9 @@ export function createNodeSecrets(): Secrets {
       const stored = Buffer.from(hash).toString("latin1");
       const [, asked] = bcryptForm.exec(stored) ?? [];
       if (asked !== undefined)
-        return Number(asked) <= bcryptCostMax && fitsBcrypt(password) && (await loadBcrypt()).compare(password, stored);
+        return (
+          Number(asked) <= bcryptCosts.max && fitsBcrypt(password) && (await loadBcrypt()).compare(password, stored)
+        );
       const [kind, ...fields] = stored.split("$");
       const [N = 0, r = 0, p = 0] = fields.slice(0, 3).map(Number);
       const [salt = "", key = ""] = fields.slice(3);
