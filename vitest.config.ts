@@ -15,7 +15,14 @@ export default defineConfig({
   test: {
     include: ["libs/**/*.test.ts", "services/**/*.test.ts", "deploy/**/*.test.ts", "test/**/*.test.ts"],
     // Those need the machine for themselves, or have run before: `test/run.ts`.
-    exclude: ["**/node_modules/**", "test/e2e/**", "test/parity/**", "test/tidy/**", "**/proof/**"],
+    exclude: [
+      "**/node_modules/**",
+      "test/e2e/**",
+      "test/event-log/**",
+      "test/parity/**",
+      "test/tidy/**",
+      "**/proof/**",
+    ],
     testTimeout: 20_000,
     // Files of one worker share the modules they import: four times less work. No test may change what another one sees.
     isolate: false,

@@ -2,7 +2,7 @@
 // place, as a tool that renews certificates does it.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority, issueCertificate, type KeyPair } from "@keelson/local";
+import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
 
 const leaves = ["server", "peer", "client"] as const;

@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { must } from "@keelson/base";
-import { issueCertificate, type KeyPair } from "@keelson/local";
+import { issueCertificate, type KeyPair } from "@keelson/pki";
 
 const embedded = /(client-(certificate|key)-data: )(\S+)/g;
 

@@ -8,14 +8,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "node:tls";
 import { createGrpcClient } from "@keelson/adapters";
 import { AppError, must } from "@keelson/base";
-import {
-  askControl,
-  type ClusterReport,
-  ensureClusterPki,
-  type ProcessKind,
-  type RunningCluster,
-  startCluster,
-} from "@keelson/local";
+import { askControl, type ClusterReport, type ProcessKind } from "@keelson/supervisor";
+import { ensureClusterPki, type RunningCluster, startCluster } from "@keelson/local";
 import type { RpcChannel } from "@keelson/ports";
 import type { StoreAccess } from "../traffic/history.ts";
 import { renewKubeconfig } from "./client-credentials.ts";

@@ -1,5 +1,5 @@
 // API servers, schedulers, controller managers and nodes that die or stand still in a whole cluster.
-import type { ProcessKind } from "@keelson/local";
+import type { ProcessKind } from "@keelson/supervisor";
 import { Link } from "../cluster/link.ts";
 import { otherCheckout } from "../cluster/other-checkout.ts";
 import type { ClusterScenario, ClusterStage } from "../contract.ts";

@@ -12,8 +12,8 @@ const ending = isCheckout ? ".ts" : ".js";
 
 /** `folder`: of the main module, from the root. */
 function handToMain(folder, args) {
-  // As `keelson up` starts them (deploy/local/src/installation.ts).
-  const quick = `--import=${join(sources, "deploy/local/src/own-modules", `main${ending}`)}`;
+  // As `keelson up` starts them (libs/supervisor/src/installation.ts).
+  const quick = `--import=${join(sources, "libs/supervisor/src/own-modules", `main${ending}`)}`;
   const main = join(sources, folder, `main${ending}`);
   handOver(nodeBinary(), [quick, main, ...args], { env: compiledOnce() });
 }

@@ -26,7 +26,7 @@ export const checkout = resolve(import.meta.dirname, "../..");
 /** Where Node is in an installed copy. */
 export const installedNode = "bin/node";
 /** What Node loads before a command: it finds the command's bundle. */
-export const installedHooks = "dist/deploy/local/src/own-modules/main.js";
+export const installedHooks = "dist/libs/supervisor/src/own-modules/main.js";
 
 /** Types, maps and manuals of modules are for people who change them. Licences stay with what they are for. */
 const needed = /\.([cm]?js|json|node|proto)$|(^|\/)(licen[cs]e|copying|copyright|notice)[^/]*$/i;

@@ -43,7 +43,7 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
   }
 }
 
-const bundler = spawnSync(process.execPath, [join(output, "deploy/local/src/bundles/main.js")], {
+const bundler = spawnSync(process.execPath, [join(output, "libs/supervisor/src/bundles/main.js")], {
   stdio: ["ignore", 2, 2],
 });
 if (bundler.status !== 0) throw new Error("the programs could not be bundled", { cause: bundler.error });

@@ -6,7 +6,7 @@ import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, writeFileSyn
 import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters";
 import { utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 import { RpcError, type RpcChannel, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { freePorts } from "../free-ports.ts";

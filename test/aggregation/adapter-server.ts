@@ -5,7 +5,7 @@ import type { IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { encodeBase64, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 
 export type Seen = {
   readonly path: string;

@@ -2,7 +2,7 @@
 // proxy's certificate, discovery is one, and a server that is away or hangs harms nobody who does not use it.
 import { createNodeHttpClient } from "@keelson/adapters";
 import { encodeBase64, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { keepAggregation } from "../../services/apiserver/src/aggregation/keeper.ts";

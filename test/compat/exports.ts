@@ -6,7 +6,7 @@ import { createRequire } from "node:module";
 export function exportsOf(entry: string): readonly string[] {
   const text = readFileSync(entry, "utf8");
   const lines = ownExports(text.replaceAll(/"(?:[^"\\\n]|\\.)*"/g, '""')); // a bracket in a string opens nothing
-  for (const [, from = ""] of text.matchAll(/^export \* from "(@keelson\/[^"]+)";/gm))
+  for (const [, from = ""] of text.matchAll(/^export \* from "((?:\.|@keelson)\/[^"]+)";/gm))
     lines.push(...exportsOf(createRequire(entry).resolve(from)));
   for (const [, list = "", from = ""] of text.matchAll(/^export \{([^}]*)\} from "([^"]+)";/gm)) {
     // A name may have moved to another package of ours; what others make is theirs to keep.

@@ -4,7 +4,7 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority, issueCertificate, type KeyPair } from "@keelson/local";
+import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
 import { freePorts } from "../free-ports.ts";
 import { sleep, storeMain } from "./store-processes.ts";
 

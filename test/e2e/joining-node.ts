@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { compileCache } from "../../deploy/local/src/installation.ts";
+import { compileCache } from "@keelson/supervisor";
 import { endProcess } from "../end-process.ts";
 import { type LocalCluster, temporaryDirectory } from "./local-cluster.ts";
 

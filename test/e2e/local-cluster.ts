@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { type ClusterReport, compileCache, ownModulesFlag, type ProcessReport } from "@keelson/local/up";
+import { type ClusterReport, compileCache, ownModulesFlag, type ProcessReport } from "@keelson/supervisor";
 
 /** The CLI, for a Node that runs elsewhere than here. */
 export const cliMain = fileURLToPath(new URL("../../services/cli/src/main.ts", import.meta.url));

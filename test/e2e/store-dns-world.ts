@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@keelson/client";
 import { decodeMessage, type DnsRecord, encodeMessage, headerFlag, recordType } from "@keelson/dns";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 import { storeMain } from "./store-processes.ts";
 
 const domain = "store.test";

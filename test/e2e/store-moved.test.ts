@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate, type KeyPair } from "@keelson/local";
+import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
 import { etcdserverpb } from "@keelson/wire";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { freePorts } from "../free-ports.ts";

@@ -1,7 +1,7 @@
 // Proves that one trace leads from the user's request through commit, publication, reconciliation and binding to the
 // start of the container: the exported spans are connected, parent by parent.
 import { createServer } from "node:http";
-import { findNatsServer } from "@keelson/local";
+import { findNatsServer } from "@keelson/components";
 import { expect, test } from "vitest";
 import { eventually, onPath, startLocalCluster } from "./local-cluster.ts";
 

@@ -13,7 +13,7 @@ const commands = ["test/e2e/store-etcdctl.test.ts"];
 /** Clusters that are broken, flooded or filled for minutes: the same. */
 const long = [
   "test/e2e/{chaos,failover,machines,machines-manual,move-manual,operator,package,real-nodes,store-abuse,store-fairness,store-membership,store-streaming}.test.ts",
-  "deploy/local/src/nats/proof/faults.test.ts",
+  "test/event-log/faults.test.ts",
 ];
 
 /** Real containers for minutes: by name only. */
@@ -34,7 +34,7 @@ export default defineConfig({
         extends: true,
         test: {
           name: "clusters",
-          include: ["test/e2e/**/*.test.ts", "deploy/**/proof/*.test.ts", "services/**/proof/*.test.ts"],
+          include: ["test/e2e/**/*.test.ts", "test/event-log/*.test.ts", "services/**/proof/*.test.ts"],
           exclude: [...configDefaults.exclude, ...stores, ...commands, ...long, ...nodes],
           // They share two cores: one at a time, or timeouts would measure the neighbour.
           fileParallelism: false,

@@ -5,10 +5,10 @@ import { spawnSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { machineNetwork } from "../../deploy/local/src/machines/machine-network.ts";
-import { raiseBridge } from "../../deploy/local/src/machines/machine-bridge.ts";
-import { type NodeMachine, onNode, switchOff, switchOn } from "../../deploy/local/src/machines/node-machine.ts";
-import { systemCommand } from "../../deploy/local/src/machines/system-command.ts";
+import { machineNetwork } from "../../libs/local/src/machines/machine-network.ts";
+import { raiseBridge } from "../../libs/local/src/machines/machine-bridge.ts";
+import { type NodeMachine, onNode, switchOff, switchOn } from "../../libs/local/src/machines/node-machine.ts";
+import { systemCommand } from "../../libs/local/src/machines/system-command.ts";
 
 const network = machineNetwork(0);
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 import { parse, stringify } from "yaml";
 import { eventually, runCommand } from "../e2e/local-cluster.ts";
 import { freePorts } from "../free-ports.ts";

@@ -73,6 +73,18 @@ export const rooms: Readonly<Record<string, Room>> = {
   // What its tests compare with, and their certificates.
   "libs/adapters/test": { floor: 6, libraries: ["@grpc/grpc-js", "@peculiar/x509", "reflect-metadata"] },
   "libs/sim": { floor: 4 },
+  // What `keelson up` and `keelson init` share. Like the adapters, they use Node directly.
+  "libs/supervisor": {
+    floor: 4,
+    sameFloor: ["@keelson/adapters/node", "@keelson/adapters/node-http", "@keelson/adapters/telemetry"],
+    libraries: [/^node:/, "rolldown"],
+  },
+  "libs/pki": {
+    floor: 4,
+    sameFloor: ["@keelson/adapters/whole-file"],
+    libraries: [/^node:/, "yaml", "@peculiar/x509", "reflect-metadata"],
+  },
+  "libs/components": { floor: 4, sameFloor: ["@keelson/supervisor", "@keelson/pki"], libraries: [/^node:/] },
   // For programs of others: the store's client with the adapters it needs.
   "libs/client": { floor: 6, libraries: [/^node:/] },
   // The names of the first release, for programs of others.
@@ -82,11 +94,8 @@ export const rooms: Readonly<Record<string, Room>> = {
   "services/kube-proxy/proof": { floor: 6, libraries: [/^node:/, "vitest"] },
   "services/cli": { floor: 6, libraries: [/^node:/] },
   "deploy/images": { floor: 6, libraries: [/^node:/] },
-  "deploy/local": {
-    floor: 6,
-    libraries: [/^node:/, "yaml", "@peculiar/x509", "reflect-metadata", "nats", "nkeys.js", "rolldown"],
-  },
-  "deploy/machine": { floor: 6, libraries: [/^node:/, "yaml"] },
+  "libs/local": { floor: 6, libraries: [/^node:/] },
+  "libs/machine": { floor: 6, libraries: [/^node:/, "yaml"] },
   "deploy/package": { floor: 6, libraries: [/^node:/] },
   test: { floor: 6, libraries: [/.*/] },
   chaos: { floor: 6, libraries: [/.*/] },
@@ -95,8 +104,6 @@ export const rooms: Readonly<Record<string, Room>> = {
 /** Workspace packages by name, for the direction check. */
 export const packageFolders: Readonly<Record<string, string>> = {
   "@keelson/images": "deploy/images",
-  "@keelson/local": "deploy/local",
-  "@keelson/machine": "deploy/machine",
 };
 
 export function folderOfPackage(name: string): string {

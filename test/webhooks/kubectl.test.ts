@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 import type { HttpListener } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";

@@ -1,7 +1,7 @@
 // An HTTPS server that answers reviews of admission and conversion, for tests: on loopback, with a certificate of its own authority.
 import { createNodeHttpServer } from "@keelson/adapters";
 import { encodeBase64, text, utf8 } from "@keelson/base";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 
 export type Review = {
   readonly apiVersion: string;

@@ -1,5 +1,5 @@
 // What dpkg and the rules of Debian want to be told about the package.
-import { nodePrograms } from "@keelson/local";
+import { nodePrograms } from "@keelson/components";
 import { installedModules } from "../installed-files.ts";
 
 /** Debian's variables say who answers for a package. */

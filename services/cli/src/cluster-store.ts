@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
-import { askControl, type ClusterReport, layoutOf } from "@keelson/local";
+import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
 import type { Clock, Logger, TlsMaterial } from "@keelson/ports";
 import { type ConnectedEtcdClient, createEtcdClient } from "@keelson/feeds";
 

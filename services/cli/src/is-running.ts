@@ -1,6 +1,6 @@
 // Whether a cluster runs on a data directory, and what it says of itself.
 import { AppError } from "@keelson/base";
-import { askControl, type ClusterReport, layoutOf, type ProcessState } from "@keelson/local/up";
+import { askControl, type ClusterReport, layoutOf, type ProcessState } from "@keelson/supervisor";
 
 export async function isRunning(dataDir: string): Promise<boolean> {
   return (await currentReport(layoutOf(dataDir).controlSocket)) !== undefined;

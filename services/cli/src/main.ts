@@ -2,7 +2,7 @@
 import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
-import { usualDataDir } from "@keelson/local/up";
+import { usualDataDir } from "@keelson/supervisor";
 import type { Command, CommandContext } from "./command.ts";
 
 const journal = stderrIsJournal(process.env);

@@ -1,6 +1,6 @@
 // What a person sees while a cluster starts: one line per process kind that redraws on a terminal, plain lines
 // elsewhere, which go on telling of processes that end and come back; nothing with --json.
-import type { ProcessState } from "@keelson/local/up";
+import type { ProcessState } from "@keelson/supervisor";
 import type { CommandContext } from "./command.ts";
 
 export type Progress = {

@@ -1,6 +1,6 @@
 // Text that people read: the welcome after a start and the status table.
 import { resolve } from "node:path";
-import { type ClusterReport, type ProcessReport, sourceEnding, usualDataDir } from "@keelson/local/up";
+import { type ClusterReport, type ProcessReport, sourceEnding, usualDataDir } from "@keelson/supervisor";
 
 /** Printed when a whole cluster is ready. */
 export function clusterWelcome(report: ClusterReport, tookMs: number, last: string): string {

@@ -1,6 +1,6 @@
 // Doors that ask for a certificate, and callers who have none, or one of somebody else.
 import { createGrpcClient } from "@keelson/adapters";
-import { createAuthority, issueCertificate } from "@keelson/local";
+import { createAuthority, issueCertificate } from "@keelson/pki";
 import { RpcError, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb, raftpb } from "@keelson/wire";
 import type { Attack, Target } from "../attack.ts";

@@ -2,7 +2,7 @@
 // processes with each change, and /proc knows the beginnings.
 import { mkdirSync, readFileSync, watch } from "node:fs";
 import { join } from "node:path";
-import type { ProcessState } from "@keelson/local";
+import type { ProcessState } from "@keelson/supervisor";
 import { machineUptime, startOf, usageOf } from "./process-usage.ts";
 
 export type Phase = {

@@ -1,7 +1,7 @@
 // Who writes what into the store of a cluster at rest: its revisions, each with its keys and the writer that it names,
 // and the entries of the replicated log, which also holds what makes no revision.
 import { text } from "@keelson/base";
-import type { ClusterReport } from "@keelson/local";
+import type { ClusterReport } from "@keelson/supervisor";
 import { connect, type StoreClient } from "@keelson/client";
 import type { WriteCause } from "@keelson/feeds";
 import { etcdserverpb, storepb } from "@keelson/wire";

@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/local/up";
+import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import { endProcess } from "../../end-process.ts";
 import { callOnce } from "./grpc-call.ts";

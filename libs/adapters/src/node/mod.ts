@@ -20,3 +20,4 @@ export { journalVariable, stderrIsJournal, takeServiceManager } from "./service-
 export { careForHeap } from "./heap-care.ts";
 export { createYoungCollection } from "./young-collection.ts";
 export { readTextFile } from "./text-file.ts";
+export { writeWhole } from "./whole-file.ts";

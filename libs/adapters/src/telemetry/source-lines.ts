@@ -1,4 +1,4 @@
-// Stacks of a bundled program (deploy/local/src/bundles) name the sources. Node would read a source map for this at every start;
+// Stacks of a bundled program (libs/supervisor/src/bundles) name the sources. Node would read a source map for this at every start;
 // here only the first error that is written down costs time.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { AppError, parseDuration } from "@keelson/base";
-import { layoutOf } from "@keelson/local";
+import { layoutOf } from "@keelson/supervisor";
 import { parseKubeconfig } from "@keelson/control";
 import { withStore } from "../cluster-store.ts";
 import type { Command } from "../command.ts";

@@ -4,7 +4,7 @@ import { createWriteStream, renameSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGrpcClient } from "@keelson/adapters/grpc";
-import { askControl, type ClusterReport, layoutOf } from "@keelson/local";
+import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
 import { flagsHelp, parseFlags } from "@keelson/process";
 import { etcdserverpb } from "@keelson/wire";
 import { tlsOf } from "../cluster-store.ts";

@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ensureClusterPki, layoutOf } from "@keelson/local";
+import { ensureClusterPki } from "@keelson/local";
+import { layoutOf } from "@keelson/supervisor";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Command } from "../command.ts";
 import { certsCheckCommand, certsRenewCommand, dateOf, residualTime } from "./certs.ts";

@@ -2,17 +2,9 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import {
-  type Certificates,
-  type Expiration,
-  expirationsOf,
-  isForeign,
-  layoutOf,
-  localCertificates,
-  purposeOf,
-  renew,
-  usualDataDir,
-} from "@keelson/local";
+import { type Certificates, type Expiration, expirationsOf, isForeign, purposeOf, renew } from "@keelson/pki";
+import { layoutOf, usualDataDir } from "@keelson/supervisor";
+import { localCertificates } from "@keelson/local";
 import { loadSettings, machineCertificates, machineFiles, newCertificateKey } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";

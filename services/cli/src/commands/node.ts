@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import { askControl, type ClusterReport, layoutOf, type NodeReport } from "@keelson/local";
+import { askControl, type ClusterReport, layoutOf, type NodeReport } from "@keelson/supervisor";
 import { flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { table } from "../render.ts";

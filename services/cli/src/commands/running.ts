@@ -1,14 +1,8 @@
 // Commands that talk to a running cluster: down, status, and stop/start/kill/pause/resume of one process.
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import {
-  askControl,
-  type ClusterReport,
-  clearCluster,
-  layoutOf,
-  processActions,
-  usualDataDir,
-} from "@keelson/local/up";
+import { askControl, type ClusterReport, layoutOf, processActions, usualDataDir } from "@keelson/supervisor";
+import { clearCluster } from "@keelson/local/up";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { statusTable } from "../render.ts";

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import { askControl, type ClusterReport, layoutOf, usualDataDir } from "@keelson/local";
+import { askControl, type ClusterReport, layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { Command } from "../command.ts";
 import { dataDirFlag } from "./running.ts";
 

@@ -12,17 +12,19 @@ import {
   compileCache,
   layoutOf,
   logPlace,
-  parseStoreUp,
-  parseUp,
   ownModulesFlag,
   type ProcessState,
+  sourceEnding,
+} from "@keelson/supervisor";
+import {
+  parseStoreUp,
+  parseUp,
   storeUpFlags,
   storeUpHelp,
   upFlags,
   upHelp,
   type UpParse,
   type UpRequest,
-  sourceEnding,
 } from "@keelson/local/up";
 import type { Command, CommandContext } from "../command.ts";
 import type { RunningCluster } from "@keelson/local/cluster";

@@ -1,7 +1,7 @@
 // `keelson why KIND/NAME`: who did what, and because of what, until an object was as it is.
 import { AppError } from "@keelson/base";
 import { builtinKinds, type Kind, storageKey } from "@keelson/api";
-import { usualDataDir } from "@keelson/local";
+import { usualDataDir } from "@keelson/supervisor";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { withStore } from "../cluster-store.ts";
 import type { Command } from "../command.ts";

@@ -1,7 +1,0 @@
-// The event log's servers on this machine: where the binary is.
-import { findProgram } from "./program-path.ts";
-
-/** Path of `nats-server` on PATH or beside it; undefined when there is none. */
-export function findNatsServer(): string | undefined {
-  return findProgram("nats-server");
-}

@@ -1,0 +1,7 @@
+// The event log's servers on this machine: where the binary is.
+import { findProgram } from "@keelson/supervisor";
+
+/** Path of `nats-server` on PATH or beside it; undefined when there is none. */
+export function findNatsServer(): string | undefined {
+  return findProgram("nats-server");
+}

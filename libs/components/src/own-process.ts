@@ -1,0 +1,73 @@
+// How one of our own services is started: the Node binary, its flags, its environment and its readiness probe.
+import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import {
+  compileCache,
+  type Layout,
+  ownerVariable,
+  ownModulesFlag,
+  type ProcessSpec,
+  sourceEnding,
+} from "@keelson/supervisor";
+
+const servicesDirectory = fileURLToPath(new URL("../../../services", import.meta.url));
+
+/** Whose process it is, and where its log goes. */
+export type ProcessHome = {
+  readonly layout: Pick<Layout, "dataDir" | "log">;
+  readonly otlpEndpoint: string | undefined;
+};
+
+export type OwnProcess = Omit<ProcessSpec, "command" | "args" | "env" | "logFile" | "probe" | "metricsPort"> & {
+  /** Folder under services/. */
+  readonly service: string;
+  readonly flags: readonly string[];
+  /** Serves /readyz and /metrics. */
+  readonly healthPort: number;
+  /** Words before the command, where it runs elsewhere than on this machine's network. */
+  readonly prefix?: readonly string[];
+  /** For V8. */
+  readonly nodeFlags?: readonly string[];
+  /** The service has its own flag for it (the store's --listen-metrics-urls). */
+  readonly ownHealth?: boolean;
+};
+
+export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpec {
+  const { service, flags, healthPort, ownHealth, prefix = [], nodeFlags = [], ...rest } = process_;
+  const host = rest.host ?? "127.0.0.1";
+  const [command, ...words] = [...prefix, process.execPath];
+  return {
+    ...rest,
+    command,
+    args: [
+      ...words,
+      "--max-old-space-size=2048",
+      ...nodeFlags,
+      ownModulesFlag,
+      join(servicesDirectory, service, "src", `main${sourceEnding}`),
+      ...flags,
+      `--instance-name=${rest.name}`,
+      ...(ownHealth === true ? [] : [`--health-address=${host}:${healthPort}`]),
+    ],
+    env: {
+      ...environment(input),
+      NODE_COMPILE_CACHE: compileCache,
+      ...(input.otlpEndpoint === undefined ? {} : { OTEL_EXPORTER_OTLP_ENDPOINT: input.otlpEndpoint }),
+    },
+    logFile: input.layout.log(rest.name),
+    probe: { kind: "http", host, port: healthPort, path: "/readyz" },
+    metricsPort: healthPort,
+  };
+}
+
+export function environment(input: Pick<ProcessHome, "layout">): Record<string, string> {
+  return {
+    [ownerVariable]: input.layout.dataDir,
+    // Debian keeps programs that nodes need in folders that not everybody's PATH has.
+    PATH: [process.env["PATH"] ?? "", "/usr/local/sbin", "/usr/sbin", "/sbin"].join(delimiter),
+  };
+}
+
+export function render(flags: Readonly<Record<string, string>>): string[] {
+  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+}

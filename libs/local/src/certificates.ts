@@ -1,0 +1,35 @@
+// The certificates of the cluster in a data directory, with the kubeconfig files that are made of them.
+import { type Layout, layoutOf } from "@keelson/supervisor";
+import type { Certificates } from "@keelson/pki";
+import { nodeNames } from "./cluster-addresses.ts";
+import { type ClusterIdentity, loadIdentity } from "./cluster-file.ts";
+import { writeKubeconfigs } from "./credentials.ts";
+import { machineNetwork } from "./machines/machine-network.ts";
+import { clusterCertificates, ensureClusterPki, type ServingAddresses } from "./cluster-pki.ts";
+
+export function certificatesOf(identity: ClusterIdentity, layout: Layout): Certificates {
+  const { options } = identity;
+  const all = clusterCertificates(layout.pki, nodeNames(options), servingAddresses(identity));
+  return options.storeOnly ? all : { ...all, publish: () => writeKubeconfigs(identity, layout) };
+}
+
+/** Throws AppError `control.not-running` where no cluster was ever made. */
+export function localCertificates(dataDir: string): Certificates {
+  const layout = layoutOf(dataDir);
+  return certificatesOf(loadIdentity(layout.clusterFile), layout);
+}
+
+export async function ensureCertificates(identity: ClusterIdentity, layout: Layout, nowMs: number): Promise<void> {
+  await ensureClusterPki(layout.pki, nodeNames(identity.options), servingAddresses(identity), nowMs);
+  certificatesOf(identity, layout).publish?.();
+}
+
+/** Where the certificates of API servers and kubelets are valid. */
+function servingAddresses({ options }: ClusterIdentity): ServingAddresses | undefined {
+  if (options.network === undefined) return undefined;
+  const { apiServiceAddress, gateway, nodeAddress } = machineNetwork(options.network);
+  return {
+    apiserver: [apiServiceAddress, gateway],
+    node: (name) => [nodeAddress(Number(name.replace("node-", "")))],
+  };
+}

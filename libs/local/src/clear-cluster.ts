@@ -1,0 +1,13 @@
+// Removes what a local cluster left behind when its supervisor was killed: processes, and the namespaces of its nodes.
+import { existsSync } from "node:fs";
+import { layoutOf, stopLeftovers } from "@keelson/supervisor";
+import { loadIdentity } from "./cluster-file.ts";
+import { clearNodes } from "./machines/real-nodes.ts";
+
+/** Ends everything of a data directory that has no supervisor any more; returns the names of what was found. */
+export async function clearCluster(dataDir: string): Promise<string[]> {
+  const layout = layoutOf(dataDir);
+  const left = await stopLeftovers(layout.processesFile, dataDir);
+  if (existsSync(layout.clusterFile)) await clearNodes(loadIdentity(layout.clusterFile), layout);
+  return left;
+}

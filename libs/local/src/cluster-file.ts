@@ -1,0 +1,94 @@
+// The identity of a data directory: which cluster lives there and with which options it was made.
+import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { AppError, messageOf } from "@keelson/base";
+import type { ClusterOptions, UpRequest } from "./options.ts";
+import { writeWhole } from "@keelson/adapters/whole-file";
+
+export type ClusterIdentity = {
+  readonly format: 1;
+  /** Token that keeps members of different clusters apart. */
+  readonly token: string;
+  readonly options: ClusterOptions;
+};
+
+/** Flags by the option they set; a directory keeps the values it was made with. */
+const fixedFlags: Readonly<Record<string, keyof ClusterOptions>> = {
+  "port-base": "portBase",
+  "store-members": "storeMembers",
+  members: "storeMembers",
+  "insecure-store": "insecureStore",
+  insecure: "insecureStore",
+};
+
+/**
+ * Reads the identity of a data directory, or makes a new one. Throws AppError `local.other-cluster` when a flag
+ * asks for something the directory was not made with. `choose` says what the nodes of a new cluster run.
+ */
+export function loadOrCreateIdentity(
+  file: string,
+  request: UpRequest,
+  choose: () => Pick<ClusterOptions, "runtime" | "network"> = () => ({ runtime: "hollow" }),
+): ClusterIdentity {
+  if (!existsSync(file)) {
+    const created: ClusterIdentity = {
+      format: 1,
+      token: newToken(),
+      options: { ...request.cluster, ...choose() },
+    };
+    saveIdentity(file, created);
+    return created;
+  }
+  const known = loadIdentity(file);
+  if (known.options.storeOnly !== request.cluster.storeOnly) {
+    throw otherCluster(
+      file,
+      known.options.storeOnly ? "holds only a store (keelson store up)" : "holds a whole cluster (keelson up)",
+    );
+  }
+  for (const [flag, option] of Object.entries(fixedFlags)) {
+    if (request.given.has(flag) && known.options[option] !== request.cluster[option]) {
+      throw otherCluster(file, `was made with --${flag} ${String(known.options[option])}`);
+    }
+  }
+  if (request.given.has("runtime") && request.runtime !== "auto" && request.runtime !== known.options.runtime)
+    throw otherCluster(file, `was made with --runtime ${known.options.runtime}`);
+  const options = { ...known.options };
+  for (const [flag, option] of Object.entries(growableFlags)) {
+    if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });
+  }
+  const identity = { ...known, options };
+  saveIdentity(file, identity);
+  return identity;
+}
+
+export function newToken(): string {
+  return `keelson-${randomBytes(6).toString("hex")}`;
+}
+
+/** What may change from one start to the next. */
+const growableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
+  "nats-servers": "natsServers",
+  apiservers: "apiservers",
+  schedulers: "schedulers",
+  "controller-managers": "controllerManagers",
+  nodes: "nodes",
+  history: "historyMs",
+};
+
+export function loadIdentity(file: string): ClusterIdentity {
+  try {
+    return JSON.parse(readFileSync(file, "utf8")) as ClusterIdentity;
+  } catch (error) {
+    throw new AppError("local.bad-data-dir", `cannot read ${file}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
+export function saveIdentity(file: string, identity: ClusterIdentity): void {
+  writeWhole(file, `${JSON.stringify(identity, null, 2)}\n`);
+}
+
+function otherCluster(file: string, what: string): AppError {
+  return new AppError("local.other-cluster", `the data directory ${dirname(file)} ${what}; choose another --data-dir`);
+}

@@ -1,0 +1,191 @@
+// Brings a local cluster up from its data directory and keeps it: identity, certificates, configuration files,
+// the supervised processes, the balanced front and the control socket. `keelson up` is a thin shell around it.
+import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
+import type { Server } from "node:net";
+import { dirname } from "node:path";
+import { AppError } from "@keelson/base";
+import { ensureImages } from "@keelson/images";
+import {
+  type Backend,
+  createSupervisor,
+  ensureBundles,
+  type Layout,
+  layoutOf,
+  portIsFree,
+  type ProcessState,
+  serveControl,
+  serveFront,
+  type Supervisor,
+} from "@keelson/supervisor";
+import { certificateWarnings, keepRenewed } from "@keelson/pki";
+import { findNatsServer, tellNatsServers } from "@keelson/components";
+import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
+import { describeCluster } from "./describe.ts";
+import { certificatesOf, ensureCertificates } from "./certificates.ts";
+import { ports, portsInUse } from "./layout.ts";
+import { clearCluster } from "./clear-cluster.ts";
+import { chooseRuntime } from "./machines/choose-runtime.ts";
+import { raiseBridge } from "./machines/machine-bridge.ts";
+import { createNodeControl } from "./machines/node-control.ts";
+import { type RealNodes, realNodesOf, switchOffAll, switchOnAll } from "./machines/real-nodes.ts";
+import { reachableMirror } from "./machines/registry-mirror.ts";
+import { writeNatsConfigs } from "./write-nats-configs.ts";
+import type { UpRequest } from "./options.ts";
+import { processTable } from "./process-table.ts";
+
+export type RunningCluster = {
+  readonly identity: ClusterIdentity;
+  readonly layout: Layout;
+  readonly supervisor: Supervisor;
+  /** Things the user should know, e.g. that the event log's servers are missing. */
+  readonly warnings: readonly string[];
+  stop(): Promise<void>;
+};
+
+export type StartHooks = {
+  /** One line per step, for people. */
+  readonly onStep: (step: string) => void;
+  /** Called when `POST /down` arrived and everything has stopped. */
+  readonly onDown: () => void;
+};
+
+/**
+ * Starts the cluster of `dataDir` (absolute). Rejects with AppError when a port is busy, the directory belongs to
+ * another cluster or a supervisor already runs on it; nothing is left running then.
+ */
+export async function startCluster(request: UpRequest, dataDir: string, hooks: StartHooks): Promise<RunningCluster> {
+  const layout = layoutOf(dataDir);
+  const warnings: string[] = [];
+  const identity = loadOrCreateIdentity(layout.clusterFile, request, () => {
+    const { note, ...choice } = chooseRuntime(request);
+    if (note !== undefined) warnings.push(note);
+    return choice;
+  });
+  const left = await clearCluster(dataDir);
+  if (left.length > 0) hooks.onStep(`stopped what an earlier run left behind: ${left.join(", ")}`);
+  await requireFreePorts(identity);
+  for (const directory of [dirname(layout.processesFile), dirname(layout.controlSocket)]) {
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    chmodSync(directory, 0o700);
+  }
+  const certificates = certificatesOf(identity, layout);
+  const bundled = ensureBundles();
+  const prepared = await prepare(identity, layout, hooks);
+  const { natsServer } = prepared;
+  warnings.push(...prepared.warnings);
+  const nodes = await prepareNodes(identity, layout, request, hooks);
+  const { realNodes } = nodes;
+  const specs = processTable({ identity, layout, natsServer, otlpEndpoint: request.otlpEndpoint, realNodes });
+  const supervisor = createSupervisor(specs, layout.processesFile);
+  const front = identity.options.storeOnly
+    ? undefined
+    : await serveFront(ports.front(identity.options), backends(identity, supervisor));
+  const renewal = keepRenewed(() => ensureCertificates(identity, layout, Date.now()));
+  const natsFiles = ["nats-server.crt", "nats-server.key", "nats-ca.crt"].map(layout.pki);
+  const stopTelling = tellNatsServers(supervisor, natsFiles);
+  let ended: Promise<void> | undefined;
+  const end = (): Promise<void> => {
+    renewal.stop();
+    stopTelling();
+    ended ??= supervisor.stop().then(() => (realNodes === undefined ? undefined : switchOffAll(realNodes)));
+    return ended;
+  };
+  let stopped: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopped ??= end().then(() => {
+      nodes.relay?.close();
+      front?.close();
+      control.close();
+      rmSync(layout.controlSocket, { force: true });
+    });
+    return stopped;
+  };
+  const nodeControl = createNodeControl(specs, supervisor, realNodes);
+  const control = await serveControl(layout.controlSocket, {
+    supervisor,
+    describe: () =>
+      describeCluster({
+        identity,
+        layout,
+        specs,
+        states: supervisor.states(),
+        nodes: nodeControl.list(),
+        ...(realNodes === undefined ? {} : { sample: realNodes.sample }),
+        warnings: [...warnings, ...certificateWarnings(certificates, Date.now(), renewal.trouble())],
+      }),
+    nodes: nodeControl,
+    down: end,
+    exit: () => void stop().then(hooks.onDown),
+  });
+  await bundled;
+  supervisor.start();
+  return { identity, layout, supervisor, warnings, stop };
+}
+
+type PreparedNodes = { readonly realNodes: RealNodes | undefined; readonly relay: Server | undefined };
+
+/** Switches real nodes on; nothing to do for simulated ones. */
+async function prepareNodes(
+  identity: ClusterIdentity,
+  layout: Layout,
+  request: UpRequest,
+  hooks: StartHooks,
+): Promise<PreparedNodes> {
+  if (identity.options.runtime !== "containerd") return { realNodes: undefined, relay: undefined };
+  const images = await ensureImages(layout.data("images"), ["pause", "web"]);
+  const realNodes = realNodesOf(identity, layout, images);
+  if (realNodes === undefined) return { realNodes, relay: undefined };
+  raiseBridge(realNodes.network);
+  const mirror =
+    request.registryMirror === undefined ? undefined : await reachableMirror(request.registryMirror, realNodes.network);
+  await switchOnAll(realNodes, mirror?.url);
+  hooks.onStep(`switched on ${realNodes.machines.length} nodes`);
+  return { realNodes, relay: mirror?.relay };
+}
+
+async function prepare(
+  identity: ClusterIdentity,
+  layout: Layout,
+  hooks: StartHooks,
+): Promise<{ natsServer: { binary: string; configFile: (index: number) => string } | undefined; warnings: string[] }> {
+  const { options } = identity;
+  const fresh = !existsSync(layout.pki("cluster-ca.crt"));
+  await ensureCertificates(identity, layout, Date.now());
+  if (fresh) hooks.onStep("made the cluster's certificates");
+  if (options.storeOnly) return { natsServer: undefined, warnings: [] };
+  const binary = options.natsServers === 0 ? undefined : findNatsServer();
+  if (binary === undefined) {
+    const warnings =
+      options.natsServers === 0
+        ? []
+        : [
+            "nats-server is not installed: the event log is off and followers use the store's own watch. " +
+              "Install it (Debian, Ubuntu: apt-get install nats-server) and run `keelson up` again to switch it on.",
+          ];
+    return { natsServer: undefined, warnings };
+  }
+  const configFile = (index: number): string => layout.run(`nats-${index}.conf`);
+  writeNatsConfigs(identity, layout, configFile);
+  return { natsServer: { binary, configFile }, warnings: [] };
+}
+
+function backends(identity: ClusterIdentity, supervisor: Supervisor): Backend[] {
+  const { options } = identity;
+  return Array.from({ length: options.apiservers }, (_, i) => ({
+    port: ports.apiserver(options, i + 1),
+    healthy: () =>
+      supervisor.states().some((state: ProcessState) => state.name === `apiserver-${i + 1}` && state.ready),
+  }));
+}
+
+async function requireFreePorts(identity: ClusterIdentity): Promise<void> {
+  const busy: string[] = [];
+  for (const { port, user } of portsInUse(identity.options)) {
+    if (!(await portIsFree(port))) busy.push(`${port} (${user})`);
+  }
+  if (busy.length === 0) return;
+  throw new AppError(
+    "net.address-in-use",
+    `ports already in use: ${busy.join(", ")}; stop what uses them or start with another --port-base`,
+  );
+}

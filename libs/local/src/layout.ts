@@ -1,0 +1,52 @@
+// The ports of a local cluster: pure arithmetic over the options.
+import { nodeProcesses } from "./node-processes.ts";
+import type { ClusterOptions } from "./options.ts";
+
+/** Processes of each add-on: so many, that one may go. */
+export const addOnCopies = 2;
+
+/** Offsets from the port base. Each block leaves room for the largest count its option allows. */
+export const ports = {
+  /** Balanced front of all API servers: what kubeconfigs point at. */
+  front: (options: ClusterOptions): number => options.portBase,
+  storeClient: (options: ClusterOptions, member: number): number => options.portBase + 3 * member - 2,
+  storePeer: (options: ClusterOptions, member: number): number => options.portBase + 3 * member - 1,
+  storeMetrics: (options: ClusterOptions, member: number): number => options.portBase + 3 * member,
+  apiserver: (options: ClusterOptions, index: number): number => options.portBase + 24 + index,
+  apiserverHealth: (options: ClusterOptions, index: number): number => options.portBase + 30 + index,
+  natsClient: (options: ClusterOptions, index: number): number => options.portBase + 40 + index,
+  natsRoute: (options: ClusterOptions, index: number): number => options.portBase + 50 + index,
+  natsMonitor: (options: ClusterOptions, index: number): number => options.portBase + 55 + index,
+  schedulerHealth: (options: ClusterOptions, index: number): number => options.portBase + 60 + index,
+  controllerManagerHealth: (options: ClusterOptions, index: number): number => options.portBase + 70 + index,
+  dns: (options: ClusterOptions, index: number): number => options.portBase + 80 + index,
+  dnsHealth: (options: ClusterOptions, index: number): number => options.portBase + 82 + index,
+  ingressHttp: (options: ClusterOptions, index: number): number => options.portBase + 84 + index,
+  ingressHttps: (options: ClusterOptions, index: number): number => options.portBase + 86 + index,
+  ingressHealth: (options: ClusterOptions, index: number): number => options.portBase + 88 + index,
+  runtimeHealth: (options: ClusterOptions): number => options.portBase + 80,
+  nodeHealth: (options: ClusterOptions, index: number): number => options.portBase + 100 + index,
+  nodeServing: (options: ClusterOptions, index: number): number => options.portBase + 150 + index,
+};
+
+/** Every port the cluster will listen on, with the name of who uses it. */
+export function portsInUse(options: ClusterOptions): readonly { readonly port: number; readonly user: string }[] {
+  const used: { port: number; user: string }[] = [];
+  const each = (count: number, name: string, ...of: ((options: ClusterOptions, index: number) => number)[]): void => {
+    for (let i = 1; i <= count; i++) for (const port of of) used.push({ port: port(options, i), user: `${name}-${i}` });
+  };
+  each(options.storeMembers, "store", ports.storeClient, ports.storePeer, ports.storeMetrics);
+  if (options.storeOnly) return used;
+  used.push({ port: ports.front(options), user: "front" });
+  each(options.apiservers, "apiserver", ports.apiserver, ports.apiserverHealth);
+  each(options.natsServers, "nats", ports.natsClient, ports.natsRoute, ports.natsMonitor);
+  each(options.schedulers, "scheduler", ports.schedulerHealth);
+  each(options.controllerManagers, "controller-manager", ports.controllerManagerHealth);
+  // Real nodes have addresses of their own.
+  if (options.runtime === "hollow") each(nodeProcesses(options), "node", ports.nodeHealth);
+  else {
+    each(addOnCopies, "dns", ports.dns, ports.dnsHealth);
+    each(addOnCopies, "ingress", ports.ingressHttp, ports.ingressHttps, ports.ingressHealth);
+  }
+  return used;
+}

@@ -1,0 +1,39 @@
+// Nodes of a running cluster as wholes: `stop` is a power cut for everything that runs on one, `start` its next boot.
+import { AppError } from "@keelson/base";
+import type { NodeControl, ProcessSpec, Supervisor } from "@keelson/supervisor";
+import { isOn, onNode, switchOff, switchOn } from "./node-machine.ts";
+import type { RealNodes } from "./real-nodes.ts";
+
+export function createNodeControl(
+  specs: readonly ProcessSpec[],
+  supervisor: Supervisor,
+  realNodes: RealNodes | undefined,
+): NodeControl {
+  const names = [...new Set(specs.flatMap(({ node }) => node ?? []))];
+  const processesOf = (name: string): readonly string[] =>
+    specs.filter(({ node }) => node === name).map((spec) => spec.name);
+  const machineOf = (name: string) => realNodes?.machines.find((machine) => machine.name === name);
+  return {
+    list: () =>
+      names.map((name) => {
+        const machine = machineOf(name);
+        const states = supervisor.states().filter((state) => processesOf(name).includes(state.name));
+        return {
+          name,
+          runtime: machine === undefined ? "hollow" : "containerd",
+          on: machine === undefined ? states.some(({ stopped }) => !stopped) : isOn(machine),
+          ready: states.every(({ ready }) => ready),
+          address: machine?.network.address,
+          enter: machine === undefined ? [] : onNode(machine),
+        };
+      }),
+    act: async (action, name) => {
+      if (!names.includes(name))
+        throw new AppError("local.unknown-node", `no node named ${name}; there are ${names.join(", ")}`);
+      const machine = machineOf(name);
+      if (action === "start" && machine !== undefined) await switchOn(machine);
+      await Promise.all(processesOf(name).map((process) => supervisor.act(action, process)));
+      if (action === "stop" && machine !== undefined) await switchOff(machine);
+    },
+  };
+}

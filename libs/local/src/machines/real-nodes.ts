@@ -1,0 +1,104 @@
+// All nodes of a local cluster that run real containers: made before its processes start, taken away after they ended,
+// and also when nobody was left to do so.
+import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { AppError } from "@keelson/base";
+import { findProgram, type Layout } from "@keelson/supervisor";
+import { cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
+import type { ClusterIdentity } from "../cluster-file.ts";
+import { removeBridge } from "./machine-bridge.ts";
+import { machineNetwork, type MachineNetwork } from "./machine-network.ts";
+import { switchOff, switchOn, type NodeMachine } from "./node-machine.ts";
+import { removeCgroups } from "./node-processes.ts";
+
+export type RealNodes = {
+  readonly network: MachineNetwork;
+  readonly machines: readonly NodeMachine[];
+  /** Images that every node has from the start. */
+  readonly images: readonly NodeImage[];
+  /** The one among them that answers HTTP with its pod's name, and its port. */
+  readonly sample: { readonly image: string; readonly port: number };
+};
+
+export type NodeImage = { readonly reference: string; readonly archive: string };
+
+/** The nodes of a cluster as they would be; undefined when its nodes are simulated. */
+export function realNodesOf(
+  identity: ClusterIdentity,
+  layout: Layout,
+  images: readonly NodeImage[],
+): RealNodes | undefined {
+  const { nodes, runtime, network: index = 0 } = identity.options;
+  if (runtime !== "containerd") return undefined;
+  const network = machineNetwork(index);
+  const machines = Array.from({ length: nodes }, (_, i): NodeMachine => {
+    const name = `node-${i + 1}`;
+    return {
+      name,
+      runDirectory: join(runRoot(identity), name),
+      dataDirectory: layout.data(name),
+      cgroupRoot: `/keelson/${identity.token}/${name}`,
+      network: {
+        bridge: network.bridge,
+        gateway: network.gateway,
+        address: network.nodeAddress(i + 1),
+        link: `${network.bridge}n${i + 1}`,
+        podCidr: network.podCidrOf(i + 1),
+      },
+    };
+  });
+  const web = images.find(({ reference }) => /\/web:/.test(reference));
+  return { network, machines, images, sample: { image: web?.reference ?? "", port: 80 } };
+}
+
+/** Short, since sockets lie below it, and gone after a restart of the machine, as what it describes. */
+function runRoot({ token }: ClusterIdentity): string {
+  return join("/run/keelson", token);
+}
+
+export async function switchOnAll(nodes: RealNodes, registryMirror: string | undefined): Promise<void> {
+  for (const machine of nodes.machines) {
+    writeRuntimeConfig(nodes, machine, registryMirror);
+    await switchOn(machine);
+  }
+}
+
+export async function switchOffAll({ network, machines }: RealNodes): Promise<void> {
+  await Promise.all(machines.map((machine) => switchOff(machine)));
+  removeBridge(network);
+  for (const machine of machines.slice(0, 1)) {
+    removeCgroups(dirname(machine.cgroupRoot));
+    rmSync(dirname(machine.runDirectory), { recursive: true, force: true });
+  }
+}
+
+function writeRuntimeConfig({ images }: RealNodes, { dataDirectory }: NodeMachine, mirror: string | undefined): void {
+  const [cni, runc] = [cniFolder(), findProgram("runc")];
+  const pause = images.find(({ reference }) => /\/pause:/.test(reference));
+  if (cni === undefined || runc === undefined || pause === undefined)
+    throw new AppError("local.no-containers", "runc, the CNI plug-ins or the pause image are missing");
+  const folder = join(dataDirectory, "etc/containerd");
+  mkdirSync(join(folder, "certs.d", "_default"), { recursive: true });
+  // Containers of other users than root pass through it.
+  chmodSync(dataDirectory, 0o711);
+  writeFileSync(
+    join(folder, "config.toml"),
+    containerdConfig({
+      sandboxImage: pause.reference,
+      cniFolder: cni,
+      runc,
+      restrictOomScore: !mayProtectFromOom(),
+    }),
+  );
+  if (mirror !== undefined) writeFileSync(join(folder, "certs.d", "_default", "hosts.toml"), mirrorConfig(mirror));
+}
+
+/** Switches off what is left of a cluster's nodes in the kernel, also when its supervisor was killed. */
+export async function clearNodes(identity: ClusterIdentity, layout: Layout): Promise<void> {
+  const root = runRoot(identity);
+  if (identity.options.runtime !== "containerd" || !existsSync(root)) return;
+  // There may have been more nodes than there are to be.
+  const nodes = Math.max(identity.options.nodes, ...readdirSync(root).map((name) => Number(name.replace("node-", ""))));
+  const left = realNodesOf({ ...identity, options: { ...identity.options, nodes } }, layout, []);
+  if (left !== undefined) await switchOffAll(left);
+}

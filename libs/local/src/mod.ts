@@ -1,0 +1,18 @@
+// A cluster on one machine: what `keelson up` is made of.
+export { startCluster, type RunningCluster, type StartHooks } from "./cluster.ts";
+export {
+  clearCluster,
+  type ClusterOptions,
+  parseStoreUp,
+  parseUp,
+  storeUpFlags,
+  storeUpHelp,
+  upFlags,
+  upHelp,
+  type UpParse,
+  type UpRequest,
+} from "./up.ts";
+export { type MemberToRestore, restoreCluster } from "./restore.ts";
+export { localCertificates } from "./certificates.ts";
+export { ensureClusterPki } from "./cluster-pki.ts";
+export * from "./deprecated.ts";

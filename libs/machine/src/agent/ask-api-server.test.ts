@@ -1,0 +1,43 @@
+// Proves how a server that is not ready is told from a machine that is not there.
+import { createServer as createTcpServer, type Server } from "node:net";
+import { createServer } from "node:https";
+import { afterAll, expect, test } from "vitest";
+import { createAuthority, issueCertificate } from "@keelson/pki";
+import { askApiServers } from "./ask-api-server.ts";
+
+const authority = await createAuthority("test");
+const leaf = await issueCertificate(authority, {
+  commonName: "api",
+  usage: ["server"],
+  dnsNames: [],
+  addresses: ["127.0.0.1"],
+});
+const servers: Server[] = [];
+const ask = askApiServers(() => authority.certificate);
+
+afterAll(() => servers.forEach((server) => server.close()));
+
+async function listen(server: Server): Promise<number> {
+  servers.push(server);
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const address = server.address();
+  return typeof address === "object" && address !== null ? address.port : 0;
+}
+
+test.each([
+  [200, "ready"],
+  [500, "unwell"],
+])("an answer %d is %s", async (status, health) => {
+  const server = createServer({ cert: leaf.certificate, key: leaf.key }, (_, response) =>
+    response.writeHead(status).end(),
+  );
+  expect(await ask({ host: "127.0.0.1", port: await listen(server) })).toBe(health);
+});
+
+test("who takes connections and says nothing is unwell; where nobody listens, nobody is", async () => {
+  const server = createTcpServer((socket) => socket.on("error", () => socket.destroy()).resume());
+  const port = await listen(server);
+  expect(await ask({ host: "127.0.0.1", port })).toBe("unwell");
+  await new Promise((resolve) => server.close(resolve));
+  expect(await ask({ host: "127.0.0.1", port })).toBe("gone");
+});

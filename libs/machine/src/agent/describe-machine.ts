@@ -1,0 +1,56 @@
+// What runs on this machine, in the form in which `keelson status` and the commands beside it read every cluster.
+import { type ClusterReport, type ProcessSpec, type ProcessState, reportOf } from "@keelson/supervisor";
+import type { MachineFiles } from "../files.ts";
+import { frontUrl } from "../pki/kubeconfigs.ts";
+import { clientUrl, peerUrl } from "../processes/store.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
+
+export type MachineView = {
+  readonly files: MachineFiles;
+  readonly settings: MachineSettings;
+  readonly specs: readonly ProcessSpec[];
+  readonly states: readonly ProcessState[];
+  readonly apiServers: readonly string[];
+  readonly warnings: readonly string[];
+};
+
+export async function describeMachine(view: MachineView): Promise<ClusterReport> {
+  const { files, settings, specs, states, apiServers, warnings } = view;
+  const { name, address, role, runtime } = settings;
+  const leads = role === "control-plane";
+  const ofNode = states.filter(({ kind }) => ["runtime", "network", "proxy", "node"].includes(kind));
+  return {
+    dataDir: files.layout.dataDir,
+    kubeconfig: files.kubeconfig(leads ? "admin" : "kubelet"),
+    server: frontUrl(settings),
+    apiservers: apiServers.map((server) => `https://${server}`),
+    store: {
+      endpoints: leads ? [clientUrl(address)] : [],
+      ca: leads ? files.pki("etcd/ca.crt") : undefined,
+      cert: leads ? files.pki("etcd/healthcheck-client.crt") : undefined,
+      key: leads ? files.pki("etcd/healthcheck-client.key") : undefined,
+    },
+    nats: { servers: specs.filter(({ kind }) => kind === "nats").map((spec) => `nats://${spec.address}`) },
+    processes: await Promise.all(
+      states.map((state) =>
+        reportOf(
+          state,
+          specs.find((spec) => spec.name === state.name),
+        ),
+      ),
+    ),
+    members: leads
+      ? [
+          {
+            name,
+            pid: states.find(({ kind }) => kind === "store")?.pid,
+            clientUrl: clientUrl(address),
+            peerUrl: peerUrl(address),
+            dataDir: files.layout.data("store"),
+          },
+        ]
+      : [],
+    nodes: [{ name, runtime, on: true, ready: ofNode.every(({ ready }) => ready), address, enter: [] }],
+    warnings,
+  };
+}

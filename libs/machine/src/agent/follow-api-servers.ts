@@ -1,0 +1,80 @@
+// Learns which API servers there are from the endpoints of the Service `kubernetes`, and keeps the list for the next start:
+// after a power cut a machine must find the others by itself.
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Endpoints, resources } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { type ApiClient } from "@keelson/control";
+import { writeWhole } from "@keelson/adapters/whole-file";
+import { serversIn } from "../api/server-addresses.ts";
+import type { MachineFiles } from "../files.ts";
+import type { ApiServers } from "./api-servers.ts";
+
+const retryMs = 2_000;
+const namespace = "default";
+const fieldSelector = "metadata.name=kubernetes";
+
+export type FollowOptions = {
+  readonly client: () => ApiClient;
+  readonly servers: ApiServers;
+  /** Where the list is kept. */
+  readonly file: string;
+  readonly isStopped: () => boolean;
+  /** The API answered, or does so no more. */
+  readonly onAnswer: () => void;
+  readonly onSilence: () => void;
+  readonly onChange: () => void;
+};
+
+export function apiServersFile({ layout }: MachineFiles): string {
+  return layout.data("api-servers.json");
+}
+
+/** What was known when this machine was last up. */
+export function rememberedServers(file: string): readonly string[] {
+  try {
+    return JSON.parse(readFileSync(file, "utf8")) as readonly string[];
+  } catch {
+    return []; // first start
+  }
+}
+
+export async function followApiServers(options: FollowOptions): Promise<void> {
+  while (!options.isStopped()) {
+    try {
+      await follow(options);
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error; // nobody answers yet, or the stream was cut
+    }
+    options.onSilence();
+    await sleep(retryMs, undefined, { ref: false });
+  }
+}
+
+async function follow(options: FollowOptions): Promise<void> {
+  const client = options.client();
+  try {
+    const listed = await client.list(resources.endpoints, { namespace, fieldSelector });
+    if (!listed.ok) return;
+    options.onAnswer();
+    for (const endpoints of listed.object.items) take(endpoints, options);
+    const revision = listed.object.revision;
+    const watched = await client.watch(resources.endpoints, { namespace, fieldSelector, revision });
+    if (!watched.ok) return;
+    for await (const event of watched.object.events) {
+      if (options.isStopped()) return watched.object.cancel();
+      if (event.type === "ADDED" || event.type === "MODIFIED") take(event.object, options);
+    }
+  } finally {
+    client.close();
+  }
+}
+
+function take(endpoints: Endpoints, { servers, file, onChange }: FollowOptions): void {
+  const found = serversIn(endpoints);
+  // None at all is what a cluster says that is just starting.
+  if (found.length === 0 || found.toSorted().join() === servers.addresses.toSorted().join()) return;
+  servers.set(found);
+  writeWhole(file, `${JSON.stringify(found)}\n`);
+  onChange();
+}

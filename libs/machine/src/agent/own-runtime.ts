@@ -1,0 +1,43 @@
+// The container runtime that comes with a machine: a containerd with folders of its own, beside whatever the host runs for
+// others. Containers outlive it, and are taken over by the next one.
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { AppError } from "@keelson/base";
+import { cniFolder, containerdConfig, mayProtectFromOom } from "@keelson/components";
+import { findProgram } from "@keelson/supervisor";
+import { writeWhole } from "@keelson/adapters/whole-file";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { MachineFiles } from "../files.ts";
+import { commandOf, processesHere } from "../host/processes-here.ts";
+
+const stopLimitMs = 5_000;
+
+export type OwnRuntime = { readonly configFile: string; readonly socket: string };
+
+export function ownRuntimeOf({ layout, runtime }: MachineFiles): OwnRuntime {
+  return { configFile: layout.data("containerd.toml"), socket: join(runtime, "containerd.sock") };
+}
+
+/** Throws AppError `local.no-containers`. */
+export function writeRuntimeConfig(files: MachineFiles, sandboxImage: string): void {
+  const { configFile, socket } = ownRuntimeOf(files);
+  const [cni, runc] = [cniFolder(), findProgram("runc")];
+  if (cni === undefined || runc === undefined)
+    throw new AppError("local.no-containers", "runc or the CNI plug-ins are missing");
+  const folders = { root: files.layout.data("containerd"), state: files.runtime, socket };
+  for (const folder of [folders.root, folders.state]) mkdirSync(folder, { recursive: true, mode: 0o711 });
+  const restrictOomScore = !mayProtectFromOom();
+  writeWhole(configFile, containerdConfig({ sandboxImage, cniFolder: cni, runc, restrictOomScore, folders }));
+}
+
+/** Ends a containerd whose machine's supervisor was killed. Its containers go on. */
+export async function stopLeftRuntime(files: MachineFiles): Promise<void> {
+  const { configFile } = ownRuntimeOf(files);
+  const find = (): readonly number[] =>
+    processesHere().filter((pid) => commandOf(pid).join(" ").endsWith(`containerd --config ${configFile}`));
+  const deadline = performance.now() + stopLimitMs;
+  for (let left = find(); left.length > 0; left = find()) {
+    for (const pid of left) process.kill(pid, performance.now() > deadline ? "SIGKILL" : "SIGTERM");
+    await sleep(50);
+  }
+}

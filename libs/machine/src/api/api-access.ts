@@ -1,0 +1,77 @@
+// The cluster's API as `keelson init` and `keelson join` use it: as an administrator, or as who holds a join token.
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNodeHttpClient } from "@keelson/adapters/http";
+import { createNodeClock, productVersion } from "@keelson/adapters/node";
+import { keyOf, type ObjectLike, type ResourceType } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { type ApiClient, type ApiFailure, type ClientConfig, createApiClient, parseKubeconfig } from "@keelson/control";
+import type { KeyPair } from "@keelson/pki";
+import type { MachineFiles } from "../files.ts";
+
+const readFile = (path: string): string => readFileSync(path, "utf8");
+
+/** By a kubeconfig; throws AppError `kubeconfig.invalid`. */
+export function apiOf(kubeconfig: string): ApiClient {
+  return clientFor(parseKubeconfig(readFile(kubeconfig), readFile));
+}
+
+export async function withAdmin<T>(files: MachineFiles, use: (client: ApiClient) => Promise<T>): Promise<T> {
+  const client = apiOf(files.kubeconfig("admin"));
+  try {
+    return await use(client);
+  } finally {
+    client.close();
+  }
+}
+
+/** As who holds `token`, or as anybody. */
+export function apiWithToken(server: string, ca: string, token: string | undefined): ApiClient {
+  return clientFor({ servers: [server], ca, token, certificate: undefined, key: undefined, namespace: undefined });
+}
+
+export function apiWithCertificate(server: string, ca: string, { certificate, key }: KeyPair): ApiClient {
+  return clientFor({ servers: [server], ca, token: undefined, certificate, key, namespace: undefined });
+}
+
+function clientFor(config: ClientConfig): ApiClient {
+  const userAgent = `keelson/${productVersion}`;
+  return createApiClient({ http: createNodeHttpClient(), clock: createNodeClock(), config, userAgent });
+}
+
+/** On a machine that is just starting, and busy with it, an answer may take longer than a client waits. */
+const putLimitMs = 60_000;
+
+/** Makes the object, or what is there like it. Throws AppError `machine.refused`. */
+export async function put<T extends ObjectLike>(client: ApiClient, type: ResourceType<T>, object: T): Promise<void> {
+  const name = `${type.resource}/${object.metadata?.name}`;
+  const refusal = await eventually(`answer about ${name}`, putLimitMs, async () => {
+    const created = await client.create(type, object);
+    if (created.ok) return "none";
+    if (created.status.reason !== "AlreadyExists") return created.status;
+    const updated = await client.patch(type, keyOf(object), object, { type: "merge" });
+    return updated.ok ? "none" : updated.status;
+  });
+  if (refusal !== "none") throw refused(name, refusal);
+}
+
+export function refused(what: string, { message }: ApiFailure): AppError {
+  return new AppError("machine.refused", `the API server refused ${what}: ${message}`);
+}
+
+/** Tries `attempt` until it gives something; throws AppError `machine.not-ready` with what was waited for. */
+export async function eventually<T>(what: string, limitMs: number, attempt: () => Promise<T | undefined>): Promise<T> {
+  const deadline = performance.now() + limitMs;
+  let last = "";
+  while (performance.now() < deadline) {
+    try {
+      const found = await attempt();
+      if (found !== undefined) return found;
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      last = `: ${error.message}`;
+    }
+    await sleep(100);
+  }
+  throw new AppError("machine.not-ready", `no ${what} after ${Math.round(limitMs / 1000)} s${last}`);
+}

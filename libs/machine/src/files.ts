@@ -1,0 +1,37 @@
+// Where a machine of a cluster keeps its files: where people who know kubeadm and the distribution look for them. All lie
+// below one root, so that several machines fit on one for a test.
+import { join } from "node:path";
+import { type Layout, layoutOf } from "@keelson/supervisor";
+
+export type MachineFiles = {
+  readonly root: string;
+  /** What this machine is in its cluster. */
+  readonly settings: string;
+  /** Certificates and keys, by kubeadm's names: `ca.crt`, `etcd/ca.crt`, `sa.pub` … */
+  readonly pki: (name: string) => string;
+  /** `admin`, `kubelet`, `scheduler` … */
+  readonly kubeconfig: (user: string) => string;
+  /** Static pods. */
+  readonly manifests: string;
+  readonly kubelet: string;
+  readonly podLogs: string;
+  /** What is gone after a restart of the machine. */
+  readonly runtime: string;
+  /** Everything that its processes write. */
+  readonly layout: Layout;
+};
+
+export function machineFiles(root = "/"): MachineFiles {
+  const kubernetes = join(root, "etc/kubernetes");
+  return {
+    root,
+    settings: join(root, "etc/keelson/machine.json"),
+    pki: (name) => join(kubernetes, "pki", name),
+    kubeconfig: (user) => join(kubernetes, `${user}.conf`),
+    manifests: join(kubernetes, "manifests"),
+    kubelet: join(root, "var/lib/kubelet"),
+    podLogs: join(root, "var/log/pods"),
+    runtime: join(root, "run/keelson/containerd"),
+    layout: layoutOf(join(root, "var/lib/keelson")),
+  };
+}

@@ -1,0 +1,127 @@
+// How a stranger learns the cluster's authority from an address alone, and is sure of it: by the authority's hash, or by the
+// signature that only who knows the token can make.
+import { createHmac, timingSafeEqual } from "node:crypto";
+import { request } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ConfigMap } from "@keelson/api";
+import { AppError, messageOf } from "@keelson/base";
+import { certificatesIn } from "@keelson/pki";
+import { parseYaml } from "@keelson/process/yaml";
+import { type JoinToken, textOfToken } from "../api/join-token.ts";
+import { authorityHash } from "../pki/authority-hash.ts";
+
+const timeoutMs = 5_000;
+/** A server that has just lost its neighbour, or starts, is asked again for so long. */
+const patienceMs = 30_000;
+const pauseMs = 500;
+const answerBytesMax = 1 << 20;
+
+export type Discovery = {
+  /** `https://host:port`. */
+  readonly server: string;
+  readonly ca: string;
+};
+
+/** Throws AppError `machine.not-found` or `machine.not-genuine`. */
+export async function discover(endpoint: string, token: JoinToken, hashes: readonly string[]): Promise<Discovery> {
+  const { data = {} } = await clusterInfo(endpoint);
+  const text = data["kubeconfig"] ?? "";
+  const server = `https://${endpoint}`;
+  const ca = authorityIn(text);
+  if (hashes.length > 0) {
+    // While one authority follows another there are two. Only the one that was named is believed, until a server that it vouches
+    // for says the same.
+    const all = certificatesIn(ca);
+    const named = all.filter((one) => hashes.some((hash) => hash.toLowerCase() === authorityHash(one)));
+    if (named.length === 0)
+      throw new AppError(
+        "machine.not-genuine",
+        `the cluster at ${endpoint} has another authority: ${all.map(authorityHash).join(", ")}; somebody may pretend to be it`,
+      );
+    const known = await clusterInfo(endpoint, named.join("\n"));
+    return { server, ca: authorityIn(known.data?.["kubeconfig"] ?? "") };
+  }
+  if (!isSigned(text, data[`jws-kubeconfig-${token.id}`], token)) {
+    throw new AppError("machine.not-genuine", `the cluster at ${endpoint} does not know this token; is it expired?`);
+  }
+  return { server, ca };
+}
+
+/** It names a cluster, but nobody who uses it. */
+function authorityIn(kubeconfig: string): string {
+  const { clusters } = parseYaml(kubeconfig) as { readonly clusters?: readonly Named[] };
+  const data = clusters?.[0]?.cluster?.["certificate-authority-data"] ?? "";
+  return Buffer.from(data, "base64").toString("utf8");
+}
+
+type Named = { readonly cluster?: Readonly<Record<string, string>> };
+
+/** A JSON Web Signature without its content, HS256 with the token as key. */
+export function isSigned(text: string, signature: string | undefined, token: JoinToken): boolean {
+  const [header = "", nothing, proof = ""] = (signature ?? "").split(".");
+  if (nothing !== "" || proof === "") return false;
+  const { alg, kid } = parseJson(Buffer.from(header, "base64url").toString("utf8")) ?? {};
+  if (alg !== "HS256" || kid !== token.id) return false;
+  const content = Buffer.from(text).toString("base64url");
+  const wanted = createHmac("sha256", textOfToken(token).split(".")[1] ?? "")
+    .update(`${header}.${content}`)
+    .digest();
+  const given = Buffer.from(proof, "base64url");
+  return given.length === wanted.length && timingSafeEqual(given, wanted);
+}
+
+/** Without `ca` it is read from whoever answers, and only what is checked afterwards is believed. */
+async function clusterInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
+  const deadline = performance.now() + patienceMs;
+  for (;;) {
+    try {
+      return await askForInfo(endpoint, ca);
+    } catch (error) {
+      if (!(error instanceof AppError) || !error.retryable || performance.now() > deadline) throw error;
+      await sleep(pauseMs);
+    }
+  }
+}
+
+function askForInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
+  const path = "/api/v1/namespaces/kube-public/configmaps/cluster-info";
+  const trust = ca === undefined ? { rejectUnauthorized: false } : { ca };
+  return new Promise((resolve, reject) => {
+    const fail = (why: string, retryable = false): void => {
+      call.destroy();
+      reject(new AppError("machine.not-found", `no cluster at ${endpoint}: ${why}`, { retryable }));
+    };
+    const call = request(`https://${endpoint}${path}`, { ...trust, agent: false }, (response) => {
+      const parts: Buffer[] = [];
+      let bytes = 0;
+      response.on("data", (part: Buffer) => {
+        bytes += part.length;
+        parts.push(part);
+        if (bytes > answerBytesMax) fail("its answer is too long");
+      });
+      response.on("end", () => {
+        if (response.statusCode !== 200)
+          return fail(`it answers ${response.statusCode}`, (response.statusCode ?? 0) >= 500);
+        const answer = parseJson(Buffer.concat(parts).toString("utf8"));
+        if (answer === undefined) fail("what answers there is no API server");
+        else resolve(answer as ConfigMap);
+      });
+    });
+    call.setTimeout(timeoutMs, () => fail("it does not answer", true));
+    call.on("error", (error) => fail(messageOf(error), isPassing(error)));
+    call.end();
+  });
+}
+
+/** Names that nobody knows and certificates that do not fit stay as they are. */
+function isPassing(error: Error & { readonly code?: string }): boolean {
+  return ["ECONNREFUSED", "ECONNRESET", "EHOSTUNREACH", "ETIMEDOUT"].includes(error.code ?? "");
+}
+
+function parseJson(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    return JSON.parse(text) as Readonly<Record<string, unknown>>;
+  } catch {
+    return undefined; // whoever answers may say anything
+  }
+}

@@ -1,0 +1,31 @@
+// Every process of a machine, in the order people expect to read them.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { render } from "@keelson/components";
+import { addOns, apiserver, controlLoops } from "./control-plane.ts";
+import { eventLogServer } from "./event-log.ts";
+import type { MachineInput } from "./home.ts";
+import { nodeProcesses } from "./node.ts";
+import { storeMember } from "./store.ts";
+
+/** `storeAddresses`: where members of the store are, this machine's first. */
+export function machineProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
+  const { extraArgs, cluster } = input.settings;
+  const further = { ...cluster.extraArgs, ...extraArgs };
+  return usualProcesses(input, storeAddresses).map((spec) => {
+    const flags = render(further[spec.name] ?? {});
+    return flags.length === 0 ? spec : { ...spec, args: [...spec.args, ...flags] };
+  });
+}
+
+function usualProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
+  const { settings, natsServer } = input;
+  if (settings.role === "worker") return nodeProcesses(input);
+  return [
+    ...(natsServer === undefined ? [] : [eventLogServer(input, natsServer)]),
+    storeMember(input),
+    apiserver(input, storeAddresses),
+    ...controlLoops(input),
+    ...addOns(input),
+    ...nodeProcesses(input),
+  ];
+}

@@ -1,0 +1,17 @@
+// The Kubernetes users that components authenticate as.
+
+/** Names of the users the control plane's parts act as. */
+export const componentUsers = {
+  admin: { commonName: "kubernetes-admin", organizations: ["system:masters"] },
+  scheduler: { commonName: "system:kube-scheduler" },
+  "controller-manager": { commonName: "system:kube-controller-manager" },
+  proxy: { commonName: "system:kube-proxy" },
+  dns: { commonName: "system:kube-dns" },
+  ingress: { commonName: "system:ingress" },
+  "pod-network": { commonName: "system:pod-network" },
+} as const;
+
+/** The user of node `name`. */
+export function nodeUser(name: string): { commonName: string; organizations: readonly string[] } {
+  return { commonName: `system:node:${name}`, organizations: ["system:nodes"] };
+}

@@ -1,0 +1,59 @@
+// Proves on a small checkout that a program runs from its bundle while that is as new as the sources, that it notices nothing of
+// it, and that errors name the sources.
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { namingSources } from "@keelson/adapters/telemetry";
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+const repository = join(import.meta.dirname, "../../../..");
+const checkout = mkdtempSync(join(tmpdir(), "keelson-bundles-"));
+const hello = join(checkout, "services/hello/src/main.ts");
+const words = join(checkout, "libs/words/src");
+
+beforeAll(() => {
+  for (const folder of ["own-modules", "bundles"])
+    cpSync(join(repository, "libs/supervisor/src", folder), join(checkout, "libs/supervisor/src", folder), {
+      recursive: true,
+    });
+  for (const folder of ["node_modules", "services/hello/src", "libs/words/src"])
+    mkdirSync(join(checkout, folder), { recursive: true });
+  symlinkSync(join(repository, "node_modules/rolldown"), join(checkout, "node_modules/rolldown"));
+  for (const folder of ["services/hello", "libs/words", "libs/supervisor"])
+    writeFileSync(join(checkout, folder, "package.json"), '{ "type": "module" }');
+  writeFileSync(
+    hello,
+    `import { word } from "../../../libs/words/src/word.ts";
+const text: string = word();
+process.stdout.write(\`\${text} from \${import.meta.filename}\`);
+(await import("../../../libs/words/src/fail.ts")).fail();
+`,
+  );
+  writeFileSync(join(checkout, "package-lock.json"), "{}");
+  writeFileSync(join(words, "word.ts"), 'export const word = (): string => "hello";\n');
+  writeFileSync(join(words, "fail.ts"), 'export function fail(): never {\n  throw new Error("lost");\n}\n');
+});
+afterAll(() => rmSync(checkout, { recursive: true, force: true }));
+
+/** What the program says, and where it says that it failed. */
+function run(): { readonly out: string; readonly failed: string | undefined } {
+  const hooks = `--import=${join(checkout, "libs/supervisor/src/own-modules/main.ts")}`;
+  const { stdout, stderr } = spawnSync(process.execPath, [hooks, hello], { encoding: "utf8" });
+  return { out: stdout, failed: /^ +at .*\bfail \((.+)\)$/m.exec(namingSources(stderr) ?? "")?.[1] };
+}
+
+test("a program runs from its bundle until a source changes, and sees its own place in both", () => {
+  const inSources = `file://${words}/fail.ts:2:9`;
+  const inBundle = `${words}/fail.ts:2`;
+  expect(run()).toEqual({ out: `hello from ${hello}`, failed: inSources });
+
+  const made = spawnSync(process.execPath, [join(checkout, "libs/supervisor/src/bundles/main.ts")], {
+    encoding: "utf8",
+  });
+  expect(made.stderr).toBe("");
+  expect(run()).toEqual({ out: `hello from ${hello}`, failed: inBundle });
+
+  writeFileSync(join(words, "word.ts"), 'export const word = (): string => "good day";\n');
+  expect(run()).toEqual({ out: `good day from ${hello}`, failed: inSources });
+});

@@ -1,0 +1,112 @@
+// The supervisor's control socket: HTTP over a unix socket in the data directory, mode 0700, so that only the
+// user who started a cluster can steer it. `keelson status`, `stop`, `kill` … are its clients.
+import { rmSync } from "node:fs";
+import type { Server } from "node:http";
+import { createServer, request } from "@keelson/adapters/node-http";
+import { AppError, messageOf } from "@keelson/base";
+import type { NodeReport } from "./report.ts";
+import { type ProcessAction, processActions, type Supervisor } from "./supervisor.ts";
+
+export type NodeControl = {
+  readonly list: () => readonly NodeReport[];
+  /** Rejects with AppError `local.unknown-node`. */
+  readonly act: (action: NodeAction, name: string) => Promise<void>;
+};
+
+export const nodeActions = ["start", "stop"] as const;
+export type NodeAction = (typeof nodeActions)[number];
+
+export type ControlHandlers = {
+  readonly supervisor: Supervisor;
+  readonly nodes: NodeControl;
+  /** What `GET /cluster` answers. */
+  readonly describe: () => Promise<unknown>;
+  /** Called by `POST /down`; the answer is sent when it resolves. */
+  readonly down: () => Promise<void>;
+  /** Called after the answer to `POST /down` has left. */
+  readonly exit: () => void;
+};
+
+export async function serveControl(socketPath: string, handlers: ControlHandlers): Promise<Server> {
+  rmSync(socketPath, { force: true });
+  const server = createServer((incoming, outgoing) => {
+    const reply = (status: number, body: unknown): void => {
+      outgoing.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
+    };
+    route(incoming.method ?? "", incoming.url ?? "", handlers)
+      .then((body) => reply(200, body))
+      .catch((error: unknown) => reply(error instanceof AppError ? 404 : 500, { error: messageOf(error) }))
+      .finally(() => {
+        if (incoming.method !== "POST" || incoming.url !== "/down") return;
+        // Who asked may have gone, with Ctrl-C: then no answer leaves any more.
+        if (outgoing.destroyed) handlers.exit();
+        else outgoing.once("close", handlers.exit);
+      });
+  });
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(socketPath, resolve);
+  });
+  return server;
+}
+
+async function route(method: string, url: string, handlers: ControlHandlers): Promise<unknown> {
+  if (method === "GET" && url === "/cluster") return handlers.describe();
+  if (method === "GET" && url === "/processes") return handlers.supervisor.states();
+  if (method === "POST" && url === "/down") {
+    await handlers.down();
+    return {};
+  }
+  const [, action, name] = /^\/([a-z]+)\/([a-z0-9-]+)$/.exec(url) ?? [];
+  const wholeNode = /^\/(node-[a-z]+)\/([a-z0-9-]+)$/.exec(url);
+  if (method === "POST" && name !== undefined && isAction(action)) {
+    await handlers.supervisor.act(action, name);
+    return {};
+  }
+  const nodeAction = nodeActions.find((known) => `node-${known}` === wholeNode?.[1]);
+  if (method === "POST" && nodeAction !== undefined) {
+    await handlers.nodes.act(nodeAction, wholeNode?.[2] ?? "");
+    return {};
+  }
+  throw new AppError("control.unknown", `no such control request: ${method} ${url}`);
+}
+
+function isAction(text: string | undefined): text is ProcessAction {
+  return processActions.some((action) => action === text);
+}
+
+/** Time for an answer: a description takes no time, a stop that of the slowest process. */
+const answerLimitMs = { GET: 10_000, POST: 60_000 } as const;
+
+/** No socket, or nobody behind it. */
+const nobody: ReadonlySet<string | undefined> = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "ENOTSOCK", "EPIPE"]);
+
+/**
+ * Asks a running supervisor; rejects with AppError `control.not-running` when there is none, `control.silent` when it
+ * stands still, `control.unreachable` when it is another user's.
+ */
+export function askControl(socketPath: string, method: "GET" | "POST", url: string): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const call = request({ socketPath, method, path: url, timeout: answerLimitMs[method] }, (response) => {
+      let text = "";
+      response.setEncoding("utf8");
+      response.on("data", (chunk: string) => (text += chunk));
+      response.on("end", () => {
+        const body = JSON.parse(text === "" ? "{}" : text) as { error?: string };
+        if (response.statusCode === 200) resolve(body);
+        else reject(new AppError("control.refused", body.error ?? `status ${response.statusCode}`));
+      });
+    });
+    call.on("timeout", () => {
+      const hint = "stopped with Ctrl-Z? continue it with: fg";
+      call.destroy(new AppError("control.silent", `the cluster's supervisor does not answer; ${hint}`));
+    });
+    call.on("error", (error: NodeJS.ErrnoException) => {
+      if (error instanceof AppError) reject(error);
+      else if (nobody.has(error.code))
+        reject(new AppError("control.not-running", "no cluster is running on this data directory", { cause: error }));
+      else reject(new AppError("control.unreachable", `cannot ask the cluster: ${messageOf(error)}`, { cause: error }));
+    });
+    call.end();
+  });
+}

@@ -1,0 +1,38 @@
+// How this copy is run: the sources of a checkout, or the JavaScript of an installed package (deploy/package).
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { isInstalled, root, sourceEnding } from "./own-modules/bundles.ts";
+
+export { sourceEnding };
+
+/** For Node, before the main module of one of our processes: its modules are found sooner. */
+export const ownModulesFlag = `--import=${join(import.meta.dirname, "own-modules", `main${sourceEnding}`)}`;
+
+const checkoutDataDir = ".keelson";
+/** Of a machine that is a part of a cluster on several (libs/machine). */
+const machineSettings = "/etc/keelson/machine.json";
+const machineDataDir = "/var/lib/keelson";
+
+/**
+ * Where a cluster lives unless told otherwise. An installed command is run from anywhere, and finds its cluster again:
+ * in the current folder if there is one, in that of the machine, or in the user's state folder.
+ */
+export const usualDataDir = findDataDir();
+
+function findDataDir(): string {
+  if (existsSync(checkoutDataDir)) return checkoutDataDir;
+  if (existsSync(machineSettings)) return machineDataDir;
+  return isInstalled ? join(folderOf("XDG_STATE_HOME", ".local/state"), "keelson") : checkoutDataDir;
+}
+
+/** Where Node keeps compiled code for the next start; an installed copy may not be the user's to write to. */
+export const compileCache = isInstalled
+  ? join(folderOf("XDG_CACHE_HOME", ".cache"), "keelson/node")
+  : join(root, "node_modules/.cache/node");
+
+/** One of the user's own folders, as the XDG Base Directory Specification names them. */
+function folderOf(variable: string, usual: string): string {
+  const given = process.env[variable] ?? "";
+  return given === "" ? join(homedir(), usual) : given;
+}

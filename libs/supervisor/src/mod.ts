@@ -1,0 +1,21 @@
+// Starts, watches and stops the processes of a machine or of a local cluster.
+export { type Backend, type Relayed, serveFront } from "./balancer.ts";
+export { ensureBundles } from "./bundles/make.ts";
+export { askControl, type NodeControl, serveControl } from "./control.ts";
+export { type Layout, layoutOf } from "./data-layout.ts";
+export { compileCache, ownModulesFlag, usualDataDir } from "./installation.ts";
+export { ownerVariable, stopLeftovers } from "./leftovers.ts";
+export { logPlace } from "./logs/process-output.ts";
+export { sourceEnding } from "./own-modules/bundles.ts";
+export { accepts, portIsFree, portIsFreeAt } from "./probes.ts";
+export { type Probe, type ProcessKind, type ProcessSpec, type ProcessState } from "./process-spec.ts";
+export { findProgram } from "./program-path.ts";
+export {
+  type ClusterReport,
+  type MemberReport,
+  type NodeReport,
+  type ProcessReport,
+  reportOf,
+  type Role,
+} from "./report.ts";
+export { createSupervisor, type ProcessAction, processActions, type Supervisor } from "./supervisor.ts";

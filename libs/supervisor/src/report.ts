@@ -1,0 +1,73 @@
+// What a supervisor reports on its control socket: the contract of `keelson up --json` and `keelson status --json`.
+// Roles and revisions come from each process' own metrics.
+import { sampleOf } from "./metrics-text.ts";
+import { httpGet } from "./probes.ts";
+import type { ProcessSpec, ProcessState } from "./process-spec.ts";
+
+export type Role = "leader" | "standby" | "follower" | "";
+
+export type ProcessReport = ProcessState & {
+  readonly role: Role;
+  /** Store revision a process has reached, where it follows the store. */
+  readonly revision: number | undefined;
+};
+
+export type ClusterReport = {
+  readonly dataDir: string;
+  readonly kubeconfig: string | undefined;
+  readonly server: string | undefined;
+  readonly apiservers: readonly string[];
+  readonly store: {
+    readonly endpoints: readonly string[];
+    readonly ca: string | undefined;
+    readonly cert: string | undefined;
+    readonly key: string | undefined;
+  };
+  readonly nats: { readonly servers: readonly string[] };
+  readonly processes: readonly ProcessReport[];
+  readonly members: readonly MemberReport[];
+  readonly nodes: readonly NodeReport[];
+  /** An image that every node has, and the port on which it answers with its pod's name; only with real containers. */
+  readonly sample?: { readonly image: string; readonly port: number };
+  readonly warnings: readonly string[];
+};
+
+export type NodeReport = {
+  readonly name: string;
+  readonly runtime: "hollow" | "containerd";
+  readonly on: boolean;
+  readonly ready: boolean;
+  /** As other nodes know it; simulated ones share loopback. */
+  readonly address: string | undefined;
+  /** Words before a command that is to run on the node; none for a simulated one. */
+  readonly enter: readonly string[];
+};
+
+export type MemberReport = {
+  readonly name: string;
+  readonly pid: number | undefined;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  readonly dataDir: string;
+};
+
+/** What a process says of itself, beside what is seen of it. */
+export async function reportOf(state: ProcessState, spec: ProcessSpec | undefined): Promise<ProcessReport> {
+  const metrics =
+    !state.alive || state.paused || spec?.metricsPort === undefined
+      ? undefined
+      : await httpGet(spec.metricsPort, "/metrics", spec.host);
+  if (metrics === undefined) return { ...state, role: "", revision: undefined };
+  return { ...state, role: roleOf(state.kind, metrics), revision: revisionOf(metrics) };
+}
+
+function roleOf(kind: ProcessState["kind"], metrics: string): Role {
+  if (kind === "store") return sampleOf(metrics, "etcd_server_is_leader") === 1 ? "leader" : "follower";
+  const leading = sampleOf(metrics, "leader_election_master_status");
+  if (leading === undefined) return "";
+  return leading === 1 ? "leader" : "standby";
+}
+
+function revisionOf(metrics: string): number | undefined {
+  return sampleOf(metrics, "etcd_debugging_mvcc_current_revision") ?? sampleOf(metrics, "keelson_follower_revision");
+}
