@@ -3,11 +3,11 @@
 import { spawn, spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import { cliMain } from "../e2e/local-cluster.ts";
-import { enterWorldless, type RealMachine, RealMachines } from "./real-machines.ts";
+import { enterWorldless, labId, type RealMachine, RealMachines } from "./real-machines.ts";
 
 const [action = "help", ...words] = process.argv.slice(2);
 const folder = resolve(process.env["KEELSON_MACHINES"] ?? ".keelson/machines");
-const namespace = `keelson-${Buffer.from(folder).toString("hex").slice(-8)}`;
+const namespace = `keelson-${labId(folder)}`;
 const help = `npm run machines -- ACTION:
   up [CONTROL-PLANES WORKERS]   makes them, and a cluster of them: by default three and two
   list                          their names and addresses
@@ -108,7 +108,7 @@ async function rejoin(machines: RealMachines, name: string, [by = "", place]: re
 
 /** Containers of each machine stay below its own control group. */
 function flagsOf({ name, address }: RealMachine): readonly string[] {
-  const group = `/keelson-lab/${Buffer.from(folder).toString("hex").slice(-12)}/${name}`;
+  const group = `/keelson-lab/${labId(folder)}/${name}`;
   return ["--extra-args", `kubelet.cgroup-root=${group}`, "--apiserver-advertise-address", address];
 }
 

@@ -2,7 +2,7 @@
 // hang on one bridge in a network namespace without the world. What they are lies in a folder, so that each command finds
 // them again.
 import { spawnSync } from "node:child_process";
-import { randomUUID } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { machineNetwork } from "../../libs/local/src/machines/machine-network.ts";
@@ -20,6 +20,11 @@ export type RealMachine = {
   readonly enter: readonly string[];
   readonly address: string;
 };
+
+/** Keeps the kernel objects of labs in different folders apart. */
+export function labId(folder: string): string {
+  return createHash("sha256").update(folder).digest("hex").slice(0, 10);
+}
 
 export class RealMachines {
   readonly #folder: string;
@@ -106,7 +111,7 @@ export class RealMachines {
   }
 
   #id(): string {
-    return Buffer.from(this.#folder).toString("hex").slice(-12);
+    return labId(this.#folder);
   }
 
   #placeOf(name: string): number {

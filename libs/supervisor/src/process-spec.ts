@@ -41,6 +41,8 @@ export type ProcessSpec = {
   readonly node?: string;
   /** Processes that must be ready before it starts at all. */
   readonly after?: readonly string[];
+  /** Files that must exist before it starts at all, such as credentials that another process requests. */
+  readonly requiredFiles?: readonly string[];
   /** Lower stages are started first, without waiting for them to be ready, and stopped last. */
   readonly stage: number;
 };

@@ -1,6 +1,6 @@
 // The processes of one local cluster: started in the order of their stages, watched, stopped in reverse. Whoever runs a
 // supervisor owns every process it started; `processes.json` holds their names for when the supervisor itself died.
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
 import { keepLogsSmall } from "./logs/log-rotation.ts";
@@ -48,10 +48,11 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
     recordProcesses(processesFile, states());
     for (const listener of listeners) listener();
   };
-  const mustWait = ({ kind, after = [] }: ProcessSpec) => {
+  const mustWait = ({ kind, after = [], requiredFiles = [] }: ProcessSpec) => {
     const needed = standsOn[kind];
     return () => {
       if (after.some((name) => processes.get(name)?.state.ready !== true)) return "must";
+      if (!requiredFiles.every((file) => existsSync(file))) return "must";
       const there = states().filter((state) => state.kind === needed && !state.stopped);
       return there.length > 0 && there.every(({ ready }) => !ready);
     };

@@ -1,6 +1,5 @@
 // What makes a machine a node: a container runtime, the kubelet, the network of its pods, the proxy of Services. All act as
 // the node itself, with its one kubeconfig.
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { environment as environmentOf, ownProcess, render } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
@@ -13,11 +12,11 @@ import { homeOf, type MachineInput } from "./home.ts";
 
 export function nodeProcesses(input: MachineInput): readonly ProcessSpec[] {
   const isSimulated = input.settings.runtime === "hollow";
-  // They act as the node, and before its first start there is none.
-  const after = existsSync(input.files.kubeconfig("kubelet")) ? [] : ["kubelet"];
+  // They need the kubelet's credentials, not its readiness: it is only ready once the pod network is.
+  const requiredFiles = [input.files.kubeconfig("kubelet")];
   return [
     ...(isSimulated ? [simulatedRuntime(input)] : hasOwnRuntime(input.settings) ? [containerd(input)] : []),
-    ...(isSimulated ? [] : [podNetwork(input), proxy(input)].map((spec) => ({ ...spec, after }))),
+    ...(isSimulated ? [] : [podNetwork(input), proxy(input)].map((spec) => ({ ...spec, requiredFiles }))),
     kubelet(input),
   ];
 }
