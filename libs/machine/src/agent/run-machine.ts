@@ -4,8 +4,8 @@ import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import { certificateWarnings, keepRenewed } from "@keelson/pki";
 import {
+  type ClusterReport,
   createSupervisor,
   ensureBundles,
   serveControl,
@@ -13,11 +13,11 @@ import {
   stopLeftovers,
   type Supervisor,
 } from "@keelson/supervisor";
-import { findNatsServer, reloadNatsServers, tellNatsServers } from "@keelson/components";
+import { findNatsServer, reloadNatsServers } from "@keelson/components";
 import { ensureImages } from "@keelson/images";
 import { apiOf } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
-import { machineCertificates, renewAlone, renewMachine } from "../pki/all-certificates.ts";
+import { renewAlone } from "../pki/all-certificates.ts";
 import { isHere } from "../host/processes-here.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import { writeNatsConfig } from "../processes/event-log.ts";
@@ -29,6 +29,8 @@ import { describeMachine } from "./describe-machine.ts";
 import { Neighbours } from "./neighbours.ts";
 import { withPresentAddress } from "./own-address.ts";
 import { stopLeftRuntime, writeRuntimeConfig } from "./own-runtime.ts";
+import type { RunningTask } from "./task.ts";
+import { agentTasks } from "./tasks.ts";
 
 export type RunningMachine = {
   readonly settings: MachineSettings;
@@ -63,17 +65,19 @@ export async function runMachine(files: MachineFiles, onDown: () => void): Promi
   const specs = machineProcesses(input, [settings.address, ...neighbours.hosts]);
   const supervisor = createSupervisor(specs, layout.processesFile);
   const front = await serveFront(machinePorts.front, () => servers.backends(), ownAddress(settings.address));
-  const renewal = keepRenewed(() => renewMachine(files, settings, Date.now()));
-  const stopTelling = tellNatsServers(
-    supervisor,
-    ["server.crt", "server.key", "ca.crt"].map((name) => files.pki(`nats/${name}`)),
-  );
+  let tasks: readonly RunningTask[] = [];
+  const describe = (): Promise<ClusterReport> =>
+    describeMachine({
+      files,
+      settings,
+      specs,
+      states: supervisor.states(),
+      apiServers: servers.addresses,
+      warnings: tasks.flatMap((task) => task.warnings?.() ?? []),
+    });
   let stopped: Promise<void> | undefined;
-  const end = (): Promise<void> => {
-    renewal.stop();
-    stopTelling();
-    return (stopped ??= supervisor.stop());
-  };
+  const end = (): Promise<void> =>
+    (stopped ??= Promise.all(tasks.map(async (task) => task.stop())).then(() => supervisor.stop()));
   const stop = async (): Promise<void> => {
     await end();
     neighbours.close();
@@ -83,15 +87,7 @@ export async function runMachine(files: MachineFiles, onDown: () => void): Promi
   };
   const control = await serveControl(layout.controlSocket, {
     supervisor,
-    describe: () =>
-      describeMachine({
-        files,
-        settings,
-        specs,
-        states: supervisor.states(),
-        apiServers: servers.addresses,
-        warnings: certificateWarnings(machineCertificates(files, settings), Date.now(), renewal.trouble()),
-      }),
+    describe,
     nodes: { list: () => [], act: refuseNodeAction },
     down: end,
     exit: () => void stop().then(onDown),
@@ -99,6 +95,7 @@ export async function runMachine(files: MachineFiles, onDown: () => void): Promi
   await bundled;
   supervisor.start();
   neighbours.start();
+  tasks = agentTasks.flatMap((start) => start({ files, settings, supervisor, describe }) ?? []);
   return { settings, supervisor, stop };
 }
 

@@ -11,6 +11,8 @@ export type ClusterSettings = {
   readonly storeToken: string;
   /** A name or address for all API servers, where people have one. */
   readonly controlPlaneEndpoint?: string;
+  /** An IPv4 address that one healthy control-plane machine holds at a time. */
+  readonly floatingIp?: string;
   readonly podSubnet: string;
   readonly serviceSubnet: string;
   readonly dnsDomain: string;

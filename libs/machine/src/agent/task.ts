@@ -1,0 +1,21 @@
+// Background work of a machine's agent, beside its processes: each task starts with them and stops before them.
+import type { ClusterReport, Supervisor } from "@keelson/supervisor";
+import type { MachineFiles } from "../files.ts";
+import type { MachineSettings } from "../settings/machine-settings.ts";
+
+export type AgentContext = {
+  readonly files: MachineFiles;
+  readonly settings: MachineSettings;
+  readonly supervisor: Supervisor;
+  /** What `keelson status` shows on this machine. */
+  readonly describe: () => Promise<ClusterReport>;
+};
+
+export type RunningTask = {
+  /** Lines for `keelson status`. */
+  readonly warnings?: () => readonly string[];
+  readonly stop: () => void | Promise<void>;
+};
+
+/** Undefined where the task has nothing to do on this machine. */
+export type AgentTask = (context: AgentContext) => RunningTask | undefined;

@@ -1,0 +1,5 @@
+// Every background task of a machine's agent.
+import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
+import type { AgentTask } from "./task.ts";
+
+export const agentTasks: readonly AgentTask[] = [keepCertificatesRenewed];
