@@ -49,6 +49,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   "libs/crd": { floor: 2, libraries: ["re2js"] },
   "libs/process": { floor: 3, libraries: ["yaml"] },
   "libs/relay": { floor: 3 },
+  "libs/lifecycle": { floor: 3 },
   // Loops have lifetimes, and controllers read what the feeds bring.
   "libs/replication": { floor: 3, sameFloor: ["@keelson/process"] },
   "libs/feeds": { floor: 3, sameFloor: ["@keelson/process"] },

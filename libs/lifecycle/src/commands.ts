@@ -1,0 +1,130 @@
+// The lifecycle commands. Each takes the cluster lock where it needs it, observes, plans, and runs the plan.
+import { AppError } from "@keelson/base";
+import { isSuperseded, type MachineFacts, type StoreFacts } from "./facts.ts";
+import { joinLockWaitMs, leaveLockWaitMs, lockPollMs } from "./limits.ts";
+import type { Plan, Rejection } from "./plan.ts";
+import { planJoin } from "./plans/join.ts";
+import { type LeaveFacts, planLeave, planRemoval, planReset } from "./plans/leave.ts";
+import { planReconfigure, planUpgrade } from "./plans/restart.ts";
+import { planRestore, type RestoreSource } from "./plans/restore.ts";
+import type { LifecyclePorts, LockAttempt } from "./ports.ts";
+import { runPlan } from "./run-plan.ts";
+import type { MachineSettings } from "./settings.ts";
+
+export async function join(ports: LifecyclePorts, wanted: MachineSettings): Promise<void> {
+  const machine = await ports.machine();
+  await ports.preflight(wanted, machine.settings !== undefined);
+  await runLocked(ports, { settings: wanted, waitMs: joinLockWaitMs }, async (store) => {
+    const node = wanted.role === "worker" || store.hasQuorum ? await ports.node(wanted.name) : undefined;
+    return planJoin({ machine, wanted, node, store, peerUrlOf: ports.peerUrlOf });
+  });
+}
+
+/** Without a name, this machine leaves. */
+export async function leave(ports: LifecyclePorts, name?: string): Promise<void> {
+  const machine = await ports.machine();
+  const isSelf = [undefined, machine.settings?.name, machine.settings?.address].includes(name);
+  await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) => {
+    if (name === undefined || isSelf) return planLeave(await leaveFacts(ports, machine, store));
+    const known = store.members.find((member) => member.address === name && member.name !== "")?.name ?? name;
+    return planRemoval(await leaveFacts(ports, machine, store, known), known);
+  });
+}
+
+export async function reset(ports: LifecyclePorts, force: boolean): Promise<void> {
+  const machine = await ports.machine();
+  await runLocked(ports, { settings: lockerOf(machine), waitMs: leaveLockWaitMs }, async (store) =>
+    planReset(await leaveFacts(ports, machine, store), force),
+  );
+}
+
+export async function upgrade(ports: LifecyclePorts): Promise<void> {
+  const machine = await ports.machine();
+  await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
+    Promise.resolve(planUpgrade({ machine, store })),
+  );
+}
+
+export async function reconfigure(
+  ports: LifecyclePorts,
+  change: (settings: MachineSettings) => MachineSettings,
+): Promise<void> {
+  const machine = await ports.machine();
+  if (machine.settings !== undefined) await ports.preflight(change(machine.settings), true);
+  await runLocked(ports, { settings: lockerOf(machine), waitMs: 0 }, (store) =>
+    Promise.resolve(planReconfigure({ machine, store }, change)),
+  );
+}
+
+/** Needs no lock: it is rejected while any other control plane runs. */
+export async function restore(ports: LifecyclePorts, source: RestoreSource): Promise<void> {
+  const machine = await ports.machine();
+  const origin = source.kind === "backup" ? source.origin : undefined;
+  const survey = await ports.survey([...machine.otherControlPlanes, ...(origin?.controlPlanes ?? [])]);
+  const { peerUrlOf } = ports;
+  const plan = planRestore({
+    machine,
+    source,
+    ...survey,
+    nowMs: ports.wallMs(),
+    newToken: ports.newToken(),
+    peerUrlOf,
+  });
+  const staging = "reason" in plan ? undefined : plan.prepare?.find((step) => step.kind === "stage-store");
+  if (staging !== undefined && machine.settings === undefined) await ports.preflight(staging.settings, false);
+  await runPlan(ports, plan);
+}
+
+/** `name`: of the Node in question; this machine's by default. */
+async function leaveFacts(
+  ports: LifecyclePorts,
+  machine: MachineFacts,
+  store: StoreFacts,
+  name = machine.settings?.name,
+): Promise<LeaveFacts> {
+  const facts = { machine, store, node: undefined, nodeDeletionProblem: undefined };
+  if (name === undefined || !store.hasQuorum) return facts;
+  try {
+    const node = await ports.node(name);
+    return { ...facts, node, nodeDeletionProblem: node && (await ports.nodeDeletionProblem(name)) };
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    // A member can be removed while no API server answers, which may be what repairs them.
+    ports.say(`the Node ${name} stays, since the API does not answer: ${error.message}`);
+    return facts;
+  }
+}
+
+/** A superseded machine still has the keys, but the store that they open is no longer its own. */
+function lockerOf(machine: MachineFacts): MachineSettings | undefined {
+  return isSuperseded(machine) ? undefined : machine.settings;
+}
+
+type Locker = { readonly settings: MachineSettings | undefined; readonly waitMs: number };
+
+async function runLocked(
+  ports: LifecyclePorts,
+  { settings, waitMs }: Locker,
+  plan: (store: StoreFacts) => Promise<Plan | Rejection>,
+): Promise<void> {
+  if (settings?.role !== "control-plane") return runPlan(ports, await plan({ hasQuorum: false, members: [] }));
+  const lock = await awaitLock(ports, `${settings.name} (${settings.address})`, waitMs);
+  try {
+    // Observed under the lock: the previous holder may have changed them.
+    const store = { hasQuorum: lock.kind === "acquired", members: await ports.members() };
+    await runPlan(ports, await plan(store));
+  } finally {
+    if (lock.kind === "acquired") await lock.release();
+  }
+}
+
+async function awaitLock(ports: LifecyclePorts, holder: string, waitMs: number): Promise<LockAttempt> {
+  for (let waitedMs = 0; ; waitedMs += lockPollMs) {
+    const attempt = await ports.tryLock(holder);
+    if (attempt.kind !== "held") return attempt;
+    const busy = `${attempt.holder} is joining, leaving or restarting`;
+    if (waitedMs >= waitMs) throw new AppError("machine.not-now", `${busy}: try again when it has finished`);
+    if (waitedMs === 0) ports.say(`waiting, since ${busy}`);
+    await ports.sleep(lockPollMs);
+  }
+}

@@ -1,0 +1,47 @@
+// Keeps two generations of a cluster from accepting writes at the same time. Before a control plane starts its store it
+// exchanges generations with every machine within reach. One that hears of a newer generation stops for good, then or
+// later. One that finds an older generation running waits until that has stopped.
+import { isSuperseded, type MachineFacts } from "./facts.ts";
+import { superseded, unfinished } from "./plans/rejections.ts";
+import type { Operation } from "./settings.ts";
+
+export type FencePorts = {
+  readonly machine: () => Promise<MachineFacts>;
+  /**
+   * Announces this machine's generation, and listens for a while. Resolves with the addresses at which a store of an
+   * older generation still runs.
+   */
+  readonly exchange: () => Promise<readonly string[]>;
+  /** Why the machine has not started yet. */
+  readonly onWait: (reason: string) => void;
+  readonly isStopped: () => boolean;
+};
+
+export type Clearance =
+  | { readonly run: Exclude<Operation["run"], "nothing"> }
+  | { readonly run: "nothing"; readonly reason: string };
+
+/** What a machine may run, by its own files alone. */
+export function clearanceOf(machine: MachineFacts): Clearance {
+  const operation = machine.settings?.operation;
+  if (isSuperseded(machine)) return { run: "nothing", reason: superseded.reason };
+  if (operation?.run === "nothing") return { run: "nothing", reason: unfinished(operation).reason };
+  return { run: operation?.run ?? "everything" };
+}
+
+/** Resolves when the machine's agent may start processes, or knows that it may not. */
+export async function awaitClearance(ports: FencePorts): Promise<Clearance> {
+  while (!ports.isStopped()) {
+    const machine = await ports.machine();
+    const own = clearanceOf(machine);
+    // Workers accept no writes, and a member without data has no vote yet.
+    if (own.run !== "everything" || machine.memberId === undefined) return own;
+    const older = await ports.exchange();
+    const informed = clearanceOf(await ports.machine());
+    if (informed.run === "nothing" || older.length === 0) return informed;
+    ports.onWait(
+      `the cluster from before the restore still runs at ${older.join(", ")}: run keelson reset --force there`,
+    );
+  }
+  return { run: "nothing", reason: "the agent is stopping" };
+}

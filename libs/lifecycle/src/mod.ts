@@ -1,0 +1,18 @@
+// Join, leave, reset, restore, upgrade and reconfigure a machine: pure plans, run through ports.
+export { join, leave, reconfigure, reset, restore, upgrade } from "./commands.ts";
+export type { MachineFacts, Member, NodeFacts } from "./facts.ts";
+export { awaitClearance, type Clearance, clearanceOf, type FencePorts } from "./fence.ts";
+export { firstGeneration, type Generation, generationOf, isNewer } from "./generation.ts";
+export { type ApiStep, type MachineStep, rollBack, type Step, type StoreStep } from "./plan.ts";
+export type { RestoreSource } from "./plans/restore.ts";
+export type { LifecyclePorts, LockAttempt, Survey } from "./ports.ts";
+export { runPlan, withRollback } from "./run-plan.ts";
+export {
+  clusterIdOf,
+  type ClusterSettings,
+  type ExtraArgs,
+  type MachineRole,
+  type MachineSettings,
+  type Operation,
+  withoutOperation,
+} from "./settings.ts";

@@ -1,0 +1,157 @@
+// `keelson join`. It succeeds when the Node is Ready, and otherwise leaves the machine as it was. Typed again after an
+// interruption, it goes on from what is there.
+import {
+  isSuperseded,
+  type MachineFacts,
+  type Member,
+  type NodeFacts,
+  ownMember,
+  type StoreFacts,
+  votersDown,
+} from "../facts.ts";
+import { generationOf, isNewer } from "../generation.ts";
+import { type Plan, reject, type Rejection, rollBack, save, shutDown, type Step } from "../plan.ts";
+import { clusterIdOf, type MachineSettings, type Operation } from "../settings.ts";
+import { areDown, noQuorum, startOrRemove, superseded, unfinished } from "./rejections.ts";
+
+export type JoinFacts = {
+  readonly machine: MachineFacts;
+  /** What the machine is to become. */
+  readonly wanted: MachineSettings;
+  /** The Node that has the wanted name today. */
+  readonly node: NodeFacts | undefined;
+  /** A worker does not look at the store. */
+  readonly store: StoreFacts;
+  readonly peerUrlOf: (address: string) => string;
+};
+
+const checkpoint = "before-join";
+const preparing: Operation = { kind: "join", run: "nothing", checkpoint };
+const starting: Operation = { kind: "join", run: "everything", checkpoint };
+
+export function planJoin(facts: JoinFacts): Plan | Rejection {
+  const { machine, wanted, node } = facts;
+  const present = machine.settings;
+  const conflict = present === undefined ? undefined : conflictWith(present, facts);
+  if (conflict !== undefined) return conflict;
+  if (present !== undefined && present.operation === undefined) {
+    const steps: Step[] = [{ kind: "start" }, { kind: "await-node-ready", name: wanted.name }];
+    return { steps, notes: ["this machine had already joined"] };
+  }
+  // The Node of a lost control plane stays Ready for a while. Whether that one is alive, the store knows at once.
+  const replacesControlPlane = wanted.role === "control-plane" && node?.isControlPlane === true;
+  if (node?.isReady === true && node.address !== wanted.address && !replacesControlPlane)
+    return nameTaken(`the Node ${wanted.name} is Ready at ${node.address ?? "another address"}`);
+  if (wanted.role === "control-plane") return planControlPlane(facts);
+  if (node?.isControlPlane === true) return nameTaken(`the Node ${wanted.name} is a control plane`);
+  return {
+    prepare: checkpointOf(machine),
+    steps: [
+      ...install(wanted),
+      save(wanted, starting),
+      { kind: "start" },
+      { kind: "await-node-ready", name: wanted.name },
+      save(wanted),
+    ],
+    undo: rollBack(wanted, preparing),
+    finish: [{ kind: "discard-checkpoint", name: checkpoint }],
+  };
+}
+
+/** Undefined when this is the join that made `present`, finished or not. */
+function conflictWith(present: MachineSettings, { machine, wanted }: JoinFacts): Rejection | undefined {
+  const { operation } = present;
+  if (operation !== undefined && operation.kind !== "join") return unfinished(operation);
+  if (clusterIdOf(present.cluster) !== clusterIdOf(wanted.cluster))
+    return reject("machine.preflight", "this machine is in another cluster: run keelson reset first");
+  const isOutdated =
+    present.role === "control-plane" && isNewer(generationOf(wanted.cluster), generationOf(present.cluster));
+  if (isOutdated || isSuperseded(machine)) return superseded;
+  const fixed = ["name", "role", "address"] as const;
+  const inEffect = ["apiPort", "runtime", "criSocket", "labels", "taints", "extraArgs"] as const;
+  const changed = [...fixed, ...(operation === undefined ? inEffect : [])].find(
+    (field) => JSON.stringify(present[field]) !== JSON.stringify(wanted[field]),
+  );
+  if (changed === undefined) return undefined;
+  const advice = changed === "extraArgs" ? "use keelson reconfigure" : "run keelson reset first";
+  return reject(
+    "machine.preflight",
+    `this machine is in the cluster with another ${changed} (${JSON.stringify(present[changed])}): ${advice}`,
+  );
+}
+
+function planControlPlane(facts: JoinFacts): Plan | Rejection {
+  const { machine, wanted, node, store, peerUrlOf } = facts;
+  const { name, address } = wanted;
+  const others = store.members.filter((member) => member.address !== address && member.name !== name);
+  const peers = [...others.filter((member) => member.name !== ""), wanted];
+  const initialCluster = peers.map((peer) => `${peer.name}=${peerUrlOf(peer.address)}`).join(",");
+  // Without quorum the member list is unknown. The vote that is missing may be this machine's, so it starts.
+  const isMember = store.hasQuorum ? ownMember(machine, store) !== undefined : machine.memberId !== undefined;
+  const resumed = isMember ? machine.settings : undefined;
+  const settings: MachineSettings = { ...wanted, store: resumed?.store ?? { initialCluster, state: "existing" } };
+  const changes = resumed === undefined ? memberChanges(facts) : [];
+  if ("reason" in changes) return changes;
+  const replaced = changes.find((step) => step.kind === "add-member")?.replaces;
+  return {
+    prepare: checkpointOf(machine),
+    steps: [
+      ...(resumed === undefined ? [...install(settings), { kind: "discard-store" } as const, ...changes] : []),
+      save(settings, starting),
+      // A member that votes already is not interrupted. An agent that was told to run nothing has to read that again.
+      { kind: resumed?.operation?.run === "nothing" ? "restart" : "start" },
+      { kind: "await-voter", address },
+      { kind: "label-control-plane", name },
+      { kind: "await-node-ready", name },
+      save(settings),
+    ],
+    undo: [
+      // First, and the rest only if the store agrees: the data of a voter are never removed.
+      { kind: "remove-member", address, except: replaced },
+      ...shutDown(settings, preparing),
+      ...(node === undefined ? [{ kind: "delete-node", name } as const] : []),
+      { kind: "roll-back", operation: preparing },
+    ],
+    finish: [{ kind: "discard-checkpoint", name: checkpoint }],
+  };
+}
+
+/** How the store gets a member for a machine that has no data of one. */
+function memberChanges({ wanted: { name, address }, store }: JoinFacts): readonly Step[] | Rejection {
+  if (!store.hasQuorum) return noQuorum(store);
+  const namesake = store.members.find((member) => member.name === name);
+  if (namesake?.isUp === true) return nameTaken(`the control plane ${name} is running at ${namesake.address}`);
+  const voters = store.members.filter(({ isLearner }) => !isLearner);
+  const replaced =
+    voters.find((member) => member === namesake) ??
+    voters.find((member) => member.address === address && member.name === "");
+  const [down] = votersDown(store.members).filter((member) => member !== replaced);
+  if (down !== undefined)
+    return reject(
+      "machine.no-majority",
+      `${areDown([down])}, and one more member would raise the quorum: ${startOrRemove(down)}`,
+    );
+  // A learner that is down was left by an interrupted join. It has no vote, and it would block every other one.
+  const abandoned = store.members.filter(({ isLearner, isUp }) => isLearner && !isUp);
+  return [...abandoned.map(removal), { kind: "add-member", address, replaces: replaced?.id }];
+}
+
+function removal({ address }: Member): Step {
+  return { kind: "remove-member", address };
+}
+
+/** After an interrupted attempt, that one's checkpoint has the machine as it was. */
+function checkpointOf({ settings }: MachineFacts): readonly Step[] {
+  return settings === undefined ? [{ kind: "checkpoint", name: checkpoint }] : [];
+}
+
+function install(settings: MachineSettings): readonly Step[] {
+  return [save(settings, preparing), { kind: "stop" }, { kind: "write-credentials", settings }];
+}
+
+function nameTaken(why: string): Rejection {
+  return reject(
+    "machine.name-taken",
+    `${why}: choose another --node-name, or remove that machine first (keelson leave)`,
+  );
+}

@@ -1,0 +1,129 @@
+// `keelson leave` and `keelson reset`. The store member is removed first: that is the one step that the cluster can
+// reject, and then nothing has changed.
+import {
+  haveQuorum,
+  isSuperseded,
+  type MachineFacts,
+  type Member,
+  nameOf,
+  type NodeFacts,
+  ownMember,
+  type StoreFacts,
+  votersDown,
+} from "../facts.ts";
+import { type Plan, reject, type Rejection, shutDown, type Step } from "../plan.ts";
+import type { MachineSettings } from "../settings.ts";
+import { areDown, inNoCluster, noQuorum, startOrRemove, superseded, unfinished } from "./rejections.ts";
+
+export type LeaveFacts = {
+  readonly machine: MachineFacts;
+  readonly store: StoreFacts;
+  /** The Node of the machine that is to go. */
+  readonly node: NodeFacts | undefined;
+  /** Why the API would not delete that Node, such as an admission webhook. */
+  readonly nodeDeletionProblem: string | undefined;
+};
+
+/** Removes another machine, named by its Node or, if it never finished joining, by its address. */
+export function planRemoval(facts: LeaveFacts, name: string): Plan | Rejection {
+  const { machine, store, node } = facts;
+  const { settings } = machine;
+  if (settings === undefined) return inNoCluster;
+  if (settings.role === "worker")
+    return reject("machine.not-control-plane", `a worker cannot remove ${name}: run this on a control plane`);
+  if (isSuperseded(machine)) return superseded;
+  if (settings.operation !== undefined) return unfinished(settings.operation);
+  if (!store.hasQuorum) return noQuorum(store);
+  const member = store.members.find((one) => one.name === name || one.address === name);
+  if (member === undefined && node === undefined) {
+    const known = `the control planes are ${store.members.map(nameOf).join(", ")}`;
+    return reject("machine.unknown", `there is no machine ${name}: ${known}, and kubectl get nodes lists the others`);
+  }
+  const obstacle = obstacleToRemoving(member, facts);
+  if (obstacle !== undefined) return obstacle;
+  const isRunning = member?.isUp ?? node?.isReady === true;
+  return {
+    steps: [
+      ...(member === undefined ? [] : [{ kind: "remove-member", address: member.address } as const]),
+      ...(node === undefined ? [] : [{ kind: "delete-node", name } as const]),
+    ],
+    notes: [
+      `${name} has left the cluster`,
+      ...(isRunning ? [`if ${name} is still running, run keelson reset there`] : []),
+    ],
+  };
+}
+
+/** This machine leaves and stops. Its files stay. */
+export function planLeave(facts: LeaveFacts): Plan | Rejection {
+  const { settings } = facts.machine;
+  if (settings === undefined) return inNoCluster;
+  if (isOnlyControlPlane(facts))
+    return reject("machine.no-majority", "this is the only control plane: keelson reset ends the cluster");
+  return planDeparture(settings, facts);
+}
+
+/** This machine leaves and is cleaned up. `force`: also when the cluster cannot be told, or needs it. */
+export function planReset(facts: LeaveFacts, force: boolean): Plan | Rejection {
+  const { settings } = facts.machine;
+  const wipe = { kind: "wipe" } as const;
+  if (settings === undefined) return { steps: [{ kind: "stop" }, wipe] };
+  const alone = (note: string): Plan => ({ steps: [...stopForGood(settings), wipe], notes: [note] });
+  if (isOnlyControlPlane(facts)) return alone("this was the only control plane: the cluster ends with it");
+  const departure = planDeparture(settings, facts);
+  if (!("reason" in departure)) return { ...departure, steps: [...departure.steps, wipe] };
+  if (force) return alone(`the cluster was not told: on another control plane, run keelson leave ${settings.name}`);
+  return reject(departure.code, `${departure.reason}. Nothing was changed; --force resets this machine regardless`);
+}
+
+function planDeparture(settings: MachineSettings, facts: LeaveFacts): Plan | Rejection {
+  const { machine, store, node } = facts;
+  const { name, address, operation } = settings;
+  if (settings.role === "worker")
+    return {
+      steps: stopForGood(settings),
+      notes: [`a worker cannot delete its Node: run kubectl delete node ${name}`],
+    };
+  if (isSuperseded(machine) || operation?.kind === "restore") return { steps: stopForGood(settings) };
+  // Its member is known to be gone, or has never had data.
+  const isNeeded = operation?.kind !== "leave" && !(operation?.kind === "join" && machine.memberId === undefined);
+  if (!store.hasQuorum) return isNeeded ? noQuorum(store) : { steps: stopForGood(settings) };
+  const member = ownMember(machine, store) ?? store.members.find((one) => one.address === address);
+  // A replacement may have taken over the name.
+  const ownsNode = node !== undefined && (node.address === address || member?.name === name);
+  const obstacle = obstacleToRemoving(member, ownsNode ? facts : { ...facts, nodeDeletionProblem: undefined });
+  if (obstacle !== undefined) return obstacle;
+  return {
+    steps: [
+      ...(member === undefined ? [] : [{ kind: "remove-member", address: member.address } as const]),
+      ...stopForGood(settings),
+      // After the kubelet has stopped, or it would register again.
+      ...(ownsNode ? [{ kind: "delete-node", name } as const] : []),
+    ],
+    notes: [`${name} has left the cluster`],
+  };
+}
+
+function stopForGood(settings: MachineSettings): readonly Step[] {
+  return shutDown(settings, { kind: "leave", run: "nothing" });
+}
+
+function obstacleToRemoving(member: Member | undefined, facts: LeaveFacts): Rejection | undefined {
+  const { store, nodeDeletionProblem } = facts;
+  const remaining = store.members.filter((one) => one !== member);
+  if (member !== undefined && !haveQuorum(remaining)) {
+    const down = votersDown(remaining);
+    const [first] = down;
+    const why = first === undefined ? "it is the only member" : `${areDown(down)}: first ${startOrRemove(first)}`;
+    return reject("machine.no-majority", `without ${nameOf(member)} the store would lose its quorum, since ${why}`);
+  }
+  if (nodeDeletionProblem === undefined) return undefined;
+  return reject("machine.refused", `the Node cannot be deleted: ${nodeDeletionProblem}`);
+}
+
+function isOnlyControlPlane({ machine, store }: LeaveFacts): boolean {
+  const { settings, otherControlPlanes } = machine;
+  if (settings?.role !== "control-plane" || isSuperseded(machine)) return false;
+  if (store.members.length === 0) return otherControlPlanes.length === 0;
+  return store.members.every(({ id, isLearner }) => isLearner || id === machine.memberId);
+}

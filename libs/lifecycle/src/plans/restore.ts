@@ -1,0 +1,130 @@
+// `keelson restore`: a new generation of the cluster begins on this machine, from a backup or from the machine's own
+// data. Until the last of its steps no other machine can reach it or hear of it, so a failure is rolled back.
+import type { MachineFacts } from "../facts.ts";
+import { type Generation, generationOf, nextGenerationNumber } from "../generation.ts";
+import { type Plan, reject, type Rejection, rollBack, save, type Step } from "../plan.ts";
+import { type ClusterSettings, clusterIdOf, type MachineSettings, type Operation } from "../settings.ts";
+import { unfinished } from "./rejections.ts";
+
+export type RestoreSource =
+  | { readonly kind: "own-data" }
+  | {
+      readonly kind: "backup";
+      /** What a backup with the cluster's keys says of its cluster. */
+      readonly origin: { readonly cluster: ClusterSettings; readonly controlPlanes: readonly string[] } | undefined;
+      /** What the flags say of this machine; it counts where the machine is in no cluster. */
+      readonly machine: Omit<MachineSettings, "cluster" | "apiServers"> | undefined;
+    };
+
+export type RestoreFacts = {
+  readonly machine: MachineFacts;
+  readonly source: RestoreSource;
+  /** Addresses of other control planes of this machine's cluster, or of the backup's, whose store is running. */
+  readonly runningControlPlanes: readonly string[];
+  /** What the machines within reach have heard of. */
+  readonly generations: readonly Generation[];
+  readonly nowMs: number;
+  readonly newToken: string;
+  readonly peerUrlOf: (address: string) => string;
+};
+
+/** Old addresses are probed at every start, so only the latest are kept. */
+const formerControlPlanesMax = 32;
+
+export function planRestore(facts: RestoreFacts): Plan | Rejection {
+  const { machine, source, runningControlPlanes, newToken } = facts;
+  const interrupted = machine.settings?.operation?.kind === "restore" ? machine.settings.operation : undefined;
+  const previous = interrupted === undefined ? machine.settings : interrupted.previous;
+  const base = baseOf(previous, facts);
+  if ("reason" in base) return base;
+  if (runningControlPlanes.length > 0)
+    return reject(
+      "machine.not-alone",
+      `the cluster is still running at ${runningControlPlanes.join(", ")}, and a restore would make a second one: ` +
+        "run keelson reset there first (with --force if it has no quorum)",
+    );
+  const settings = nextGeneration(base, facts);
+  const checkpoint = `before-${newToken}`;
+  const operation: Operation = { kind: "restore", run: "nothing", checkpoint, ...(previous && { previous }) };
+  const stage: Step = { kind: "stage-store", from: source.kind, settings };
+  return {
+    prepare: [
+      ...(interrupted === undefined ? [] : rollBack(settings, interrupted)),
+      // A backup is unpacked while the old store still runs. The machine's own data can only be copied at rest.
+      ...(source.kind === "backup" ? [stage] : []),
+      { kind: "checkpoint", name: checkpoint },
+    ],
+    steps: [
+      save(settings, operation),
+      { kind: "stop" },
+      ...(source.kind === "own-data" ? [stage] : []),
+      { kind: "write-credentials", settings },
+      { kind: "activate-staged-store", checkpoint },
+      // Without admission webhooks, whose pods may be gone with the old machines.
+      save(settings, { ...operation, run: "maintenance", forcesNewCluster: source.kind === "own-data" }),
+      { kind: "start" },
+      { kind: "await-api" },
+      { kind: "publish-join-objects", settings },
+      { kind: "label-control-plane", name: settings.name },
+      { kind: "stop" },
+      save(settings),
+    ],
+    undo: [
+      { kind: "discard-staged-store" },
+      ...rollBack(settings, operation),
+      ...(previous !== undefined && machine.isRunning ? [{ kind: "start" } as const] : []),
+    ],
+    finish: [{ kind: "start" }, { kind: "await-api" }, { kind: "notify-nodes" }],
+  };
+}
+
+/** The machine and the cluster that the new generation continues. */
+function baseOf(previous: MachineSettings | undefined, { machine, source }: RestoreFacts): MachineSettings | Rejection {
+  if (previous?.role === "worker")
+    return reject("machine.not-control-plane", "a worker has no store: run this on a control plane or a new machine");
+  if (source.kind === "own-data") {
+    if (previous?.operation !== undefined && previous.operation.kind !== "reconfigure")
+      return unfinished(previous.operation);
+    if (previous !== undefined && machine.memberId !== undefined) return previous;
+    return reject("machine.none", "this machine has no store data to go on with: restore a backup instead");
+  }
+  const { origin } = source;
+  if (previous !== undefined) {
+    // Its own settings and keys are newer than those in a backup of the same cluster.
+    const isOwn = origin === undefined || clusterIdOf(origin.cluster) === clusterIdOf(previous.cluster);
+    return isOwn ? previous : { ...previous, cluster: origin.cluster };
+  }
+  if (origin !== undefined && source.machine !== undefined)
+    return { ...source.machine, cluster: origin.cluster, apiServers: [] };
+  return reject(
+    "machine.none",
+    "this backup has no keys, and this machine is in no cluster: restore a backup that was made with a passphrase, " +
+      "or run keelson init first and accept a new CA, which cuts off all workers and kubeconfig files",
+  );
+}
+
+function nextGeneration(base: MachineSettings, facts: RestoreFacts): MachineSettings {
+  const { machine, source, generations, nowMs, newToken, peerUrlOf } = facts;
+  const { operation: _, ...settings } = base;
+  const { name, address, apiPort, cluster } = settings;
+  const origin = source.kind === "backup" ? source.origin : undefined;
+  const known = [...[cluster, origin?.cluster ?? cluster].map(generationOf), machine.newestGeneration, ...generations];
+  const former = new Set([
+    ...machine.otherControlPlanes,
+    ...(origin?.controlPlanes ?? []),
+    ...(cluster.formerControlPlanes ?? []),
+  ]);
+  former.delete(address);
+  return {
+    ...settings,
+    cluster: {
+      ...cluster,
+      id: clusterIdOf(cluster),
+      storeToken: newToken,
+      generation: nextGenerationNumber(known, nowMs),
+      formerControlPlanes: [...former].slice(0, formerControlPlanesMax),
+    },
+    apiServers: [`${address}:${apiPort}`],
+    store: { initialCluster: `${name}=${peerUrlOf(address)}`, state: "new" },
+  };
+}

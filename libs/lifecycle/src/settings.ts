@@ -1,0 +1,83 @@
+// What a machine is in its cluster: the content of /etc/keelson/machine.json. Optional fields are absent in the files of
+// earlier releases, which ignore them in turn.
+
+/** The same on every machine. The ConfigMap kube-system/kubeadm-config holds a copy for machines that join. */
+export type ClusterSettings = {
+  readonly clusterName: string;
+  /** Stays the same through restores. Read it with `clusterIdOf`. */
+  readonly id?: string;
+  /** The store's `--initial-cluster-token`. Each restore draws a new one. */
+  readonly storeToken: string;
+  /** Rises with each restore; absent before the first. See `generation.ts`. */
+  readonly generation?: number;
+  /** Addresses of the control planes of earlier generations, which must not come back. */
+  readonly formerControlPlanes?: readonly string[];
+  /** A DNS name or address, with or without a port, that leads to any API server. */
+  readonly controlPlaneEndpoint?: string;
+  /** An IPv4 address that one healthy control-plane machine holds at a time. */
+  readonly floatingIp?: string;
+  readonly podSubnet: string;
+  readonly serviceSubnet: string;
+  readonly dnsDomain: string;
+  /** Extra names and addresses in the API servers' certificates. */
+  readonly certSANs: readonly string[];
+  /** How long old revisions are kept; 0 keeps all. */
+  readonly historyMs: number;
+  /** For the control plane's processes. */
+  readonly extraArgs?: ExtraArgs;
+};
+
+/** Flag values by process and flag name, as `--extra-args` gives them. */
+export type ExtraArgs = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+export type MachineRole = "control-plane" | "worker";
+
+export type MachineSettings = {
+  readonly format: 1;
+  /** Of the Node, and of the store member. */
+  readonly name: string;
+  readonly role: MachineRole;
+  /** Where other machines reach this one. */
+  readonly address: string;
+  /** True when the operator gave the address, false when it was detected. */
+  readonly addressIsNamed?: boolean;
+  readonly apiPort: number;
+  readonly runtime: "containerd" | "hollow";
+  /** Of the host's own container runtime. Without it the machine runs a containerd of its own. */
+  readonly criSocket?: string;
+  readonly labels: readonly string[];
+  readonly taints: readonly string[];
+  /** For this machine's node processes. */
+  readonly extraArgs?: ExtraArgs;
+  readonly cluster: ClusterSettings;
+  /** `host:port` of the API servers at the time of joining. The agent learns later ones. */
+  readonly apiServers: readonly string[];
+  /** How the store member was first started; control planes only. */
+  readonly store?: { readonly initialCluster: string; readonly state: "new" | "existing" };
+  /** A command that has not finished. */
+  readonly operation?: Operation;
+};
+
+/** Written before a command changes anything else, so that the agent and the next command know where it stopped. */
+export type Operation = {
+  readonly kind: "init" | "join" | "leave" | "restore" | "reconfigure";
+  /**
+   * What the agent may run meanwhile. `maintenance`: the store, the kubelet, and an API server that only this machine
+   * can reach.
+   */
+  readonly run: "nothing" | "maintenance" | "everything";
+  /** Name of the copy of this machine's files that a rollback puts back. */
+  readonly checkpoint?: string;
+  /** The settings before the command; absent on a machine that was in no cluster. */
+  readonly previous?: MachineSettings;
+  /** The store member drops all other members when it starts. */
+  readonly forcesNewCluster?: boolean;
+};
+
+export function clusterIdOf({ id, storeToken }: Pick<ClusterSettings, "id" | "storeToken">): string {
+  return id ?? storeToken;
+}
+
+export function withoutOperation({ operation: _, ...settings }: MachineSettings): MachineSettings {
+  return settings;
+}
