@@ -8,6 +8,7 @@ import { completionCommand } from "./commands/completion.ts";
 import { initCommand } from "./commands/machine/init.ts";
 import { joinCommand } from "./commands/machine/join.ts";
 import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machine/machine.ts";
+import { reconfigureCommand } from "./commands/machine/reconfigure.ts";
 import { tokenCreateCommand, tokenDeleteCommand, tokenListCommand } from "./commands/machine/token.ts";
 import { upgradeCommand } from "./commands/machine/upgrade.ts";
 import { memberReplaceCommand } from "./commands/member-replace.ts";
@@ -39,6 +40,7 @@ export const commands: readonly Command[] = [
   leaveCommand,
   resetCommand,
   upgradeCommand,
+  reconfigureCommand,
   tokenCreateCommand,
   tokenListCommand,
   tokenDeleteCommand,

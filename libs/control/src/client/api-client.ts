@@ -144,6 +144,7 @@ function writes(
         apiVersion: "v1",
         kind: "DeleteOptions",
         preconditions,
+        dryRun: options?.dryRun === true ? ["All"] : undefined,
         propagationPolicy: options?.propagation,
         gracePeriodSeconds: options?.gracePeriodSeconds,
       };

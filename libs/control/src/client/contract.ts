@@ -79,6 +79,8 @@ export type DeleteOptions = CallOptions & {
   readonly uid?: string | undefined;
   readonly resourceVersion?: string | undefined;
   readonly propagation?: "Background" | "Foreground" | "Orphan" | undefined;
+  /** Runs authorization and admission, and deletes nothing. */
+  readonly dryRun?: boolean | undefined;
   readonly gracePeriodSeconds?: number | undefined;
 };
 

@@ -69,6 +69,11 @@ export class ApiServers {
 
   close(): void {
     clearInterval(this.#timer);
+    this.cutAll();
+  }
+
+  /** Clients connect again, and list again what they watch. */
+  cutAll(): void {
     for (const { connections } of this.#servers.values()) for (const { cut } of connections) cut();
   }
 

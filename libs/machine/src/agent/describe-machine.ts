@@ -12,10 +12,14 @@ export type MachineView = {
   readonly states: readonly ProcessState[];
   readonly apiServers: readonly string[];
   readonly warnings: readonly string[];
+  readonly isHalted: boolean;
 };
 
-export async function describeMachine(view: MachineView): Promise<ClusterReport> {
-  const { files, settings, specs, states, apiServers, warnings } = view;
+/** `isHalted`: the agent will start no process, and a warning says why. */
+export type MachineReport = ClusterReport & { readonly isHalted: boolean };
+
+export async function describeMachine(view: MachineView): Promise<MachineReport> {
+  const { files, settings, specs, states, apiServers, warnings, isHalted } = view;
   const { name, address, role, runtime } = settings;
   const leads = role === "control-plane";
   const ofNode = states.filter(({ kind }) => ["runtime", "network", "proxy", "node"].includes(kind));
@@ -50,7 +54,8 @@ export async function describeMachine(view: MachineView): Promise<ClusterReport>
           },
         ]
       : [],
-    nodes: [{ name, runtime, on: true, ready: ofNode.every(({ ready }) => ready), address, enter: [] }],
+    nodes: [{ name, runtime, on: true, ready: !isHalted && ofNode.every(({ ready }) => ready), address, enter: [] }],
     warnings,
+    isHalted,
   };
 }

@@ -73,8 +73,13 @@ async function follow(options: FollowOptions): Promise<void> {
 function take(endpoints: Endpoints, { servers, file, onChange }: FollowOptions): void {
   const found = serversIn(endpoints);
   // None at all is what a cluster says that is just starting.
-  if (found.length === 0 || found.toSorted().join() === servers.addresses.toSorted().join()) return;
+  if (found.length === 0) return;
+  try {
+    writeWhole(file, `${JSON.stringify(found)}\n`);
+  } catch {
+    // A full disk must not end the agent. The next start finds the others by peer discovery.
+  }
+  if (found.toSorted().join() === servers.addresses.toSorted().join()) return;
   servers.set(found);
-  writeWhole(file, `${JSON.stringify(found)}\n`);
   onChange();
 }

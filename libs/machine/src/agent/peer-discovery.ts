@@ -1,112 +1,85 @@
-// How machines find each other when addresses have changed, after a power cut of all of them at once say: the one who misses
-// somebody asks everybody on its networks, and machines of the same cluster answer. What is said is not believed but tried: who
-// stands at an address must still show a certificate of the cluster.
+// How machines find each other without the API, over UDP: after addresses have changed, and after a restore. A message
+// goes to the addresses that the sender knows, and to the broadcast address of each of its networks.
 import { createSocket, type Socket } from "node:dgram";
 import { networkInterfaces } from "node:os";
+import { AppError, messageOf } from "@keelson/base";
+import { certificatesIn } from "@keelson/pki";
+import { authorityHash } from "../pki/authority-hash.ts";
+import { isLoopback, machinePorts, openAddress } from "../ports.ts";
+import { decodeMessage, type DiscoveryMessage, encodeMessage } from "./discovery-message.ts";
 
-const formatVersion = 1;
-const messageBytesMax = 1_000;
-const askEveryMs = 1_000;
-
-export type Seen = {
-  readonly name: string;
+export type PeerDiscoveryOptions = {
+  /** This machine's address. */
   readonly address: string;
-  /** `host:port`; only control-plane machines have one. */
-  readonly apiServer?: string;
+  /** A command's socket has a port of its own beside the agent's, and answers no questions. */
+  readonly isAgent: boolean;
+  /** The CA certificates (PEM) of the cluster. */
+  readonly ca: () => string;
+  readonly self: () => Pick<DiscoveryMessage, "machine" | "generation">;
+  readonly onMessage: (message: DiscoveryMessage) => void;
 };
 
-export type LookoutOptions = {
-  readonly port: number;
-  /** Address to listen on. */
-  readonly host: string;
-  /** What machines of this cluster know, and no others: hashes of its authorities. One in common is enough. */
-  readonly cluster: readonly string[];
-  readonly self: Seen;
-  readonly onSeen: (machine: Seen) => void;
-};
+export class PeerDiscovery {
+  readonly #options: PeerDiscoveryOptions;
+  readonly #socket: Socket = createSocket({ type: "udp4", reuseAddr: true }).unref();
+  #hashes = { ca: "", all: [] as readonly string[] };
+  #isOpen = false;
 
-type Message = {
-  readonly v: number;
-  readonly cluster: readonly string[];
-  readonly asks?: boolean;
-  readonly machine: Seen;
-};
-
-export class Lookout {
-  readonly #options: LookoutOptions;
-  readonly #socket: Socket;
-  #asking: NodeJS.Timeout | undefined;
-
-  constructor(options: LookoutOptions) {
+  constructor(options: PeerDiscoveryOptions) {
     this.#options = options;
-    this.#socket = createSocket({ type: "udp4", reuseAddr: true });
-    // Without it a machine keeps the addresses that it knows.
-    this.#socket.on("error", () => this.close());
     this.#socket.on("message", (bytes, from) => {
-      const message = parse(bytes);
-      if (message === undefined || message.machine.name === options.self.name) return;
-      if (!message.cluster.some((hash) => options.cluster.includes(hash))) return;
-      options.onSeen(message.machine);
-      if (message.asks === true) this.#send(false, from.port, [from.address]);
+      const message = decodeMessage(bytes);
+      if (message === undefined || message.machine.address === options.address) return;
+      if (!this.#cluster().some((hash) => message.cluster.includes(hash))) return;
+      options.onMessage(message);
+      if (message.asks === true && options.isAgent) this.#send(false, from.port, [from.address]);
     });
-    this.#socket.bind(options.port, options.host, () => this.#socket.setBroadcast(true));
-    this.#socket.unref();
   }
 
-  /** Asks again and again until `isFound`. */
-  askUntil(isFound: () => boolean): void {
-    if (this.#asking !== undefined) return;
-    const ask = (): void => {
-      if (isFound()) this.#rest();
-      else this.#send(true, this.#options.port, broadcastAddresses());
-    };
-    this.#asking = setInterval(ask, askEveryMs).unref();
-    ask();
+  /** Rejects with AppError `net.address-in-use`. */
+  async open(): Promise<void> {
+    const { address, isAgent } = this.#options;
+    const port = isAgent ? machinePorts.front : 0;
+    await new Promise<void>((resolve, reject) => {
+      this.#socket.on("error", (error) =>
+        reject(new AppError("net.address-in-use", `cannot listen on UDP port ${port}: ${messageOf(error)}`)),
+      );
+      this.#socket.bind(port, openAddress(address), resolve);
+    });
+    this.#socket.setBroadcast(true);
+    this.#isOpen = true;
+  }
+
+  /** To `addresses` and to all local networks. Every machine of the cluster that hears it answers. */
+  ask(addresses: readonly string[]): void {
+    // Machines that share one host's loopback have no network in common.
+    const networks = isLoopback(this.#options.address) ? [] : broadcastAddresses();
+    this.#send(true, machinePorts.front, [...addresses, ...networks]);
+  }
+
+  tell(addresses: readonly string[]): void {
+    this.#send(false, machinePorts.front, addresses);
   }
 
   close(): void {
-    this.#rest();
-    this.#socket.removeAllListeners("message");
-    try {
-      this.#socket.close();
-    } catch {
-      // it was never open, or is closed already
-    }
+    if (this.#isOpen) this.#socket.close();
+    this.#isOpen = false;
   }
 
-  #rest(): void {
-    clearInterval(this.#asking);
-    this.#asking = undefined;
+  #cluster(): readonly string[] {
+    const ca = this.#options.ca();
+    if (ca !== this.#hashes.ca) this.#hashes = { ca, all: certificatesIn(ca).map(authorityHash) };
+    return this.#hashes.all;
   }
 
   #send(asks: boolean, port: number, addresses: readonly string[]): void {
-    const { cluster, self } = this.#options;
-    const message: Message = { v: formatVersion, cluster, machine: self, ...(asks ? { asks } : {}) };
-    const bytes = Buffer.from(JSON.stringify(message));
-    // A network that is down now is asked again in a moment.
-    for (const address of addresses) this.#socket.send(bytes, port, address, () => undefined);
+    if (!this.#isOpen || port === 0) return;
+    const bytes = encodeMessage({ cluster: this.#cluster(), ...this.#options.self(), ...(asks && { asks }) });
+    // Every sender repeats itself, so a network that is down now needs no handling.
+    for (const address of new Set(addresses)) this.#socket.send(bytes, port, address, () => undefined);
   }
 }
 
-/** Undefined for what is no message of this kind. */
-function parse(bytes: Uint8Array): Message | undefined {
-  if (bytes.length > messageBytesMax) return undefined;
-  try {
-    const message = JSON.parse(Buffer.from(bytes).toString("utf8")) as Partial<Message> | null;
-    const { name, address, apiServer = "" } = message?.machine ?? {};
-    const isText = [name, address, apiServer].every((text) => typeof text === "string");
-    const isOurs = message?.v === formatVersion && Array.isArray(message.cluster);
-    return isOurs && isText && isAddress(address) ? (message as Message) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function isAddress(text: string | undefined): boolean {
-  return /^\d{1,3}(\.\d{1,3}){3}$/.test(text ?? "");
-}
-
-/** Of every network that this machine is on. */
 function broadcastAddresses(): readonly string[] {
   const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses);
   return own.flatMap(({ family, internal, address, netmask }) => {

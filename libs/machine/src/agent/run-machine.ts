@@ -1,31 +1,34 @@
-// Keeps a machine of a cluster running: its processes, the way to the API servers, its certificates. `keelson machine run` is
-// a thin shell around it; systemd starts that where there is one.
+// A machine's agent: keeps its processes, its load balancer of API servers and its background tasks running.
+// `keelson machine run` is a thin shell around it, and systemd starts that where there is one.
 import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
+import { findNatsServer, reloadNatsServers } from "@keelson/components";
 import type { ApiClient } from "@keelson/control";
+import { ensureImages } from "@keelson/images";
+import { awaitClearance, type Clearance, clearanceOf, type MachineFacts } from "@keelson/lifecycle";
 import {
-  type ClusterReport,
   createSupervisor,
   ensureBundles,
+  type ProcessSpec,
   serveControl,
   serveFront,
   stopLeftovers,
   type Supervisor,
 } from "@keelson/supervisor";
-import { findNatsServer, reloadNatsServers } from "@keelson/components";
-import { ensureImages } from "@keelson/images";
 import { apiOf } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
-import { renewAlone } from "../pki/all-certificates.ts";
 import { isHere } from "../host/processes-here.ts";
+import { machineFacts } from "../lifecycle/machine-facts.ts";
+import { renewAlone } from "../pki/all-certificates.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import { writeNatsConfig } from "../processes/event-log.ts";
 import type { MachineInput } from "../processes/home.ts";
 import { hasOwnRuntime } from "../processes/node.ts";
 import { machineProcesses } from "../processes/table.ts";
 import { loadSettings, type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
-import { describeMachine } from "./describe-machine.ts";
+import { describeMachine, type MachineReport } from "./describe-machine.ts";
+import { maintenanceProcesses } from "./maintenance.ts";
 import { Neighbours } from "./neighbours.ts";
 import { withPresentAddress } from "./own-address.ts";
 import { stopLeftRuntime, writeRuntimeConfig } from "./own-runtime.ts";
@@ -38,69 +41,170 @@ export type RunningMachine = {
   stop(): Promise<void>;
 };
 
-/** Rejects with AppError `machine.none` where nobody ran `keelson init` or `keelson join`. `onDown`: it was stopped by request. */
-export async function runMachine(files: MachineFiles, onDown: () => void): Promise<RunningMachine> {
-  const settings = withPresentAddress(loadSettings(files.settings));
-  saveSettings(files.settings, settings);
+/**
+ * Resolves when the processes were started, or when it is clear that they have to wait or may not run; `say` is told
+ * why. Rejects with AppError `machine.none` on a machine that is in no cluster. `onDown`: it was stopped by request.
+ */
+export async function runMachine(
+  files: MachineFiles,
+  onDown: () => void,
+  say: (text: string) => void = () => undefined,
+): Promise<RunningMachine> {
+  const stored = loadSettings(files.settings);
+  const settings = withPresentAddress(stored);
+  if (settings.address !== stored.address) saveSettings(files.settings, settings);
   const { layout } = files;
   for (const directory of [dirname(layout.processesFile), dirname(layout.controlSocket)]) {
     mkdirSync(directory, { recursive: true, mode: 0o711 });
     chmodSync(directory, 0o711);
   }
-  const bundled = ensureBundles();
   await stopLeftovers(layout.processesFile, layout.dataDir, isHere);
-  const neighbours = new Neighbours({
-    files,
-    settings,
-    client: () => clientOf(files),
-    onChange: () => {
-      writeRoutes(input, neighbours);
-      reloadNatsServers(supervisor);
-    },
-  });
-  const { servers } = neighbours;
-  const input = await prepare(files, settings);
-  writeRoutes(input, neighbours);
-  // Every control-plane machine has a member of the store; this machine's own is asked first.
-  const specs = machineProcesses(input, [settings.address, ...neighbours.hosts]);
-  const supervisor = createSupervisor(specs, layout.processesFile);
-  const front = await serveFront(machinePorts.front, () => servers.backends(), ownAddress(settings.address));
-  let tasks: readonly RunningTask[] = [];
-  const describe = (): Promise<ClusterReport> =>
-    describeMachine({
+  const facts = await machineFacts(files);
+  const mayRun = clearanceOf(facts).run !== "nothing";
+  const [input] = await Promise.all([mayRun ? prepare(files, settings) : undefined, ensureBundles()]);
+  const agent = new Agent({ files, settings, facts, input, say });
+  await agent.start(onDown);
+  return { settings, supervisor: agent.supervisor, stop: () => agent.stop() };
+}
+
+type AgentOptions = {
+  readonly files: MachineFiles;
+  readonly settings: MachineSettings;
+  readonly facts: MachineFacts;
+  /** Undefined on a machine that may run nothing. */
+  readonly input: MachineInput | undefined;
+  readonly say: (text: string) => void;
+};
+
+class Agent {
+  readonly supervisor: Supervisor;
+  readonly #options: AgentOptions;
+  readonly #neighbours: Neighbours;
+  readonly #specs: readonly ProcessSpec[];
+  readonly #servers: { close(): unknown }[] = [];
+  #tasks: readonly RunningTask[] = [];
+  #ended: Promise<void> | undefined;
+  #waitsFor: string | undefined;
+  #halted: string | undefined;
+
+  constructor(options: AgentOptions) {
+    const { files, settings, input } = options;
+    this.#options = options;
+    this.#neighbours = new Neighbours({
       files,
       settings,
-      specs,
-      states: supervisor.states(),
-      apiServers: servers.addresses,
-      warnings: tasks.flatMap((task) => task.warnings?.() ?? []),
+      client: () => clientOf(files),
+      onChange: () => {
+        this.#writeRoutes();
+        reloadNatsServers(this.supervisor);
+      },
+      onNewGeneration: () => this.#haltIf(clearanceOf(this.#facts())),
     });
-  let stopped: Promise<void> | undefined;
-  const end = (): Promise<void> =>
-    (stopped ??= Promise.all(tasks.map(async (task) => task.stop())).then(() => supervisor.stop()));
-  const stop = async (): Promise<void> => {
-    await end();
-    neighbours.close();
-    front.close();
-    control.close();
-    rmSync(layout.controlSocket, { force: true });
-  };
-  const control = await serveControl(layout.controlSocket, {
-    supervisor,
-    describe,
-    nodes: { list: () => [], act: refuseNodeAction },
-    down: end,
-    exit: () => void stop().then(onDown),
-  });
-  await bundled;
-  supervisor.start();
-  neighbours.start();
-  tasks = agentTasks.flatMap((start) => start({ files, settings, supervisor, describe }) ?? []);
-  return { settings, supervisor, stop };
+    this.#writeRoutes();
+    // Every control plane has a store member. This machine's own is asked first.
+    const specs = input === undefined ? [] : machineProcesses(input, [settings.address, ...this.#neighbours.hosts]);
+    this.#specs = this.#isInMaintenance() ? maintenanceProcesses(specs, settings) : specs;
+    this.supervisor = createSupervisor(this.#specs, files.layout.processesFile);
+  }
+
+  async start(onDown: () => void): Promise<void> {
+    const { files, settings } = this.#options;
+    const { servers } = this.#neighbours;
+    const loopback = ownAddress(settings.address);
+    this.#servers.push(await serveFront(machinePorts.front, () => servers.backends(), loopback));
+    // A restore can still be rolled back, so no other machine may hear of its generation.
+    if (settings.operation?.kind === "restore") servers.set([`${loopback}:${settings.apiPort}`]);
+    else await this.#neighbours.listen();
+    this.#servers.push(
+      await serveControl(files.layout.controlSocket, {
+        supervisor: this.supervisor,
+        describe: () => this.#describe(),
+        nodes: { list: () => [], act: rejectNodeAction },
+        down: () => this.#end(),
+        exit: () => void this.stop().then(onDown),
+      }),
+    );
+    await new Promise<void>((resolve, reject) => this.#startWhenCleared(resolve).then(resolve, reject));
+  }
+
+  async stop(): Promise<void> {
+    await this.#end();
+    this.#neighbours.close();
+    for (const server of this.#servers) server.close();
+    rmSync(this.#options.files.layout.controlSocket, { force: true });
+  }
+
+  async #startWhenCleared(onWait: () => void): Promise<void> {
+    const { files, settings, say } = this.#options;
+    const clearance = await awaitClearance({
+      machine: () => Promise.resolve(this.#facts()),
+      exchange: () => this.#neighbours.exchange(),
+      isStopped: () => this.#ended !== undefined,
+      onWait: (reason) => {
+        if (reason !== this.#waitsFor) say(reason);
+        this.#waitsFor = reason;
+        onWait();
+      },
+    });
+    this.#waitsFor = undefined;
+    this.#haltIf(clearance);
+    if (this.#ended !== undefined) return;
+    this.supervisor.start();
+    if (clearance.run !== "everything") return;
+    this.#neighbours.follow();
+    const context = { files, settings, supervisor: this.supervisor, describe: () => this.#describe() };
+    this.#tasks = agentTasks.flatMap((start) => start(context) ?? []);
+  }
+
+  /** The agent itself stays, to say why and to tell other machines what it has heard. */
+  #haltIf(clearance: Clearance): void {
+    if (clearance.run !== "nothing" || this.#ended !== undefined) return;
+    this.#halted = clearance.reason;
+    this.#options.say(clearance.reason);
+    // The store first: an orderly stop would leave it accepting writes until the end.
+    for (const { kind, name } of this.#specs) if (kind === "store") void this.supervisor.act("stop", name);
+    void this.#end();
+  }
+
+  #end(): Promise<void> {
+    this.#ended ??= Promise.allSettled(this.#tasks.map(async (task) => task.stop())).then(() => this.supervisor.stop());
+    return this.#ended;
+  }
+
+  #facts(): MachineFacts {
+    return { ...this.#options.facts, newestGeneration: this.#neighbours.newestGeneration };
+  }
+
+  #isInMaintenance(): boolean {
+    return this.#options.settings.operation?.run === "maintenance";
+  }
+
+  #describe(): Promise<MachineReport> {
+    const { files, settings } = this.#options;
+    const restoring = this.#isInMaintenance()
+      ? "keelson restore is running, or was interrupted: then run it again"
+      : [];
+    const ofTasks = this.#ended === undefined ? this.#tasks.flatMap((task) => task.warnings?.() ?? []) : [];
+    return describeMachine({
+      files,
+      settings,
+      specs: this.#specs,
+      states: this.supervisor.states(),
+      apiServers: this.#neighbours.servers.addresses,
+      warnings: [this.#halted ?? [], this.#waitsFor ?? [], restoring, ofTasks].flat(),
+      isHalted: this.#halted !== undefined,
+    });
+  }
+
+  /** NATS servers find each other through those that they are told. */
+  #writeRoutes(): void {
+    const { input } = this.#options;
+    if (input?.natsServer !== undefined) writeNatsConfig(input, this.#neighbours.hosts);
+  }
 }
 
 /** The node is the whole machine, this process included. */
-function refuseNodeAction(): Promise<never> {
+function rejectNodeAction(): Promise<never> {
   const text = "this machine is the node: switch the machine off, or stop one of its processes with keelson stop";
   return Promise.reject(new AppError("local.unknown-node", text));
 }
@@ -115,11 +219,6 @@ async function prepare(files: MachineFiles, settings: MachineSettings): Promise<
   if (settings.role === "worker") return { files, settings, natsServer: undefined, images };
   await renewAlone(files, settings, Date.now());
   return { files, settings, natsServer: findNatsServer(), images };
-}
-
-/** Servers of the event log find each other by those that they are told. */
-function writeRoutes(input: MachineInput, { hosts }: Neighbours): void {
-  if (input.natsServer !== undefined) writeNatsConfig(input, hosts);
 }
 
 /** Throws AppError `machine.not-ready` on a worker that has no certificate yet. */

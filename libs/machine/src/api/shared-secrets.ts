@@ -4,7 +4,6 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import type { Secret } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { writeWhole } from "@keelson/adapters/whole-file";
 import type { MachineFiles } from "../files.ts";
 import { sharedFiles } from "../pki/authorities.ts";
 import { open, seal } from "./sealed.ts";
@@ -35,15 +34,17 @@ export function sharedSecret(files: MachineFiles, certificateKey: string): Secre
   return { apiVersion: "v1", kind: "Secret", metadata: { name: sharedSecretName, namespace: "kube-system" }, data };
 }
 
-/** Writes what the Secret holds. Throws AppError `machine.bad-key` when the key does not open it. */
-export function openSharedSecret(files: MachineFiles, secret: Secret, certificateKey: string): void {
+/** Throws AppError `machine.bad-key` when the key does not open it. */
+export function readSharedSecret(secret: Secret, certificateKey: string): Record<string, string> {
   const key = keyOfText(certificateKey);
+  const texts: Record<string, string> = {};
   for (const file of sharedFiles) {
     const sealed = secret.data?.[secretKey(file)];
     if (sealed === undefined && mayLack(file)) continue;
     if (sealed === undefined) throw new AppError("machine.bad-key", `the Secret ${sharedSecretName} lacks ${file}`);
-    writeWhole(files.pki(file), open(sealed, key));
+    texts[file] = open(sealed, key);
   }
+  return texts;
 }
 
 function keyOfText(text: string): Buffer {

@@ -1,16 +1,30 @@
 // What keeps a machine's processes running: a service of systemd, or where there is none a process of its own that nobody
 // starts again.
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { AppError, messageOf } from "@keelson/base";
-import { askControl, type ClusterReport, sourceEnding } from "@keelson/supervisor";
+import {
+  accepts,
+  askControl,
+  type ClusterReport,
+  logPlace,
+  ownModulesFlag,
+  type ProcessState,
+  sourceEnding,
+} from "@keelson/supervisor";
+import type { MachineReport } from "../agent/describe-machine.ts";
 import type { MachineFiles } from "../files.ts";
 import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
 
 const endLimitMs = 10_000;
+/** A busy machine takes its time. */
+const readyLimitMs = 180_000;
+/** So many exits in a row are no accident. */
+const restartsMax = 4;
+const pollMs = 100;
 export const unitName = "keelson.service";
 const unitFile = `/etc/systemd/system/${unitName}`;
 const commandLine = fileURLToPath(new URL(`../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
@@ -22,58 +36,95 @@ export function hasSystemd({ root }: MachineFiles): boolean {
   return root === "/" && existsSync("/run/systemd/system");
 }
 
-/** Throws AppError `machine.service` when systemd refuses. */
-export function startService(files: MachineFiles): void {
-  if (hasSystemd(files)) {
-    if (!hasPackagedUnit) writeFileSync(unitFile, unitText([process.execPath, commandLine]));
-    systemctl("daemon-reload");
-    systemctl("enable", "--now", unitName);
-    return;
-  }
+export function isServiceRunning({ layout }: MachineFiles): Promise<boolean> {
+  return accepts({ path: layout.controlSocket });
+}
+
+/** Resolves when the agent answers; its processes may still be starting. Throws AppError `machine.service`. */
+export async function startService(files: MachineFiles): Promise<void> {
+  if (await isServiceRunning(files)) return;
+  let hasExited = false;
   const { supervisorLog } = files.layout;
-  mkdirSync(dirname(supervisorLog), { recursive: true, mode: 0o700 });
-  const log = openSync(supervisorLog, "a", 0o600);
-  spawn(process.execPath, [commandLine, "machine", "run", "--root", files.root], {
-    detached: true,
-    stdio: ["ignore", log, log],
-  }).unref();
-}
-
-/** A stop in order, and a start; returns before everything is ready again. */
-export async function restartService(files: MachineFiles): Promise<void> {
-  if (hasSystemd(files)) return systemctl("restart", unitName);
-  await stopService(files);
-  startService(files);
-}
-
-export async function stopService(files: MachineFiles): Promise<void> {
-  if (hasSystemd(files) && (hasPackagedUnit || existsSync(unitFile))) {
-    systemctl("disable", "--now", unitName);
-    if (!hasPackagedUnit) rmSync(unitFile);
+  if (hasSystemd(files)) {
+    // After an upgrade the release may be in another place than the unit says.
+    if (hasPackagedUnit) rmSync(unitFile, { force: true });
+    else writeFileSync(unitFile, unitText([process.execPath, commandLine]));
     systemctl("daemon-reload");
-    return;
+    systemctl("enable", "--now", "--no-block", unitName);
+  } else {
+    mkdirSync(dirname(supervisorLog), { recursive: true, mode: 0o700 });
+    const log = openSync(supervisorLog, "a", 0o600);
+    const words = [ownModulesFlag, commandLine, "machine", "run", "--root", files.root];
+    spawn(process.execPath, words, { detached: true, stdio: ["ignore", log, log] })
+      .once("exit", () => (hasExited = true))
+      .unref();
+    closeSync(log);
   }
+  const deadline = performance.now() + readyLimitMs;
+  while (!(await isServiceRunning(files))) {
+    if (hasExited || performance.now() > deadline) {
+      const log = hasSystemd(files) ? "journalctl -u keelson" : supervisorLog;
+      throw new AppError("machine.service", `the service did not start: see ${log}`);
+    }
+    await sleep(pollMs);
+  }
+}
+
+/** Containers keep running, and the next boot starts the service again. */
+export async function stopService(files: MachineFiles): Promise<void> {
+  if (hasUnit(files)) systemctl("stop", unitName);
   const { controlSocket } = files.layout;
+  if (!(await isServiceRunning(files))) return;
   try {
     await askControl(controlSocket, "POST", "/down");
   } catch (error) {
     if (!(error instanceof AppError && error.code === "control.not-running")) throw error;
-    return;
   }
-  // It goes with the process behind it; the next one would lose its own to a predecessor that is late.
+  // The agent removes its socket last, and would take that of a successor with it.
   const deadline = performance.now() + endLimitMs;
-  while (existsSync(controlSocket) && performance.now() < deadline) await sleep(50);
+  while (existsSync(controlSocket) && performance.now() < deadline) await sleep(pollMs);
+}
+
+export function removeService(files: MachineFiles): void {
+  if (!hasUnit(files)) return;
+  systemctl("disable", unitName);
+  rmSync(unitFile, { force: true });
+  systemctl("daemon-reload");
+}
+
+function hasUnit(files: MachineFiles): boolean {
+  return hasSystemd(files) && (hasPackagedUnit || existsSync(unitFile));
+}
+
+/** Throws AppError `machine.not-ready`: at once for a process that keeps exiting, else after a wait. */
+export async function awaitProcesses({ layout }: MachineFiles): Promise<void> {
+  const deadline = performance.now() + readyLimitMs;
+  const states = (): Promise<readonly ProcessState[]> =>
+    askControl(layout.controlSocket, "GET", "/processes") as Promise<readonly ProcessState[]>;
+  const first = await states();
+  const keepsExiting = ({ ready, restarts, lastExit }: ProcessState, i: number): boolean =>
+    !ready && lastExit !== undefined && restarts - (first[i]?.restarts ?? 0) >= restartsMax;
+  for (let now = first; now.length === 0 || now.some(({ ready }) => !ready); now = await states()) {
+    const isHalted =
+      now.every(({ stopped }) => stopped) &&
+      ((await askControl(layout.controlSocket, "GET", "/cluster")) as MachineReport).isHalted;
+    if (isHalted || now.some(keepsExiting) || performance.now() > deadline)
+      throw new AppError("machine.not-ready", "this machine's processes did not become ready");
+    await sleep(pollMs);
+  }
 }
 
 /** What does not come up on this machine, and why, as far as that is known; for the end of a message. */
 export async function whatIsMissing({ layout }: MachineFiles): Promise<string> {
   try {
-    const { processes } = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
-    const missing = processes.filter(({ ready }) => !ready);
-    const texts = missing.map(
-      ({ name, lastExit = "not answering", logFile }) => `${name} (${lastExit}; log ${logFile})`,
+    const { processes, warnings } = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
+    const missing = processes.filter(({ ready, stopped }) => !ready && !stopped);
+    const exited = missing.filter(({ lastExit }) => lastExit !== undefined);
+    // The others are probably waiting for those that exit.
+    const texts = (exited.length > 0 ? exited : missing).map(
+      (state) => `${state.name} (${state.lastExit ?? "not ready"}; ${logPlace(state)})`,
     );
-    return texts.join("; ");
+    return [...texts, ...warnings].join("; ");
   } catch (error) {
     return `${messageOf(error)}; log ${layout.supervisorLog}`;
   }

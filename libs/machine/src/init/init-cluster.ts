@@ -1,11 +1,9 @@
 // `keelson init`: makes the first machine of a cluster. Each phase can be run alone, and again.
-import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { type Node, resources } from "@keelson/api";
-import { AppError } from "@keelson/base";
-import type { ApiClient } from "@keelson/control";
+import { resources } from "@keelson/api";
+import { clusterIdOf, type LifecyclePorts, type Operation, rollBack, runPlan, withRollback } from "@keelson/lifecycle";
 import type { FlagValues } from "@keelson/process";
-import { eventually, put, withAdmin } from "../api/api-access.ts";
+import { put, withAdmin } from "../api/api-access.ts";
 import { allowJoining, publishClusterInfo, publishSettings } from "../api/join-objects.ts";
 import {
   type JoinToken,
@@ -15,18 +13,20 @@ import {
   tokenSecret,
   tokenType,
 } from "../api/join-token.ts";
+import { sharedEndpointOf } from "../api/server-addresses.ts";
 import { newCertificateKey, sharedSecret } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
-import { judge, preflight } from "../host/preflight.ts";
-import { startService, whatIsMissing } from "../host/service.ts";
+import { labelControlPlane } from "../lifecycle/api-steps.ts";
+import { lifecyclePorts, newStoreToken } from "../lifecycle/lifecycle-ports.ts";
 import { ensureShared } from "../pki/authorities.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
 import { peerUrl } from "../processes/store.ts";
+import { checkClusterSettings } from "../settings/check-settings.ts";
 import { readExtraArgs } from "../settings/extra-args.ts";
 import type { initFlags } from "../settings/flags.ts";
-import { type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
+import { findSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { machineOf } from "../settings/read-request.ts";
 
 export type InitRequest = {
@@ -40,8 +40,7 @@ export type InitRequest = {
   readonly say: (phase: string, text: string) => void;
 };
 
-/** A busy machine takes its time. */
-const readyLimitMs = 180_000;
+const checkpoint = "before-init";
 
 export function initRequest(
   values: FlagValues<typeof initFlags>,
@@ -50,15 +49,22 @@ export function initRequest(
 ): InitRequest {
   const machine = machineOf(values, "control-plane");
   const endpoint = values["control-plane-endpoint"];
+  const floatingIp = values["floating-ip"];
   const { name, address, apiPort } = machine;
-  return {
+  // A phase that is run alone, or again, belongs to the cluster that is there.
+  const present = findSettings(files.settings)?.cluster;
+  const storeToken = present?.storeToken ?? newStoreToken();
+  const request: InitRequest = {
     files,
     say,
     settings: {
       ...machine,
       cluster: {
         clusterName: values["cluster-name"],
-        storeToken: `keelson-${randomBytes(6).toString("hex")}`,
+        id: present === undefined ? storeToken : clusterIdOf(present),
+        storeToken,
+        ...(present?.generation === undefined ? {} : { generation: present.generation }),
+        ...(floatingIp === undefined ? {} : { floatingIp }),
         ...(endpoint === undefined ? {} : { controlPlaneEndpoint: endpoint }),
         podSubnet: values["pod-network-cidr"],
         serviceSubnet: values["service-cidr"],
@@ -75,6 +81,8 @@ export function initRequest(
     certificateKey: values["certificate-key"] ?? newCertificateKey(),
     ignored: values["ignore-preflight-errors"],
   };
+  checkClusterSettings(request.settings.cluster);
+  return request;
 }
 
 export type Phase<Request> = {
@@ -87,8 +95,9 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   {
     name: "preflight",
     help: "look whether this machine can be a part of a cluster",
-    run: async ({ files, settings, ignored, say }) => {
-      for (const warning of judge(await preflight(files, settings), ignored)) say("preflight", warning);
+    run: (request) => {
+      const isResumed = findSettings(request.files.settings)?.operation?.kind === "init";
+      return portsOf(request, "preflight").preflight(request.settings, isResumed);
     },
   },
   {
@@ -110,11 +119,11 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   {
     name: "control-plane",
     help: "start this machine's processes and wait for the API",
-    run: async ({ files, settings, say }) => {
-      saveSettings(files.settings, settings);
-      startService(files);
-      say("control-plane", "waiting for the API server");
-      await untilApiAnswers(files);
+    run: async (request) => {
+      const { perform } = portsOf(request, "control-plane");
+      await perform({ kind: "save-settings", settings: request.settings });
+      await perform({ kind: "start" });
+      await perform({ kind: "await-api" });
     },
   },
   {
@@ -142,38 +151,58 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   {
     name: "mark-control-plane",
     help: "label and taint the Node of this machine",
-    run: ({ files, settings }) => withAdmin(files, (client) => markControlPlane(client, settings.name)),
+    run: ({ files, settings }) => withAdmin(files, (client) => labelControlPlane(client, settings.name)),
+  },
+  {
+    name: "wait-node",
+    help: "wait until the Node of this machine is Ready",
+    run: (request) => portsOf(request, "wait-node").perform({ kind: "await-node-ready", name: request.settings.name }),
   },
 ];
 
-/** Throws AppError `machine.not-ready`, with what does not come up on this machine. */
-export async function untilApiAnswers(files: MachineFiles): Promise<void> {
-  try {
-    await withAdmin(files, (client) =>
-      eventually("answer of the API server", readyLimitMs, async () =>
-        (await client.get(resources.namespaces, "kube-system")).ok ? true : undefined,
-      ),
-    );
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
-    throw new AppError("machine.not-ready", `${error.message}; ${await whatIsMissing(files)}`, { cause: error });
-  }
+function portsOf({ files, ignored, say }: InitRequest, phase: string): LifecyclePorts {
+  return lifecyclePorts(files, { ignored, say: (text) => say(phase, text) });
 }
 
-/** A node may not give itself this role. */
-export async function markControlPlane(client: ApiClient, name: string): Promise<void> {
-  const labels = { "node-role.kubernetes.io/control-plane": "" };
-  await eventually(`Node ${name}`, readyLimitMs, async () => {
-    const marked = await client.patch<Node>(resources.nodes, name, { metadata: { labels } }, { type: "merge" });
-    return marked.ok ? true : undefined;
+/** Runs `phases` as one command: it is rolled back when one fails, and can be typed again after an interruption. */
+export async function initCluster(request: InitRequest, phases: readonly Phase<InitRequest>[]): Promise<void> {
+  const { files, settings } = request;
+  await phases.find(({ name }) => name === "preflight")?.run(request);
+  const changes = phases.filter(({ name }) => name !== "preflight");
+  const ports = portsOf(request, "init");
+  const present = findSettings(files.settings);
+  // Where the checks were overridden on a machine that is in a cluster, a failure must not remove that cluster.
+  if (present !== undefined && present.operation?.kind !== "init") {
+    for (const phase of changes) await phase.run(request);
+    return;
+  }
+  const operation: Operation = { kind: "init", run: "everything", checkpoint };
+  // What an interrupted attempt started may have other settings.
+  const before = present === undefined ? [] : rollBack(present, operation);
+  await runPlan(ports, { steps: [...before, { kind: "checkpoint", name: checkpoint }] });
+  await withRollback(ports, rollBack(settings, operation), async () => {
+    await ports.perform({
+      kind: "save-settings",
+      settings: { ...settings, operation: { ...operation, run: "nothing" } },
+    });
+    for (const phase of changes) await phase.run({ ...request, settings: { ...settings, operation } });
+    await ports.perform({ kind: "save-settings", settings });
   });
+  await ports.perform({ kind: "discard-checkpoint", name: checkpoint });
+}
+
+export type Invitation = Pick<InitRequest, "files" | "settings" | "token" | "tokenTtlMs" | "certificateKey">;
+
+/** Publishes all that further machines need to join. */
+export async function publishJoinObjects(invitation: Invitation): Promise<void> {
+  const names = ["upload-config", "upload-certs", "bootstrap-token"];
+  const request = { ...invitation, ignored: [], say: (): void => undefined };
+  for (const phase of initPhases) if (names.includes(phase.name)) await phase.run(request);
 }
 
 /** Where machines that join find the API. */
-export function endpointOf({ cluster, address, apiPort }: MachineSettings): string {
-  const { controlPlaneEndpoint } = cluster;
-  if (controlPlaneEndpoint === undefined) return `${address}:${apiPort}`;
-  return /:\d+$/.test(controlPlaneEndpoint) ? controlPlaneEndpoint : `${controlPlaneEndpoint}:${apiPort}`;
+export function endpointOf(settings: MachineSettings): string {
+  return sharedEndpointOf(settings) ?? `${settings.address}:${settings.apiPort}`;
 }
 
 export type JoinLines = { readonly controlPlane: string; readonly worker: string };

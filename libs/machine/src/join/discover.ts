@@ -20,6 +20,8 @@ export type Discovery = {
   /** `https://host:port`. */
   readonly server: string;
   readonly ca: string;
+  /** Whether the cluster has a valid token with this ID. */
+  readonly knowsTokenId: boolean;
 };
 
 /** Throws AppError `machine.not-found` or `machine.not-genuine`. */
@@ -28,6 +30,8 @@ export async function discover(endpoint: string, token: JoinToken, hashes: reado
   const text = data["kubeconfig"] ?? "";
   const server = `https://${endpoint}`;
   const ca = authorityIn(text);
+  const signature = data[`jws-kubeconfig-${token.id}`];
+  const knowsTokenId = signature !== undefined;
   if (hashes.length > 0) {
     // While one authority follows another there are two. Only the one that was named is believed, until a server that it vouches
     // for says the same.
@@ -39,12 +43,15 @@ export async function discover(endpoint: string, token: JoinToken, hashes: reado
         `the cluster at ${endpoint} has another authority: ${all.map(authorityHash).join(", ")}; somebody may pretend to be it`,
       );
     const known = await clusterInfo(endpoint, named.join("\n"));
-    return { server, ca: authorityIn(known.data?.["kubeconfig"] ?? "") };
+    return { server, ca: authorityIn(known.data?.["kubeconfig"] ?? ""), knowsTokenId };
   }
-  if (!isSigned(text, data[`jws-kubeconfig-${token.id}`], token)) {
-    throw new AppError("machine.not-genuine", `the cluster at ${endpoint} does not know this token; is it expired?`);
+  if (!isSigned(text, signature, token)) {
+    throw new AppError(
+      "machine.not-genuine",
+      `the cluster at ${endpoint} does not know the token ${token.id}: it has expired or is mistyped`,
+    );
   }
-  return { server, ca };
+  return { server, ca, knowsTokenId };
 }
 
 /** It names a cluster, but nobody who uses it. */

@@ -1,29 +1,37 @@
-// `keelson join`: makes this machine a part of a cluster that exists, with the words that `keelson init` printed. Control-plane
-// machines become members of store, event log and API; workers get a certificate that says which node they are.
-import { existsSync, readFileSync } from "node:fs";
+// `keelson join` on a real machine: finds the cluster with the words that `keelson init` printed, and gathers what the
+// plan in `@keelson/lifecycle` needs. Nothing is written before that plan runs.
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import type { ApiClient } from "@keelson/control";
-import { issueCertificate, renderKubeconfig } from "@keelson/pki";
-import { writeWhole } from "@keelson/adapters/whole-file";
+import type { ApiClient, ApiFailure } from "@keelson/control";
+import { join } from "@keelson/lifecycle";
+import { certificatesIn, renderKubeconfig } from "@keelson/pki";
 import type { FlagValues } from "@keelson/process";
-import { apiWithCertificate, apiWithToken, eventually, refused, withAdmin } from "../api/api-access.ts";
+import { eventually, refused } from "../api/api-access.ts";
 import { configMapName } from "../api/join-objects.ts";
 import { type JoinToken, parseJoinToken, textOfToken } from "../api/join-token.ts";
-import { hostOf, serversIn } from "../api/server-addresses.ts";
-import { openSharedSecret, sharedSecretName } from "../api/shared-secrets.ts";
+import { serversIn } from "../api/server-addresses.ts";
+import { readSharedSecret, sharedSecretName } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
-import { judge, preflight } from "../host/preflight.ts";
-import { startService } from "../host/service.ts";
-import { markControlPlane } from "../init/init-cluster.ts";
-import { readAuthority } from "../pki/authorities.ts";
-import { ensureKubeconfigs, frontUrl } from "../pki/kubeconfigs.ts";
-import { ensureCertificates } from "../pki/machine-certificates.ts";
+import {
+  apiAt,
+  type Credentials,
+  credentialsFromKeys,
+  credentialsOnDisk,
+  installKeys,
+} from "../lifecycle/credentials.ts";
+import { type LifecycleInputs, lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
+import { machineFacts } from "../lifecycle/machine-facts.ts";
+import { authorityHash } from "../pki/authority-hash.ts";
+import { frontUrl } from "../pki/kubeconfigs.ts";
+import { readExtraArgs } from "../settings/extra-args.ts";
 import type { joinFlags } from "../settings/flags.ts";
-import { type ClusterSettings, type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
+import { type ClusterSettings, loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { machineOf } from "../settings/read-request.ts";
-import { admit, awaitVote, type StoreAccess } from "../store/membership.ts";
 import { discover, type Discovery } from "./discover.ts";
+
+const endpointsLimitMs = 30_000;
 
 export type JoinRequest = {
   readonly files: MachineFiles;
@@ -36,8 +44,6 @@ export type JoinRequest = {
   readonly ignored: readonly string[];
   readonly say: (phase: string, text: string) => void;
 };
-
-const readyLimitMs = 180_000;
 
 /** Throws AppError `cli.usage`. */
 export function joinRequest(
@@ -57,12 +63,18 @@ export function joinRequest(
   if (values["control-plane"] && certificateKey === undefined)
     throw new AppError(
       "cli.usage",
-      "--control-plane needs --certificate-key: keelson token create --certificate-key prints a new one",
+      "--control-plane needs --certificate-key: keelson token create --certificate-key new prints a new one",
+    );
+  const [ofControlPlane] = Object.keys(readExtraArgs(values["extra-args"]).cluster);
+  if (ofControlPlane !== undefined)
+    throw new AppError(
+      "cli.usage",
+      `${ofControlPlane} takes its flags from the cluster: join, then run keelson reconfigure`,
     );
   return {
     files,
     machine: machineOf(values, certificateKey === undefined ? "worker" : "control-plane"),
-    endpoint: endpoint.replace(/^https:\/\//, ""),
+    endpoint: endpoint.replace(/^https:\/\//i, "").replace(/\/$/, ""),
     token: parseJoinToken(token),
     hashes,
     certificateKey,
@@ -71,105 +83,98 @@ export function joinRequest(
   };
 }
 
+type JoinInputs = Pick<LifecycleInputs, "credentials" | "writeCredentials"> & { readonly wanted: MachineSettings };
+
+/** Resolves when the Node is Ready. After a failure the machine is as it was. */
 export async function joinCluster(request: JoinRequest): Promise<MachineSettings> {
+  const { files, ignored, say } = request;
+  const inputs = (await resumedInputs(request)) ?? (await discoveredInputs(request));
+  await join(lifecyclePorts(files, { ...inputs, ignored, say: (text) => say("join", text) }), inputs.wanted);
+  return loadSettings(files.settings);
+}
+
+/** A member that has data goes on without the API: the quorum may be waiting for its vote, and the token have expired. */
+async function resumedInputs({ files, machine, hashes }: JoinRequest): Promise<JoinInputs | undefined> {
+  const { settings, memberId } = await machineFacts(files);
+  if (settings?.operation?.kind !== "join" || memberId === undefined || !existsSync(files.pki("ca.crt")))
+    return undefined;
+  const own = certificatesIn(readFileSync(files.pki("ca.crt"), "utf8")).map(authorityHash);
+  if (hashes.length > 0 && !hashes.some((hash) => own.includes(hash.toLowerCase()))) return undefined;
+  const wanted = { ...machine, cluster: settings.cluster, apiServers: settings.apiServers };
+  return { wanted, writeCredentials: (whole) => installKeys(files, whole, {}) };
+}
+
+async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
   const { files, machine, endpoint, token, certificateKey, say } = request;
   const found = await discover(endpoint, token, request.hashes);
-  const asNewcomer = apiWithToken(found.server, found.ca, textOfToken(token));
+  const asNewcomer = { ca: found.ca, token: textOfToken(token) };
+  const client = apiAt([found.server], asNewcomer);
   try {
-    const cluster = await clusterSettings(asNewcomer);
-    const settings: MachineSettings = { ...machine, cluster, apiServers: [endpoint] };
-    for (const warning of judge(await preflight(files, settings), request.ignored)) say("preflight", warning);
+    const cluster = await clusterSettings(client, token, found);
     say("discovery", `found cluster ${cluster.clusterName} at ${endpoint}`);
-    if (certificateKey !== undefined) return await joinControlPlane(request, settings, { found, asNewcomer });
-    writeWhole(files.pki("ca.crt"), found.ca);
-    writeWhole(files.kubeconfig("bootstrap-kubelet"), bootstrapKubeconfig(settings, found.ca, token));
-    saveSettings(files.settings, settings);
-    startService(files);
-    say("kubelet-start", "waiting for the certificate of this node");
-    await eventually(`certificate for node ${machine.name}`, readyLimitMs, () =>
-      Promise.resolve(existsSync(files.kubeconfig("kubelet")) || undefined),
-    );
-    return settings;
-  } finally {
-    asNewcomer.close();
-  }
-}
-
-/** The kubelet asks for its certificate with it. */
-function bootstrapKubeconfig(settings: MachineSettings, ca: string, token: JoinToken): string {
-  return renderKubeconfig({
-    user: "tls-bootstrap-token-user",
-    servers: [frontUrl(settings)],
-    ca,
-    token: textOfToken(token),
-  });
-}
-
-type Found = { readonly found: Discovery; readonly asNewcomer: ApiClient };
-
-async function joinControlPlane(
-  { files, certificateKey = "", say }: JoinRequest,
-  settings: MachineSettings,
-  { found, asNewcomer }: Found,
-): Promise<MachineSettings> {
-  const shared = await asNewcomer.get(resources.secrets, `kube-system/${sharedSecretName}`);
-  if (!shared.ok)
-    throw refused(
-      `the Secret ${sharedSecretName}; keelson token create --certificate-key makes it anew`,
-      shared.status,
-    );
-  openSharedSecret(files, shared.object, certificateKey);
-  await ensureCertificates(files, settings);
-  await ensureKubeconfigs(files, settings);
-  say("certs", "has the keys that control-plane machines share");
-  const apiServers = await knownServers(files, found);
-  const store = storeAccess(files, apiServers.map(hostOf));
-  const initialCluster = await admit(store, settings);
-  say("etcd", `joins the store: ${initialCluster}`);
-  const whole: MachineSettings = {
-    ...settings,
-    apiServers: [...new Set([...apiServers, `${settings.address}:${settings.apiPort}`])],
-    store: { initialCluster, state: "existing" },
-  };
-  saveSettings(files.settings, whole);
-  startService(files);
-  await awaitVote(store, settings);
-  say("control-plane", "is a member of the store, waiting for the API server");
-  await withAdmin(files, (client) => markControlPlane(client, settings.name));
-  return whole;
-}
-
-async function clusterSettings(client: ApiClient): Promise<ClusterSettings> {
-  const config = await client.get(resources.configmaps, `kube-system/${configMapName}`);
-  if (!config.ok) throw refused(`the settings of the cluster`, config.status);
-  const text = config.object.data?.["keelson"];
-  if (text !== undefined) return JSON.parse(text) as ClusterSettings;
-  throw new AppError("machine.other-cluster", "this cluster was not made by keelson init");
-}
-
-/** With a certificate for a moment: this machine's own way to the API does not lead anywhere yet. */
-async function knownServers(files: MachineFiles, { server, ca }: Discovery): Promise<readonly string[]> {
-  const subject = { commonName: "kubernetes-admin", organizations: ["system:masters"], usage: ["client"] } as const;
-  const client = apiWithCertificate(server, ca, await issueCertificate(readAuthority(files, "cluster"), subject));
-  try {
-    return await eventually("list of API servers", readyLimitMs, async () => {
-      const endpoints = await client.get(resources.endpoints, "default/kubernetes");
-      const found = endpoints.ok ? serversIn(endpoints.object) : [];
-      return found.length === 0 ? undefined : found;
-    });
+    if (certificateKey === undefined)
+      return {
+        wanted: { ...machine, cluster, apiServers: [endpoint] },
+        credentials: { ...credentialsOnDisk(files), api: () => asNewcomer },
+        writeCredentials: (settings) => Promise.resolve(writeBootstrapCredentials(files, settings, asNewcomer)),
+      };
+    const shared = await client.get(resources.secrets, `kube-system/${sharedSecretName}`);
+    if (!shared.ok) throw missingKeys(shared.status);
+    const keys = readSharedSecret(shared.object, certificateKey);
+    const credentials = await credentialsFromKeys(files, keys);
+    const servers = new Set([...(await apiServers(found, credentials)), `${machine.address}:${machine.apiPort}`]);
+    return {
+      wanted: { ...machine, cluster, apiServers: [...servers] },
+      credentials,
+      writeCredentials: (settings) => installKeys(files, settings, keys),
+    };
   } finally {
     client.close();
   }
 }
 
-export function storeAccess(files: MachineFiles, hosts: readonly string[]): StoreAccess {
-  const read = (name: string): string => readFileSync(files.pki(name), "utf8");
-  return {
-    hosts,
-    tls: {
-      ca: read("etcd/ca.crt"),
-      certificate: read("etcd/healthcheck-client.crt"),
-      key: read("etcd/healthcheck-client.key"),
-    },
-  };
+/** The kubelet requests its certificate with the token. */
+function writeBootstrapCredentials(
+  files: MachineFiles,
+  settings: MachineSettings,
+  { ca, token }: { readonly ca: string; readonly token: string },
+): void {
+  // One that is left from another cluster would be used instead.
+  rmSync(files.kubeconfig("kubelet"), { force: true });
+  writeWhole(files.pki("ca.crt"), ca);
+  const kubeconfig = { user: "tls-bootstrap-token-user", servers: [frontUrl(settings)], ca, token };
+  writeWhole(files.kubeconfig("bootstrap-kubelet"), renderKubeconfig(kubeconfig));
+}
+
+async function clusterSettings(client: ApiClient, token: JoinToken, found: Discovery): Promise<ClusterSettings> {
+  const config = await client.get(resources.configmaps, `kube-system/${configMapName}`);
+  if (!config.ok && config.status.code === 401) {
+    const cause = found.knowsTokenId ? "is mistyped after the dot" : "has expired, was deleted or is mistyped";
+    const advice = "on a control plane, keelson token create --print-join-command prints a new line";
+    throw new AppError("machine.bad-token", `the token ${token.id} ${cause}: ${advice}`);
+  }
+  if (!config.ok) throw refused("the settings of the cluster", config.status);
+  const text = config.object.data?.["keelson"];
+  if (text !== undefined) return JSON.parse(text) as ClusterSettings;
+  throw new AppError("machine.other-cluster", "this cluster was not made by keelson init");
+}
+
+function missingKeys(status: ApiFailure): AppError {
+  if (status.code !== 404) return refused(`the Secret ${sharedSecretName}`, status);
+  const advice = "on a control plane, keelson token create --certificate-key new prints a new line";
+  return new AppError("machine.bad-key", `the certificate key has expired: ${advice}`);
+}
+
+async function apiServers({ server }: Discovery, credentials: Credentials): Promise<readonly string[]> {
+  const client = apiAt([server], credentials.api());
+  try {
+    return await eventually("list of API servers", endpointsLimitMs, async () => {
+      const endpoints = await client.get(resources.endpoints, "default/kubernetes");
+      if (!endpoints.ok) throw refused("the list of API servers", endpoints.status);
+      const found = serversIn(endpoints.object);
+      return found.length === 0 ? undefined : found;
+    });
+  } finally {
+    client.close();
+  }
 }

@@ -5,6 +5,17 @@ import type { ExtraArgs } from "./machine-settings.ts";
 /** Processes that run on every machine; the flags of all others are the cluster's. */
 const ofMachine: ReadonlySet<string> = new Set(["kubelet", "kube-proxy", "pod-network"]);
 
+const ofCluster: ReadonlySet<string> = new Set([
+  "store",
+  "apiserver",
+  "scheduler",
+  "controller-manager",
+  "dns",
+  "ingress",
+]);
+/** Their flags are passed on too, but they are not listed: most of their settings are in files. */
+const alsoKnown: ReadonlySet<string> = new Set(["nats", "containerd", "runtime"]);
+
 export type SplitArgs = { readonly machine: ExtraArgs; readonly cluster: ExtraArgs };
 
 /** `items`: the flag's value, split at its commas; those within a value are put back. Throws AppError `cli.usage`. */
@@ -20,6 +31,11 @@ export function readExtraArgs(items: readonly string[]): SplitArgs {
     const [, process, flag, value] = /^([a-z-]+)\.([a-z0-9-]+)=([^]*)$/.exec(item) ?? [];
     if (process === undefined || flag === undefined || value === undefined)
       throw new AppError("cli.usage", `--extra-args has the form PROCESS.FLAG=VALUE, not "${item}"`);
+    if (![ofMachine, ofCluster, alsoKnown].some((names) => names.has(process)))
+      throw new AppError(
+        "cli.usage",
+        `there is no process ${process}: choose from ${[...ofCluster, ...ofMachine].join(", ")}`,
+      );
     const side = split[ofMachine.has(process) ? "machine" : "cluster"];
     side[process] = { ...side[process], [flag]: value };
   }

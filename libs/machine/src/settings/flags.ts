@@ -11,9 +11,9 @@ export const rootFlag = {
   },
 } as const satisfies FlagSpec;
 
-const machineFlags = {
+/** What a machine is, wherever it comes into a cluster: by `init`, `join` or `restore`. */
+export const newMachineFlags = {
   ...rootFlag,
-  config: { kind: "string", default: undefined, help: "configuration file of kubeadm (YAML); flags win over it" },
   "apiserver-advertise-address": {
     kind: "string",
     default: undefined,
@@ -45,18 +45,23 @@ const machineFlags = {
     oneOf: ["containerd", "hollow"],
     help: "hollow: containers are simulated",
   },
-  "certificate-key": {
-    kind: "string",
-    default: undefined,
-    help: "opens what control-plane machines hold in common",
-  },
-  token: { kind: "string", default: undefined, help: "token with which machines join, abcdef.0123456789abcdef" },
   "extra-args": {
     kind: "list",
     default: [],
     help: "flags for processes, PROCESS.FLAG=VALUE, such as kubelet.max-pods=250",
   },
   "ignore-preflight-errors": { kind: "list", default: [], help: "checks whose errors do not count; all: none does" },
+} as const satisfies FlagSpec;
+
+const machineFlags = {
+  ...newMachineFlags,
+  config: { kind: "string", default: undefined, help: "configuration file of kubeadm (YAML); flags win over it" },
+  "certificate-key": {
+    kind: "string",
+    default: undefined,
+    help: "opens what control-plane machines hold in common",
+  },
+  token: { kind: "string", default: undefined, help: "token with which machines join, abcdef.0123456789abcdef" },
   "skip-phases": { kind: "list", default: [], help: "phases that are left out" },
   "dry-run": { kind: "bool", default: false, help: "say what would be done, and change nothing" },
   json: { kind: "bool", default: false, help: "print one JSON object instead of text" },
@@ -68,7 +73,12 @@ export const initFlags = {
   "control-plane-endpoint": {
     kind: "string",
     default: undefined,
-    help: "name or address for all API servers, where there is one; none is needed",
+    help: "DNS name or address, with or without a port, that leads to any API server; for clients outside the cluster",
+  },
+  "floating-ip": {
+    kind: "string",
+    default: undefined,
+    help: "a free address on the control planes' network, which one healthy control plane holds at a time",
   },
   "apiserver-cert-extra-sans": {
     kind: "list",

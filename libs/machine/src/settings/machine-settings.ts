@@ -1,55 +1,15 @@
-// What a machine is in its cluster, as it stands in /etc/keelson/machine.json: written by `keelson init` and `keelson join`,
-// read by everything that runs there later.
+// Reads and writes /etc/keelson/machine.json.
 import { existsSync, readFileSync } from "node:fs";
-import { AppError, messageOf } from "@keelson/base";
+import { AppError, documentText, messageOf } from "@keelson/base";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import type { MachineSettings } from "@keelson/lifecycle";
 
-/** The same on every machine; the ConfigMap kube-system/kubeadm-config holds it for those that join. */
-export type ClusterSettings = {
-  readonly clusterName: string;
-  /** Tells members of different stores apart. */
-  readonly storeToken: string;
-  /** A name or address for all API servers, where people have one. */
-  readonly controlPlaneEndpoint?: string;
-  /** An IPv4 address that one healthy control-plane machine holds at a time. */
-  readonly floatingIp?: string;
-  readonly podSubnet: string;
-  readonly serviceSubnet: string;
-  readonly dnsDomain: string;
-  /** Further names and addresses in the API servers' certificates. */
-  readonly certSANs: readonly string[];
-  /** How long every state of the cluster can be read, ms; 0: for ever. */
-  readonly historyMs: number;
-  /** Of the control plane's processes. */
-  readonly extraArgs?: ExtraArgs;
-};
+export type { ClusterSettings, ExtraArgs, MachineRole, MachineSettings } from "@keelson/lifecycle";
 
-/** By process and flag, as `--extra-args` says them. */
-export type ExtraArgs = Readonly<Record<string, Readonly<Record<string, string>>>>;
-
-export type MachineRole = "control-plane" | "worker";
-
-export type MachineSettings = {
-  readonly format: 1;
-  /** Of the Node, and of the store's member. */
-  readonly name: string;
-  readonly role: MachineRole;
-  /** Where other machines reach it. */
-  readonly address: string;
-  readonly apiPort: number;
-  readonly runtime: "containerd" | "hollow";
-  /** Of a runtime that is the host's own; undefined: one that comes with the machine. */
-  readonly criSocket?: string;
-  readonly labels: readonly string[];
-  readonly taints: readonly string[];
-  /** Of this machine alone. */
-  readonly extraArgs?: ExtraArgs;
-  readonly cluster: ClusterSettings;
-  /** `host:port` of API servers as they were when it joined; later ones are learned. */
-  readonly apiServers: readonly string[];
-  /** With which members its store began; control-plane machines have one. */
-  readonly store?: { readonly initialCluster: string; readonly state: "new" | "existing" };
-};
+/** Undefined on a machine that is in no cluster. */
+export function findSettings(path: string): MachineSettings | undefined {
+  return existsSync(path) ? loadSettings(path) : undefined;
+}
 
 /** Throws AppError `machine.none` where there is no cluster, `machine.bad-settings` for a file that cannot be read. */
 export function loadSettings(path: string): MachineSettings {
@@ -59,7 +19,7 @@ export function loadSettings(path: string): MachineSettings {
       `this machine is in no cluster (${path} is missing): keelson init or keelson join`,
     );
   try {
-    const settings = JSON.parse(readFileSync(path, "utf8")) as MachineSettings;
+    const settings = JSON.parse(documentText(readFileSync(path)) ?? "") as MachineSettings;
     if (settings.format === 1) return settings;
   } catch (error) {
     throw new AppError("machine.bad-settings", `cannot read ${path}: ${messageOf(error)}`, { cause: error });

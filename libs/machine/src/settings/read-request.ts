@@ -1,12 +1,12 @@
 // From words on the command line and a configuration file to what a machine is to be.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { ipFamily } from "@keelson/api";
-import { AppError } from "@keelson/base";
+import { AppError, documentText } from "@keelson/base";
 import { type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { hostAddress } from "../host/host-address.ts";
 import { readExtraArgs } from "./extra-args.ts";
-import type { initFlags, joinFlags } from "./flags.ts";
+import type { newMachineFlags } from "./flags.ts";
 import { readKubeadmConfig } from "./kubeadm-config.ts";
 import type { MachineRole, MachineSettings } from "./machine-settings.ts";
 
@@ -25,7 +25,7 @@ export function readRequest<const Spec extends FlagSpec>(
   const first = checked(parseFlags(spec, { argv, env }));
   const path = (first.values as { readonly config?: string }).config;
   if (path === undefined) return first;
-  const { flags, ignored } = readKubeadmConfig(readFileSync(path, "utf8"));
+  const { flags, ignored } = readKubeadmConfig(readConfig(path));
   const { endpoint, ...rest } = flags;
   const file = Object.fromEntries(Object.entries(rest).filter(([name]) => Object.hasOwn(spec, name)));
   const { values, positional, warnings } = checked(parseFlags(spec, { argv, env, file }));
@@ -36,21 +36,27 @@ export function readRequest<const Spec extends FlagSpec>(
   };
 }
 
+function readConfig(path: string): string {
+  if (!existsSync(path)) throw new AppError("machine.bad-config", `there is no file ${path}`);
+  const text = documentText(readFileSync(path));
+  if (text === undefined)
+    throw new AppError("machine.bad-config", `${path} is neither UTF-8 nor UTF-16: save it as UTF-8`);
+  return text;
+}
+
 function checked<Spec extends FlagSpec>(parsed: ReturnType<typeof parseFlags<Spec>>): Request<Spec> {
   if (parsed.ok) return parsed;
   throw new AppError("cli.usage", parsed.problems.join("; "));
 }
 
-type CommonValues = Pick<
-  FlagValues<typeof initFlags> & FlagValues<typeof joinFlags>,
-  keyof typeof initFlags & keyof typeof joinFlags
->;
-
 /** Control planes are kept free of other people's pods, as everywhere. */
 const controlPlaneTaint = "node-role.kubernetes.io/control-plane=:NoSchedule";
 
 /** Everything but what the cluster decides. Throws AppError `cli.usage`. */
-export function machineOf(values: CommonValues, role: MachineRole): Omit<MachineSettings, "cluster" | "apiServers"> {
+export function machineOf(
+  values: FlagValues<typeof newMachineFlags>,
+  role: MachineRole,
+): Omit<MachineSettings, "cluster" | "apiServers"> {
   const address = values["apiserver-advertise-address"] ?? hostAddress();
   if (address === undefined)
     throw new AppError(
@@ -67,6 +73,7 @@ export function machineOf(values: CommonValues, role: MachineRole): Omit<Machine
     name: (values["node-name"] ?? hostname()).toLowerCase(),
     role,
     address,
+    addressIsNamed: values["apiserver-advertise-address"] !== undefined,
     apiPort: values["apiserver-bind-port"],
     runtime: values.runtime === "hollow" ? "hollow" : "containerd",
     ...(criSocket === undefined ? {} : { criSocket }),

@@ -1,6 +1,7 @@
 // `keelson init`, and each of its phases alone: `keelson init phase NAME`.
 import { AppError } from "@keelson/base";
 import {
+  initCluster,
   initFlags,
   initPhases,
   type InitRequest,
@@ -35,10 +36,15 @@ ${flagsHelp(initFlags)}`,
     const request = initRequest(values, files, say);
     const chosen = isPhase ? positional : initPhases.map(({ name }) => name);
     if (!isPhase && positional.length > 0) throw new AppError("cli.usage", `init takes no arguments: ${positional[0]}`);
+    const skipped = values["skip-phases"].filter((name) => !initPhases.some((phase) => phase.name === name));
+    for (const name of skipped) context.err(`--skip-phases: there is no phase ${name}, so it has no effect\n`);
     const phases = chosen.map((name) => phaseOf(name)).filter(({ name }) => !values["skip-phases"].includes(name));
     if (values["dry-run"]) return dryRun(phases, request, context);
-    for (const phase of phases) await phase.run(request);
-    if (isPhase) return 0;
+    if (isPhase) {
+      for (const phase of phases) await phase.run(request);
+      return 0;
+    }
+    await initCluster(request, phases);
     const join = joinLines(files, request.settings, request.token, request.certificateKey);
     const kubeconfig = files.kubeconfig("admin");
     context.out(values.json ? `${JSON.stringify({ kubeconfig, join }, null, 2)}\n` : welcome(kubeconfig, join));

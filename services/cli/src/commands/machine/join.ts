@@ -7,13 +7,17 @@ export const joinCommand: Command = {
   name: "join",
   summary: "make this machine a part of a cluster on several",
   help: `keelson join HOST:PORT: join a cluster, with the line that keelson init printed there. With --certificate-key this machine
-becomes a part of the control plane, without it a worker.
+becomes a control plane, without it a worker. It succeeds when the Node is Ready; after a failure the machine is as it
+was. After an interruption, type it again.
 
 ${flagsHelp(joinFlags)}`,
   flags: joinFlags,
   run: async (argv, context) => {
     const { values, positional, warnings } = readRequest(joinFlags, argv, context.env);
     for (const warning of warnings) context.err(`${warning}\n`);
+    const skipped = values["skip-phases"];
+    for (const name of skipped.filter((phase) => phase !== "preflight"))
+      context.err(`--skip-phases: join can only skip preflight, so ${name} has no effect\n`);
     const say = (phase: string, text: string): void => {
       if (!values.json) context.out(`[${phase}] ${text}\n`);
     };
@@ -22,9 +26,13 @@ ${flagsHelp(joinFlags)}`,
       context.out(`${JSON.stringify(request.machine, null, 2)}\n`);
       return 0;
     }
-    const { name, role } = await joinCluster(request);
+    const { name, role } = await joinCluster(
+      skipped.includes("preflight") ? { ...request, ignored: ["all"] } : request,
+    );
     context.out(
-      values.json ? `${JSON.stringify({ name, role })}\n` : `\n${name} is a part of the cluster now (${role}).\n`,
+      values.json
+        ? `${JSON.stringify({ name, role })}\n`
+        : `\n${name} has joined the cluster as a ${role === "worker" ? role : "control plane"}, and is Ready.\n`,
     );
     return 0;
   },

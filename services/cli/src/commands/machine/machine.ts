@@ -8,7 +8,7 @@ import { createProgress } from "../../progress.ts";
 
 const resetFlags = {
   ...rootFlag,
-  force: { kind: "bool", default: false, help: "also when the others cannot go on without this machine" },
+  force: { kind: "bool", default: false, help: "also when the cluster cannot be told, or would lose its quorum" },
 } as const satisfies FlagSpec;
 
 /** Since one more process became ready. */
@@ -38,7 +38,7 @@ export const machineRunCommand: Command = {
       );
     };
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
-    machine = await runMachine(files, () => ended(0));
+    machine = await runMachine(files, () => ended(0), context.problem);
     const { supervisor } = machine;
     const progress = createProgress(context, false);
     supervisor.onChange(() => progress.show(supervisor.states()));
@@ -58,8 +58,8 @@ export const machineRunCommand: Command = {
 export const leaveCommand: Command = {
   name: "leave",
   summary: "take a machine out of its cluster",
-  help: `keelson leave [NAME]: tell the cluster that this machine goes, or that another one is lost for good. keelson reset does that
-for its machine, too, and cleans up.\n\n${flagsHelp(rootFlag)}`,
+  help: `keelson leave [NAME]: removes a lost machine from the store and deletes its Node. One that never finished joining is named by
+its address. Without NAME this machine leaves and stops; keelson reset also cleans it up.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const { values, names } = readWords(rootFlag, argv, 1);

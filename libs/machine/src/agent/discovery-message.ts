@@ -1,0 +1,54 @@
+// The datagrams of peer discovery. Anyone can send one, so nothing in them is trusted: an address is only used over
+// TLS, and a generation only with its signature.
+import { isIPv4 } from "node:net";
+import { type GenerationRecord, isGenerationRecord } from "./generation-record.ts";
+
+const formatVersion = 1;
+const messageBytesMax = 1_400;
+
+export type Peer = {
+  readonly name: string;
+  readonly address: string;
+  /** `host:port`; only a control plane that may run has one. */
+  readonly apiServer?: string;
+};
+
+export type DiscoveryMessage = {
+  /** Hashes of the sender's CAs. One in common makes it a machine of the same cluster. */
+  readonly cluster: readonly string[];
+  /** The sender wants an answer. */
+  readonly asks?: boolean;
+  readonly machine: Peer;
+  /** Of a control plane that may run: its own. Of any other machine: the newest that it has heard of. */
+  readonly generation?: GenerationRecord | undefined;
+};
+
+export function encodeMessage(message: DiscoveryMessage): Buffer {
+  return Buffer.from(JSON.stringify({ v: formatVersion, ...message }));
+}
+
+/** Undefined for anything else. */
+export function decodeMessage(bytes: Uint8Array): DiscoveryMessage | undefined {
+  if (bytes.length > messageBytesMax) return undefined;
+  let fields: Partial<DiscoveryMessage & { readonly v: number }> | null;
+  try {
+    fields = JSON.parse(Buffer.from(bytes).toString("utf8")) as typeof fields;
+  } catch {
+    return undefined;
+  }
+  const { v, cluster, asks, machine, generation } = fields ?? {};
+  if (v !== formatVersion || !Array.isArray(cluster) || !isPeer(machine)) return undefined;
+  if (generation !== undefined && !isGenerationRecord(generation)) return undefined;
+  return { cluster, machine, ...(asks === true && { asks }), ...(generation && { generation }) };
+}
+
+/** The name ends up in a hosts file, and the addresses in configuration files. */
+function isPeer(value: unknown): value is Peer {
+  const { name, address, apiServer } = (value ?? {}) as Partial<Peer>;
+  if (typeof name !== "string" || !/^[a-z0-9.-]{1,253}$/.test(name)) return false;
+  if (typeof address !== "string" || !isIPv4(address)) return false;
+  if (apiServer === undefined) return true;
+  const port =
+    typeof apiServer === "string" && apiServer.startsWith(`${address}:`) ? apiServer.slice(address.length + 1) : "";
+  return /^[1-9]\d{0,4}$/.test(port) && Number(port) <= 65_535;
+}

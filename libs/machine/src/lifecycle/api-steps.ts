@@ -1,0 +1,119 @@
+// The steps of a plan that go through the Kubernetes API, and what plans need to know of a Node.
+import { type Node, type NodeCondition, resources } from "@keelson/api";
+import { AppError, messageOf } from "@keelson/base";
+import type { ApiClient } from "@keelson/control";
+import type { ApiStep, MachineSettings, NodeFacts } from "@keelson/lifecycle";
+import { eventually, refused } from "../api/api-access.ts";
+import { publishSettings } from "../api/join-objects.ts";
+import type { MachineFiles } from "../files.ts";
+import { awaitProcesses } from "../host/service.ts";
+import { notifyNodes } from "./survey.ts";
+
+const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
+/** A busy machine takes its time. */
+const readyLimitMs = 180_000;
+
+/** Calls `use` with a client that is closed afterwards. */
+export type WithApi = <T>(use: (client: ApiClient) => Promise<T>) => Promise<T>;
+
+export type ApiInputs = {
+  /** Any API server of the cluster, with the most rights that this machine has. */
+  readonly withCluster: WithApi;
+  /** Through this machine's own load balancer, with the credentials on its disk. */
+  readonly withOwn: WithApi;
+  readonly publishJoinObjects?: (settings: MachineSettings) => Promise<void>;
+};
+
+export async function performApiStep(files: MachineFiles, inputs: ApiInputs, step: ApiStep): Promise<void> {
+  const { withCluster, withOwn } = inputs;
+  switch (step.kind) {
+    case "await-api":
+      return awaitApi(withOwn);
+    case "label-control-plane":
+      return withOwn((client) => labelControlPlane(client, step.name));
+    case "await-node-ready":
+      // The Ready condition alone may be that of an earlier machine with this name.
+      await awaitProcesses(files);
+      return awaitNodeReady(withOwn, step.name);
+    case "delete-node":
+      return withCluster(async (client) => {
+        const deleted = await client.delete(resources.nodes, step.name);
+        if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${step.name}`, deleted.status);
+      });
+    case "publish-settings":
+      return withOwn((client) => publishSettings(client, step.settings.cluster));
+    case "publish-join-objects":
+      return inputs.publishJoinObjects?.(step.settings);
+    case "notify-nodes":
+      return notifyNodes(files, await withOwn(nodeAddresses));
+  }
+}
+
+/** Throws AppError `machine.not-ready`. */
+export async function awaitApi(withApi: WithApi): Promise<void> {
+  await eventually("answer of the API server", readyLimitMs, () =>
+    withApi(async (client) => ((await client.get(resources.namespaces, "kube-system")).ok ? true : undefined)),
+  );
+}
+
+/** A kubelet may not give its own Node this role. */
+export async function labelControlPlane(client: ApiClient, name: string): Promise<void> {
+  const patch = { metadata: { labels: { [controlPlaneLabel]: "" } } };
+  await eventually(`Node ${name}`, readyLimitMs, async () => {
+    const labelled = await client.patch<Node>(resources.nodes, name, patch, { type: "merge" });
+    if (labelled.ok) return true;
+    throw refused(`to label Node ${name}`, labelled.status);
+  });
+}
+
+async function awaitNodeReady(withApi: WithApi, name: string): Promise<void> {
+  await eventually(`Ready condition of Node ${name}`, readyLimitMs, async () => {
+    const found = await withApi((client) => client.get(resources.nodes, name));
+    if (!found.ok) throw refused(`Node ${name}`, found.status);
+    const ready = readyCondition(found.object);
+    if (ready?.status === "True") return true;
+    throw new AppError("machine.not-ready", ready?.message ?? "its kubelet has not reported yet");
+  });
+}
+
+/** `onForbidden`: control planes of earlier releases let no bootstrap token read Nodes. */
+export async function findNode(
+  client: ApiClient,
+  name: string,
+  onForbidden: () => void,
+): Promise<NodeFacts | undefined> {
+  const found = await client.get(resources.nodes, name);
+  if (found.ok)
+    return {
+      address: addressOf(found.object),
+      isReady: readyCondition(found.object)?.status === "True",
+      isControlPlane: found.object.metadata?.labels?.[controlPlaneLabel] !== undefined,
+    };
+  if (found.status.code === 403) onForbidden();
+  else if (found.status.code !== 404) throw refused(`Node ${name}`, found.status);
+  return undefined;
+}
+
+export async function nodeDeletionProblem(client: ApiClient, name: string): Promise<string | undefined> {
+  try {
+    const tried = await client.delete(resources.nodes, name, { dryRun: true });
+    return tried.ok || tried.status.code === 404 ? undefined : tried.status.message;
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return messageOf(error);
+  }
+}
+
+async function nodeAddresses(client: ApiClient): Promise<readonly string[]> {
+  const nodes = await client.list(resources.nodes, { withoutOwners: true });
+  if (!nodes.ok) throw refused("the list of Nodes", nodes.status);
+  return nodes.object.items.flatMap((node) => addressOf(node) ?? []);
+}
+
+function addressOf({ status }: Node): string | undefined {
+  return status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
+}
+
+function readyCondition({ status }: Node): NodeCondition | undefined {
+  return status?.conditions?.find(({ type }) => type === "Ready");
+}

@@ -1,0 +1,143 @@
+// The ports of `@keelson/lifecycle` on a real machine.
+import { randomBytes } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AppError, must } from "@keelson/base";
+import type { LifecyclePorts, MachineSettings, Step } from "@keelson/lifecycle";
+import type { MachineFiles } from "../files.ts";
+import { judge, preflight } from "../host/preflight.ts";
+import { whatIsMissing } from "../host/service.ts";
+import { frontUrl } from "../pki/kubeconfigs.ts";
+import { peerUrl } from "../processes/store.ts";
+import { findSettings, loadSettings } from "../settings/machine-settings.ts";
+import { tryClusterLock } from "../store/cluster-lock.ts";
+import { listMembers, performStoreStep } from "../store/membership.ts";
+import type { StoreAccess } from "../store/store-access.ts";
+import { type ApiInputs, findNode, nodeDeletionProblem, performApiStep, type WithApi } from "./api-steps.ts";
+import { apiAt, type Credentials, credentialsOnDisk } from "./credentials.ts";
+import { knownApiServers, machineFacts, otherControlPlanes } from "./machine-facts.ts";
+import { type MachineInputs, performMachineStep } from "./machine-steps.ts";
+import { type ClusterTrust, survey } from "./survey.ts";
+
+export type LifecycleInputs = MachineInputs &
+  Pick<ApiInputs, "publishJoinObjects"> & {
+    readonly say: (text: string) => void;
+    /** Of a machine that has no settings yet. */
+    readonly wanted?: MachineSettings;
+    readonly credentials?: Credentials;
+    /** Names of preflight checks whose errors do not count. */
+    readonly ignored?: readonly string[];
+    /** For a restore: this machine's address, and the clusters to look for. */
+    readonly surveyed?: { readonly address: string; readonly clusters: readonly ClusterTrust[] };
+  };
+
+/** Findings about files and ports that are this installation's own. */
+const occupied = /^(FileAvailable|DirAvailable|Port-)/;
+
+const progress: Partial<Record<Step["kind"], string>> = {
+  "stage-store": "preparing the store's data",
+  "add-member": "adding a member to the store",
+  "remove-member": "removing a member from the store",
+  "await-voter": "waiting for the store member to catch up",
+  "await-api": "waiting for the API server",
+  "await-node-ready": "waiting for the Node to be Ready",
+  restart: "restarting; containers keep running",
+  "roll-back": "rolling back",
+  wipe: "removing containers, certificates and data",
+};
+
+export function lifecyclePorts(files: MachineFiles, inputs: LifecycleInputs): LifecyclePorts {
+  const { say, credentials = credentialsOnDisk(files) } = inputs;
+  // Read once: a plan may remove the files before its last call.
+  const settings = inputs.wanted ?? findSettings(files.settings);
+  const servers = settings === undefined ? [] : knownApiServers(files, settings);
+  const hosts = new Set(settings === undefined ? [] : [...otherControlPlanes(files, settings), settings.address]);
+  const store = (): StoreAccess => ({ hosts: [...hosts], tls: credentials.store() });
+  const withCluster = withApi(() => servers.map((server) => `https://${server}`), credentials);
+  const withOwn = withApi(() => [frontUrl(loadSettings(files.settings))], credentialsOnDisk(files));
+  const perform = (step: Step): Promise<void> => {
+    switch (step.kind) {
+      case "add-member":
+      case "remove-member":
+      case "await-voter":
+        return performStoreStep(store(), step);
+      case "await-api":
+      case "label-control-plane":
+      case "await-node-ready":
+      case "delete-node":
+      case "publish-settings":
+      case "publish-join-objects":
+      case "notify-nodes":
+        return performApiStep(files, { ...inputs, withCluster, withOwn }, step);
+      default:
+        return performMachineStep(files, inputs, step);
+    }
+  };
+  return {
+    machine: () => machineFacts(files),
+    preflight: async (wanted, isInstalled) => {
+      const findings = (await preflight(files, wanted)).filter(({ name }) => !(isInstalled && occupied.test(name)));
+      for (const warning of judge(findings, inputs.ignored ?? [])) say(warning);
+    },
+    tryLock: (holder) => orElse({ kind: "no-quorum" }, () => tryClusterLock(store(), holder)),
+    members: async () => {
+      const members = await orElse([], () => listMembers(store()));
+      for (const { address } of members) hosts.add(address);
+      return members;
+    },
+    node: (name) =>
+      withCluster((client) =>
+        findNode(client, name, () => say(`the control plane's release cannot tell whether the name ${name} is taken`)),
+      ),
+    nodeDeletionProblem: (name) => withCluster((client) => nodeDeletionProblem(client, name)),
+    survey: (addresses) => {
+      const { address, clusters } = must(inputs.surveyed, "a restore says what to look for");
+      return survey(address, clusters, addresses);
+    },
+    perform: async (step) => {
+      const text = progress[step.kind];
+      if (text !== undefined) say(text);
+      await explaining(files, perform(step));
+    },
+    peerUrlOf: peerUrl,
+    newToken: newStoreToken,
+    wallMs: Date.now,
+    sleep: (ms) => sleep(ms),
+    say,
+  };
+}
+
+export function newStoreToken(): string {
+  return `keelson-${randomBytes(6).toString("hex")}`;
+}
+
+function withApi(servers: () => readonly string[], credentials: Credentials): WithApi {
+  return async (use) => {
+    const client = apiAt(servers(), credentials.api());
+    try {
+      return await use(client);
+    } finally {
+      client.close();
+    }
+  };
+}
+
+/** An interrupted join or reset may have left the settings without the certificates. */
+async function orElse<T>(otherwise: NoInfer<T>, call: () => Promise<T>): Promise<T> {
+  try {
+    return await call();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    return otherwise;
+  }
+}
+
+/** Adds to a timeout which processes are not ready, before a rollback stops them. */
+export async function explaining(files: MachineFiles, wait: Promise<void>): Promise<void> {
+  try {
+    await wait;
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== "machine.not-ready") throw error;
+    const missing = await whatIsMissing(files);
+    throw missing === "" ? error : new AppError("machine.not-ready", `${error.message}; ${missing}`, { cause: error });
+  }
+}

@@ -1,0 +1,37 @@
+// What the lifecycle commands and the agent know of this machine from its own files.
+import { existsSync, readFileSync } from "node:fs";
+import { isIPv4 } from "node:net";
+import { join } from "node:path";
+import type { MachineFacts, MachineSettings } from "@keelson/lifecycle";
+import { identityFile } from "@keelson/service-store/member";
+import { apiServersFile, rememberedServers } from "../agent/follow-api-servers.ts";
+import { generationIn, loadGenerationRecord } from "../agent/generation-record.ts";
+import { otherHostsOf } from "../api/server-addresses.ts";
+import type { MachineFiles } from "../files.ts";
+import { isServiceRunning } from "../host/service.ts";
+import { findSettings } from "../settings/machine-settings.ts";
+
+export async function machineFacts(files: MachineFiles): Promise<MachineFacts> {
+  const settings = findSettings(files.settings);
+  return {
+    settings,
+    isRunning: await isServiceRunning(files),
+    memberId: memberIdOf(files),
+    otherControlPlanes: settings === undefined ? [] : otherControlPlanes(files, settings),
+    newestGeneration: generationIn(loadGenerationRecord(files)),
+  };
+}
+
+/** `host:port` of every API server that this machine knows. */
+export function knownApiServers(files: MachineFiles, { apiServers }: MachineSettings): readonly string[] {
+  return [...new Set([...rememberedServers(apiServersFile(files)), ...apiServers])];
+}
+
+export function otherControlPlanes(files: MachineFiles, settings: MachineSettings): readonly string[] {
+  return otherHostsOf(knownApiServers(files, settings), settings.address).filter((host) => isIPv4(host));
+}
+
+function memberIdOf({ layout }: MachineFiles): string | undefined {
+  const path = join(layout.data("store"), identityFile);
+  return existsSync(path) ? /"memberId":\s*"([0-9a-f]{16})"/.exec(readFileSync(path, "utf8"))?.[1] : undefined;
+}

@@ -1,0 +1,68 @@
+// Peer discovery as a restore uses it: before, to find what is left of the cluster; afterwards, to tell the nodes.
+import { readFileSync } from "node:fs";
+import { isIPv4 } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Generation, Survey } from "@keelson/lifecycle";
+import { certificatesIn } from "@keelson/pki";
+import type { TlsMaterial } from "@keelson/ports";
+import { isAuthentic, signGeneration } from "../agent/generation-record.ts";
+import { PeerDiscovery } from "../agent/peer-discovery.ts";
+import type { MachineFiles } from "../files.ts";
+import { loadSettings } from "../settings/machine-settings.ts";
+import { hostsWithStore } from "../store/store-access.ts";
+
+/** Datagrams get lost. */
+const rounds = 3;
+const roundMs = 400;
+
+/** What it takes to recognise the machines of one cluster. */
+export type ClusterTrust = { readonly ca: string; readonly store: TlsMaterial };
+
+export async function survey(
+  address: string,
+  clusters: readonly ClusterTrust[],
+  known: readonly string[],
+): Promise<Survey> {
+  const ca = clusters.map((cluster) => cluster.ca).join("\n");
+  const hosts = new Set(known.filter((host) => host !== address));
+  const generations: Generation[] = [];
+  const discovery = new PeerDiscovery({
+    address,
+    isAgent: false,
+    ca: () => ca,
+    self: () => ({ machine: { name: "keelson-restore", address } }),
+    onMessage: ({ machine, generation }) => {
+      if (machine.apiServer !== undefined) hosts.add(machine.address);
+      if (generation !== undefined && isAuthentic(generation, certificatesIn(ca))) generations.push(generation);
+    },
+  });
+  await repeat(discovery, () => discovery.ask(known));
+  const running = await Promise.all(clusters.map(({ store }) => hostsWithStore({ hosts: [...hosts], tls: store })));
+  return { runningControlPlanes: [...new Set(running.flat())], generations };
+}
+
+/** Reaches nodes on other networks too, whose broadcasts this machine does not hear. */
+export async function notifyNodes(files: MachineFiles, nodes: readonly string[]): Promise<void> {
+  const { name, address, apiPort, cluster } = loadSettings(files.settings);
+  const machine = { name, address, apiServer: `${address}:${apiPort}` };
+  const discovery = new PeerDiscovery({
+    address,
+    isAgent: false,
+    ca: () => readFileSync(files.pki("ca.crt"), "utf8"),
+    self: () => ({ machine, generation: signGeneration(files, cluster) }),
+    onMessage: () => undefined,
+  });
+  await repeat(discovery, () => discovery.tell(nodes.filter((node) => isIPv4(node))));
+}
+
+async function repeat(discovery: PeerDiscovery, send: () => void): Promise<void> {
+  await discovery.open();
+  try {
+    for (let round = 0; round < rounds; round++) {
+      send();
+      await sleep(roundMs);
+    }
+  } finally {
+    discovery.close();
+  }
+}

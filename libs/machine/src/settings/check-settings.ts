@@ -1,0 +1,38 @@
+// Rejects cluster settings that could not work, before a command writes them anywhere.
+import { isIP, isIPv4 } from "node:net";
+import { isCidr } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import type { ClusterSettings } from "./machine-settings.ts";
+
+const dnsName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/i;
+
+/** Throws AppError `cli.usage` with every problem. */
+export function checkClusterSettings(cluster: ClusterSettings): void {
+  const { controlPlaneEndpoint: endpoint, floatingIp, certSANs, podSubnet, serviceSubnet, dnsDomain } = cluster;
+  const problems: string[] = [];
+  const check = (flag: string, value: string | undefined, isValid: (text: string) => boolean, what: string): void => {
+    if (value !== undefined && !isValid(value))
+      problems.push(`--${flag} must be ${what}, not ${JSON.stringify(value)}`);
+  };
+  check("control-plane-endpoint", endpoint, isEndpoint, "HOST or HOST:PORT");
+  check("floating-ip", floatingIp, isIPv4, "an IPv4 address");
+  for (const name of certSANs)
+    check("apiserver-cert-extra-sans", name, (text) => isHost(text.replace(/^\*\./, "")), "DNS names or addresses");
+  check("pod-network-cidr", podSubnet, isIpv4Range, "an IPv4 range such as 10.244.0.0/16");
+  check("service-cidr", serviceSubnet, isIpv4Range, "an IPv4 range such as 10.96.0.0/16");
+  check("service-dns-domain", dnsDomain, (text) => dnsName.test(text), "a DNS name");
+  if (problems.length > 0) throw new AppError("cli.usage", problems.join("; "));
+}
+
+function isEndpoint(text: string): boolean {
+  const [, host = "", port = "1"] = /^(\[.*\]|[^:]*)(?::(\d{1,5}))?$/.exec(text) ?? [];
+  return isHost(host.replace(/^\[|\]$/g, "")) && Number(port) >= 1 && Number(port) <= 65_535;
+}
+
+function isHost(text: string): boolean {
+  return isIP(text) !== 0 || (dnsName.test(text) && !/^[\d.]+$/.test(text));
+}
+
+function isIpv4Range(text: string): boolean {
+  return isCidr(text) && isIPv4(text.split("/")[0] ?? "");
+}

@@ -1,0 +1,84 @@
+// `keelson reconfigure`: which settings can change after `init`, and what its flags make of a machine's settings.
+import { AppError } from "@keelson/base";
+import type { FlagSpec, FlagValues } from "@keelson/process";
+import { checkClusterSettings } from "./check-settings.ts";
+import { readExtraArgs, type SplitArgs } from "./extra-args.ts";
+import { initFlags, rootFlag } from "./flags.ts";
+import type { ClusterSettings, ExtraArgs, MachineSettings } from "./machine-settings.ts";
+
+export const reconfigureFlags = {
+  ...rootFlag,
+  "extra-args": { kind: "list", default: [], help: "flags to set, as PROCESS.FLAG=VALUE; other ones stay" },
+  "remove-extra-args": { kind: "list", default: [], help: "flags to remove, as PROCESS.FLAG" },
+  "apiserver-cert-extra-sans": {
+    kind: "list",
+    default: [],
+    help: "replaces the extra names and addresses in the API server's certificate",
+  },
+  "control-plane-endpoint": {
+    kind: "string",
+    default: undefined,
+    help: "DNS name or address that leads to any API server; empty removes it",
+  },
+  "floating-ip": { kind: "string", default: undefined, help: "address that one control plane holds; empty removes it" },
+  history: { kind: "duration", default: 86_400_000, help: "how long old revisions are kept; 0 keeps all" },
+  "ignore-preflight-errors": initFlags["ignore-preflight-errors"],
+  "dry-run": { kind: "bool", default: false, help: "print the resulting settings, and change nothing" },
+} as const satisfies FlagSpec;
+
+type Values = FlagValues<typeof reconfigureFlags>;
+
+/** The flags that say what to change. */
+export const changeFlags = [
+  "extra-args",
+  "remove-extra-args",
+  "apiserver-cert-extra-sans",
+  "control-plane-endpoint",
+  "floating-ip",
+  "history",
+] as const satisfies readonly (keyof Values)[];
+
+/** Only the flags in `given` count. Throws AppError `cli.usage`. */
+export function reconfigured(settings: MachineSettings, values: Values, given: ReadonlySet<string>): MachineSettings {
+  const added = readExtraArgs(values["extra-args"]);
+  const removed = readExtraArgs(values["remove-extra-args"].map((name) => `${name}=`));
+  const changed = (side: keyof SplitArgs, present: ExtraArgs = {}): ExtraArgs =>
+    withChanges(present, added[side], removed[side]);
+  const { controlPlaneEndpoint: oldEndpoint, floatingIp: oldFloatingIp, ...rest } = settings.cluster;
+  const controlPlaneEndpoint = values["control-plane-endpoint"] ?? oldEndpoint ?? "";
+  const floatingIp = values["floating-ip"] ?? oldFloatingIp ?? "";
+  const cluster: ClusterSettings = {
+    ...rest,
+    ...(controlPlaneEndpoint !== "" && { controlPlaneEndpoint }),
+    ...(floatingIp !== "" && { floatingIp }),
+    ...(given.has("apiserver-cert-extra-sans") && { certSANs: values["apiserver-cert-extra-sans"] }),
+    ...(given.has("history") && { historyMs: values.history }),
+    extraArgs: changed("cluster", rest.extraArgs),
+  };
+  checkClusterSettings(cluster);
+  const ofControlPlane = [
+    ...["apiserver-cert-extra-sans", "history"].filter((flag) => given.has(flag)).map((flag) => `--${flag}`),
+    ...Object.keys({ ...added.cluster, ...removed.cluster }),
+  ];
+  if (settings.role === "worker" && ofControlPlane.length > 0)
+    throw new AppError(
+      "cli.usage",
+      `${ofControlPlane.join(", ")}: only control planes have this, and this is a worker`,
+    );
+  return { ...settings, extraArgs: changed("machine", settings.extraArgs), cluster };
+}
+
+function withChanges(present: ExtraArgs, added: ExtraArgs, removed: ExtraArgs): ExtraArgs {
+  const result = new Map(Object.entries(present).map(([process, flags]) => [process, new Map(Object.entries(flags))]));
+  for (const [process, flags] of Object.entries(removed))
+    for (const flag of Object.keys(flags))
+      if (result.get(process)?.delete(flag) !== true)
+        throw new AppError(
+          "cli.usage",
+          `${process}.${flag} is not set: keelson reconfigure without flags shows what is`,
+        );
+  for (const [process, flags] of Object.entries(added))
+    result.set(process, new Map([...(result.get(process) ?? []), ...Object.entries(flags)]));
+  const inUse = [...result].filter(([, flags]) => flags.size > 0);
+  return Object.fromEntries(inUse.map(([process, flags]) => [process, Object.fromEntries(flags)]));
+}
