@@ -1,0 +1,70 @@
+// Proves what a healthy S3 service does not show: paging, retries, a wrong clock, a broken download, and escaped XML.
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import fc from "fast-check";
+import { expect, onTestFinished, test } from "vitest";
+import { s3AttemptsMax } from "./limits.ts";
+import { s3Storage } from "./s3-storage.ts";
+import { element, textOf } from "./s3-xml.ts";
+import type { BackupStorage } from "./storage.ts";
+
+async function storageServedBy(listener: RequestListener): Promise<BackupStorage> {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return s3Storage({
+    bucket: "b",
+    path: "p",
+    access: { endpoint, region: "r", accessKeyId: "a", secretAccessKey: "s" },
+  });
+}
+
+const page = (key: string, rest = ""): string =>
+  `<ListBucketResult><Contents><Key>p/${key}</Key><Size>1</Size></Contents>${rest}</ListBucketResult>`;
+
+test("a listing follows continuation tokens", async () => {
+  const more = "<IsTruncated>true</IsTruncated><NextContinuationToken>a+&amp;=</NextContinuationToken>";
+  const storage = await storageServedBy(({ url = "" }, response) => {
+    response.end(url.endsWith("continuation-token=a%2B%26%3D") ? page("two") : page("one", more));
+  });
+  expect((await storage.list()).map(({ file }) => file)).toEqual(["one", "two"]);
+});
+
+test("a failing service is asked a bounded number of times", async () => {
+  let requests = 0;
+  const storage = await storageServedBy((_, response) => {
+    requests++;
+    response.writeHead(503).end();
+  });
+  await expect(storage.list()).rejects.toMatchObject({ code: "backup.s3-refused" });
+  expect(requests).toBe(s3AttemptsMax);
+});
+
+test("a machine with a wrong clock signs with the service's time", async () => {
+  const storage = await storageServedBy(({ headers }, response) => {
+    if (String(headers["x-amz-date"]).startsWith("20010101")) response.end(page("one"));
+    else response.writeHead(403, { date: "Mon, 01 Jan 2001 12:00:00 GMT" }).end();
+  });
+  expect(await storage.list()).toHaveLength(1);
+});
+
+test("a broken download is resumed", async () => {
+  const storage = await storageServedBy(({ headers: { range } }, response) => {
+    if (range === undefined)
+      response.writeHead(200, { "content-length": 6 }).write("abc", () => response.socket?.end());
+    else response.writeHead(206).end("abcdef".slice(Number(/\d+/.exec(range)?.[0])));
+  });
+  expect(await text(storage.read("x"))).toBe("abcdef");
+});
+
+test("any text survives XML", () => {
+  const unit = fc.constantFrom("<Key>", "</Key>", "&", "amp;", "&#38;", "é", "\n", '"');
+  fc.assert(
+    fc.property(fc.string({ unit }), (value) => textOf(`<A>${element("Key", value)}</A>`, "Key") === value),
+    { seed: 1 },
+  );
+  expect(textOf("<K>&#x22;&quot;&#34;</K>", "K")).toBe('"""');
+});
