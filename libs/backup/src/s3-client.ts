@@ -44,7 +44,7 @@ export class S3Client {
     this.#bucket = bucket;
   }
 
-  /** Throws AppError `backup.s3-unreachable`, `backup.s3-denied`, `backup.s3-refused` or `backup.not-found`. */
+  /** Throws AppError `backup.bucket-unreachable`, `backup.bucket-denied`, `backup.bucket-failed` or `backup.not-found`. */
   call(request: S3Request): Promise<S3Document> {
     return this.#retried(request, async () => {
       const response = await this.#send(request);
@@ -126,7 +126,7 @@ export class S3Client {
     const isTls = /CERT|SIGNATURE|ISSUER/.test(code);
     const remedy = isTls ? "name its CA with --s3-ca-file" : "check --s3-endpoint and the network";
     const text = `cannot reach ${this.#access.endpoint}: ${messageOf(error).trim() || code}; ${remedy}`;
-    return new AppError("backup.s3-unreachable", text, { cause: error, retryable: !isTls });
+    return new AppError("backup.bucket-unreachable", text, { cause: error, retryable: !isTls });
   }
 
   #refusal({ method, key }: S3Request, response: IncomingMessage, document: string): AppError {
@@ -148,11 +148,11 @@ export class S3Client {
     if (isSkewed) this.#clockOffsetMs = offsetMs;
     if (status === 401 || status === 403) {
       const remedy = "check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and the key's permissions on the bucket";
-      return new AppError("backup.s3-denied", `${text}; ${remedy}`, { retryable: isSkewed });
+      return new AppError("backup.bucket-denied", `${text}; ${remedy}`, { retryable: isSkewed });
     }
     const isTransient = status >= 500 || [200, 408, 429].includes(status) || code === "RequestTimeout";
     const remedy = isTransient ? "check the service and its free space" : "check --s3-endpoint and --s3-region";
-    return new AppError("backup.s3-refused", `${text}; ${remedy}`, { retryable: isTransient || isSkewed });
+    return new AppError("backup.bucket-failed", `${text}; ${remedy}`, { retryable: isTransient || isSkewed });
   }
 }
 
@@ -165,7 +165,7 @@ async function documentOf(response: IncomingMessage): Promise<string> {
   const bytes = await reader.read(s3DocumentBytesMax + 1);
   await reader.close();
   if (bytes.length <= s3DocumentBytesMax) return bytes.toString("utf8");
-  throw new AppError("backup.s3-refused", "the response is too large for S3; check --s3-endpoint");
+  throw new AppError("backup.bucket-failed", "the response is too large for S3; check --s3-endpoint");
 }
 
 /** RFC 3986, as Signature Version 4 requires. */

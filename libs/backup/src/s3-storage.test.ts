@@ -39,7 +39,7 @@ test("a failing service is asked a bounded number of times", async () => {
     requests++;
     response.writeHead(503).end();
   });
-  await expect(storage.list()).rejects.toMatchObject({ code: "backup.s3-refused" });
+  await expect(storage.list()).rejects.toMatchObject({ code: "backup.bucket-failed" });
   expect(requests).toBe(s3AttemptsMax);
 });
 

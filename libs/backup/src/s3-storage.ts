@@ -64,7 +64,7 @@ async function listObjects({ client, signal }: Session, prefix: string): Promise
     if (token === undefined) throw notS3("a continuation token");
     continuation = { "continuation-token": token };
   }
-  throw new AppError("backup.s3-refused", "there are too many objects to list; give backups a prefix of their own");
+  throw new AppError("backup.bucket-failed", "there are too many objects to list; give backups a prefix of their own");
 }
 
 async function uploadInParts({ client, signal }: Session, key: string, reader: ChunkReader): Promise<void> {
@@ -75,7 +75,7 @@ async function uploadInParts({ client, signal }: Session, key: string, reader: C
     while (!(await reader.isAtEnd())) {
       if (parts.length === s3PartsMax)
         throw new AppError(
-          "backup.s3-refused",
+          "backup.bucket-failed",
           `the backup has more than ${s3PartsMax} parts; write it to a directory`,
         );
       const partNumber = String(parts.length + 1);
@@ -89,7 +89,7 @@ async function uploadInParts({ client, signal }: Session, key: string, reader: C
   } catch (error) {
     await deleteIfThere(client, key, { uploadId }).catch((abortError: unknown) => {
       const text = `${messageOf(error)}; the unfinished upload of ${key} could not be aborted and takes space until it is`;
-      throw new AppError("backup.s3-refused", text, { cause: abortError });
+      throw new AppError("backup.bucket-failed", text, { cause: abortError });
     });
     throw error;
   }
@@ -104,5 +104,5 @@ async function deleteIfThere(client: S3Client, key: string, query: Readonly<Reco
 }
 
 function notS3(missing: string): AppError {
-  return new AppError("backup.s3-refused", `the response lacks ${missing}; check that --s3-endpoint is an S3 API`);
+  return new AppError("backup.bucket-failed", `the response lacks ${missing}; check that --s3-endpoint is an S3 API`);
 }

@@ -1,57 +1,98 @@
-// `keelson backup FILE`: everything that kubectl shows, as of one moment. The file appears under its name only when it is
-// whole and was read back.
-import { createWriteStream, renameSync, rmSync } from "node:fs";
-import { resolve } from "node:path";
+// `keelson backup LOCATION`: everything that kubectl shows, as of one moment; with a passphrase, also the cluster's keys. A
+// backup is reported as saved only after it was read back.
+import { createWriteStream, renameSync, rmSync, statSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { createGrpcClient } from "@keelson/adapters/grpc";
-import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
-import { flagsHelp, parseFlags } from "@keelson/process";
-import { etcdserverpb } from "@keelson/wire";
-import { tlsOf } from "../cluster-store.ts";
+import {
+  type BackupLocation,
+  backupSourceFlags,
+  fileError,
+  formatName,
+  nextName,
+  openStorage,
+  parseLocation,
+  readPassphrase,
+  saveBackup,
+} from "@keelson/backup";
+import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
+import { type BackupSource, withBackupSource } from "./backup-source.ts";
 import { dataDirFlag } from "./running.ts";
-import { checkBackup, onlyFile, usage } from "./snapshot.ts";
-import { memberForBackup } from "./tools.ts";
+import { checkBackup, usage } from "./snapshot.ts";
 
-const limitMs = 3_600_000;
+const flags = { ...dataDirFlag, ...backupSourceFlags } as const satisfies FlagSpec;
 
 export const backupCommand: Command = {
   name: "backup",
-  summary: "write the cluster's state to a file while it runs",
-  help: `keelson backup FILE: one moment of all objects; keelson restore brings it back. It holds every Secret: keep it safe.
+  summary: "write the cluster's state to a file, a directory or S3 while it runs",
+  help: `keelson backup FILE|DIRECTORY|s3://BUCKET/PREFIX: one moment of all objects; keelson restore brings it back.
+Without a passphrase it is an etcd snapshot, which holds every Secret: keep it safe. With a passphrase it is encrypted, and on a
+machine it also carries the cluster's keys. See also: keelson backup list, schedule, extract (write ./list for a file of that name).
 
-${flagsHelp(dataDirFlag)}`,
-  flags: dataDirFlag,
+${flagsHelp(flags)}`,
+  flags,
   run: async (argv, context) => {
-    const parsed = parseFlags(dataDirFlag, { argv });
+    const parsed = parseFlags(flags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
-    const file = onlyFile(parsed.positional);
-    const report = (await askControl(
-      layoutOf(resolve(parsed.values["data-dir"])).controlSocket,
-      "GET",
-      "/cluster",
-    )) as ClusterReport;
-    const channel = createGrpcClient().connect(
-      memberForBackup(report).replace(/^https?:\/\//, ""),
-      tlsOf(report.store),
-    );
-    const part = `${file}.part`;
-    try {
-      const stream = channel.stream(etcdserverpb.Maintenance.Snapshot, { timeoutMs: limitMs });
-      stream.send({});
-      stream.end();
-      await pipeline(blobsOf(stream.responses), createWriteStream(part, { mode: 0o600, flush: true }));
-      const { revision, totalKey, totalSize } = await checkBackup(part);
-      renameSync(part, file);
-      context.out(`saved ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
+    const [target, ...more] = parsed.positional;
+    if (target === undefined || more.length > 0) throw usage(["name one backup file, directory or s3://BUCKET/PREFIX"]);
+    const location = parseLocation(target, parsed.values, context.env);
+    const passphrase = readPassphrase(parsed.values["passphrase-file"], context.env);
+    const isFile = location.kind === "local" && !target.endsWith("/") && !isDirectory(location.path);
+    return withBackupSource(parsed.values["data-dir"], async (source) => {
+      const isPlainFile = isFile && passphrase === undefined;
+      const line = await (isPlainFile
+        ? saveSnapshot(source, location.path)
+        : save(source, location, { isFile, passphrase }));
+      context.out(`${line}\n`);
+      for (const note of backupNotes(location, passphrase, source.machine !== undefined)) context.err(`${note}\n`);
       return 0;
-    } finally {
-      rmSync(part, { force: true });
-      channel.close();
-    }
+    });
   },
 };
 
-async function* blobsOf(responses: AsyncIterable<etcdserverpb.SnapshotResponse>): AsyncGenerator<Uint8Array> {
-  for await (const { blob } of responses) yield blob;
+/** What a backup lacks, for stderr. */
+export function backupNotes(location: BackupLocation, passphrase: string | undefined, isMachine: boolean): string[] {
+  if (passphrase !== undefined) return isMachine ? [] : ["note: the backup of a local cluster does not carry its keys"];
+  const exposed = "warning: without --passphrase-file, whoever can read the bucket can read every Secret";
+  const keyless =
+    "note: the backup does not carry the cluster's keys, which a restore on new machines needs to keep workers and kubeconfigs; --passphrase-file includes them";
+  return [...(location.kind === "s3" ? [exposed] : []), ...(isMachine ? [keyless] : [])];
+}
+
+async function saveSnapshot(source: BackupSource, file: string): Promise<string> {
+  const part = `${file}.part`;
+  try {
+    await pipeline(source.snapshot(), createWriteStream(part, { mode: 0o600, flush: true }));
+    const { revision, totalKey, totalSize } = await checkBackup(part);
+    renameSync(part, file);
+    return `saved ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes`;
+  } catch (error) {
+    throw fileError(`write ${file}`, error);
+  } finally {
+    rmSync(part, { force: true });
+  }
+}
+
+async function save(
+  source: BackupSource,
+  location: BackupLocation,
+  { isFile, passphrase }: { readonly isFile: boolean; readonly passphrase: string | undefined },
+): Promise<string> {
+  const storage = openStorage(isFile ? { kind: "local", path: dirname(location.path) } : location, source.signal);
+  const archive = await source.archive(passphrase);
+  const file = isFile
+    ? basename(location.path)
+    : formatName(await nextName(storage, await source.origin("manual"), archive !== undefined));
+  const bytes = await saveBackup(storage, file, { snapshot: source.snapshot(), archive });
+  const encrypted = archive?.manifest === undefined ? ", encrypted" : ", encrypted, with the cluster's keys";
+  return `saved ${storage.locate(file)}: ${bytes} bytes${archive === undefined ? "" : encrypted}`;
+}
+
+function isDirectory(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  } catch (error) {
+    throw fileError(`write ${path}`, error);
+  }
 }

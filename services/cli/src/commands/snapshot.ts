@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { createNodeClock, createNodeDisk, createNodeSecrets } from "@keelson/adapters/node";
 import { createNodeTelemetry } from "@keelson/adapters/telemetry";
+import { isArchiveFile } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { firstIdentity, readBackupStatus, restoreBackup } from "@keelson/service-store/member";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
@@ -119,6 +120,7 @@ export type NewMember = Parameters<typeof firstIdentity>[0] & {
 /** Resolves with the revision at which the new member begins. */
 export async function restoreMember(file: string, member: NewMember): Promise<number> {
   const { dataDir, bumpRevision = bumpRevisionDefault, markCompacted = true, skipHashCheck = false } = member;
+  await requireSnapshot(file);
   const telemetry = await createNodeTelemetry({
     service: "keelson",
     instance: "restore",
@@ -133,8 +135,15 @@ export async function restoreMember(file: string, member: NewMember): Promise<nu
 }
 
 /** Reads all of it; throws AppError `backup.damaged` when it is not whole. */
-export function checkBackup(file: string): ReturnType<typeof readBackupStatus> {
+export async function checkBackup(file: string): ReturnType<typeof readBackupStatus> {
+  await requireSnapshot(file);
   return readBackupStatus(world, file);
+}
+
+async function requireSnapshot(file: string): Promise<void> {
+  if (!(await isArchiveFile(file))) return;
+  const remedy = "keelson backup extract BACKUP FILE --passphrase-file PATH writes the snapshot in it";
+  throw new AppError("backup.encrypted", `${file} is an encrypted backup, not an etcd snapshot; ${remedy}`);
 }
 
 export function onlyFile(positional: readonly string[]): string {

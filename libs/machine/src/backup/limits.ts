@@ -1,0 +1,16 @@
+// Timing of scheduled backups.
+
+export const backupEveryMsMin = 60_000;
+/** How often an agent reads the schedule, and renews its claim while its backup runs. */
+export const pollMs = 10_000;
+/** A claim that was not renewed for this long belongs to a machine that is gone. */
+export const claimLifeMs = 120_000;
+/** After a failure, unless the interval is shorter. */
+export const retryMs = 300_000;
+/** A backup that takes longer is stopped and counts as failed. */
+export const runLimitMs = 2 * 3_600_000;
+/** For a stopped backup to abort its upload, before it is killed. */
+export const cleanUpLimitMs = 10_000;
+/** A store that is starting or electing a leader is not worth a warning. */
+export const silentPollsMax = 3;
+export const messageCharsMax = 1000;

@@ -1,0 +1,83 @@
+// `keelson backup list` and `keelson backup extract`: the backups at a location, and the etcd snapshot in one. Neither needs
+// a running cluster.
+import { existsSync, renameSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import {
+  backupSourceFlags,
+  fetchBackup,
+  fileError,
+  listBackups,
+  openStorage,
+  parseLocation,
+  s3Flags,
+} from "@keelson/backup";
+import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
+import type { Command } from "../command.ts";
+import { checkBackup, usage } from "./snapshot.ts";
+
+const listFlags = {
+  ...s3Flags,
+  json: { kind: "bool", default: false, help: "print one JSON array" },
+} as const satisfies FlagSpec;
+
+export const backupListCommand: Command = {
+  name: "backup list",
+  summary: "list the backups in a directory or in S3",
+  help: `keelson backup list DIRECTORY|s3://BUCKET/PREFIX: the backups that keelson named, by cluster, the newest last.
+
+${flagsHelp(listFlags)}`,
+  flags: listFlags,
+  run: async (argv, context) => {
+    const parsed = parseFlags(listFlags, { argv });
+    if (!parsed.ok) throw usage(parsed.problems);
+    const [target, ...more] = parsed.positional;
+    if (target === undefined || more.length > 0) throw usage(["name one directory or s3://BUCKET/PREFIX"]);
+    const storage = openStorage(parseLocation(target, parsed.values, context.env));
+    const backups = (await listBackups(storage)).map((backup) => ({
+      location: storage.locate(backup.file),
+      ...backup,
+    }));
+    if (parsed.values.json) context.out(`${JSON.stringify(backups)}\n`);
+    else if (backups.length === 0) context.err(`no backups in ${storage.locate("")}\n`);
+    else {
+      const row = (bytes: string, isEncrypted: string, location: string): string =>
+        `${bytes.padStart(12)}  ${isEncrypted.padEnd(9)}  ${location}\n`;
+      context.out(row("BYTES", "ENCRYPTED", "BACKUP"));
+      for (const { bytes, isEncrypted, location } of backups)
+        context.out(row(String(bytes), isEncrypted ? "yes" : "no", location));
+    }
+    return 0;
+  },
+};
+
+export const backupExtractCommand: Command = {
+  name: "backup extract",
+  summary: "verify a backup and write the plain etcd snapshot in it to a file",
+  help: `keelson backup extract BACKUP FILE: BACKUP is a file or S3 object, or a directory or S3 prefix, whose newest backup is
+taken. FILE is for etcdutl and keelson store snapshot; it holds every Secret unencrypted.
+
+${flagsHelp(backupSourceFlags)}`,
+  flags: backupSourceFlags,
+  run: async (argv, context) => {
+    const parsed = parseFlags(backupSourceFlags, { argv });
+    if (!parsed.ok) throw usage(parsed.problems);
+    const [source, target, ...more] = parsed.positional;
+    if (source === undefined || target === undefined || more.length > 0)
+      throw usage(["name a backup and the file to write"]);
+    const file = resolve(target);
+    if (existsSync(file)) throw usage([`${file} exists; name a new file`]);
+    // Unlike death by a signal, an exit removes the unfinished plaintext.
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(1));
+    const backup = await fetchBackup(source, parsed.values, context.env, dirname(file));
+    try {
+      const { revision, totalKey, totalSize } = await checkBackup(backup.snapshotFile);
+      renameSync(backup.snapshotFile, file);
+      context.out(`extracted ${backup.name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
+      return 0;
+    } catch (error) {
+      throw fileError(`write ${file}`, error);
+    } finally {
+      backup.dispose();
+    }
+  },
+};

@@ -1,0 +1,142 @@
+// `keelson backup schedule`: sets, shows and ends the cluster's backup schedule, and takes one scheduled backup, which is what
+// the agents call when it is their turn.
+import { randomUUID } from "node:crypto";
+import { mkdirSync } from "node:fs";
+import {
+  applyRetention,
+  type BackupLocation,
+  backupSourceFlags,
+  fileError,
+  formatName,
+  nextName,
+  openStorage,
+  parseLocation,
+  probeStorage,
+  readPassphrase,
+  saveBackup,
+} from "@keelson/backup";
+import { AppError, formatDuration, messageOf } from "@keelson/base";
+import { backupEveryMsMin, type RunRecord, type BackupSchedule, withScheduleStore } from "@keelson/machine";
+import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
+import type { Command, CommandContext } from "../command.ts";
+import { controlPlaneOf, type Machine, withBackupSource } from "./backup-source.ts";
+import { backupNotes } from "./backup.ts";
+import { dataDirFlag } from "./running.ts";
+import { usage } from "./snapshot.ts";
+
+const flags = {
+  ...dataDirFlag,
+  ...backupSourceFlags,
+  to: { kind: "string", default: undefined, help: "a directory on each control plane, or s3://BUCKET/PREFIX" },
+  every: { kind: "duration", default: 6 * 3_600_000, help: "time between backups, at least 1m" },
+  keep: { kind: "int", default: 14, min: 1, help: "how many scheduled backups stay" },
+  off: { kind: "bool", default: false, help: "end the schedule; its backups stay" },
+  "run-now": { kind: "bool", default: false, help: "take one more scheduled backup on this machine, with retention" },
+} as const satisfies FlagSpec;
+
+export const backupScheduleCommand: Command = {
+  name: "backup schedule",
+  summary: "set, show or end the cluster's scheduled backups",
+  help: `keelson backup schedule --to LOCATION: sets the whole schedule for the cluster, from any control-plane machine. One machine
+per interval writes to S3; each machine writes to a directory. Without flags it shows the schedule and the last result.
+
+${flagsHelp(flags)}`,
+  flags,
+  run: async (argv, context) => {
+    const parsed = parseFlags(flags, { argv });
+    if (!parsed.ok) throw usage(parsed.problems);
+    const { values } = parsed;
+    if (parsed.positional.length > 0) throw usage(["name the location with --to"]);
+    const given = [...parsed.given].filter((name) => name !== "data-dir");
+    if ((values.off || values["run-now"]) && given.length > 1) throw usage(["--off and --run-now take no other flags"]);
+    const machine = controlPlaneOf(values["data-dir"]);
+    if (machine === undefined)
+      throw usage([
+        "a schedule needs a machine made by keelson init or join; for a local cluster, run keelson backup from cron",
+      ]);
+    if (values.off) {
+      await withScheduleStore(machine.files, machine.settings.address, (store) => store.write(undefined));
+      context.out("no backups are scheduled; those that exist stay\n");
+    } else if (values["run-now"]) context.out(`${await runNow(machine)}\n`);
+    else if (given.length === 0) context.out(await show(machine));
+    else await set(machine, values, context);
+    return 0;
+  },
+};
+
+async function set(
+  { files, settings }: Machine,
+  values: FlagValues<typeof flags>,
+  context: CommandContext,
+): Promise<void> {
+  if (values.to === undefined) throw usage(["name the location with --to; a schedule is always set as a whole"]);
+  if (values.every < backupEveryMsMin) throw usage(["--every must be at least 1m, such as 6h"]);
+  const location = parseLocation(values.to, values, context.env);
+  const passphrase = readPassphrase(values["passphrase-file"], context.env);
+  const schedule: BackupSchedule = {
+    id: randomUUID(),
+    everyMs: values.every,
+    keep: values.keep,
+    location,
+    ...(passphrase === undefined ? {} : { passphrase }),
+  };
+  ensureDirectory(location);
+  await probeStorage(openStorage(location));
+  await withScheduleStore(files, settings.address, (store) => store.write(schedule));
+  context.out(`${describe(schedule)}\nthe first backup starts now; keelson backup schedule shows the result\n`);
+  for (const note of backupNotes(location, passphrase, true)) context.err(`${note}\n`);
+  if (location.kind === "s3" && location.access.sessionToken !== undefined)
+    context.err("warning: backups fail once AWS_SESSION_TOKEN expires; a schedule needs a long-lived access key\n");
+}
+
+function show({ files, settings }: Machine): Promise<string> {
+  return withScheduleStore(files, settings.address, async (store) => {
+    const schedule = await store.read();
+    if (schedule === undefined) return "no backups are scheduled; keelson backup schedule --to LOCATION starts them\n";
+    const runs = (await store.listRuns(schedule)).flatMap(describeRun);
+    return `${[describe(schedule), ...(runs.length > 0 ? runs : ["no backup has run yet"])].join("\n")}\n`;
+  });
+}
+
+async function runNow({ files, settings }: Machine): Promise<string> {
+  // The read is linearizable, so the snapshot from the same member has everything that was committed before it.
+  const schedule = await withScheduleStore(files, settings.address, (store) => store.read());
+  if (schedule === undefined)
+    throw usage(["no backups are scheduled; keelson backup schedule --to LOCATION starts them"]);
+  const { location, keep, passphrase } = schedule;
+  ensureDirectory(location);
+  return withBackupSource(files.layout.dataDir, async (source) => {
+    const storage = openStorage(location, source.signal);
+    const archive = await source.archive(passphrase);
+    const name = await nextName(storage, await source.origin("scheduled"), archive !== undefined);
+    const bytes = await saveBackup(storage, formatName(name), { snapshot: source.snapshot(), archive });
+    const saved = `saved ${storage.locate(formatName(name))}: ${bytes} bytes`;
+    try {
+      await applyRetention(storage, name, { keep, isPerMachine: location.kind === "local" });
+    } catch (error) {
+      throw new AppError("backup.retention-failed", `${saved}, but ${messageOf(error)}`, { cause: error });
+    }
+    return saved;
+  });
+}
+
+function ensureDirectory({ kind, path }: BackupLocation): void {
+  try {
+    if (kind === "local") mkdirSync(path, { recursive: true, mode: 0o700 });
+  } catch (error) {
+    throw fileError(`create the directory ${path}`, error);
+  }
+}
+
+function describe({ everyMs, keep, location, passphrase }: BackupSchedule): string {
+  const where = location.kind === "s3" ? `at ${location.access.endpoint}` : "on each control plane";
+  const form = passphrase === undefined ? "not encrypted, without keys" : "encrypted, with the cluster's keys";
+  return `every ${formatDuration(everyMs)} to ${openStorage(location).locate("")} ${where}, keeping ${keep}; ${form}`;
+}
+
+function describeRun({ claimedBy, last }: RunRecord): readonly string[] {
+  const running = claimedBy === undefined ? [] : [`${claimedBy} is taking a backup`];
+  if (last === undefined) return running;
+  const time = new Date(last.endedAtMs).toISOString();
+  return [`${time} on ${last.machine}: ${last.ok ? "" : "FAILED: "}${last.message}`, ...running];
+}
