@@ -51,7 +51,7 @@ export async function startSeaweedFs({ host, directory }: SeaweedFsOptions): Pro
     `-ip.bind=${host}`,
     `-dir=${directory}`,
     "-master.telemetry=false",
-    "-master.electionTimeout=1s",
+    "-master.peers=none",
     "-master.volumeSizeLimitMB=256",
     "-volume.max=32",
     "-volume.minFreeSpace=0",
@@ -84,7 +84,10 @@ export async function startSeaweedFs({ host, directory }: SeaweedFsOptions): Pro
   while (performance.now() < deadline && child.exitCode === null) {
     try {
       await succeeds("PUT", bucket);
-      if ((await succeeds("PUT", `${bucket}/ready`, "ready")) && (await succeeds("DELETE", `${bucket}/ready`)))
+      if (
+        (await succeeds("PUT", `${bucket}/ready`, "x".repeat(1 << 20))) &&
+        (await succeeds("DELETE", `${bucket}/ready`))
+      )
         return { endpoint, bucket, env: { AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey }, stop };
     } catch (error) {
       problem = String(error);

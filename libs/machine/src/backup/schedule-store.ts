@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock } from "@keelson/adapters/node";
 import { type BackupLocation, fileError } from "@keelson/backup";
-import { AppError, prefixEnd } from "@keelson/base";
-import { createEtcdClient, type EtcdClient, type StoreEntry } from "@keelson/feeds";
+import { AppError } from "@keelson/base";
+import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from "@keelson/feeds";
 import type { Logger } from "@keelson/ports";
 import { open, seal } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
@@ -90,8 +90,8 @@ export class ScheduleStore {
   }
 
   async listRuns({ id }: BackupSchedule): Promise<readonly RunRecord[]> {
-    const from = Buffer.from(runsPrefix);
-    const { entries } = await this.#client.range(from, prefixEnd(from));
+    const { from, end } = prefixRange(runsPrefix);
+    const { entries } = await this.#client.range(from, end);
     return entries.map(recordOf).filter(({ scheduleId }) => scheduleId === id);
   }
 

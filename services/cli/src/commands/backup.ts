@@ -1,6 +1,6 @@
 // `keelson backup LOCATION`: everything that kubectl shows, as of one moment; with a passphrase, also the cluster's keys. A
 // backup is reported as saved only after it was read back.
-import { createWriteStream, renameSync, rmSync, statSync } from "node:fs";
+import { createWriteStream, existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import {
@@ -70,7 +70,7 @@ async function saveSnapshot(source: BackupSource, file: string): Promise<string>
   } catch (error) {
     throw fileError(`write ${file}`, error);
   } finally {
-    rmSync(part, { force: true });
+    if (existsSync(part)) rmSync(part);
   }
 }
 
