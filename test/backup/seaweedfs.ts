@@ -1,7 +1,7 @@
 // A real S3 service for tests: SeaweedFS with authentication, one bucket, no telemetry, and every port on one given address.
 import { spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AwsClient } from "aws4fetch";
@@ -10,6 +10,7 @@ import { freePorts } from "../free-ports.ts";
 
 const startLimitMs = 120_000;
 const bucket = "backups";
+const parts = ["s3", "master", "volume", "filer"];
 
 export type SeaweedFs = {
   readonly endpoint: string;
@@ -31,7 +32,7 @@ export function hasSeaweedFs(): boolean {
   return spawnSync("sh", ["-c", "command -v weed"]).status === 0;
 }
 
-/** Resolves when the bucket takes writes. */
+/** Resolves when the bucket exists. A write in the first 20 seconds waits until SeaweedFS has made its volumes. */
 export async function startSeaweedFs({ host, directory }: SeaweedFsOptions): Promise<SeaweedFs> {
   mkdirSync(directory, { recursive: true });
   const [accessKey, secretKey] = [randomBytes(10).toString("hex"), randomBytes(20).toString("hex")];
@@ -42,7 +43,7 @@ export async function startSeaweedFs({ host, directory }: SeaweedFsOptions): Pro
   };
   writeFileSync(join(directory, "s3.json"), JSON.stringify({ identities: [identity] }));
   const ports = await freePorts(8);
-  const portFlags = ["s3", "master", "volume", "filer"].flatMap((part, i) => [
+  const portFlags = parts.flatMap((part, i) => [
     `-${part}.port=${ports[2 * i]}`,
     `-${part}.port.grpc=${ports[2 * i + 1]}`,
   ]);
@@ -71,7 +72,12 @@ export async function startSeaweedFs({ host, directory }: SeaweedFsOptions): Pro
   closeSync(log);
   let problem = "";
   child.on("error", (error) => (problem = error.message));
-  const stop = (): Promise<void> => endProcess(child, "SIGKILL", 5_000);
+  const stop = async (): Promise<void> => {
+    await endProcess(child, "SIGKILL", 5_000);
+    // No flag moves these sockets into the directory.
+    for (const [i, part] of parts.entries())
+      rmSync(`/tmp/seaweedfs-${part}-grpc-${ports[2 * i + 1]}.sock`, { force: true });
+  };
 
   const endpoint = `http://${host}:${ports[0]}`;
   const client = new AwsClient({ accessKeyId: accessKey, secretAccessKey: secretKey, service: "s3", retries: 0 });
@@ -84,10 +90,7 @@ export async function startSeaweedFs({ host, directory }: SeaweedFsOptions): Pro
   while (performance.now() < deadline && child.exitCode === null) {
     try {
       await succeeds("PUT", bucket);
-      if (
-        (await succeeds("PUT", `${bucket}/ready`, "x".repeat(1 << 20))) &&
-        (await succeeds("DELETE", `${bucket}/ready`))
-      )
+      if ((await succeeds("PUT", `${bucket}/ready`, "ready")) && (await succeeds("DELETE", `${bucket}/ready`)))
         return { endpoint, bucket, env: { AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey }, stop };
     } catch (error) {
       problem = String(error);
