@@ -85,6 +85,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     sameFloor: ["@keelson/adapters/whole-file"],
     libraries: [/^node:/, "yaml", "@peculiar/x509", "reflect-metadata"],
   },
+  "libs/backup": { floor: 4, libraries: [/^node:/, "aws4fetch"] },
   "libs/components": { floor: 4, sameFloor: ["@keelson/supervisor", "@keelson/pki"], libraries: [/^node:/] },
   // For programs of others: the store's client with the adapters it needs.
   "libs/client": { floor: 6, libraries: [/^node:/] },

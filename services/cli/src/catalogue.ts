@@ -1,6 +1,8 @@
 // All sub-commands of `keelson`, in the order in which `keelson --help` lists them.
 import type { Command } from "./command.ts";
 import { atCommand } from "./commands/at.ts";
+import { backupExtractCommand, backupListCommand } from "./commands/backup-read.ts";
+import { backupScheduleCommand } from "./commands/backup-schedule.ts";
 import { backupCommand } from "./commands/backup.ts";
 import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./commands/certs.ts";
 import { chaosCommand } from "./commands/chaos.ts";
@@ -30,6 +32,10 @@ export const commands: readonly Command[] = [
   atCommand,
   kubectlCommand,
   etcdctlCommand,
+  // The first match wins, so these come before `backup`.
+  backupListCommand,
+  backupScheduleCommand,
+  backupExtractCommand,
   backupCommand,
   restoreCommand,
   certsCheckCommand,
