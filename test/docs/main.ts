@@ -1,10 +1,13 @@
-// `npm run docs`: writes the pages of the manual, and parts of them, that are made from the sources.
+// `npm run docs`: writes the pages of the manual, and parts of them, that are generated from the sources.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { configurationPage } from "./configuration.ts";
 import { repository } from "./documents.ts";
 import { withKinds } from "./kinds.ts";
+import { withPorts } from "./ports.ts";
 
 writeFileSync(join(repository, "docs/configuration.md"), configurationPage());
 const compatibility = join(repository, "docs/compatibility.md");
 writeFileSync(compatibility, withKinds(readFileSync(compatibility, "utf8")));
+const machines = join(repository, "docs/machines.md");
+writeFileSync(machines, withPorts(readFileSync(machines, "utf8")));

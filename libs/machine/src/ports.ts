@@ -1,23 +1,31 @@
-// The ports of a machine, those of Kubernetes and etcd where they have one. Health and metrics are asked from the machine
-// itself only.
+// The ports of a machine, those of Kubernetes and etcd where they have one. `listeners` is the one source for the preflight
+// checks, the firewall commands and the port table of docs/machines.md.
+import type { MachineSettings } from "./settings/machine-settings.ts";
 
 export const machinePorts = {
   /** Unless `--apiserver-bind-port` says otherwise. */
   apiserver: 6443,
   apiserverHealth: 6444,
-  /** The way from this machine to whichever API server answers. */
+  /** TCP: the local load balancer for the API servers. UDP: peer discovery. */
   front: 7443,
   storeClient: 2379,
   storePeer: 2380,
   storeMetrics: 2381,
-  natsClient: 4222,
+  /** Not 4222 and 8222: a distribution's own nats-server service holds those. */
+  natsClient: 10_242,
+  natsMonitor: 10_243,
+  /** Every release dials this number on the other machines. */
   natsRoute: 6222,
-  natsMonitor: 8222,
+  /** Fixed in services/pod-network. */
+  overlay: 8472,
   controllerManagerHealth: 10_257,
   schedulerHealth: 10_259,
   kubelet: 10_250,
   kubeletHealth: 10_247,
   proxyHealth: 10_246,
+  /** This and the next are the defaults of services/kube-proxy. */
+  proxyHealthz: 10_256,
+  proxyMetrics: 10_249,
   podNetworkHealth: 10_245,
   runtimeHealth: 10_244,
   dns: 10_053,
@@ -27,23 +35,179 @@ export const machinePorts = {
   ingressHealth: 10_081,
 } as const;
 
-/** What other machines have to reach, for the checks before a machine joins. */
-export const openPorts = {
-  "control-plane": ["apiserver", "storeClient", "storePeer", "natsRoute", "kubelet"],
-  worker: ["kubelet"],
-} as const satisfies Record<string, readonly (keyof typeof machinePorts)[]>;
+export type Protocol = "TCP" | "UDP";
 
-/** Of loopback, other machines of a test have theirs. */
+export type Listener = {
+  readonly port: number;
+  /** Of a range. */
+  readonly lastPort?: number;
+  readonly protocols: readonly Protocol[];
+  readonly purpose: string;
+  readonly on: "control planes" | "every machine";
+  /** `advertised`: the machine's address. `rules`: no socket; the rules of kube-proxy forward it. */
+  readonly binds: readonly ("advertised" | "any" | "loopback" | "rules")[];
+  /** Who must reach it; absent where only the machine itself does. */
+  readonly from?: string;
+  /** It only listens with this runtime, or where nats-server is installed. */
+  readonly needs?: MachineSettings["runtime"] | "nats-server";
+  /** Process and flag by which `--extra-args` moves it. */
+  readonly flag?: readonly [process: string, flag: string];
+};
+
+const tcp = ["TCP"] as const;
+const udp = ["UDP"] as const;
+const both = ["TCP", "UDP"] as const;
+const controlPlanes = { on: "control planes", protocols: tcp, binds: ["advertised"] } as const;
+const everyMachine = { on: "every machine", protocols: tcp, binds: ["any"] } as const;
+const proxied = { ...everyMachine, needs: "containerd" } as const;
+const localOnControlPlanes = { ...controlPlanes, binds: ["loopback"] } as const;
+const local = { ...everyMachine, binds: ["loopback"] } as const;
+const ports = machinePorts;
+
+/** Everything that listens on a machine, with the default numbers. */
+export const listeners: readonly Listener[] = [
+  {
+    ...controlPlanes,
+    port: ports.apiserver,
+    purpose: "API server",
+    binds: ["any"],
+    from: "every machine, pods, API clients",
+  },
+  {
+    ...controlPlanes,
+    port: ports.storeClient,
+    purpose: "store clients",
+    binds: ["advertised", "loopback"],
+    from: "control planes",
+  },
+  { ...controlPlanes, port: ports.storePeer, purpose: "store peers", from: "control planes" },
+  {
+    ...controlPlanes,
+    port: ports.natsRoute,
+    purpose: "event log routes",
+    from: "control planes",
+    needs: "nats-server",
+  },
+  { ...controlPlanes, port: ports.dns, purpose: "cluster DNS", protocols: both, from: "every machine, pods" },
+  {
+    ...controlPlanes,
+    port: 80,
+    purpose: `Ingress HTTP, forwarded to ${ports.ingressHttp}`,
+    binds: ["rules"],
+    from: "Ingress clients",
+  },
+  {
+    ...controlPlanes,
+    port: 443,
+    purpose: `Ingress HTTPS, forwarded to ${ports.ingressHttps}`,
+    binds: ["rules"],
+    from: "Ingress clients",
+  },
+  { ...controlPlanes, port: ports.ingressHttp, purpose: "Ingress HTTP", from: "every machine, pods, Ingress clients" },
+  {
+    ...controlPlanes,
+    port: ports.ingressHttps,
+    purpose: "Ingress HTTPS",
+    from: "every machine, pods, Ingress clients",
+  },
+  {
+    ...everyMachine,
+    port: ports.front,
+    purpose: "peer discovery and fencing after a restore",
+    protocols: udp,
+    from: "every machine, also by broadcast",
+  },
+  {
+    ...proxied,
+    port: ports.overlay,
+    purpose: "pod overlay (VXLAN)",
+    protocols: udp,
+    from: "machines in other subnets",
+  },
+  {
+    ...everyMachine,
+    port: ports.kubelet,
+    purpose: "kubelet",
+    binds: ["advertised"],
+    from: "control planes, metrics collectors",
+    flag: ["kubelet", "port"],
+  },
+  {
+    ...proxied,
+    port: ports.proxyHealthz,
+    purpose: "kube-proxy health",
+    from: "external load balancers",
+    flag: ["kube-proxy", "healthz-bind-address"],
+  },
+  {
+    ...proxied,
+    port: 30_000,
+    lastPort: 32_767,
+    purpose: "node ports",
+    protocols: both,
+    binds: ["rules"],
+    from: "clients of NodePort Services",
+    flag: ["apiserver", "service-node-port-range"],
+  },
+  { ...local, port: ports.front, purpose: "load balancer for the API servers" },
+  { ...local, port: ports.runtimeHealth, purpose: "simulated runtime health", needs: "hollow" },
+  { ...local, port: ports.podNetworkHealth, purpose: "pod network health", needs: "containerd" },
+  { ...local, port: ports.proxyHealth, purpose: "kube-proxy readiness", needs: "containerd" },
+  { ...local, port: ports.kubeletHealth, purpose: "kubelet health" },
+  {
+    ...local,
+    port: ports.proxyMetrics,
+    purpose: "kube-proxy metrics",
+    needs: "containerd",
+    flag: ["kube-proxy", "metrics-bind-address"],
+  },
+  { ...localOnControlPlanes, port: ports.storeMetrics, purpose: "store metrics" },
+  { ...localOnControlPlanes, port: ports.apiserverHealth, purpose: "API server health" },
+  { ...localOnControlPlanes, port: ports.dnsHealth, purpose: "cluster DNS health" },
+  { ...localOnControlPlanes, port: ports.ingressHealth, purpose: "Ingress health" },
+  { ...localOnControlPlanes, port: ports.natsClient, purpose: "event log clients", needs: "nats-server" },
+  { ...localOnControlPlanes, port: ports.natsMonitor, purpose: "event log monitoring", needs: "nats-server" },
+  { ...localOnControlPlanes, port: ports.schedulerHealth, purpose: "scheduler health" },
+  { ...localOnControlPlanes, port: ports.controllerManagerHealth, purpose: "controller manager health" },
+];
+
+/** The listeners of one machine, with the numbers that its settings give them. */
+export function listenersOf(settings: MachineSettings, hasNatsServer: boolean): readonly Listener[] {
+  const present = [undefined, settings.runtime, hasNatsServer ? "nats-server" : undefined];
+  return listeners
+    .filter(({ on, needs }) => (on === "every machine" || settings.role === "control-plane") && present.includes(needs))
+    .flatMap((listener) => configured(listener, settings) ?? []);
+}
+
+/** Undefined where a flag switches it off or leaves the number to the kernel. */
+function configured(listener: Listener, { apiPort, extraArgs, cluster }: MachineSettings): Listener | undefined {
+  if (listener.port === ports.apiserver) return { ...listener, port: apiPort };
+  if (listener.flag === undefined) return listener;
+  const [process, flag] = listener.flag;
+  const value = extraArgs?.[process]?.[flag] ?? cluster.extraArgs?.[process]?.[flag];
+  if (value === undefined) return listener;
+  const [, first = "0", last] = /(\d+)(?:-(\d+))?$/.exec(value) ?? [];
+  if (Number(first) === 0) return undefined;
+  return { ...listener, port: Number(first), ...(last === undefined ? {} : { lastPort: Number(last) }) };
+}
+
+/** The addresses that a listener's sockets are bound to on a machine with this address. */
+export function hostsOf({ binds }: Listener, address: string): readonly string[] {
+  const hosts = { advertised: [address], any: [openAddress(address)], loopback: [ownAddress(address)], rules: [] };
+  return [...new Set(binds.flatMap((bind) => hosts[bind]))];
+}
+
+/** Machines that share one host in a test each have a loopback address. */
 export function isLoopback(address: string): boolean {
   return address.startsWith("127.");
 }
 
-/** Where a machine serves what only it uses. */
+/** The bind address of what only the machine itself uses. */
 export function ownAddress(address: string): string {
   return isLoopback(address) ? address : "127.0.0.1";
 }
 
-/** Where it serves everybody. */
+/** The bind address of what serves on every interface. */
 export function openAddress(address: string): string {
   return isLoopback(address) ? address : "0.0.0.0";
 }
