@@ -1,0 +1,52 @@
+// The rules for holding the floating IP. Pure: every time is an argument, read from this machine's monotonic clock.
+//
+// The holder owns a store key that is attached to a lease. It counts its tenure from the moment before it sent a renewal, and for
+// less than the lease's TTL, so it has given the address up before the store lets another machine take the key. The address's
+// lifetime in the kernel never exceeds the tenure, so this also holds when the agent is killed or stalls.
+import type { Health } from "../agent/ask-api-server.ts";
+
+export const leaseTtlSeconds = 4;
+/** The rest of the TTL is left to the kernel, whose address timer is coarse. */
+export const tenureMs = 3_400;
+/** One slow answer is no reason to cut every client's connection. */
+const unwellProbesMax = 2;
+/** ARP is lossy: the first renewals each repeat the announcement, later ones refresh it now and then. */
+const announcements = { first: 3, every: 30 } as const;
+
+export type Tenure = {
+  readonly validUntilMs: number;
+  readonly renewals: number;
+  /** In a row. */
+  readonly unwellProbes: number;
+};
+
+export type Round = {
+  /** Before the renewal was sent. */
+  readonly startedMs: number;
+  readonly nowMs: number;
+  readonly lease: "renewed" | "lost" | "no-answer";
+  readonly apiServer: Health;
+};
+
+export type Verdict =
+  | { readonly action: "hold"; readonly tenure: Tenure; readonly lifetimeSeconds: number; readonly announce: boolean }
+  | { readonly action: "retry"; readonly tenure: Tenure }
+  | { readonly action: "release" };
+
+/** Of a machine that has just won the key with a lease that it asked for after `startedMs`. */
+export function newTenure(startedMs: number): Tenure {
+  return { validUntilMs: startedMs + tenureMs, renewals: 0, unwellProbes: 0 };
+}
+
+export function review(before: Tenure, { startedMs, nowMs, lease, apiServer }: Round): Verdict {
+  const unwellProbes = apiServer === "ready" ? 0 : before.unwellProbes + 1;
+  if (lease === "lost" || apiServer === "gone" || unwellProbes > unwellProbesMax) return { action: "release" };
+  const validUntilMs = lease === "renewed" ? startedMs + tenureMs : before.validUntilMs;
+  if (nowMs >= validUntilMs) return { action: "release" };
+  const lifetimeSeconds = Math.floor((validUntilMs - nowMs) / 1_000);
+  const { renewals } = before;
+  if (lease !== "renewed" || lifetimeSeconds === 0)
+    return { action: "retry", tenure: { validUntilMs, renewals, unwellProbes } };
+  const announce = renewals < announcements.first || renewals % announcements.every === 0;
+  return { action: "hold", tenure: { validUntilMs, renewals: renewals + 1, unwellProbes }, lifetimeSeconds, announce };
+}
