@@ -1,31 +1,47 @@
-// Whether nodes of this machine can run real containers, and if not, what would change that.
+// Whether this host can run real containers, and if not, what to do about it.
 import { existsSync, readFileSync } from "node:fs";
 import { platform } from "node:os";
-import { join } from "node:path";
-import programs from "./node-programs.json" with { type: "json" };
+import { basename, join } from "node:path";
 import { findProgram } from "@keelson/supervisor";
+import { hostDistribution, installAdvice } from "../host/distribution.ts";
+import programs from "./node-programs.json" with { type: "json" };
 
-/** What a node needs, and the package of Debian that brings it. */
+/** The programs that a node needs, each with its Debian package. A path stands for the CNI plug-ins. */
 export const nodePrograms: Readonly<Record<string, string>> = programs;
 
-/** Where Debian and everybody else put the CNI plug-ins. */
-const cniFolders = ["/usr/lib/cni", "/opt/cni/bin"] as const;
+/** Debian; Fedora, RHEL, SUSE and Alpine; Arch and the upstream release. */
+const cniFolders = ["/usr/lib/cni", "/usr/libexec/cni", "/opt/cni/bin"] as const;
+/** What the pod network's CNI configuration and containerd call. */
+const cniPlugins = ["ptp", "host-local", "portmap", "bandwidth", "loopback"] as const;
 
+/** The first directory that has every CNI plug-in that a node needs. */
 export function cniFolder(): string | undefined {
-  return cniFolders.find((folder) => existsSync(join(folder, "bridge")));
+  return cniFolderAmong(existsSync);
 }
 
-/** Undefined when they can; otherwise the reason, and what to do about it. */
+export function cniFolderAmong(exists: (path: string) => boolean): string | undefined {
+  return cniFolders.find((folder) => cniPlugins.every((plugin) => exists(join(folder, plugin))));
+}
+
+export type MissingProgram = { readonly program: string; readonly debianPackage: string };
+
+/** Those of `nodePrograms` that this host lacks. */
+export function missingNodePrograms(): readonly MissingProgram[] {
+  return Object.entries(nodePrograms).flatMap(([program, debianPackage]) => {
+    const isPlugin = basename(program) !== program;
+    if ((isPlugin ? cniFolder() : findProgram(program)) !== undefined) return [];
+    return [{ program: isPlugin ? "CNI plug-ins" : program, debianPackage }];
+  });
+}
+
+/** Undefined when it can; otherwise the reason and the remedy. */
 export function whyNoContainers(): string | undefined {
   if (platform() !== "linux") return "real containers need Linux";
   if (process.getuid?.() !== 0) return "real containers need root: start it with sudo";
-  // Seen inside containers, and below `ip netns exec`, which mounts a bare /sys.
+  // Missing inside some containers, and below `ip netns exec`, which mounts a bare /sys.
   if (!/ cgroup2? /m.test(readFileSync("/proc/self/mounts", "utf8")))
-    return "real containers need control groups: mount them at /sys/fs/cgroup";
-  const isThere = (program: string): boolean =>
-    program.startsWith("/") ? cniFolder() !== undefined : findProgram(program) !== undefined;
-  const missing = Object.entries(nodePrograms).flatMap(([program, debianPackage]) =>
-    isThere(program) ? [] : debianPackage,
-  );
-  return missing.length === 0 ? undefined : `real containers need more programs: apt-get install ${missing.join(" ")}`;
+    return "real containers need cgroups: mount them at /sys/fs/cgroup";
+  const packages = missingNodePrograms().map(({ debianPackage }) => debianPackage);
+  if (packages.length === 0) return undefined;
+  return `real containers need more programs: ${installAdvice(hostDistribution(), packages)}`;
 }

@@ -1,5 +1,5 @@
-// The processes of this machine. Where one machine plays several, each of them sees the processes of all, and tells its own by
-// the mounts that they see.
+// The processes of this machine. Test machines that share a host also share its PID namespace, so a machine tells its own
+// processes by their mount namespace.
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 
 export function processesHere(): readonly number[] {
@@ -12,7 +12,7 @@ export function isHere(pid: number): boolean {
   return mountsOf(pid) === mountsOf("self");
 }
 
-/** Its words; none for a process that has ended. */
+/** Its command line; empty for a process that has exited. */
 export function commandOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0").slice(0, -1);

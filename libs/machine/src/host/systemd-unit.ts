@@ -1,11 +1,11 @@
-// The unit by which systemd keeps a machine of the cluster running. A package of the distribution brings it; elsewhere
+// The systemd unit of a machine's agent. The distribution package installs it; elsewhere
 // `keelson init` and `keelson join` write it.
 
-/** Where a package of the distribution has this program, and its unit. */
+/** Where the distribution package installs the program and its unit. */
 export const packagedFolder = "/usr/lib/keelson";
 export const packagedUnit = "/usr/lib/systemd/system/keelson.service";
 
-/** `command`: how `keelson` is started here, as words. */
+/** `command`: the argument vector that starts `keelson` on this host. */
 export function unitText(command: readonly string[]): string {
   return `[Unit]
 Description=Keelson, a machine of a Kubernetes cluster

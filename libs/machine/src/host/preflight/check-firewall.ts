@@ -1,0 +1,148 @@
+// Judges the host firewall, and words the commands that open it for a machine. Pure. The agent opens the iptables FORWARD chain
+// itself (`pod-forwarding.ts`); input rules, firewalld and native nftables tables are the operator's to change.
+import { listenersOf } from "../../ports.ts";
+import type { MachineSettings } from "../../settings/machine-settings.ts";
+import { forwardsPodTraffic } from "../pod-forwarding.ts";
+import type { FirewallFacts, HostFacts } from "./facts.ts";
+import { commandLines, fatal, type Finding, warning } from "./finding.ts";
+
+type PortRange = { readonly first: number; readonly last: number; readonly protocol: string };
+
+type Needs = {
+  readonly ports: readonly PortRange[];
+  /** Undefined where no pod sends packets. */
+  readonly podSubnet: string | undefined;
+};
+
+/** Input findings are warnings: rules that name sources or services may already allow what is needed. */
+export function checkFirewall({ firewall, hasNatsServer }: HostFacts, settings: MachineSettings): readonly Finding[] {
+  const ports = listenersOf(settings, hasNatsServer)
+    .filter(({ from }) => from !== undefined)
+    .flatMap(({ port, lastPort = port, protocols }) =>
+      protocols.map((protocol) => ({ first: port, last: lastPort, protocol: protocol.toLowerCase() })),
+    );
+  const needs = { ports, podSubnet: forwardsPodTraffic(settings) ? settings.cluster.podSubnet : undefined };
+  const { ufw = "", firewalld, iptables = [], nftables = "" } = firewall;
+  const hasUfw = /^Status: active/m.test(ufw);
+  return [
+    ...(hasUfw ? checkUfw(ufw, needs) : []),
+    ...(firewalld === undefined ? [] : checkFirewalld(firewalld, needs)),
+    ...(hasUfw || firewalld !== undefined ? [] : checkIptables(iptables, needs)),
+    ...checkNftables(nftables, needs),
+  ];
+}
+
+function* checkUfw(status: string, { ports, podSubnet }: Needs): Iterable<Finding> {
+  if (/^Default: allow \(incoming\)/m.test(status)) return;
+  const allowed = status.split("\n").filter((line) => line.includes(" ALLOW IN ") && !line.includes("(v6)"));
+  const open = allowed.flatMap((line) => rangesIn(line.split(" ALLOW IN ")[0] ?? ""));
+  const commands = [
+    ...byProtocol(closedPorts(ports, open), ":").map(([protocol, list]) => `ufw allow ${list.join(",")}/${protocol}`),
+    ...(podSubnet === undefined || allowed.some((line) => line.includes(podSubnet))
+      ? []
+      : [`ufw allow from ${podSubnet}`]),
+  ];
+  if (commands.length > 0)
+    yield warning("Firewall", `ufw blocks traffic that the cluster needs. Allow it:${commandLines(commands)}`);
+}
+
+function* checkFirewalld(
+  facts: NonNullable<FirewallFacts["firewalld"]>,
+  { ports, podSubnet }: Needs,
+): Iterable<Finding> {
+  const { zone, listing, trusted } = facts;
+  const field = (text: string, name: string): string => new RegExp(`^\\s*${name}:(.*)`, "m").exec(text)?.[1] ?? "";
+  if (field(listing, "target").trim() === "ACCEPT") return;
+  const closed = closedPorts(ports, rangesIn(field(listing, "ports")));
+  const dropsPods = podSubnet !== undefined && !field(trusted, "sources").split(" ").includes(podSubnet);
+  if (closed.length === 0 && !dropsPods) return;
+  const additions = closed.map((range) => `--add-port=${textOf(range, "-")}/${range.protocol}`);
+  const commands = commandLines([
+    ...(closed.length === 0 ? [] : [`firewall-cmd --permanent --zone=${zone} ${additions.join(" ")}`]),
+    ...(dropsPods ? [`firewall-cmd --permanent --zone=trusted --add-source=${podSubnet}`] : []),
+    "firewall-cmd --reload",
+  ]);
+  yield dropsPods
+    ? fatal("Firewall", `firewalld rejects pod traffic. Allow it:${commands}`)
+    : warning("Firewall", `firewalld blocks ports that the cluster needs. Allow them:${commands}`);
+}
+
+function* checkIptables(
+  listings: NonNullable<FirewallFacts["iptables"]>,
+  { ports, podSubnet }: Needs,
+): Iterable<Finding> {
+  for (const { command, listing } of listings) {
+    if (!/^-P INPUT DROP|^-A INPUT -j (DROP|REJECT)/m.test(listing)) continue;
+    const accepted = [...listing.matchAll(/^-A INPUT .*-p (tcp|udp) .*--dports? (\S+) .*-j ACCEPT/gm)];
+    const open = accepted.flatMap(([, protocol, list]) => rangesIn(`${list}/${protocol}`));
+    const commands = [
+      ...byProtocol(closedPorts(ports, open), ":").map(
+        ([protocol, list]) => `${command} -I INPUT -p ${protocol} -m multiport --dports ${list.join(",")} -j ACCEPT`,
+      ),
+      ...(podSubnet === undefined || listing.includes(`-A INPUT -s ${podSubnet} `)
+        ? []
+        : [`${command} -I INPUT -s ${podSubnet} -j ACCEPT`]),
+    ];
+    if (commands.length > 0)
+      yield warning(
+        "Firewall",
+        `iptables drops input by default. Allow the cluster's traffic, and save the rules:${commandLines(commands)}`,
+      );
+  }
+}
+
+function* checkNftables(ruleset: string, { ports, podSubnet }: Needs): Iterable<Finding> {
+  const commands: string[] = [];
+  for (const [, table = "", body = ""] of ruleset.matchAll(/^table ((?:ip|inet) \S+) \{.*\n([^]*?)^\}/gm))
+    for (const [, chain = "", rules = ""] of body.matchAll(/^\tchain (\S+) \{\n([^]*?)^\t\}/gm)) {
+      // The chains of iptables-nft, which are judged by its own listing.
+      if (table === "ip filter" && ["INPUT", "FORWARD"].includes(chain)) continue;
+      const hook = /hook (input|forward) .*policy drop;/.exec(rules)?.[1];
+      const insert = (match: string): number => commands.push(`nft insert rule ${table} ${chain} '${match} accept'`);
+      if (hook === "input") {
+        const open = [...rules.matchAll(/(tcp|udp) dport (\{[^}]*\}|\S+).* accept/g)].flatMap(
+          ([, protocol, list = ""]) => rangesIn(`${list.replaceAll(/[{} ]/g, "")}/${protocol}`),
+        );
+        for (const [protocol, list] of byProtocol(closedPorts(ports, open), "-"))
+          insert(`${protocol} dport { ${list.join(", ")} }`);
+      }
+      if (hook === undefined || podSubnet === undefined || rules.includes(podSubnet)) continue;
+      insert(`ip saddr ${podSubnet}`);
+      if (hook === "forward") for (const match of [`ip daddr ${podSubnet}`, "ct status dnat"]) insert(match);
+    }
+  if (commands.length > 0)
+    yield warning(
+      "Firewall",
+      `nftables drops traffic by default. Allow the cluster's, and add the rules to nftables.conf:${commandLines(commands)}`,
+    );
+}
+
+/** Reads words such as `22`, `80,443/tcp` and `30000:32767/udp`. No protocol means both. */
+function rangesIn(text: string): readonly PortRange[] {
+  return text.split(/\s+/).flatMap((word) => {
+    const [, list, protocol] = /^([\d,:-]+)(?:\/(tcp|udp))?$/.exec(word) ?? [];
+    return (list?.split(",") ?? []).flatMap((range) => {
+      const [first = 0, last = first] = range.split(/[:-]/).map(Number);
+      return (protocol === undefined ? ["tcp", "udp"] : [protocol]).map((one) => ({ first, last, protocol: one }));
+    });
+  });
+}
+
+function closedPorts(needed: readonly PortRange[], open: readonly PortRange[]): readonly PortRange[] {
+  return needed.filter(
+    ({ first, last, protocol }) =>
+      !open.some((one) => one.protocol === protocol && one.first <= first && last <= one.last),
+  );
+}
+
+function byProtocol(ranges: readonly PortRange[], dash: string): readonly (readonly [string, readonly string[]])[] {
+  const sorted = ranges.toSorted((a, b) => a.first - b.first);
+  return [...Map.groupBy(sorted, ({ protocol }) => protocol)].map(([protocol, own]) => [
+    protocol,
+    own.map((one) => textOf(one, dash)),
+  ]);
+}
+
+function textOf({ first, last }: PortRange, dash: string): string {
+  return first === last ? String(first) : `${first}${dash}${last}`;
+}

@@ -1,0 +1,151 @@
+// Reads the facts that the preflight checks judge. It changes nothing on the host.
+import { createSocket } from "node:dgram";
+import { existsSync, readdirSync, readFileSync, statfsSync } from "node:fs";
+import { createServer } from "node:net";
+import { platform, release, totalmem } from "node:os";
+import { dirname } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { AppError } from "@keelson/base";
+import { hostDistribution, listIptables, missingNodePrograms } from "@keelson/components";
+import { findProgram } from "@keelson/supervisor";
+import type { MachineFiles } from "../../files.ts";
+import { findArping } from "../../floating-ip/link-address.ts";
+import { hostsOf, isLoopback, listenersOf, machinePorts, type Protocol } from "../../ports.ts";
+import type { MachineSettings } from "../../settings/machine-settings.ts";
+import { readHostNetwork } from "../host-address.ts";
+import { hostPrograms, outputOf } from "../host-programs.ts";
+import { askCriVersion } from "./ask-cri.ts";
+import type { ContainerFacts, FirewallFacts, HostFacts, UnavailablePort } from "./facts.ts";
+
+export async function gatherFacts(files: MachineFiles, settings: MachineSettings): Promise<HostFacts> {
+  const store = files.layout.data("store");
+  const { addresses } = readHostNetwork();
+  const link = addresses.find(({ address }) => address === settings.address)?.link;
+  const hasNatsServer = findProgram("nats-server") !== undefined;
+  const [isClockSynchronized, arping, unavailablePorts, containers, firewall] = await Promise.all([
+    askClock(),
+    findArping(),
+    tryPorts(settings, hasNatsServer),
+    settings.runtime === "containerd" ? containerFacts(settings) : undefined,
+    isLoopback(settings.address) ? {} : firewallFacts(link),
+  ]);
+  return {
+    distribution: hostDistribution(),
+    lacksRoot: files.root === "/" && process.getuid?.() !== 0,
+    existingSettings: existsSync(files.settings) ? files.settings : undefined,
+    existingStore: entriesOf(store).length > 0 ? store : undefined,
+    memoryBytes: totalmem(),
+    disk: { path: files.layout.dataDir, freeBytes: freeBytesAt(files.layout.dataDir) },
+    swaps: readText("/proc/swaps"),
+    nowMs: Date.now(),
+    isClockSynchronized,
+    hasNatsServer,
+    hasIp: findProgram("ip") !== undefined,
+    hasArping: arping !== undefined,
+    addresses,
+    unavailablePorts,
+    containers,
+    firewall,
+  };
+}
+
+async function askClock(): Promise<boolean | undefined> {
+  const systemd = await outputOf("timedatectl", "show", "--property=NTPSynchronized", "--value");
+  if (systemd !== undefined) return systemd.trim() === "yes";
+  const chrony = await outputOf("chronyc", "-n", "tracking");
+  return chrony === undefined ? undefined : !chrony.includes("Not synchronised");
+}
+
+async function tryPorts(settings: MachineSettings, hasNatsServer: boolean): Promise<readonly UnavailablePort[]> {
+  // The overlay link of an earlier installation holds its port until the pod network takes the link over.
+  const hasOverlay = (await outputOf("ip", "link", "show", "keelson-vxlan")) !== undefined;
+  const unavailable: UnavailablePort[] = [];
+  for (const listener of listenersOf(settings, hasNatsServer)) {
+    const { port, protocols, purpose } = listener;
+    if (port === machinePorts.overlay && hasOverlay) continue;
+    for (const protocol of protocols)
+      for (const host of hostsOf(listener, settings.address)) {
+        const code = await tryBind(protocol, host, port);
+        if (code !== undefined) unavailable.push({ port, protocol, host, purpose, code });
+      }
+  }
+  return unavailable;
+}
+
+/** The error code; undefined where the port is free. */
+function tryBind(protocol: Protocol, host: string, port: number): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const socket = protocol === "TCP" ? createServer().listen(port, host) : createSocket("udp4").bind(port, host);
+    const close = (code: string | undefined): void => void socket.close(() => resolve(code));
+    socket.once("error", (error: NodeJS.ErrnoException) => close(error.code ?? error.message));
+    socket.once("listening", () => close(undefined));
+  });
+}
+
+async function containerFacts({ criSocket }: MachineSettings): Promise<ContainerFacts> {
+  const kernelRelease = release();
+  const indexes = ["modules.dep", "modules.builtin"].flatMap(
+    (name) => readText(`/lib/modules/${kernelRelease}/${name}`) ?? [],
+  );
+  const installed = [...indexes.join("\n").matchAll(/^[^:\n]*?([\w-]+)\.ko/gm)].map(([, name = ""]) =>
+    name.replaceAll("-", "_"),
+  );
+  return {
+    platform: platform(),
+    isRoot: process.getuid?.() === 0,
+    kernelRelease,
+    kernelConfig: readText("/proc/config.gz") ?? readText(`/boot/config-${kernelRelease}`),
+    availableModules: indexes.length === 0 ? undefined : installed,
+    loadedModules: entriesOf("/sys/module"),
+    mounts: readText("/proc/self/mounts") ?? "",
+    cgroupControllers: readText("/sys/fs/cgroup/cgroup.controllers"),
+    missingPrograms: missingNodePrograms(),
+    containerdVersion: criSocket === undefined ? await outputOf("containerd", "--version") : undefined,
+    criProblem: criSocket === undefined ? undefined : await askCriVersion(criSocket),
+  };
+}
+
+async function firewallFacts(link: string | undefined): Promise<FirewallFacts> {
+  const [ufw, firewalld, nftables, iptables] = await Promise.all([
+    outputOf("ufw", "status", "verbose"),
+    firewalldFacts(link),
+    outputOf("nft", "--terse", "list", "ruleset"),
+    listIptables(hostPrograms).catch((error: unknown) => {
+      if (!(error instanceof AppError)) throw error;
+      return undefined; // another program holds the xtables lock
+    }),
+  ]);
+  return { ufw, firewalld, nftables, iptables };
+}
+
+async function firewalldFacts(link: string | undefined): Promise<FirewallFacts["firewalld"]> {
+  const ask = async (...words: readonly string[]): Promise<string | undefined> =>
+    (await outputOf("firewall-cmd", ...words))?.trim();
+  const defaultZone = await ask("--get-default-zone");
+  if (defaultZone === undefined) return undefined;
+  const zone = (link === undefined ? undefined : await ask(`--get-zone-of-interface=${link}`)) ?? defaultZone;
+  const [listing = "", trusted = ""] = await Promise.all(
+    [zone, "trusted"].map((name) => ask(`--zone=${name}`, "--list-all")),
+  );
+  return { zone, listing, trusted };
+}
+
+/** On the file system that will hold `path`. */
+function freeBytesAt(path: string): number {
+  if (!existsSync(path)) return freeBytesAt(dirname(path));
+  const { bavail, bsize } = statfsSync(path);
+  return bavail * bsize;
+}
+
+function entriesOf(directory: string): readonly string[] {
+  return existsSync(directory) ? readdirSync(directory) : [];
+}
+
+function readText(path: string): string | undefined {
+  try {
+    const bytes = readFileSync(path);
+    return (path.endsWith(".gz") ? gunzipSync(bytes) : bytes).toString("utf8");
+  } catch {
+    return undefined; // missing, or readable only by root
+  }
+}
