@@ -1,4 +1,4 @@
-// Text that people read: the welcome after a start and the status table.
+// Human-readable output: the summary after a start and the status table.
 import { resolve } from "node:path";
 import { type ClusterReport, type ProcessReport, sourceEnding, usualDataDir } from "@keelson/supervisor";
 
@@ -20,7 +20,7 @@ ${last}
 `;
 }
 
-/** The same for those who read a journal afterwards: one line, and warnings with their priority. */
+/** The same for the systemd journal: one line, and warnings with their syslog priority. */
 export function journalWelcome(report: ClusterReport, tookMs: number): string {
   const warnings = report.warnings.map((warning) => `<4>${warning}\n`).join("");
   const kubeconfig = report.kubeconfig === undefined ? "" : `; kubeconfig ${report.kubeconfig}`;
@@ -33,7 +33,7 @@ export function again(words: string, { dataDir }: Pick<ClusterReport, "dataDir">
   return `${program} ${words}${dataDir === resolve(usualDataDir) ? "" : ` --data-dir ${dataDir}`}`;
 }
 
-/** On real nodes it answers; nodePort 30080 is free in a new cluster. */
+/** With real containers the example includes a request; nodePort 30080 is free in a new cluster. */
 function firstDeployment({ sample, nodes }: ClusterReport): string {
   const image = sample?.image ?? "nginx";
   const deploy = `  kubectl create deployment web --image=${image} --replicas=3 && kubectl rollout status deployment/web`;
@@ -73,7 +73,7 @@ export function statusTable(report: ClusterReport): string {
   return `${table([["NAME", "STATE", "ROLE", "PID", "RESTARTS", "REVISION", "ADDRESS"], ...rows])}${warnings}`;
 }
 
-/** Columns as wide as their widest cell, `gap` apart; the first row is the head. */
+/** Columns as wide as their widest cell, `gap` apart; the first row is the header. */
 export function table(rows: readonly (readonly string[])[], gap = 2): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => (row[column] ?? "").length)));
   return rows

@@ -1,10 +1,14 @@
 // Commands that talk to a running cluster: down, status, and stop/start/kill/pause/resume of one process.
-import { resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { homedir } from "node:os";
+import { delimiter, join, resolve } from "node:path";
 import { AppError } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf, processActions, usualDataDir } from "@keelson/supervisor";
 import { clearCluster } from "@keelson/local/up";
+import { machineFiles, readClusterStatus } from "@keelson/machine";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
-import type { Command } from "../command.ts";
+import type { Command, CommandContext } from "../command.ts";
+import { machinesJson, machinesTable } from "../render-machines.ts";
 import { statusTable } from "../render.ts";
 
 export const dataDirFlag = {
@@ -14,6 +18,8 @@ export const dataDirFlag = {
 const statusFlags = {
   ...dataDirFlag,
   json: { kind: "bool", default: false, help: "print one JSON object" },
+  all: { kind: "bool", default: false, help: "show all machines of the cluster, through its API" },
+  kubeconfig: { kind: "string", default: "", help: "show all machines of the cluster that this file names" },
 } as const satisfies FlagSpec;
 
 export const downCommand: Command = {
@@ -40,17 +46,61 @@ export const downCommand: Command = {
 export const statusCommand: Command = {
   name: "status",
   summary: "show every process: state, role, revision",
-  help: `keelson status: show the processes of a cluster\n\n${flagsHelp(statusFlags)}`,
+  help: `keelson status: show the processes of a local cluster or of this machine. With --all or --kubeconfig it shows all machines of a
+cluster; so it does where there is no local cluster, with $KUBECONFIG or ~/.kube/config.\n\n${flagsHelp(statusFlags)}`,
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
-    const layout = layoutOf(resolve(parsed.values["data-dir"]));
-    const report = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
-    context.out(parsed.values.json ? `${JSON.stringify(report, null, 2)}\n` : `${statusTable(report)}\n`);
+    const { values, given } = parsed;
+    const dataDir = resolve(values["data-dir"]);
+    const kubeconfigs = statusKubeconfigs({ ...values, dataDir, given }, context.env);
+    if (kubeconfigs.length > 0) {
+      const status = await readClusterStatus(kubeconfigs);
+      context.out(`${values.json ? machinesJson(status) : machinesTable(status)}\n`);
+      return 0;
+    }
+    const report = (await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport;
+    context.out(values.json ? `${JSON.stringify(report, null, 2)}\n` : `${statusTable(report)}\n`);
     return 0;
   },
 };
+
+type StatusRequest = {
+  readonly all: boolean;
+  readonly kubeconfig: string;
+  readonly dataDir: string;
+  readonly given: ReadonlySet<string>;
+};
+
+/** The kubeconfig files to ask with; none where the local processes are meant. Throws AppError `cli.usage`. */
+export function statusKubeconfigs(
+  { all, kubeconfig, dataDir, given }: StatusRequest,
+  env: CommandContext["env"],
+): readonly string[] {
+  if (given.has("kubeconfig")) {
+    if (kubeconfig === "") throw usage(["--kubeconfig needs a file"]);
+    if (given.has("data-dir")) throw usage(["--kubeconfig and --data-dir each name a cluster; give one of them"]);
+    return [kubeconfig];
+  }
+  if (!all && (given.has("data-dir") || existsSync(dataDir))) return [];
+  // A machine's data directory is ROOT/var/lib/keelson.
+  const machine = machineFiles(resolve(dataDir, "../../.."));
+  const admin = machine.kubeconfig("admin");
+  if (machine.layout.dataDir === dataDir && existsSync(admin)) return [admin];
+  if (given.has("data-dir")) throw usage([`${dataDir} is not that of a control plane; use --kubeconfig FILE`]);
+  const named = (env["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
+  const present = (named.length > 0 ? named : [join(env["HOME"] ?? homedir(), ".kube/config")]).filter((path) =>
+    existsSync(path),
+  );
+  // As kubectl does, it skips missing files. Where all are missing, reading the first one names the cause.
+  if (present.length > 0 || named.length > 0) return present.length > 0 ? present : named;
+  if (all)
+    throw usage([
+      "--all needs a control plane or a kubeconfig: copy /etc/kubernetes/admin.conf, and use --kubeconfig FILE",
+    ]);
+  return [];
+}
 
 /** One command per action on a single process. */
 export const processCommands: readonly Command[] = processActions.map((action) => ({

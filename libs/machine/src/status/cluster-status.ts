@@ -1,0 +1,103 @@
+// The status of all machines, derived from their Nodes: the contract of `keelson status --all --json`. Pure.
+import type { Node } from "@keelson/api";
+import type { MachineRole } from "../settings/machine-settings.ts";
+import { decodeReport, type MachineReport, reportAnnotation, stoppedReport, type StoreRole } from "./machine-report.ts";
+
+export type MachineStatus = {
+  readonly name: string;
+  readonly role: MachineRole;
+  readonly address: string | undefined;
+  readonly version: string | undefined;
+  readonly node: "Ready" | "NotReady" | "Unknown";
+  /**
+   * `silent`: the machine does not answer, so its last report is not shown. `none`: it publishes no report, as earlier releases
+   * do not. `stopped`: its agent was stopped.
+   */
+  readonly report: "current" | "silent" | "stopped" | "none" | "unreadable";
+  readonly storeRole: StoreRole | undefined;
+  readonly notReady: readonly string[];
+  readonly warnings: readonly string[];
+};
+
+export type QuorumStatus = {
+  /** Whether the store served a linearizable read. */
+  readonly hasQuorum: boolean;
+  readonly voters: readonly string[];
+  /** Voters that are known to be up, and those of which it is not known. */
+  readonly up: readonly string[];
+  readonly unknown: readonly string[];
+  readonly leader: string | undefined;
+};
+
+export type ClusterStatus = {
+  readonly server: string;
+  readonly machines: readonly MachineStatus[];
+  readonly store: QuorumStatus;
+};
+
+export type Observed = {
+  readonly server: string;
+  readonly nodes: readonly Node[];
+  /** Nodes whose kubelet the API server could not reach just now. */
+  readonly unreachable: ReadonlySet<string>;
+  readonly hasQuorum: boolean;
+};
+
+export function clusterStatusOf({ server, nodes, unreachable, hasQuorum }: Observed): ClusterStatus {
+  const machines = nodes
+    .map((node) => machineOf(node, unreachable))
+    .toSorted((a, b) => a.role.localeCompare(b.role, "en") || a.name.localeCompare(b.name, "en", { numeric: true }));
+  const controlPlanes = machines.filter(({ role }) => role === "control-plane");
+  const leader = controlPlanes.find(({ storeRole }) => storeRole === "leader");
+  // The store's own list also has members whose Node is gone.
+  const witness = leader ?? controlPlanes.find(({ storeRole }) => storeRole === "follower");
+  const listed = reportOf(nodes.find(({ metadata }) => metadata.name === witness?.name))?.store?.voters;
+  const voters = listed ?? controlPlanes.map(({ name }) => name);
+  const votersThat = (test: (machine: MachineStatus) => boolean): readonly string[] =>
+    controlPlanes.filter((machine) => voters.includes(machine.name) && test(machine)).map(({ name }) => name);
+  const up = votersThat(({ storeRole }) => storeRole === "leader" || storeRole === "follower");
+  const unknown = votersThat(({ report }) => report === "none" || report === "unreadable");
+  return { server, machines, store: { hasQuorum, voters, up, unknown, leader: hasQuorum ? leader?.name : undefined } };
+}
+
+/** By its label, which a node cannot give itself. */
+export function isControlPlane({ metadata }: Node): boolean {
+  return metadata.labels?.["node-role.kubernetes.io/control-plane"] !== undefined;
+}
+
+function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus {
+  const name = node.metadata.name ?? "";
+  const ready = node.status?.conditions?.find(({ type }) => type === "Ready")?.status;
+  const readiness = ready === "True" ? "Ready" : ready === "False" ? "NotReady" : "Unknown";
+  const last = reportOf(node);
+  const report = reportState(node.metadata.annotations?.[reportAnnotation], {
+    isReadable: last !== undefined,
+    isSilent: readiness === "Unknown" || unreachable.has(name),
+  });
+  const current = report === "current" ? last : undefined;
+  return {
+    name,
+    role: isControlPlane(node) ? "control-plane" : "worker",
+    address: last?.address ?? node.status?.addresses?.find(({ type }) => type === "InternalIP")?.address,
+    version: last?.version,
+    node: readiness,
+    report,
+    storeRole: isControlPlane(node) ? current?.store?.role : undefined,
+    notReady: current?.notReady ?? [],
+    warnings: current?.warnings ?? [],
+  };
+}
+
+function reportState(
+  text: string | undefined,
+  { isReadable, isSilent }: { readonly isReadable: boolean; readonly isSilent: boolean },
+): MachineStatus["report"] {
+  if (isSilent) return text === stoppedReport ? "stopped" : "silent";
+  // A kubelet that runs although its agent has stopped belongs to an earlier release, or has only just started.
+  if (text === undefined || text === stoppedReport) return "none";
+  return isReadable ? "current" : "unreadable";
+}
+
+function reportOf(node: Node | undefined): MachineReport | undefined {
+  return decodeReport(node?.metadata.annotations?.[reportAnnotation] ?? "");
+}

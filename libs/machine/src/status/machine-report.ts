@@ -1,0 +1,81 @@
+// What a machine's agent says about itself in an annotation of its Node. It holds no times and no counters, so it changes only
+// when something happens. A node can write anything there: readers check the shape and treat every string as untrusted text.
+import type { ProcessState } from "@keelson/supervisor";
+import type { MachineRole } from "../settings/machine-settings.ts";
+
+export const reportAnnotation = "keelson.dev/machine-report";
+/** Left behind by an agent that stops, so that no report outlives its agent. */
+export const stoppedReport = "stopped";
+
+const itemsMax = 20;
+const textLengthMax = 300;
+
+const storeRoles = ["leader", "follower", "learner", "no-leader", "down"] as const;
+export type StoreRole = (typeof storeRoles)[number];
+
+export type StoreReport = {
+  readonly role: StoreRole;
+  /** Names of the voting members as this member knows them; none while it is down. */
+  readonly voters: readonly string[];
+};
+
+export type MachineReport = {
+  readonly role: MachineRole;
+  readonly address: string;
+  readonly version: string;
+  /** Such as `dns` or `store (stopped)`. */
+  readonly notReady: readonly string[];
+  readonly warnings: readonly string[];
+  readonly store?: StoreReport;
+};
+
+/** A process that keeps crashing has one entry throughout, so that it causes no stream of writes. */
+export function notReadyOf(states: readonly ProcessState[]): readonly string[] {
+  return states.flatMap(({ name, ready, paused, stopped }) => {
+    if (paused || stopped) return `${name} (${paused ? "paused" : "stopped"})`;
+    return ready ? [] : name;
+  });
+}
+
+export function encodeReport(report: MachineReport): string {
+  return JSON.stringify({
+    format: 1,
+    ...report,
+    notReady: textsOf(report.notReady),
+    warnings: textsOf(report.warnings),
+  });
+}
+
+/** Undefined for anything but a report of format 1. Unknown fields are ignored. */
+export function decodeReport(text: string): MachineReport | undefined {
+  const { format, role, address, version, notReady, warnings, store } = fieldsOf(parse(text));
+  if (format !== 1 || (role !== "control-plane" && role !== "worker")) return undefined;
+  if (typeof address !== "string" || typeof version !== "string") return undefined;
+  const member = fieldsOf(store);
+  const storeRole = storeRoles.find((known) => known === member["role"]);
+  return {
+    role,
+    address: address.slice(0, 45),
+    version: version.slice(0, 45),
+    notReady: textsOf(notReady),
+    warnings: textsOf(warnings),
+    ...(storeRole === undefined ? {} : { store: { role: storeRole, voters: textsOf(member["voters"]) } }),
+  };
+}
+
+function parse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined; // reported as unreadable
+  }
+}
+
+function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null ? (value as Record<string, unknown>) : {};
+}
+
+function textsOf(value: unknown): readonly string[] {
+  const texts = Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
+  return texts.slice(0, itemsMax).map((text) => text.slice(0, textLengthMax));
+}
