@@ -36,9 +36,9 @@ async function router(): Promise<Place> {
 async function attach(node: Place, name: string, network: string): Promise<Place> {
   const place = new Place(name);
   places.push(place);
-  node.ip(`link add ${name} type veth peer name eth0 netns ${place.namespace}`);
+  node.ip(`link add name ${name} type veth peer name eth0 netns ${place.namespace}`);
   node.ip(`address add ${network}.1/24 dev ${name}`);
-  node.ip(`link set ${name} up`);
+  node.ip(`link set dev ${name} up`);
   for (const line of [`address add ${network}.2/24 dev eth0`, "link set eth0 up", `route add default via ${network}.1`])
     place.ip(line);
   await place.listen(name, 80);

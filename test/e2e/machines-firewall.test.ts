@@ -13,7 +13,7 @@ import { whyNoMachine } from "./offline-machine.ts";
 const program = join(import.meta.dirname, "../machines/main.ts");
 const hasTools = ["kubectl", "curl", "iptables-nft"].every(onPath);
 const missing = whyNoMachine() ?? whyNoContainers() ?? (hasTools ? undefined : "needs kubectl, curl and iptables");
-const limitMs = 120_000;
+const limitMs = 60_000;
 
 /** From the rows that say who must reach a port. */
 function firewallOf(name: string): string {
@@ -77,7 +77,7 @@ test.skipIf(missing !== undefined)(
       const clusterIp = await kubectl("get service web -o jsonpath={.spec.clusterIP}");
       await reaches("the Service", () => on("cp-1", `${curl} http://${clusterIp}`));
       await reaches("the DNS name", () =>
-        kubectl("exec deployment/web -- wget -q -T 3 -O - http://web.default.svc.cluster.local"),
+        kubectl("exec deployment/web -- timeout 3 wget -q -O - http://web.default.svc.cluster.local"),
       );
       await reaches("the node port", () => outside(`${curl} http://${address}:30080`));
       await reaches("the Ingress", () => outside(`${curl} http://${address}`));
