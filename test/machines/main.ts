@@ -1,17 +1,22 @@
 // `npm run machines -- up`: three control-plane machines and two workers on this one, with real containers, made by the commands
 // that people type. `npm run machines` lists what can be done to them.
-import { spawn, spawnSync } from "node:child_process";
+import { spawn, spawnSync, type SpawnSyncReturns } from "node:child_process";
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { cliMain } from "../e2e/local-cluster.ts";
 import { enterWorldless, labId, type RealMachine, RealMachines } from "./real-machines.ts";
 
 const [action = "help", ...words] = process.argv.slice(2);
 const folder = resolve(process.env["KEELSON_MACHINES"] ?? ".keelson/machines");
 const namespace = `keelson-${labId(folder)}`;
+/** The command as people get it. `KEELSON_RELEASE` names another checkout, such as that of an earlier release. */
+const release = resolve(process.env["KEELSON_RELEASE"] ?? resolve(import.meta.dirname, "../.."));
+const keelsonCommand = [process.execPath, resolve(release, "deploy/bootstrap/keelson.cjs")];
 const help = `npm run machines -- ACTION:
   up [CONTROL-PLANES WORKERS]   makes them, and a cluster of them: by default three and two
   list                          their names and addresses
   run NAME COMMAND …            a command on one of them
+  keelson NAME WORDS …          the keelson command on one of them
+  on NAME [PLACE]               a new machine, in no cluster
   cut NAME                      a power cut
   boot NAME [SECONDS]           power on again, with a clock that is wrong by so much
   move NAME PLACE               a power cut, and another address afterwards
@@ -44,9 +49,12 @@ async function act(): Promise<void> {
       await machines.cut(name);
       return boot(await machines.on(name, Number(rest[0])));
     case "on":
-      return void (await machines.on(name));
+      return void (await machines.on(name, rest[0] === undefined ? undefined : Number(rest[0])));
     case "run":
       process.exitCode = run(machines.find(name), rest, "inherit").status ?? 1;
+      return;
+    case "keelson":
+      process.exitCode = keelson(machines.find(name), rest, "inherit").status ?? 1;
       return;
     case "list":
       return machines.all.forEach((machine) => say(`${machine.name} ${machine.address}`));
@@ -69,7 +77,7 @@ async function up(machines: RealMachines, leaders: number, workers: number): Pro
   say(`${names.length} machines are on after ${seconds(started)}`);
   const [first, ...others] = machines.all;
   if (first === undefined) throw new Error("there is no machine");
-  const made = keelson(first, ["init", "--json"]);
+  const made = keelson(first, ["init", "--json"], "pipe");
   if (made.status !== 0) throw new Error(made.stderr);
   say(`the first has a control plane after ${seconds(started)}`);
   const { join } = JSON.parse(made.stdout) as {
@@ -91,13 +99,13 @@ async function up(machines: RealMachines, leaders: number, workers: number): Pro
 function boot({ enter }: RealMachine, clockSeconds?: string): void {
   const [command = "", ...before] = enter;
   const clock = clockSeconds === undefined ? [] : ["faketime", "--exclude-monotonic", "-f", `${clockSeconds}s`];
-  const words_ = [...before, ...clock, process.execPath, cliMain, "machine", "run"];
+  const words_ = [...before, ...clock, ...keelsonCommand, "machine", "run"];
   spawn(command, words_, { detached: true, stdio: "ignore" }).unref();
 }
 
 async function rejoin(machines: RealMachines, name: string, [by = "", place]: readonly string[]): Promise<void> {
   const { enter } = machines.find(by);
-  const made = run({ enter }, [process.execPath, cliMain, "token", "create", "--certificate-key", "new"], "pipe");
+  const made = run({ enter }, [...keelsonCommand, "token", "create", "--certificate-key", "new"], "pipe");
   if (made.status !== 0) throw new Error(made.stderr);
   const line = made.stdout.trim().split(" ").slice(1);
   const words_ = name.startsWith("cp-") ? line : line.slice(0, line.indexOf("--certificate-key"));
@@ -106,22 +114,22 @@ async function rejoin(machines: RealMachines, name: string, [by = "", place]: re
   if (joined.code !== 0) throw new Error(joined.text);
 }
 
-/** Containers of each machine stay below its own control group. */
-function flagsOf({ name, address }: RealMachine): readonly string[] {
+/** A machine that enters a cluster is told to keep its containers below its own control group. */
+function commandOn({ name }: RealMachine, args: readonly string[]): readonly string[] {
   const group = `/keelson-lab/${labId(folder)}/${name}`;
-  return ["--extra-args", `kubelet.cgroup-root=${group}`, "--apiserver-advertise-address", address];
+  const [first = ""] = args;
+  const isNew = !existsSync(resolve(folder, name, "etc/keelson/machine.json"));
+  const enters = first === "init" || first === "join" || (first === "restore" && isNew);
+  return [...keelsonCommand, ...args, ...(enters ? ["--extra-args", `kubelet.cgroup-root=${group}`] : [])];
 }
 
-function keelson(
-  machine: RealMachine,
-  args: readonly string[],
-): { status: number | null; stdout: string; stderr: string } {
-  return run(machine, [process.execPath, cliMain, ...args, ...flagsOf(machine)], "pipe");
+function keelson(machine: RealMachine, args: readonly string[], stdio: "inherit" | "pipe"): SpawnSyncReturns<string> {
+  return run(machine, commandOn(machine, args), stdio);
 }
 
 function keelsonAsync(machine: RealMachine, args: readonly string[]): Promise<{ code: number | null; text: string }> {
   const [command = "", ...before] = machine.enter;
-  const child = spawn(command, [...before, process.execPath, cliMain, ...args, ...flagsOf(machine)]);
+  const child = spawn(command, [...before, ...commandOn(machine, args)]);
   let text = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (part: Buffer) => (text += part.toString()));
   return new Promise((done) => child.once("close", (code) => done({ code, text })));

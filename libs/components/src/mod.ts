@@ -7,3 +7,15 @@ export { findNatsServer } from "./nats/find-server.ts";
 export { type NatsUserClass, natsUserClasses } from "./nats/permissions.ts";
 export { reloadNatsServers, tellNatsServers } from "./nats/tell-servers.ts";
 export { environment, ownProcess, type ProcessHome, render } from "./own-process.ts";
+export { type MissingProgram, missingNodePrograms } from "./containerd/containers-possible.ts";
+export { type Distribution, hostDistribution, installAdvice } from "./host/distribution.ts";
+export {
+  bridgeForwardRules,
+  ensureForwarding,
+  type IptablesListing,
+  keepForwarding,
+  listIptables,
+  podForwardChain,
+  podForwardRules,
+  removeForwarding,
+} from "./host/forward-rules.ts";

@@ -41,6 +41,8 @@ export type MachineSettings = {
   readonly address: string;
   /** True when the operator gave the address, false when it was detected. */
   readonly addressIsNamed?: boolean;
+  /** The interface that had the address when the agent last started. */
+  readonly addressInterface?: string;
   readonly apiPort: number;
   readonly runtime: "containerd" | "hollow";
   /** Of the host's own container runtime. Without it the machine runs a containerd of its own. */

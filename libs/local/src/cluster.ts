@@ -25,6 +25,7 @@ import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { ports, portsInUse } from "./layout.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { chooseRuntime } from "./machines/choose-runtime.ts";
+import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
 import { raiseBridge } from "./machines/machine-bridge.ts";
 import { createNodeControl } from "./machines/node-control.ts";
 import { type RealNodes, realNodesOf, switchOffAll, switchOnAll } from "./machines/real-nodes.ts";
@@ -83,11 +84,14 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const renewal = keepRenewed(() => ensureCertificates(identity, layout, Date.now()));
   const natsFiles = ["nats-server.crt", "nats-server.key", "nats-ca.crt"].map(layout.pki);
   const stopTelling = tellNatsServers(supervisor, natsFiles);
+  const forwarding = realNodes === undefined ? undefined : keepBridgeForwarded(realNodes.network);
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     renewal.stop();
     stopTelling();
-    ended ??= supervisor.stop().then(() => (realNodes === undefined ? undefined : switchOffAll(realNodes)));
+    ended ??= Promise.all([supervisor.stop(), forwarding?.stop()]).then(() =>
+      realNodes === undefined ? undefined : switchOffAll(realNodes),
+    );
     return ended;
   };
   let stopped: Promise<void> | undefined;
@@ -111,7 +115,11 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
         states: supervisor.states(),
         nodes: nodeControl.list(),
         ...(realNodes === undefined ? {} : { sample: realNodes.sample }),
-        warnings: [...warnings, ...certificateWarnings(certificates, Date.now(), renewal.trouble())],
+        warnings: [
+          ...warnings,
+          ...(forwarding?.warnings() ?? []),
+          ...certificateWarnings(certificates, Date.now(), renewal.trouble()),
+        ],
       }),
     nodes: nodeControl,
     down: end,

@@ -99,7 +99,7 @@ function baseOf(previous: MachineSettings | undefined, { machine, source }: Rest
   return reject(
     "machine.none",
     "this backup has no keys, and this machine is in no cluster: restore a backup that was made with a passphrase, " +
-      "or run keelson init first and accept a new CA, which cuts off all workers and kubeconfig files",
+      "or first make a new cluster (keelson init, or keelson up and down), whose new CA cuts off all workers and kubeconfig files",
   );
 }
 

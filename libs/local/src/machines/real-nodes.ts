@@ -6,6 +6,7 @@ import { AppError } from "@keelson/base";
 import { findProgram, type Layout } from "@keelson/supervisor";
 import { cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
 import type { ClusterIdentity } from "../cluster-file.ts";
+import { removeBridgeForwarding } from "./bridge-forwarding.ts";
 import { removeBridge } from "./machine-bridge.ts";
 import { machineNetwork, type MachineNetwork } from "./machine-network.ts";
 import { switchOff, switchOn, type NodeMachine } from "./node-machine.ts";
@@ -66,6 +67,7 @@ export async function switchOnAll(nodes: RealNodes, registryMirror: string | und
 export async function switchOffAll({ network, machines }: RealNodes): Promise<void> {
   await Promise.all(machines.map((machine) => switchOff(machine)));
   removeBridge(network);
+  await removeBridgeForwarding(network);
   for (const machine of machines.slice(0, 1)) {
     removeCgroups(dirname(machine.cgroupRoot));
     rmSync(dirname(machine.runDirectory), { recursive: true, force: true });

@@ -30,7 +30,7 @@ import { loadSettings, type MachineSettings, saveSettings } from "../settings/ma
 import { describeMachine, type MachineReport } from "./describe-machine.ts";
 import { maintenanceProcesses } from "./maintenance.ts";
 import { Neighbours } from "./neighbours.ts";
-import { withPresentAddress } from "./own-address.ts";
+import { awaitOwnAddress } from "./own-address.ts";
 import { stopLeftRuntime, writeRuntimeConfig } from "./own-runtime.ts";
 import type { RunningTask } from "./task.ts";
 import { agentTasks } from "./tasks.ts";
@@ -41,18 +41,26 @@ export type RunningMachine = {
   stop(): Promise<void>;
 };
 
+export type RunOptions = {
+  /** Told why the machine waits, or may not run. */
+  readonly say?: (text: string) => void;
+  /** Ends the wait for the machine's address. */
+  readonly signal?: AbortSignal;
+};
+
 /**
- * Resolves when the processes were started, or when it is clear that they have to wait or may not run; `say` is told
- * why. Rejects with AppError `machine.none` on a machine that is in no cluster. `onDown`: it was stopped by request.
+ * Resolves when the processes were started, or when it is clear that they have to wait or may not run.
+ * Rejects with AppError `machine.none` on a machine that is in no cluster. `onDown`: it was stopped by request.
  */
 export async function runMachine(
   files: MachineFiles,
   onDown: () => void,
-  say: (text: string) => void = () => undefined,
+  { say = () => undefined, signal }: RunOptions = {},
 ): Promise<RunningMachine> {
   const stored = loadSettings(files.settings);
-  const settings = withPresentAddress(stored);
-  if (settings.address !== stored.address) saveSettings(files.settings, settings);
+  const settings = await awaitOwnAddress(stored, say, signal);
+  // A command that is under way owns the file.
+  if (settings.address !== stored.address || stored.operation === undefined) saveSettings(files.settings, settings);
   const { layout } = files;
   for (const directory of [dirname(layout.processesFile), dirname(layout.controlSocket)]) {
     mkdirSync(directory, { recursive: true, mode: 0o711 });

@@ -9,8 +9,9 @@ import { generationFile } from "../agent/generation-record.ts";
 import { peerAddressesFile } from "../agent/neighbours.ts";
 import type { MachineFiles } from "../files.ts";
 import { removeContainers } from "../host/remove-containers.ts";
+import { removePodNetwork } from "../host/remove-pod-network.ts";
 import { removeService } from "../host/service.ts";
-import { saveSettings } from "../settings/machine-settings.ts";
+import { findSettings, saveSettings } from "../settings/machine-settings.ts";
 
 const everything = { recursive: true, force: true } as const;
 /** Written last: what the machine's data folders held. */
@@ -66,7 +67,7 @@ export function activateStagedStore(files: MachineFiles, checkpoint: string): vo
 /** The logs stay: they say why the command failed. */
 export async function rollBack(files: MachineFiles, { checkpoint = "none", previous }: Operation): Promise<void> {
   const folder = checkpointFolder(files, checkpoint);
-  if (previous === undefined) await removeContainers(files);
+  if (previous === undefined) await removePods(files);
   if (existsSync(join(folder, inventoryFile))) {
     const before = JSON.parse(readFileSync(join(folder, inventoryFile), "utf8")) as readonly string[];
     const store = files.layout.data("store");
@@ -93,10 +94,16 @@ function putBack(copy: string, path: string): void {
 
 /** Everything that `init` or `join` brought, also if half of it is missing. */
 export async function wipe(files: MachineFiles): Promise<void> {
-  await removeContainers(files);
+  await removePods(files);
   removeService(files);
   const folders = [files.layout.dataDir, files.kubelet, files.runtime, kubernetesFolder(files)];
   for (const path of [...folders, dirname(files.settings)]) removePath(path);
+}
+
+async function removePods(files: MachineFiles): Promise<void> {
+  await removeContainers(files);
+  const settings = findSettings(files.settings);
+  if (settings !== undefined) await removePodNetwork(settings);
 }
 
 /** A mount point is emptied. */

@@ -2,17 +2,10 @@
 // a running cluster.
 import { existsSync, renameSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import {
-  backupSourceFlags,
-  fetchBackup,
-  fileError,
-  listBackups,
-  openStorage,
-  parseLocation,
-  s3Flags,
-} from "@keelson/backup";
+import { backupSourceFlags, fileError, listBackups, openStorage, parseLocation, s3Flags } from "@keelson/backup";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
+import { withBackup } from "../with-backup.ts";
 import { checkBackup, usage } from "./snapshot.ts";
 
 const listFlags = {
@@ -66,18 +59,16 @@ ${flagsHelp(backupSourceFlags)}`,
       throw usage(["name a backup and the file to write"]);
     const file = resolve(target);
     if (existsSync(file)) throw usage([`${file} exists; name a new file`]);
-    // Unlike death by a signal, an exit removes the unfinished plaintext.
-    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(1));
-    const backup = await fetchBackup(source, parsed.values, context.env, dirname(file));
-    try {
-      const { revision, totalKey, totalSize } = await checkBackup(backup.snapshotFile);
-      renameSync(backup.snapshotFile, file);
-      context.out(`extracted ${backup.name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
-      return 0;
-    } catch (error) {
-      throw fileError(`write ${file}`, error);
-    } finally {
-      backup.dispose();
-    }
+    const request = { location: source, values: parsed.values, env: context.env, directory: dirname(file) };
+    return withBackup(request, async ({ name, snapshotFile }) => {
+      try {
+        const { revision, totalKey, totalSize } = await checkBackup(snapshotFile);
+        renameSync(snapshotFile, file);
+        context.out(`extracted ${name} to ${file}: revision ${revision}, ${totalKey} keys, ${totalSize} bytes\n`);
+        return 0;
+      } catch (error) {
+        throw fileError(`write ${file}`, error);
+      }
+    });
   },
 };

@@ -1,21 +1,26 @@
-// `keelson restore FILE`: a whole cluster as a backup has it.
+// `keelson restore`: a whole cluster as a backup has it. This is the command for local clusters, and the switch to that
+// for machines.
 import { resolve } from "node:path";
+import { backupSourceFlags } from "@keelson/backup";
 import { AppError } from "@keelson/base";
 import { clearCluster, restoreCluster } from "@keelson/local";
 import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
 import { isRunning } from "../is-running.ts";
-import { dataDirFlag } from "./running.ts";
+import { withBackup } from "../with-backup.ts";
 import { isForMachine, machineRestoreFlags, machineRestoreHelp, restoreOnMachine } from "./machine/restore.ts";
-import { onlyFile, restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
+import { dataDirFlag } from "./running.ts";
+import { restoreMember, skipHashCheckFlag, usage } from "./snapshot.ts";
 
-const flags = { ...dataDirFlag, ...skipHashCheckFlag } as const satisfies FlagSpec;
+const flags = { ...dataDirFlag, ...backupSourceFlags, ...skipHashCheckFlag } as const satisfies FlagSpec;
 
 export const restoreCommand: Command = {
   name: "restore",
   summary: "put a backup's state into a cluster that is down",
-  help: `keelson restore FILE: FILE is what keelson backup or etcdctl snapshot save wrote, of this cluster, another, or one on
-etcd. Certificates, ports and nodes stay; the state from before is kept in the data directory.
+  help: `keelson restore BACKUP: BACKUP is what keelson backup or etcdctl snapshot save wrote: a file, an S3 object, or a directory
+or S3 prefix, whose newest backup is taken.
+
+A local cluster keeps its certificates, ports and nodes, and its previous state stays in the data directory.
 
 ${flagsHelp(flags)}
 
@@ -25,15 +30,19 @@ ${machineRestoreHelp}`,
     if (isForMachine(argv)) return restoreOnMachine(argv, context);
     const parsed = parseFlags(flags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
-    const file = onlyFile(parsed.positional);
-    const dataDir = resolve(parsed.values["data-dir"]);
-    const skipHashCheck = parsed.values["skip-hash-check"];
+    const { values } = parsed;
+    const [location, ...more] = parsed.positional;
+    if (location === undefined || more.length > 0) throw usage(["name one backup"]);
+    const dataDir = resolve(values["data-dir"]);
+    const skipHashCheck = values["skip-hash-check"];
     if (await isRunning(dataDir))
       throw new AppError("cli.already-running", `a cluster runs on ${dataDir}; first: keelson down`);
-    await clearCluster(dataDir);
     let revision = 0;
-    const old = await restoreCluster(dataDir, async ({ peerUrl, ...member }) => {
-      revision = await restoreMember(file, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
+    const old = await withBackup({ location, values, env: context.env }, async ({ snapshotFile }) => {
+      await clearCluster(dataDir);
+      return restoreCluster(dataDir, async ({ peerUrl, ...member }) => {
+        revision = await restoreMember(snapshotFile, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
+      });
     });
     context.out(`restored at revision ${revision}; start it with keelson up\n`);
     if (old.length > 0)

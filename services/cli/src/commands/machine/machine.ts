@@ -25,9 +25,9 @@ export const machineRunCommand: Command = {
     let ended: (code: number) => void = () => undefined;
     const end = new Promise<number>((resolve) => (ended = resolve));
     let machine: RunningMachine | undefined;
-    let stopping = false;
+    const stopping = new AbortController();
     const stop = (): void => {
-      stopping = true;
+      stopping.abort();
       systemd?.stopping();
       machine?.stop().then(
         () => ended(0),
@@ -38,11 +38,16 @@ export const machineRunCommand: Command = {
       );
     };
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
-    machine = await runMachine(files, () => ended(0), context.problem);
+    try {
+      machine = await runMachine(files, () => ended(0), { say: context.problem, signal: stopping.signal });
+    } catch (error) {
+      if (error instanceof Error && error.name === "AbortError") return 0; // stopped while it waited for its address
+      throw error;
+    }
     const { supervisor } = machine;
     const progress = createProgress(context, false);
     supervisor.onChange(() => progress.show(supervisor.states()));
-    if (stopping) stop();
+    if (stopping.signal.aborted) stop();
     // What does not come up is tried again for ever; the service is there all the same.
     machine.supervisor.allReady(readyLimitMs).then(
       () => systemd?.ready(`${machine.settings.name} is ready`),

@@ -1,14 +1,27 @@
 // `keelson restore` on a machine: from a backup, or from the machine's own data when the other control planes are lost.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { backupSourceFlags, type FetchedBackup } from "@keelson/backup";
 import { AppError } from "@keelson/base";
-import { goOnAlone, machineFiles, machineOf, newMachineFlags, type Restored, restoreMachine } from "@keelson/machine";
+import {
+  type BackupOrigin,
+  findSettings,
+  goOnAlone,
+  machineFiles,
+  machineOf,
+  newMachineFlags,
+  type Restored,
+  restoreMachine,
+} from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { layoutOf, usualDataDir } from "@keelson/supervisor";
 import type { CommandContext } from "../../command.ts";
+import { withBackup } from "../../with-backup.ts";
 import { restoreMember, skipHashCheckFlag } from "../snapshot.ts";
 
 export const machineRestoreFlags = {
   ...newMachineFlags,
+  ...backupSourceFlags,
   ...skipHashCheckFlag,
   "force-new-cluster": {
     kind: "bool",
@@ -23,32 +36,50 @@ machine as its only control plane. It is rejected while another control plane ru
 
 ${flagsHelp(machineRestoreFlags)}`;
 
+/** Without a flag that decides, it is for this machine unless there is a local cluster, and no machine, here. */
 export function isForMachine(argv: readonly string[]): boolean {
   const asks = (name: string): boolean => argv.some((word) => new RegExp(`^--?${name}(=|$)`).test(word));
   if (asks("root") || asks("force-new-cluster")) return true;
-  return !asks("data-dir") && existsSync(machineFiles().settings);
+  if (asks("data-dir")) return false;
+  return existsSync(machineFiles().settings) || !existsSync(layoutOf(resolve(usualDataDir)).clusterFile);
 }
 
 export async function restoreOnMachine(argv: readonly string[], context: CommandContext): Promise<number> {
   const parsed = parseFlags(machineRestoreFlags, { argv, env: context.env });
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
-  const { values } = parsed;
+  const { values, given } = parsed;
   const { root, "force-new-cluster": isForced, "skip-hash-check": skipHashCheck } = values;
-  const [file, ...more] = parsed.positional;
-  if (more.length > 0 || (file === undefined) !== isForced)
-    throw new AppError("cli.usage", isForced ? "--force-new-cluster takes no file" : "name one backup file");
+  const [location, ...more] = parsed.positional;
+  if (more.length > 0 || (location === undefined) !== isForced)
+    throw new AppError("cli.usage", isForced ? "--force-new-cluster takes no backup" : "name one backup");
   const files = machineFiles(root);
+  const present = findSettings(files.settings);
+  const isNew = present === undefined || (present.operation?.kind === "restore" && !present.operation.previous);
+  // The runtime may come from the environment, for every command alike.
+  const always = ["root", "runtime", "ignore-preflight-errors"];
+  for (const flag of Object.keys(newMachineFlags))
+    if (!isNew && given.has(flag) && !always.includes(flag))
+      context.err(`--${flag} has no effect: this machine keeps its settings\n`);
   const say = (text: string): void => (values.json ? undefined : context.out(`[restore] ${text}\n`));
+  const fromBackup = ({ name, snapshotFile, manifest }: FetchedBackup): Promise<Restored> => {
+    say(`verified ${name}${manifest === undefined ? "" : `, made at ${manifest.createdAt}`}`);
+    return restoreMachine(
+      files,
+      async ({ peerUrl, ...member }) => {
+        await restoreMember(snapshotFile, { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
+      },
+      {
+        origin: manifest as BackupOrigin | undefined,
+        machine: isNew && manifest !== undefined ? machineOf(values, "control-plane") : undefined,
+        ignored: values["ignore-preflight-errors"],
+        say,
+      },
+    );
+  };
   const restored =
-    file === undefined
+    location === undefined
       ? await goOnAlone(files, say)
-      : await restoreMachine(
-          files,
-          async ({ peerUrl, ...member }) => {
-            await restoreMember(resolve(file), { ...member, advertisePeerUrls: [peerUrl], skipHashCheck });
-          },
-          { machine: machineOf(values, "control-plane"), ignored: values["ignore-preflight-errors"], say },
-        );
+      : await withBackup({ location, values, env: context.env }, fromBackup);
   for (const warning of restored.warnings) context.err(`warning: ${warning}\n`);
   context.out(values.json ? `${JSON.stringify(restored, null, 2)}\n` : summary(restored));
   return 0;

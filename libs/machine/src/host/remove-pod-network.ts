@@ -1,0 +1,24 @@
+// Removes what the pod network and the proxy made on the host: links, routes, firewall rules and the CNI configuration.
+// They outlive their processes on purpose, so that a restart disturbs no pod.
+import { fileURLToPath } from "node:url";
+import { AppError } from "@keelson/base";
+import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";
+import type { MachineSettings } from "../settings/machine-settings.ts";
+import { hostPrograms } from "./host-programs.ts";
+import { forwardsPodTraffic, removePodForwarding } from "./pod-forwarding.ts";
+
+export async function removePodNetwork(settings: MachineSettings): Promise<void> {
+  if (!forwardsPodTraffic(settings)) return;
+  const cleanUp = (service: string): Promise<unknown> => {
+    const main = fileURLToPath(new URL(`../../../../services/${service}/src/main${sourceEnding}`, import.meta.url));
+    return hostPrograms.run(process.execPath, [ownModulesFlag, main, "--cleanup"]);
+  };
+  // A host on which nft or iptables does not work has no such rules either, and must still be able to reset.
+  const results = await Promise.allSettled([
+    cleanUp("kube-proxy"),
+    cleanUp("pod-network"),
+    removePodForwarding(settings),
+  ]);
+  for (const result of results)
+    if (result.status === "rejected" && !(result.reason instanceof AppError)) throw result.reason;
+}

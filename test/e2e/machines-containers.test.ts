@@ -1,0 +1,50 @@
+// Proves that `keelson init` and `keelson join` give three control planes and two workers with real containers, and that
+// an application answers by Service, DNS name and Ingress while each machine in turn loses power.
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
+import { Lab } from "../machines/lab.ts";
+import { eventually } from "./local-cluster.ts";
+import { whyNoMachine } from "./offline-machine.ts";
+
+const names = ["cp-1", "cp-2", "cp-3", "worker-1", "worker-2"];
+const outageMs = 10_000;
+
+describe.skipIf(whyNoMachine() !== undefined)("five machines with real containers", () => {
+  let lab: Lab;
+  beforeAll(async () => {
+    lab = new Lab();
+    await lab.act("up", "3", "2");
+  }, 400_000);
+  afterAll(() => lab.close());
+
+  test("every Node is Ready as soon as its join has returned", async () => {
+    expect(await lab.readyNodes("cp-3")).toEqual(names);
+  });
+
+  test("an application runs on both workers", async () => {
+    await deployApplication(lab, "cp-1");
+    expect((await podsOf(lab, "cp-1", "web")).map(({ node }) => node).toSorted()).toEqual(["worker-1", "worker-2"]);
+  }, 240_000);
+
+  test.each(names)(
+    "the application and the API answer while %s is without power",
+    async (name) => {
+      const machines = names.filter((other) => other !== name);
+      const by = name === "cp-1" ? "cp-2" : "cp-1";
+      await lab.act("cut", name);
+      const sinceMs = Date.now();
+      await eventually("a write", () => lab.kubectl(by, "annotate", "--overwrite", "service/web", `lost=${name}`));
+      await sleep(outageMs - (Date.now() - sinceMs));
+      const traffic = await trafficSince(lab, by, { sinceMs, machines });
+      process.stdout.write(`without ${name}: ${JSON.stringify(traffic)}\n`);
+      // Calls that go to the lost machine fail until it is noticed. No client may be without any answer meanwhile.
+      expect(traffic.longestGapMs, traffic.worst).toBeLessThan(outageMs);
+      expect(traffic.ok).toBeGreaterThan(traffic.failed / 2);
+      await lab.act("boot", name);
+      await lab.awaitProcesses(name);
+      await awaitAnswers(lab, by, names);
+    },
+    400_000,
+  );
+});
