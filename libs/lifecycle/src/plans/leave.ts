@@ -84,7 +84,9 @@ function planDeparture(settings: MachineSettings, facts: LeaveFacts): Plan | Rej
       steps: stopForGood(settings),
       notes: [`a worker cannot delete its Node: run kubectl delete node ${name}`],
     };
-  if (isSuperseded(machine) || operation?.kind === "restore") return { steps: stopForGood(settings) };
+  // After an interrupted restore, a machine that was a member before still is.
+  if (isSuperseded(machine) || (operation?.kind === "restore" && operation.previous === undefined))
+    return { steps: stopForGood(settings) };
   // Its member is known to be gone, or has never had data.
   const isNeeded = operation?.kind !== "leave" && !(operation?.kind === "join" && machine.memberId === undefined);
   if (!store.hasQuorum) return isNeeded ? noQuorum(store) : { steps: stopForGood(settings) };
@@ -124,6 +126,7 @@ function obstacleToRemoving(member: Member | undefined, facts: LeaveFacts): Reje
 function isOnlyControlPlane({ machine, store }: LeaveFacts): boolean {
   const { settings, otherControlPlanes } = machine;
   if (settings?.role !== "control-plane" || isSuperseded(machine)) return false;
+  if (settings.operation?.kind === "restore") return otherControlPlanes.length === 0;
   if (store.members.length === 0) return otherControlPlanes.length === 0;
   return store.members.every(({ id, isLearner }) => isLearner || id === machine.memberId);
 }

@@ -28,7 +28,11 @@ export function knownApiServers(files: MachineFiles, { apiServers }: MachineSett
 }
 
 export function otherControlPlanes(files: MachineFiles, settings: MachineSettings): readonly string[] {
-  return otherHostsOf(knownApiServers(files, settings), settings.address).filter((host) => isIPv4(host));
+  const { address, cluster, operation } = settings;
+  // Until a restore has finished, the cluster from before it is still this machine's.
+  const former = operation?.kind === "restore" ? (cluster.formerControlPlanes ?? []) : [];
+  const known = otherHostsOf(knownApiServers(files, settings), address).filter((host) => isIPv4(host));
+  return [...new Set([...known, ...former])];
 }
 
 function memberIdOf({ layout }: MachineFiles): string | undefined {

@@ -1,0 +1,32 @@
+// Proves that every lifecycle command survives every fault at every one of its steps, and that random commands on
+// machines with wrong clocks never leave two clusters accepting writes.
+import { expect, test } from "vitest";
+import { faultKinds } from "./operator.ts";
+import { generateLifecycleOptions, runLifecycleModel } from "./run-model.ts";
+import { scenarios } from "./scenarios.ts";
+
+test.each(Object.entries(scenarios))("%s", async (scenario, { expect: expected }) => {
+  expect((await runLifecycleModel(1, { scenario, fault: undefined, events: 0 })).violation).toBeUndefined();
+  for (const kind of faultKinds) {
+    let at = 0;
+    for (; ; at++) {
+      const { violation, wasFaulted } = await runLifecycleModel(at + 1, { scenario, fault: { kind, at }, events: 0 });
+      expect(violation, `${kind} at step ${at}`).toBeUndefined();
+      if (!wasFaulted) break;
+    }
+    // A command that is rejected performs no step at all.
+    expect(at > 0).toBe(typeof expected !== "string");
+  }
+});
+
+test("random commands, several at once", async () => {
+  const seen = new Set<string>();
+  for (let seed = 1; seed <= 200; seed++) {
+    const { violation, counts } = await runLifecycleModel(seed, generateLifecycleOptions(seed));
+    expect(violation, `seed ${seed}`).toBeUndefined();
+    for (const name of counts.keys()) seen.add(name);
+  }
+  const commands = ["join", "leave", "reset", "upgrade", "reconfigure", "restore", "force-new-cluster"];
+  const wanted = commands.flatMap((command) => ["done", "failed", "killed"].map((end) => `${command} ${end}`));
+  expect([...wanted, ...faultKinds].filter((name) => !seen.has(name))).toEqual([]);
+}, 120_000);

@@ -1,0 +1,127 @@
+// The situations in which the simulator interrupts a command at every step. Each starts from three control planes, a
+// worker and a backup, and says what must be true once the command has been typed often enough.
+import type { Command, Operator } from "./operator.ts";
+import type { World } from "./world.ts";
+
+export type Scenario = {
+  /** Machines that are powered off first. */
+  readonly off?: readonly string[];
+  /** What else happens first. */
+  readonly before?: (operator: Operator, world: World) => Promise<unknown>;
+  readonly on: string;
+  readonly command: Command;
+  /** Names of the store's members afterwards; or the error code, and then nothing may change. */
+  readonly expect: readonly string[] | `machine.${string}`;
+};
+
+const controlPlanes = ["cp-1", "cp-2", "cp-3"];
+const asControlPlane = { kind: "join", role: "control-plane" } as const;
+
+export const scenarios: Readonly<Record<string, Scenario>> = {
+  "a worker joins": { on: "new-1", command: { kind: "join", role: "worker" }, expect: controlPlanes },
+  "a control plane joins": { on: "new-1", command: asControlPlane, expect: [...controlPlanes, "new-1"] },
+  "a second control plane joins": {
+    before: async (operator, world) => {
+      for (const name of ["cp-3", "cp-2"]) await operator.type(world.machine(name), { kind: "reset" });
+    },
+    on: "cp-2",
+    command: asControlPlane,
+    expect: ["cp-1", "cp-2"],
+  },
+  "a lost control plane is replaced": {
+    off: ["cp-1"],
+    on: "new-1",
+    command: { ...asControlPlane, as: "cp-1" },
+    expect: controlPlanes,
+  },
+  "a control plane joins under the name of a running one": {
+    on: "new-1",
+    command: { ...asControlPlane, as: "cp-1" },
+    expect: "machine.name-taken",
+  },
+  "a worker joins under the name of a Ready node": {
+    on: "new-1",
+    command: { kind: "join", role: "worker", as: "worker-1" },
+    expect: "machine.name-taken",
+  },
+  "a fourth control plane joins while one is down": {
+    off: ["cp-1"],
+    on: "new-1",
+    command: asControlPlane,
+    expect: "machine.no-majority",
+  },
+  "a lost control plane is removed": {
+    off: ["cp-1"],
+    on: "cp-2",
+    command: { kind: "leave", name: "cp-1" },
+    expect: ["cp-2", "cp-3"],
+  },
+  "a mistyped machine is removed": { on: "cp-2", command: { kind: "leave", name: "cp-9" }, expect: "machine.unknown" },
+  "a control plane leaves": { on: "cp-3", command: { kind: "leave" }, expect: ["cp-1", "cp-2"] },
+  "a control plane is reset": { on: "cp-3", command: { kind: "reset" }, expect: ["cp-1", "cp-2"] },
+  "a worker is reset": { on: "worker-1", command: { kind: "reset" }, expect: controlPlanes },
+  "a control plane is reset while another is down": {
+    off: ["cp-1"],
+    on: "cp-3",
+    command: { kind: "reset" },
+    expect: "machine.no-majority",
+  },
+  "a control plane is reset after it was replaced": {
+    off: ["cp-1"],
+    before: async (operator, world) => {
+      await operator.type(world.machine("new-1"), { ...asControlPlane, as: "cp-1" });
+      world.boot(world.machine("cp-1"));
+    },
+    on: "cp-1",
+    command: { kind: "reset" },
+    expect: controlPlanes,
+  },
+  "a control plane is upgraded": { on: "cp-2", command: { kind: "upgrade" }, expect: controlPlanes },
+  "a control plane is upgraded while another is down": {
+    off: ["cp-1"],
+    on: "cp-2",
+    command: { kind: "upgrade" },
+    expect: "machine.not-now",
+  },
+  "a control plane is reconfigured": { on: "cp-2", command: { kind: "reconfigure" }, expect: controlPlanes },
+  "a backup is restored on a control plane": {
+    off: ["cp-1", "cp-3"],
+    on: "cp-2",
+    command: { kind: "restore" },
+    expect: ["cp-2"],
+  },
+  "a backup is restored on a new machine": {
+    off: controlPlanes,
+    on: "new-1",
+    command: { kind: "restore" },
+    expect: ["new-1"],
+  },
+  "a backup is restored for the second time": {
+    off: controlPlanes,
+    before: async (operator, world) => {
+      await operator.type(world.machine("new-1"), { kind: "restore" });
+      await world.sleep(2_000);
+      operator.powerOff(world.machine("new-1"));
+    },
+    on: "new-2",
+    command: { kind: "restore" },
+    expect: ["new-2"],
+  },
+  "a backup is restored while the cluster runs": {
+    on: "new-1",
+    command: { kind: "restore" },
+    expect: "machine.not-alone",
+  },
+  "the last control plane goes on alone": {
+    off: ["cp-1", "cp-3"],
+    on: "cp-2",
+    command: { kind: "force-new-cluster" },
+    expect: ["cp-2"],
+  },
+  "a control plane goes on alone while another runs": {
+    off: ["cp-1"],
+    on: "cp-2",
+    command: { kind: "force-new-cluster" },
+    expect: "machine.not-alone",
+  },
+};

@@ -1,0 +1,86 @@
+// The ports of `@keelson/lifecycle` on a simulated machine. Every call takes time, and a command can die in any of them.
+import { AppError, type Prng } from "@keelson/base";
+import type { LifecyclePorts, LockAttempt, Step } from "@keelson/lifecycle";
+import { attemptStep, type Site } from "./steps.ts";
+import type { Store } from "./world.ts";
+
+const callMsMax = 400;
+const stepLimitMs = 30_000;
+export const lockLeaseMs = 30_000;
+const epochMs = Date.UTC(2030, 0, 1);
+
+/** One run of a command. */
+export type Process = {
+  /** When it was killed. From then on none of its calls returns. */
+  diedMs: number | undefined;
+  /** May kill the process, change the world, or throw to make the step fail. */
+  readonly beforeStep: (step: Step) => void;
+  /** Wraps each attempt to perform a step. */
+  readonly aroundAttempt: (step: Step, attempt: () => boolean) => boolean;
+  readonly afterStep: (step: Step) => void;
+};
+
+export function simPorts(site: Site, process: Process, prng: Prng): LifecyclePorts {
+  const { world, machine } = site;
+  const pause = async (ms = prng.below(callMsMax)): Promise<void> => {
+    await world.sleep(ms);
+    if (process.diedMs !== undefined) await new Promise(() => undefined);
+  };
+  const call = async <T>(read: () => T): Promise<T> => (await pause(), read());
+  /** The store that this machine's keys and addresses lead to, with or without quorum. */
+  const reachable = (): Store | undefined => world.live ?? world.served(machine)?.store;
+  return {
+    machine: () => call(() => world.factsOf(machine)),
+    preflight: () => pause(),
+    tryLock: (holder) =>
+      call((): LockAttempt => {
+        const store = world.live;
+        if (store === undefined) return { kind: "no-quorum" };
+        const { lock } = store;
+        if (lock !== undefined && lock.holder !== holder && lock.expiresMs() > world.clock.monoMs())
+          return { kind: "held", holder: lock.holder };
+        const own = { holder, expiresMs: () => (process.diedMs ?? Infinity) + lockLeaseMs };
+        store.lock = own;
+        return { kind: "acquired", release: () => call(() => void (store.lock === own && (store.lock = undefined))) };
+      }),
+    members: () =>
+      call(() => {
+        const store = reachable();
+        return store?.members.map((member) => ({ ...member, isUp: world.isUp(store, member) })) ?? [];
+      }),
+    node: (name) =>
+      call(() => {
+        if (world.live === undefined) throw new AppError("api.unreachable", "no API server answers");
+        const node = world.live.nodes.get(name);
+        const isReady = world.machines.some(
+          ({ address, agent }) => address === node?.address && agent?.state === "running",
+        );
+        return node && { ...node, isReady };
+      }),
+    nodeDeletionProblem: () => call(() => undefined),
+    survey: () =>
+      call(() => ({
+        runningControlPlanes: world.machines
+          .filter((other) => other !== machine && world.served(other) !== undefined)
+          .map(({ address }) => address),
+        generations: world.listeners().map((other) => world.announced(other)),
+      })),
+    perform: async (step) => {
+      await pause();
+      process.beforeStep(step);
+      await pause(0);
+      const deadline = world.clock.monoMs() + stepLimitMs;
+      while (!process.aroundAttempt(step, () => attemptStep(site, step))) {
+        if (world.clock.monoMs() > deadline) throw new AppError("machine.not-ready", `${step.kind} timed out`);
+        await pause(1_000);
+      }
+      process.afterStep(step);
+      await pause(0);
+    },
+    peerUrlOf: (address) => `https://${address}:2380`,
+    newToken: () => world.newId(),
+    wallMs: () => epochMs + machine.clockOffsetMs + world.clock.monoMs(),
+    sleep: pause,
+    say: () => undefined,
+  };
+}

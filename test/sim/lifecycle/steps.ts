@@ -1,0 +1,147 @@
+// What each step of a plan does to the simulated world. The store guards its quorum as the real one does.
+import { AppError, must } from "@keelson/base";
+import { firstGeneration, type MachineSettings, type Operation, type Step } from "@keelson/lifecycle";
+import { type Disk, emptyDisk, type Machine, register, type Store, type StoredMember, type World } from "./world.ts";
+
+/** Where a command runs. */
+export type Site = {
+  readonly world: World;
+  readonly machine: Machine;
+  /** The Nodes in the backup that is being restored. */
+  readonly backup: Store["nodes"] | undefined;
+};
+
+/** False while the step has to wait. Throws AppError when it fails. */
+export function attemptStep({ world, machine, backup }: Site, step: Step): boolean {
+  const { disk, agent } = machine;
+  const write = (change: Partial<Disk>): true => ((machine.disk = { ...disk, ...change }), true);
+  const store = agent?.state === "maintenance" ? disk.data?.store : world.live;
+  const isServing = agent?.state === "running" || agent?.state === "maintenance";
+  switch (step.kind) {
+    case "save-settings":
+    case "disable":
+      return write({ settings: step.settings });
+    case "checkpoint": {
+      const { hasKeys, peers, newest } = disk;
+      return write({ checkpoints: { ...disk.checkpoints, [step.name]: { hasKeys, peers, newest } } });
+    }
+    case "discard-checkpoint":
+      return write({ checkpoints: without(disk.checkpoints, step.name) });
+    case "roll-back":
+      return write(rolledBack(disk, step.operation));
+    case "write-credentials": {
+      const known = step.settings.apiServers.map((server) => server.replace(/:\d+$/, ""));
+      return write({
+        hasKeys: true,
+        peers: [...new Set([...disk.peers, ...known])].filter((one) => one !== machine.address),
+      });
+    }
+    case "stage-store":
+      return write({
+        staged: stage(
+          world,
+          step.settings,
+          step.from === "backup" ? must(backup, "a backup") : must(disk.data, "store data"),
+        ),
+      });
+    case "discard-staged-store":
+      return write({ staged: undefined });
+    case "activate-staged-store": {
+      const checkpoint = { ...must(disk.checkpoints[step.checkpoint], "a checkpoint"), data: disk.data };
+      const checkpoints = { ...disk.checkpoints, [step.checkpoint]: checkpoint };
+      return write({
+        data: must(disk.staged, "a staged store"),
+        staged: undefined,
+        checkpoints,
+        peers: [],
+        newest: firstGeneration,
+      });
+    }
+    case "discard-store":
+      return write({ data: undefined });
+    case "wipe":
+      machine.disk = emptyDisk;
+      return true;
+    case "start":
+    case "stop":
+    case "restart":
+      if (step.kind !== "start") machine.agent = undefined;
+      if (step.kind !== "stop") world.startAgent(machine);
+      return true;
+    case "await-processes":
+    case "await-api":
+    case "notify-nodes":
+      return isServing && store !== undefined;
+    case "await-node-ready":
+      return isServing && store?.nodes.get(step.name)?.address === machine.address;
+    case "await-voter":
+      return store?.members.some((one) => one.address === step.address && one.name !== "" && !one.isLearner) === true;
+    default:
+      return store !== undefined && changeCluster(world, store, step);
+  }
+}
+
+function changeCluster(world: World, store: Store, step: Step): boolean {
+  switch (step.kind) {
+    case "add-member": {
+      const added = { id: world.newId(), name: "", address: step.address, isLearner: step.replaces === undefined };
+      const others = store.members.filter(({ id }) => id !== step.replaces);
+      if (others.some(({ address }) => address === step.address)) return true;
+      if (added.isLearner && others.some((one) => one.isLearner || !world.isUp(store, one))) return false;
+      return changeMembers(world, store, [...others, added]);
+    }
+    case "remove-member":
+      return changeMembers(
+        world,
+        store,
+        store.members.filter(({ id, address }) => address !== step.address || id === step.except),
+      );
+    case "delete-node":
+      store.nodes = new Map([...store.nodes].filter(([name]) => name !== step.name));
+      return true;
+    case "label-control-plane": {
+      const node = store.nodes.get(step.name);
+      if (node !== undefined) store.nodes = new Map(store.nodes).set(step.name, { ...node, isControlPlane: true });
+      return node !== undefined;
+    }
+    case "publish-join-objects":
+    case "publish-settings":
+      store.published = step.settings.cluster;
+      register(store, step.settings);
+      return true;
+    default:
+      throw new Error(`the step ${step.kind} is not simulated`);
+  }
+}
+
+function changeMembers(world: World, store: Store, members: readonly StoredMember[]): true {
+  const before = store.members;
+  store.members = members;
+  if (world.acceptsWrites(store)) return true;
+  store.members = before;
+  throw new AppError("machine.no-majority", "etcdserver: unhealthy cluster");
+}
+
+function stage(
+  world: World,
+  settings: MachineSettings,
+  from: Store["nodes"] | NonNullable<Disk["data"]>,
+): Disk["data"] {
+  const { name, address, cluster } = settings;
+  const memberId = "store" in from ? from.memberId : world.newId();
+  const store: Store =
+    "store" in from
+      ? { ...from.store, lock: undefined }
+      : { members: [{ id: memberId, name, address, isLearner: false }], nodes: from, published: cluster };
+  world.stores.push(store);
+  return { store, memberId };
+}
+
+function rolledBack(disk: Disk, { checkpoint = "", previous }: Operation): Partial<Disk> {
+  const { data = previous && disk.data, ...files } = disk.checkpoints[checkpoint] ?? {};
+  return { ...files, data, settings: previous, checkpoints: without(disk.checkpoints, checkpoint) };
+}
+
+function without<T>(record: Readonly<Record<string, T>>, key: string): Record<string, T> {
+  return Object.fromEntries(Object.entries(record).filter(([name]) => name !== key));
+}
