@@ -35,7 +35,7 @@ describe.skipIf(whyNoMachine() !== undefined)("five machines with real container
       await lab.act("cut", name);
       const sinceMs = Date.now();
       await eventually("a write", () => lab.kubectl(by, "annotate", "--overwrite", "service/web", `lost=${name}`));
-      await sleep(outageMs - (Date.now() - sinceMs));
+      await sleep(Math.max(0, outageMs - (Date.now() - sinceMs)));
       const traffic = await trafficSince(lab, by, { sinceMs, machines });
       process.stdout.write(`without ${name}: ${JSON.stringify(traffic)}\n`);
       // Calls that go to the lost machine fail until it is noticed. No client may be without any answer meanwhile.

@@ -15,7 +15,7 @@ while :; do
   call service http://${serviceAddress} &
   call dns http://web.default.svc.cluster.local &
   call ingress --header 'Host: web.example' http://ingress.kube-system.svc.cluster.local &
-  sleep 0.3
+  sleep 0.5
 done`;
 
 const container = { name: "main", image: "keelson.local/web:1" };

@@ -69,7 +69,7 @@ export class MachineLab {
   }
 }
 
-function placeFlags({ root, address, name }: LabMachine): readonly string[] {
+export function placeFlags({ root, address, name }: LabMachine): readonly string[] {
   return ["--root", root, "--apiserver-advertise-address", address, "--node-name", name, "--runtime", "hollow"];
 }
 

@@ -1,7 +1,7 @@
 // `npm run machines -- up`: three control-plane machines and two workers on this one, with real containers, made by the commands
 // that people type. `npm run machines` lists what can be done to them.
 import { spawn, spawnSync, type SpawnSyncReturns } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, openSync } from "node:fs";
 import { resolve } from "node:path";
 import { enterWorldless, labId, type RealMachine, RealMachines } from "./real-machines.ts";
 
@@ -96,11 +96,12 @@ async function up(machines: RealMachines, leaders: number, workers: number): Pro
 }
 
 /** What the service does at each start. */
-function boot({ enter }: RealMachine, clockSeconds?: string): void {
+function boot({ name, enter }: RealMachine, clockSeconds?: string): void {
   const [command = "", ...before] = enter;
   const clock = clockSeconds === undefined ? [] : ["faketime", "--exclude-monotonic", "-f", `${clockSeconds}s`];
   const words_ = [...before, ...clock, ...keelsonCommand, "machine", "run"];
-  spawn(command, words_, { detached: true, stdio: "ignore" }).unref();
+  const log = openSync(resolve(folder, name, "var/lib/keelson/logs/supervisor.log"), "a");
+  spawn(command, words_, { detached: true, stdio: ["ignore", log, log] }).unref();
 }
 
 async function rejoin(machines: RealMachines, name: string, [by = "", place]: readonly string[]): Promise<void> {

@@ -1,0 +1,80 @@
+// Proves that a cluster installed by an earlier release is upgraded one machine after another, under traffic, and that
+// its data open whole. KEELSON_OLD_RELEASE names a checkout of that release; without it one is made from git.
+import { execFileSync } from "node:child_process";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
+import { Lab, outputOf } from "../machines/lab.ts";
+import type { Written } from "../machines/steady-writer.ts";
+import { eventually } from "./local-cluster.ts";
+import { whyNoMachine } from "./offline-machine.ts";
+
+const oldCommit = "421ee686";
+const repository = join(import.meta.dirname, "../..");
+const writerProgram = join(import.meta.dirname, "steady-writer-program.ts");
+const [controlPlanes, workers] = [
+  ["cp-1", "cp-2", "cp-3"],
+  ["worker-1", "worker-2"],
+];
+const names = [...controlPlanes, ...workers];
+
+function checkOutOldRelease(folder: string): string {
+  mkdirSync(folder);
+  const archive = execFileSync("git", ["archive", oldCommit], { cwd: repository, maxBuffer: 1 << 30 });
+  execFileSync("tar", ["-x", "-C", folder], { input: archive });
+  execFileSync(process.execPath, [join(folder, "deploy/bootstrap/keelson.cjs"), "--version"]); // installs dependencies
+  return folder;
+}
+
+describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommit}`, () => {
+  let lab: Lab;
+  beforeAll(async () => {
+    lab = new Lab();
+    lab.env["KEELSON_RELEASE"] = process.env["KEELSON_OLD_RELEASE"] ?? checkOutOldRelease(join(lab.folder, "old"));
+    await lab.act("up", "3", "2");
+    // In that release a worker's pod network only starts after a restart.
+    for (const name of workers) for (const action of ["cut", "boot"]) await lab.act(action, name);
+    await eventually("five Ready nodes", async () => (await lab.readyNodes("cp-1")).length === 5, 240_000);
+    await deployApplication(lab, "cp-1");
+    delete lab.env["KEELSON_RELEASE"];
+  }, 900_000);
+  afterAll(() => lab.close());
+
+  test("is upgraded without losing a write, a container or its history", async () => {
+    const get = (...words: string[]): Promise<string> => lab.kubectl("cp-1", "get", ...words);
+    await lab.kubectl("cp-1", "create", "secret", "generic", "kept", "--from-literal=a=b");
+    const { metadata } = JSON.parse(await get("--raw", "/api/v1/secrets"));
+    const past = (): Promise<string[]> =>
+      Promise.all(
+        ["secrets", "pods", "nodes", "services", "configmaps"].map((resource) =>
+          get("--raw", `/api/v1/${resource}?resourceVersion=${metadata.resourceVersion}&resourceVersionMatch=Exact`),
+        ),
+      );
+    const [history, pods] = [await past(), await podsOf(lab, "cp-1", "web")];
+    const sinceMs = Date.now();
+    for (const name of names) {
+      const writer = lab.start(name === "cp-1" ? "cp-2" : "cp-1", [process.execPath, writerProgram]);
+      const upgraded = await lab.keelson(name, "upgrade");
+      const { acknowledged, lost, errors, longestGapMs } = JSON.parse(await writer.stop()) as Written;
+      process.stdout.write(`${name}: ${JSON.stringify({ acknowledged, lost, errors, longestGapMs })}\n`);
+      outputOf(upgraded, [name]);
+      expect({ lost, errors }).toEqual({ lost: [], errors: [] });
+      expect(acknowledged).toBeGreaterThan(10);
+    }
+    const traffic = await trafficSince(lab, "cp-1", { sinceMs, machines: names });
+    process.stdout.write(`application: ${JSON.stringify(traffic)}\n`);
+    expect(traffic.failed).toBeLessThan(traffic.ok / 10);
+    await awaitAnswers(lab, "cp-1", names);
+    expect(await podsOf(lab, "cp-1", "web")).toEqual(pods);
+    expect((await past()).map((text) => JSON.parse(text))).toEqual(history.map((text) => JSON.parse(text)));
+    expect(await lab.readyNodes("cp-1")).toEqual(names);
+
+    // The rights that the earlier release gave to every node are gone, and a new worker joins.
+    const mayList = ["auth", "can-i", "list", "pods", "-A"];
+    const asNode = () => lab.run("worker-1", ["kubectl", "--kubeconfig=/etc/kubernetes/kubelet.conf", ...mayList]);
+    await eventually("a node without the right to list pods", async () => /^no/.test((await asNode()).out), 400_000);
+    await lab.act("join", "worker-3", "cp-3");
+    await awaitAnswers(lab, "cp-1", [...names, "worker-3"]);
+  }, 1_500_000);
+});
