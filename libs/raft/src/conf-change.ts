@@ -1,6 +1,6 @@
-// Who counts. A configuration is one set of voters, or during a joint change (thesis 4.3) two whose majorities
-// must both agree, plus learners, which receive the log but do not count. Changes take effect when applied.
-// Every function here is total: a change that makes no sense leaves the configuration as it is, on all members alike.
+// The cluster configuration: a set of voters, plus learners, which receive the log but do not vote. During joint
+// consensus (thesis 4.3) there are two voter sets, and a quorum needs a majority of each. A change takes effect when it
+// is applied. Every function here is total: an invalid change leaves the configuration unchanged on every member.
 import type { MemberId } from "./member-id.ts";
 
 export interface ConfState {
@@ -19,7 +19,7 @@ export interface ConfStep {
   readonly id: MemberId;
 }
 
-/** `data-only` changes nobody's vote: it carries member attributes through the log. */
+/** `data-only` leaves voters and learners unchanged: it replicates member attributes through the log. */
 export type ConfChange =
   | { readonly mode: "simple"; readonly step: ConfStep }
   | { readonly mode: "enter-joint"; readonly steps: readonly ConfStep[]; readonly autoLeave: boolean }
@@ -51,18 +51,18 @@ export function isLearner(conf: ConfState, id: MemberId): boolean {
   return conf.learners.includes(id) && !isVoter(conf, id);
 }
 
-/** Everyone the leader replicates to, each once, in order of id. */
+/** All members that the leader replicates to, without duplicates, sorted by id. */
 export function membersOf(conf: ConfState): MemberId[] {
   return sorted([...new Set([...conf.voters, ...conf.votersOutgoing, ...conf.learners, ...conf.learnersNext])]);
 }
 
-/** Why `change` may not follow `conf`, or undefined when it may. */
+/** The reason why `change` is invalid for `conf`, or undefined when it is valid. */
 export function confChangeProblem(conf: ConfState, change: ConfChange): string | undefined {
   if (change.mode === "data-only") return undefined;
   if (change.mode === "leave-joint") return isJoint(conf) ? undefined : "no joint change is in progress";
   if (isJoint(conf)) return "a joint change is in progress";
   const next = applyConfChange(conf, change);
-  return next.voters.length === 0 ? "the last voter cannot go" : undefined;
+  return next.voters.length === 0 ? "the last voter cannot be removed" : undefined;
 }
 
 /** The configuration after `change`; `conf` itself when the change is not allowed. */
@@ -71,7 +71,7 @@ export function applyConfChange(conf: ConfState, change: ConfChange): ConfState 
     case "data-only":
       return conf;
     case "simple":
-      return isJoint(conf) ? conf : keepAVoter(conf, takeStep(conf, change.step));
+      return isJoint(conf) ? conf : unlessNoVoters(conf, applyStep(conf, change.step));
     case "enter-joint":
       return isJoint(conf) ? conf : enterJoint(conf, change.steps, change.autoLeave);
     case "leave-joint":
@@ -81,7 +81,7 @@ export function applyConfChange(conf: ConfState, change: ConfChange): ConfState 
 
 function enterJoint(conf: ConfState, steps: readonly ConfStep[], autoLeave: boolean): ConfState {
   let next: ConfState = conf;
-  for (const step of steps) next = takeStep(next, step);
+  for (const step of steps) next = applyStep(next, step);
   if (next.voters.length === 0) return conf;
   const demoted = next.learners.filter((id) => conf.voters.includes(id));
   return {
@@ -101,7 +101,7 @@ function leaveJoint(conf: ConfState): ConfState {
   };
 }
 
-function takeStep(conf: ConfState, step: ConfStep): ConfState {
+function applyStep(conf: ConfState, step: ConfStep): ConfState {
   const voters = without(conf.voters, [step.id]);
   const learners = without(conf.learners, [step.id]);
   switch (step.kind) {
@@ -114,7 +114,7 @@ function takeStep(conf: ConfState, step: ConfStep): ConfState {
   }
 }
 
-function keepAVoter(before: ConfState, after: ConfState): ConfState {
+function unlessNoVoters(before: ConfState, after: ConfState): ConfState {
   return after.voters.length === 0 ? before : after;
 }
 

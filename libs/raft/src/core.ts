@@ -1,5 +1,5 @@
-// The mutable state of one member that the chapters (election, replication, reads, membership) share, and the
-// few moves all of them need. Only `raft.ts` creates it and only the chapters change it.
+// The mutable state of one member, and the basic transitions that election, replication, reads and membership share.
+// Only `raft.ts` creates it, and only this package changes it.
 import { Deque, type Prng } from "@keelson/base";
 import { type ConfState, isVoter, membersOf } from "./conf-change.ts";
 import type { HardState, SnapshotMark } from "./entry.ts";
@@ -15,17 +15,17 @@ export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 /** Timing in ticks. An election timeout must be several heartbeats long. */
 export interface RaftTiming {
   readonly heartbeatTicks: number;
-  /** Lower bound; the actual timeout is drawn from [electionTicks, 2 × electionTicks) for every term. */
+  /** Lower bound; the actual timeout is chosen randomly from [electionTicks, 2 × electionTicks) for every term. */
   readonly electionTicks: number;
-  /** Ticks between the successors' first attempts after the leader's death was proven. */
+  /** Ticks between the first campaigns of consecutive voters once the leader is known to be dead. */
   readonly successionTicks: number;
 }
 
-/** One persist effect that the disk has not confirmed. */
+/** A persist effect that has not been acknowledged yet. */
 export interface Persisting {
-  /** Entries up to here become stable with it; lowered when a truncation replaces them. */
+  /** Entries up to this index become stable with the write. A truncation lowers it. */
   lastIndex: number;
-  /** Messages to ourselves that count once it is durable. */
+  /** Messages from this member to itself, delivered once the write is durable. */
   readonly toSelf: readonly Message[];
 }
 
@@ -58,12 +58,12 @@ export interface Core {
   now: number;
   electionElapsed: number;
   electionTimeout: number;
-  /** Election timeouts that are waited for instead of one before a silence is acted on; at least 1. */
+  /** Multiplier (at least 1) of the election timeout after which a follower campaigns or a leader steps down. */
   patience: number;
   heartbeatElapsed: number;
-  /** Tick at which a leader last got something to send. */
+  /** The tick of the leader's most recent append. */
   appendedAtTick: number;
-  /** Ticks until an attempt on proof of the leader's death; undefined without such proof. */
+  /** Ticks until this member campaigns to replace a leader that is known to be dead; otherwise undefined. */
   successionIn: number | undefined;
 
   votes: Map<MemberId, boolean>;
@@ -78,7 +78,7 @@ export interface Core {
   waitingReads: WaitingRead[];
   currentRound: ReadRound | undefined;
 
-  /** An image the state machine is taking in; the log stands still meanwhile. */
+  /** The snapshot that the state machine is installing. The log does not change meanwhile. */
   installing: SnapshotMark | undefined;
 
   outbox: Message[];
@@ -88,18 +88,18 @@ export interface Core {
   /** As of the last persist effect. */
   persistedHardState: HardState;
   nextAck: number;
-  /** An image that was installed and is not in the log's files yet. */
+  /** An installed snapshot that is not recorded in the WAL yet. */
   installed: SnapshotMark | undefined;
-  /** Last index given to apply. */
-  handedToApply: number;
+  /** The last index emitted in a commit effect. */
+  applying: number;
 }
 
-/** Queues a message that needs nothing durable. */
+/** Queues a message that does not depend on a disk write. */
 export function send(core: Core, message: Message): void {
   core.outbox.push(message);
 }
 
-/** Queues a message that vouches for this member's term, vote or log. */
+/** Queues a message that may be sent only after this member's term, vote and log are durable. */
 export function sendWhenDurable(core: Core, message: Message): void {
   core.outboxAfterPersist.push(message);
 }
@@ -119,23 +119,23 @@ export function committedInTerm(core: Core): boolean {
   return core.log.termAt(core.log.committed) === core.term;
 }
 
-/** True when a quorum was heard within the last election timeout, or `timeouts` of them; `without` is taken as silent. */
+/** True when a quorum was active within the last `timeouts` election timeouts. `without` counts as inactive. */
 export function quorumActive(core: Core, without?: MemberId, timeouts = 1): boolean {
   return hasQuorum(core.conf, (id) => {
     if (id === without) return false;
     if (id === core.id) return true;
     const progress = core.progress.get(id);
-    return progress !== undefined && core.now - progress.heardAtTick < core.timing.electionTicks * timeouts;
+    return progress !== undefined && core.now - progress.activeAtTick < core.timing.electionTicks * timeouts;
   });
 }
 
-/** Starts the election clock anew, with a fresh draw. */
+/** Restarts the election timer with a new random timeout. */
 export function resetElectionTimer(core: Core): void {
   core.electionElapsed = 0;
   core.electionTimeout = core.timing.electionTicks + core.prng.below(core.timing.electionTicks);
 }
 
-/** Follower of `leader` (or of nobody yet) in `term`. The vote belongs to its term and goes with it. */
+/** Becomes a follower of `leader` (undefined if unknown) in `term`. A new term clears the vote. */
 export function becomeFollower(core: Core, term: number, leader: MemberId | undefined): void {
   if (core.role === "leader") endLeadership(core);
   if (term !== core.term) {
@@ -149,7 +149,7 @@ export function becomeFollower(core: Core, term: number, leader: MemberId | unde
   resetElectionTimer(core);
 }
 
-/** Gives up leadership within the term. The leader field goes too, or this member would refuse every pre-vote. */
+/** Steps down within the term. Also clears `leader`, or this member would ignore every pre-vote. */
 export function stepDown(core: Core): void {
   becomeFollower(core, core.term, undefined);
 }
@@ -166,7 +166,7 @@ function endLeadership(core: Core): void {
   }
 }
 
-/** Gives every member of the configuration a progress record, and takes it from those who left. */
+/** Adds a progress record for each new member and deletes those of removed members. */
 export function reconcileProgress(core: Core): void {
   const members = new Set(membersOf(core.conf));
   for (const id of core.progress.keys()) if (!members.has(id)) core.progress.delete(id);

@@ -1,51 +1,51 @@
-// The core's only output. Effects are carried out in list order. Messages that depend on durability travel
-// inside the persist effect, so that sending them too early cannot be written.
+// The core's only output. The driver executes effects in list order. Messages that depend on a disk write are part of
+// the persist effect, so the driver cannot send them too early.
 import type { Entry, HardState, SnapshotMark } from "./entry.ts";
 import type { MemberId } from "./member-id.ts";
 import type { Message } from "./messages.ts";
 
-/** Messages that need nothing durable; send now. */
+/** Messages that do not depend on a disk write. Send them immediately. */
 export interface SendEffect {
   readonly kind: "send";
   readonly messages: readonly Message[];
 }
 
 /**
- * Write all of this after everything persisted before, make it durable, then send `messages`, then call
- * `persisted(ack)`. Entries replace whatever the log held from the first one's index on. An effect without
- * content is a barrier: nothing to write, but its messages wait for the writes before it.
+ * Write this after all earlier persist effects, sync it, send `messages`, then call `persisted(ack)`. The entries
+ * replace the log from the first entry's index on. An empty effect is a barrier: there is nothing to write, but its
+ * messages wait for the earlier writes.
  */
 export interface PersistEffect {
   readonly kind: "persist";
-  /** Rises by one per effect; acknowledging n acknowledges everything up to n. */
+  /** Increases by one per effect. Acknowledging n acknowledges every effect up to n. */
   readonly ack: number;
   readonly hardState: HardState | undefined;
   readonly entries: readonly Entry[];
-  /** The log restarts behind an installed image: entries up to it are gone. */
+  /** The log restarts after this installed snapshot. Entries up to it are discarded. */
   readonly snapshot: SnapshotMark | undefined;
   readonly messages: readonly Message[];
 }
 
-/** Durable here and on a quorum: apply in order, then call `applied` with the last index. */
+/** Entries that are durable locally and on a quorum. Apply them in order, then call `applied` with the last index. */
 export interface CommitEffect {
   readonly kind: "commit";
   readonly entries: readonly Entry[];
 }
 
-/** State applied up to `index` may answer the read. */
+/** The read may be served once the state machine has applied `index`. */
 export interface ReadConfirmedEffect {
   readonly kind: "read-confirmed";
   readonly context: bigint;
   readonly index: number;
 }
 
-/** The read was not confirmed; ask again with a new context. */
+/** The read was not confirmed. Retry with a new context. */
 export interface ReadDroppedEffect {
   readonly kind: "read-dropped";
   readonly context: bigint;
 }
 
-/** The follower needs entries this log no longer has: stream an image to it, then call `snapshotSent`. */
+/** The follower needs compacted entries. Stream a snapshot to it, then call `snapshotSent`. */
 export interface SendSnapshotEffect {
   readonly kind: "send-snapshot";
   readonly to: MemberId;

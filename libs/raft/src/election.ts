@@ -1,6 +1,6 @@
-// How a leader comes to be: randomised timeouts, PreVote (thesis 9.6), CheckQuorum and stickiness (thesis 4.2.3,
-// 6.2), orderly transfer (thesis 3.10), and succession: when the leader's process is proven dead, the survivors
-// campaign in order of their ids, a few milliseconds apart, instead of waiting for the timeout.
+// Leader election: randomized timeouts, PreVote (thesis 9.6), CheckQuorum and leader stickiness (thesis 4.2.3, 6.2),
+// and leadership transfer (thesis 3.10). It adds fast failover ("succession"): when the leader's process is known to be
+// dead, the other voters campaign in id order, a few milliseconds apart, without waiting for the election timeout.
 import { emptyBytes } from "@keelson/base";
 import { isVoter } from "./conf-change.ts";
 import {
@@ -16,7 +16,7 @@ import {
   stepDown,
 } from "./core.ts";
 import type { Entry } from "./entry.ts";
-import { restAfterTicks, restingHeartbeatsMin } from "./limits.ts";
+import { idleAfterTicks, idleHeartbeatsMin } from "./limits.ts";
 import type { MemberId } from "./member-id.ts";
 import type { VoteRequest, VoteResponse } from "./messages.ts";
 import { Progress } from "./progress.ts";
@@ -24,31 +24,31 @@ import { voteResult } from "./quorum.ts";
 import { appendOwn } from "./replication.ts";
 import { broadcastHeartbeat } from "./read-index.ts";
 
-/** One tick of a member that does not lead. */
+/** Advances a follower or candidate by one tick. */
 export function tickElection(core: Core): void {
   core.electionElapsed++;
   if (!promotable(core)) {
-    // Who is not told any more that the leader lives may have been removed, and asks.
-    if (core.installing === undefined && isOverdue(core)) core.leader = undefined;
+    // A non-voter that gets no heartbeats may have been removed. Forgetting the leader makes its driver check.
+    if (core.installing === undefined && pastElectionTimeout(core)) core.leader = undefined;
     return;
   }
   if (core.successionIn !== undefined) {
     if (core.successionIn > 0) core.successionIn--;
     else if (core.role === "follower") campaign(core, "pre-vote");
-    else if (core.role === "pre-candidate") askForVotes(core, "pre-vote"); // others learn of the death a moment later
+    else if (core.role === "pre-candidate") requestVotes(core, "pre-vote"); // the others may not know yet
   }
-  if (isOverdue(core)) {
+  if (pastElectionTimeout(core)) {
     core.successionIn = undefined;
     campaign(core, "pre-vote");
   }
 }
 
-/** Nothing was heard of a leader for longer than living ones are silent here. */
-function isOverdue(core: Core): boolean {
+/** True when the election timeout, scaled by `patience`, has elapsed without contact from a leader. */
+function pastElectionTimeout(core: Core): boolean {
   return core.electionElapsed >= core.electionTimeout * core.patience;
 }
 
-/** One tick of the leader: heartbeats, and stepping down when no quorum answers. */
+/** Advances the leader by one tick: sends heartbeats, and steps down without an active quorum (CheckQuorum). */
 export function tickLeader(core: Core): void {
   core.heartbeatElapsed++;
   if (!quorumActive(core, undefined, core.patience)) {
@@ -62,16 +62,16 @@ export function tickLeader(core: Core): void {
   if (core.heartbeatElapsed >= heartbeatTicks(core)) broadcastHeartbeat(core);
 }
 
-/** Each heartbeat wakes every member twice, and a store is at rest most of its life. */
+/** The heartbeat interval. An idle leader uses a longer one, because each heartbeat wakes every member twice. */
 function heartbeatTicks({ appendedAtTick, id, log, now, patience, progress, timing }: Core): number {
-  const rests = patience === 1 && now - appendedAtTick >= restAfterTicks;
-  if (!rests || [...progress].some(([peer, { match }]) => peer !== id && match < log.lastIndex))
+  const idle = patience === 1 && now - appendedAtTick >= idleAfterTicks;
+  if (!idle || [...progress].some(([peer, { match }]) => peer !== id && match < log.lastIndex))
     return timing.heartbeatTicks;
-  const seldom = Math.min(2 * timing.heartbeatTicks, Math.floor(timing.electionTicks / restingHeartbeatsMin));
-  return Math.max(timing.heartbeatTicks, seldom);
+  const idleInterval = Math.min(2 * timing.heartbeatTicks, Math.floor(timing.electionTicks / idleHeartbeatsMin));
+  return Math.max(timing.heartbeatTicks, idleInterval);
 }
 
-/** Ticks of which only the last does anything, if nothing arrives meanwhile. */
+/** Ticks until the next timer is due, provided that no input arrives. */
 export function quietTicks(core: Core): number {
   const { electionElapsed, heartbeatElapsed, leader, patience, role, successionIn, transferee } = core;
   if (role === "leader") return transferee === undefined ? Math.max(1, heartbeatTicks(core) - heartbeatElapsed) : 1;
@@ -79,7 +79,7 @@ export function quietTicks(core: Core): number {
   return Math.max(1, Math.ceil(core.electionTimeout * patience) - electionElapsed);
 }
 
-/** The process of `id` is known to have ended. Only the leader's death changes anything for a follower. */
+/** Handles the known exit of the process of `id`. A follower reacts only if that was its leader. */
 export function onPeerGone(core: Core, id: MemberId): void {
   core.progress.get(id)?.becomeProbe();
   if (core.role === "leader" || core.leader !== id) return;
@@ -89,9 +89,9 @@ export function onPeerGone(core: Core, id: MemberId): void {
   if (core.successionIn === 0 && promotable(core)) campaign(core, "pre-vote");
 }
 
-/** Asks for leadership: first whether it would be granted, then for real; a transfer skips the question. */
+/** Starts a pre-vote or an election. A won pre-vote leads to an election; a leadership transfer skips the pre-vote. */
 export function campaign(core: Core, kind: "pre-vote" | "vote" | "transfer"): void {
-  if (awaitsMembership(core)) return; // its time has come again at the next tick
+  if (hasUnappliedConfChange(core)) return; // the next tick retries
   core.leader = undefined;
   core.votes.clear();
   resetElectionTimer(core);
@@ -105,23 +105,23 @@ export function campaign(core: Core, kind: "pre-vote" | "vote" | "transfer"): vo
     core.successionIn = undefined;
     sendWhenDurable(core, { type: "vote-response", from: core.id, to: core.id, term: core.term, granted: true });
   }
-  askForVotes(core, kind);
+  requestVotes(core, kind);
   countVotes(core);
 }
 
 /**
- * True while a committed change of members is not applied here, after a restart for instance: a majority of those who
- * counted before may have nobody in common with a majority of those who count now.
+ * True while a committed membership change is not applied locally, for example after a restart. Campaigning is unsafe
+ * then, because a quorum of the old configuration may not overlap a quorum of the current one.
  */
-function awaitsMembership({ log }: Core): boolean {
-  return log.someBetween(log.applied + 1, log.committed, changesWhoCounts);
+function hasUnappliedConfChange({ log }: Core): boolean {
+  return log.someBetween(log.applied + 1, log.committed, changesConf);
 }
 
-function changesWhoCounts(entry: Entry): boolean {
+function changesConf(entry: Entry): boolean {
   return entry.kind === "membership" && entry.change.mode !== "data-only";
 }
 
-function askForVotes(core: Core, kind: "pre-vote" | "vote" | "transfer"): void {
+function requestVotes(core: Core, kind: "pre-vote" | "vote" | "transfer"): void {
   for (const to of others(core)) {
     if (!isVoter(core.conf, to)) continue;
     const request: VoteRequest = {
@@ -138,19 +138,19 @@ function askForVotes(core: Core, kind: "pre-vote" | "vote" | "transfer"): void {
   }
 }
 
-/** True when this member hears its leader and therefore does not help others to depose it. */
-export function sticksToLeader(core: Core): boolean {
+/** Leader stickiness: true while this member has a live leader, and therefore ignores vote requests. */
+export function hasLiveLeader(core: Core): boolean {
   if (core.role === "leader") return true;
   return core.leader !== undefined && core.electionElapsed < core.timing.electionTicks;
 }
 
-/** Grants or refuses. A vote for the same candidate is granted again: the first answer may have been lost. */
+/** Grants or rejects a vote. The same candidate is granted it again, because the first response may have been lost. */
 export function onVoteRequest(core: Core, request: VoteRequest): void {
-  const free =
+  const canVote =
     core.vote === request.from ||
     (core.vote === undefined && core.leader === undefined) ||
     (request.type === "pre-vote" && request.term > core.term);
-  const granted = free && core.log.isUpToDate({ index: request.lastIndex, term: request.lastTerm });
+  const granted = canVote && core.log.isUpToDate({ index: request.lastIndex, term: request.lastTerm });
   const reply = { from: core.id, to: request.from, granted };
   if (request.type === "pre-vote") {
     send(core, { ...reply, type: "pre-vote-response", term: granted ? request.term : core.term });
@@ -186,7 +186,7 @@ function countVotes(core: Core): void {
   }
 }
 
-/** Takes office: an empty entry of the new term is the first thing to commit. */
+/** Becomes the leader and appends a no-op entry, the first entry to commit in the new term. */
 function becomeLeader(core: Core): void {
   core.role = "leader";
   core.leader = core.id;
@@ -200,7 +200,7 @@ function becomeLeader(core: Core): void {
   own.becomeReplicate();
   own.accepted(core.log.stable);
   core.progress.set(core.id, own);
-  core.pendingConfIndex = core.log.lastIndex; // an earlier leader's change may be anywhere in the tail
+  core.pendingConfIndex = core.log.lastIndex; // the tail may hold an earlier leader's change
   core.heartbeatElapsed = 0;
   appendOwn(core, { kind: "noop", data: emptyBytes });
 }

@@ -1,5 +1,5 @@
-// The nouns of the log: entries, the hard state that must survive a crash, and positions in the log.
-// All values are immutable once handed to or by the core.
+// Log entries, log positions, and the hard state that must survive a crash. Values are immutable once they are passed
+// to or returned by the core.
 import type { ConfChange, ConfState } from "./conf-change.ts";
 import { entryOverheadBytes } from "./limits.ts";
 import type { MemberId } from "./member-id.ts";
@@ -16,7 +16,7 @@ export type Entry =
       readonly change: ConfChange;
     };
 
-/** What is proposed: an entry that has no place in the log yet. */
+/** An entry that has no index and term yet. */
 export type Proposal =
   | { readonly kind: "command"; readonly data: Uint8Array }
   | { readonly kind: "membership"; readonly data: Uint8Array; readonly change: ConfChange };
@@ -29,18 +29,18 @@ export interface HardState {
   readonly commit: number;
 }
 
-/** An entry's identity: two logs that share a position share everything before it. */
+/** Identifies an entry. Two logs that share a position are identical up to it (Log Matching). */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
 }
 
-/** The start of a log whose earlier entries live in the state machine. */
+/** Snapshot metadata: the last position that the snapshot includes, and the configuration at that position. */
 export interface SnapshotMark extends LogPosition {
   readonly conf: ConfState;
 }
 
-/** Bytes an entry counts for in every limit. */
+/** The size of an entry, as counted by every limit. */
 export function entryBytes(entry: { readonly data: Uint8Array }): number {
   return entry.data.length + entryOverheadBytes;
 }

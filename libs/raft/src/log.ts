@@ -1,10 +1,9 @@
-// The log as one member holds it, from the entry after the last compaction on, all in memory. Four cursors walk
-// it, each behind or at the next:
+// One member's log since the last compaction, held in memory. It tracks four indexes:
 //
-//   snapshot … applied ≤ committed … ≤ last        (committed may be ahead of stable)
-//              stable ≤ handed ≤ last              handed: given to the disk; stable: the disk said so
+//   snapshot ≤ applied ≤ committed ≤ last      committed may be ahead of stable
+//   stable ≤ submitted ≤ last                  submitted: passed to the disk; stable: synced
 //
-// A truncation pulls `handed` and `stable` back, never below `committed`: a committed entry cannot be replaced.
+// A truncation lowers `submitted` and `stable`. It never replaces a committed entry.
 import { assert, must } from "@keelson/base";
 import { type Entry, entryBytes, type HardState, type LogPosition } from "./entry.ts";
 
@@ -13,7 +12,7 @@ export interface RestoredLog {
   readonly snapshot: LogPosition;
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
-  /** Last index whose effect the state machine holds. */
+  /** The last index that the state machine has applied. */
   readonly applied: number;
 }
 
@@ -23,18 +22,18 @@ export class RaftLog {
   #bytes = 0;
   #committed: number;
   #applied: number;
-  #handed: number;
+  #submitted: number;
   #stable: number;
 
   constructor(restored: RestoredLog) {
     this.#entries = [...restored.entries];
     this.#snapshot = restored.snapshot;
     for (const entry of this.#entries) this.#bytes += entryBytes(entry);
-    this.#handed = this.lastIndex;
+    this.#submitted = this.lastIndex;
     this.#stable = this.lastIndex;
     this.#committed = Math.max(restored.hardState.commit, restored.applied, restored.snapshot.index);
     this.#applied = restored.applied;
-    assert(this.#committed <= this.lastIndex, "the log holds what was committed", {
+    assert(this.#committed <= this.lastIndex, "the log contains every committed entry", {
       committed: this.#committed,
       last: this.lastIndex,
     });
@@ -70,7 +69,7 @@ export class RaftLog {
     return this.#bytes;
   }
 
-  /** The term of an entry, or undefined when it is compacted away or not there yet. */
+  /** The term of an entry, or undefined when it is compacted or beyond the end of the log. */
   termAt(index: number): number | undefined {
     if (index === this.#snapshot.index) return this.#snapshot.term;
     return this.#entries[index - this.firstIndex]?.term;
@@ -80,15 +79,15 @@ export class RaftLog {
     return this.termAt(position.index) === position.term;
   }
 
-  /** True when a log ending at `last` is at least as complete as this one (paper 5.4.1). */
+  /** True when a log ending at `last` is at least as up to date as this one (paper 5.4.1). */
   isUpToDate(last: LogPosition): boolean {
     return last.term > this.lastTerm || (last.term === this.lastTerm && last.index >= this.lastIndex);
   }
 
-  /** Entries from `from` to `to` inclusive, cut after `bytesMax` bytes or `entriesMax` entries, but never empty for that reason. */
+  /** Entries from `from` to `to` inclusive, within `limits`. The first entry is returned even if it is too large. */
   slice(from: number, to: number, limits: { readonly bytesMax: number; readonly entriesMax: number }): Entry[] {
     const start = from - this.firstIndex;
-    assert(start >= 0, "entries asked for are not compacted away", { from, first: this.firstIndex });
+    assert(start >= 0, "the requested entries are not compacted", { from, first: this.firstIndex });
     const stop = Math.min(to - this.firstIndex + 1, this.#entries.length, start + limits.entriesMax);
     let bytes = 0;
     let end = start;
@@ -100,15 +99,15 @@ export class RaftLog {
     return this.#entries.slice(start, end);
   }
 
-  /** Whether any entry from `from` to `to` (inclusive) is such a one. */
-  someBetween(from: number, to: number, isSuch: (entry: Entry) => boolean): boolean {
+  /** True when any entry from `from` to `to` inclusive satisfies the predicate. */
+  someBetween(from: number, to: number, predicate: (entry: Entry) => boolean): boolean {
     for (let index = Math.max(from, this.firstIndex); index <= Math.min(to, this.lastIndex); index++) {
-      if (isSuch(must(this.#entries[index - this.firstIndex], "entry within the log"))) return true;
+      if (predicate(must(this.#entries[index - this.firstIndex], "entry within the log"))) return true;
     }
     return false;
   }
 
-  /** Adds entries of the own term at the end (leader). */
+  /** Appends one entry at the end of the log. */
   append(entry: Entry): void {
     assert(entry.index === this.lastIndex + 1, "entries are appended without a gap", {
       index: entry.index,
@@ -119,9 +118,9 @@ export class RaftLog {
   }
 
   /**
-   * Takes a leader's entries after `prev`. Returns the last index known to match the leader, or undefined when
-   * `prev` is not in this log. Entries are only removed where they conflict: a late, shorter append must not
-   * take back entries that were acknowledged since.
+   * Appends a leader's entries after `prev`. Returns the last index known to match the leader, or undefined when `prev`
+   * is not in this log. Only conflicting entries are removed: a delayed, shorter append must not discard entries that
+   * were acknowledged since.
    */
   tryAppend(
     prev: LogPosition,
@@ -150,7 +149,7 @@ export class RaftLog {
 
   commitTo(index: number): boolean {
     if (index <= this.#committed) return false;
-    assert(index <= this.lastIndex, "only entries that are here can be committed here", {
+    assert(index <= this.lastIndex, "the commit index is within the log", {
       index,
       last: this.lastIndex,
     });
@@ -158,32 +157,36 @@ export class RaftLog {
     return true;
   }
 
-  /** Entries not yet given to the disk; they count as given from now on. */
-  takeUnhanded(): readonly Entry[] {
-    if (this.#handed === this.lastIndex) return [];
-    const entries = this.#entries.slice(this.#handed + 1 - this.firstIndex);
-    this.#handed = this.lastIndex;
+  /** Returns the entries not yet passed to the disk, and marks them as submitted. */
+  takeUnsubmitted(): readonly Entry[] {
+    if (this.#submitted === this.lastIndex) return [];
+    const entries = this.#entries.slice(this.#submitted + 1 - this.firstIndex);
+    this.#submitted = this.lastIndex;
     return entries;
   }
 
-  get hasUnhanded(): boolean {
-    return this.#handed < this.lastIndex;
+  get hasUnsubmitted(): boolean {
+    return this.#submitted < this.lastIndex;
   }
 
   stableTo(index: number): void {
-    if (index > this.#stable) this.#stable = Math.min(index, this.#handed);
+    if (index > this.#stable) this.#stable = Math.min(index, this.#submitted);
   }
 
   appliedTo(index: number): void {
-    assert(index >= this.#applied && index <= this.#committed, "applied moves forward, behind committed", {
-      index,
-      applied: this.#applied,
-      committed: this.#committed,
-    });
+    assert(
+      index >= this.#applied && index <= this.#committed,
+      "the applied index increases and does not pass the commit index",
+      {
+        index,
+        applied: this.#applied,
+        committed: this.#committed,
+      },
+    );
     this.#applied = index;
   }
 
-  /** Forgets entries up to `index`, which must be applied; their effect lives in the state machine. */
+  /** Discards entries up to `index`, which must be applied. */
   compactTo(index: number): void {
     assert(index <= this.#applied, "only applied entries are compacted", { index, applied: this.#applied });
     if (index <= this.#snapshot.index) return;
@@ -191,14 +194,14 @@ export class RaftLog {
     const gone = this.#entries.splice(0, index - this.#snapshot.index);
     for (const entry of gone) this.#bytes -= entryBytes(entry);
     this.#snapshot = { index, term };
-    this.#handed = Math.max(this.#handed, index);
+    this.#submitted = Math.max(this.#submitted, index);
     this.#stable = Math.max(this.#stable, index);
   }
 
-  /** Restarts the log behind an installed image. */
+  /** Restarts the log after an installed snapshot. */
   restore(position: LogPosition): void {
-    assert(position.index > this.#committed, "an image never takes the log back", {
-      image: position.index,
+    assert(position.index > this.#committed, "a snapshot is ahead of the commit index", {
+      snapshot: position.index,
       committed: this.#committed,
     });
     this.#entries = [];
@@ -206,13 +209,13 @@ export class RaftLog {
     this.#snapshot = position;
     this.#committed = position.index;
     this.#applied = position.index;
-    this.#handed = position.index;
+    this.#submitted = position.index;
     this.#stable = position.index;
   }
 
   #truncateFrom(index: number): void {
     for (const entry of this.#entries.splice(index - this.firstIndex)) this.#bytes -= entryBytes(entry);
-    this.#handed = Math.min(this.#handed, index - 1);
+    this.#submitted = Math.min(this.#submitted, index - 1);
     this.#stable = Math.min(this.#stable, index - 1);
   }
 }

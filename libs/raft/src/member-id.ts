@@ -1,4 +1,4 @@
-// The identity of a member: of its own, because both the log and the configuration speak of members.
+// The member id type. It has its own file because both entries and configurations depend on it.
 
 /** 64-bit member identity, never 0. */
 export type MemberId = bigint;

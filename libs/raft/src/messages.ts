@@ -1,5 +1,5 @@
-// What members say to each other. Every message carries the sender's term, except pre-votes and granted
-// pre-vote responses, which carry the term the sender would campaign in.
+// The messages between members. Every message carries the sender's term, except pre-votes and granted pre-vote
+// responses, which carry the term the sender would campaign in.
 import type { Entry } from "./entry.ts";
 import type { MemberId } from "./member-id.ts";
 
@@ -14,7 +14,7 @@ export interface VoteRequest extends Envelope {
   readonly type: "vote" | "pre-vote";
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** Sent on the leader's own request (leadership transfer): stickiness does not apply. */
+  /** Set for a leadership transfer, to which leader stickiness does not apply. */
   readonly transfer: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface VoteResponse extends Envelope {
   readonly granted: boolean;
 }
 
-/** Entries after `prevIndex`, or none, when only `commit` is news. */
+/** AppendEntries: the entries after `prevIndex`. Empty when it only probes or advances `commit`. */
 export interface Append extends Envelope {
   readonly type: "append";
   readonly prevIndex: number;
@@ -32,13 +32,13 @@ export interface Append extends Envelope {
   readonly commit: number;
 }
 
-/** Success: everything up to `index` matches the leader and is durable here. */
+/** The sender's log matches the leader's up to `index` and is durable. */
 export interface AppendAccepted extends Envelope {
   readonly type: "append-accepted";
   readonly index: number;
 }
 
-/** `prevIndex` did not match; the logs can agree at `hintIndex` (whose term here is `hintTerm`) at the latest. */
+/** `prevIndex` did not match. The logs can match at most up to `hintIndex`, whose term at the sender is `hintTerm`. */
 export interface AppendRejected extends Envelope {
   readonly type: "append-rejected";
   readonly prevIndex: number;
@@ -46,7 +46,7 @@ export interface AppendRejected extends Envelope {
   readonly hintTerm: number;
 }
 
-/** Keeps followers loyal; `round` numbers the quorum rounds that confirm reads. */
+/** Resets the follower's election timer. `round` numbers the quorum rounds that confirm reads. */
 export interface Heartbeat extends Envelope {
   readonly type: "heartbeat";
   readonly commit: number;
@@ -58,7 +58,7 @@ export interface HeartbeatResponse extends Envelope {
   readonly round: number;
 }
 
-/** A follower asks the leader for an index to read at. `context` is never used twice. */
+/** A follower asks the leader for a read index. `context` is never reused. */
 export interface ReadIndexRequest extends Envelope {
   readonly type: "read-index";
   readonly context: bigint;
@@ -70,7 +70,7 @@ export interface ReadIndexResponse extends Envelope {
   readonly index: number;
 }
 
-/** A follower passes on the wish that `transferee` should lead. */
+/** A follower forwards a request to transfer leadership to `transferee`. */
 export interface TransferRequest extends Envelope {
   readonly type: "transfer";
   readonly transferee: MemberId;
@@ -81,7 +81,7 @@ export interface TimeoutNow extends Envelope {
   readonly type: "timeout-now";
 }
 
-/** Answer to a leader whose term is over; its term alone makes the receiver step down. */
+/** The response to a leader of an older term. The higher term makes the receiver step down. */
 export interface NewerTerm extends Envelope {
   readonly type: "newer-term";
 }

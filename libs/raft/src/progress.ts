@@ -1,8 +1,8 @@
-// What a leader believes about one follower, and how fast it may send to it.
+// The leader's view of one follower, and flow control for it.
 //
-//   probe      one append at a time, until the follower says where the logs agree
-//   replicate  optimistic pipeline: `next` runs ahead of what was acknowledged, within the in-flight window
-//   snapshot   an image is being streamed; no appends until it arrived or failed
+//   probe      one append at a time, until the leader finds where the logs match
+//   replicate  optimistic pipelining: `next` runs ahead of `match`, within the in-flight window
+//   snapshot   a snapshot is being streamed; no appends until it is installed or has failed
 import { Deque } from "@keelson/base";
 import { inflightBytesMax, inflightMessagesMax } from "./limits.ts";
 
@@ -10,19 +10,19 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
 
 export class Progress {
   state: ProgressState = "probe";
-  /** Highest index known to be durable there and equal to ours. */
+  /** The highest index known to be durable on the follower and to match the leader's log. */
   match: number;
   /** Index of the next entry to send; always above `match`. */
   next: number;
-  /** An append is on its way while probing: wait for its answer or for the next heartbeat's. */
+  /** A probe is in flight. The next one waits for its response or for a heartbeat response. */
   probing = false;
   /** Commit index of the last append sent. */
   sentCommit = 0;
-  /** Tick of the last message from it. */
-  heardAtTick: number;
-  /** The image holds everything up to here, at least. */
-  imageIndex = 0;
-  /** The image was handed over at this tick; the follower's acknowledgement should follow. */
+  /** The tick of the last message from the follower. */
+  activeAtTick: number;
+  /** The snapshot being sent includes at least this index. */
+  snapshotIndex = 0;
+  /** The tick at which the snapshot was delivered. The follower's acknowledgement should follow. */
   deliveredAtTick: number | undefined;
   readonly #inflight = new Deque<{ readonly lastIndex: number; readonly bytes: number }>();
   #inflightBytes = 0;
@@ -30,7 +30,7 @@ export class Progress {
   constructor(next: number, nowTick: number) {
     this.match = 0;
     this.next = next;
-    this.heardAtTick = nowTick;
+    this.activeAtTick = nowTick;
   }
 
   get paused(): boolean {
@@ -44,7 +44,7 @@ export class Progress {
     }
   }
 
-  /** Notes that entries up to `lastIndex` were sent. */
+  /** Records that entries up to `lastIndex` were sent. */
   sent(lastIndex: number, bytes: number): void {
     if (this.state === "probe") {
       this.probing = true;
@@ -56,7 +56,7 @@ export class Progress {
     this.#inflightBytes += bytes;
   }
 
-  /** The follower holds everything up to `index`. False when that is no news. */
+  /** The follower holds everything up to `index`. Returns false when that was already known. */
   accepted(index: number): boolean {
     this.probing = false;
     this.#freeUpTo(index);
@@ -66,7 +66,7 @@ export class Progress {
     return true;
   }
 
-  /** The follower did not have `prevIndex`. False when the answer is too old to mean anything. */
+  /** The follower rejected `prevIndex`. Returns false when the rejection is stale. */
   rejected(prevIndex: number, agreeAtMost: number): boolean {
     if (this.state === "snapshot") return false;
     if (this.state === "replicate" && prevIndex <= this.match) return false;
@@ -77,7 +77,10 @@ export class Progress {
     return true;
   }
 
-  /** What was sent may be lost. One that is asked already is asked for the same place again: no match may only mean no answer yet. */
+  /**
+   * Starts probing, because appends in flight may be lost. A follower that is already being probed keeps `next`: its
+   * `match` may be low only because it has not responded yet.
+   */
   becomeProbe(): void {
     if (this.state !== "probe") this.next = this.match + 1;
     this.state = "probe";
@@ -92,9 +95,9 @@ export class Progress {
     this.#clearInflight();
   }
 
-  becomeSnapshot(imageIndex: number): void {
+  becomeSnapshot(snapshotIndex: number): void {
     this.state = "snapshot";
-    this.imageIndex = imageIndex;
+    this.snapshotIndex = snapshotIndex;
     this.deliveredAtTick = undefined;
     this.probing = false;
     this.#clearInflight();

@@ -1,5 +1,5 @@
-// Proves that counting is right for every small configuration, by comparing with the definition (an index counts when
-// more than half of each set of voters hold it), and that no change makes two quorums that know nothing of each other.
+// Checks the quorum calculations for every small configuration against the definition (an index is committed when more
+// than half of each voter set holds it), and that no configuration change creates two disjoint quorums.
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {

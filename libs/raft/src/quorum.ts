@@ -1,8 +1,8 @@
-// Majorities, and pairs of them. Everything the core decides by counting is decided here: which index a quorum
-// holds, whether a vote is won, whether enough members were heard. A joint configuration needs both majorities.
+// Quorum calculations: which index a quorum holds, whether an election is won, and whether enough members responded. A
+// joint configuration needs a majority of both voter sets.
 //
-//   match:   9  7  7  4  2        sorted downwards; the middle one (here 7) is held by a
-//                  ^              majority, and nothing above it is
+//   match:   9  7  7  4  2        sorted in descending order; the median (7) is the highest
+//                  ^              index that a majority holds
 import type { ConfState } from "./conf-change.ts";
 import type { MemberId } from "./member-id.ts";
 
@@ -15,7 +15,7 @@ export function quorumIndex(conf: ConfState, matchOf: (id: MemberId) => number):
   return Math.min(incoming, majorityIndex(conf.votersOutgoing, matchOf));
 }
 
-/** The state of a vote; `votes` holds only those who answered. */
+/** The result of an election so far. `votes` holds only the members that responded. */
 export function voteResult(conf: ConfState, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
   const incoming = majorityVote(conf.voters, votes);
   if (conf.votersOutgoing.length === 0) return incoming;

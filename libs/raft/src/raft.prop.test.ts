@@ -1,5 +1,5 @@
-// Proves that under loss, duplication, reordering, crashes with unfinished writes, partitions, false evidence of
-// death, membership changes and image transfer: one leader per term, logs match, committed entries never change,
+// Proves that under loss, duplication, reordering, crashes with unfinished writes, partitions, false reports of a dead
+// leader, membership changes and snapshot transfer: one leader per term, logs match, committed entries never change,
 // reads are linearizable; and that once the faults end, the group makes progress.
 import { createPrng, must, type Prng } from "@keelson/base";
 import { describe, expect, test } from "vitest";
@@ -80,7 +80,7 @@ function move(cluster: Cluster, prng: Prng, faults: Faults, links: { cut: Set<st
   }
 }
 
-/** Groups of one or two voters can lose their last majority by shrinking (see the README), so none gets that small. */
+/** A group of one or two voters can lose quorum while it shrinks (see the README), so no group gets that small. */
 function proposeChange(raft: Raft, change: ConfChange): void {
   if (applyConfChange(raft.view().conf, change).voters.length < 3) return;
   raft.propose({ kind: "membership", data: new Uint8Array(0), change });

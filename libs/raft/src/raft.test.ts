@@ -1,8 +1,8 @@
-// Proves single rules of the core that conversations reach too rarely: each test is one sentence of the paper or
-// one bug that others had.
+// Tests rules of the core that the transcripts rarely reach. Each test is a statement of the Raft paper or a known bug
+// of another implementation.
 import { createPrng, must, utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
-import { gatheredEntriesMin, restAfterTicks } from "./limits.ts";
+import { batchingInflightEntriesMin, idleAfterTicks } from "./limits.ts";
 import { confOf, type Effect, type Entry, type Message, Raft, type RaftOptions } from "./mod.ts";
 
 function member(options: Partial<RaftOptions> = {}): Raft {
@@ -27,7 +27,7 @@ function append(term: number, prev: { index: number; term: number }, entries: En
   return { type: "append", from: 2n, to: 1n, term, prevIndex: prev.index, prevTerm: prev.term, entries, commit };
 }
 
-/** Lets the disk finish everything at once and collects what was applied. */
+/** Completes all disk writes at once and collects the applied entries. */
 function settle(raft: Raft): { applied: string[]; messages: Message[] } {
   const applied: string[] = [];
   const messages: Message[] = [];
@@ -57,7 +57,7 @@ describe("a follower", () => {
     settle(raft);
   });
 
-  test("commits no entry that the leader did not just vouch for", () => {
+  test("commits no entry beyond those that the append confirmed", () => {
     const raft = member({ entries: [entry(1, 1), entry(2, 1)] });
     raft.step(append(2, { index: 1, term: 1 }, [], 2));
     expect(settle(raft).applied).toEqual(["1/1"]);
@@ -101,7 +101,7 @@ describe("a follower", () => {
     ]);
   });
 
-  test("does not campaign before it has applied who counts", () => {
+  test("does not campaign before it has applied a committed membership change", () => {
     const change = { mode: "simple", step: { kind: "add-voter", id: 2n } } as const;
     const raft = member({
       conf: confOf([1n]),
@@ -125,7 +125,7 @@ describe("a follower", () => {
     settle(raft);
   });
 
-  test("stops applying while an image is taken in, and starts behind it", () => {
+  test("stops applying while a snapshot is installed, and continues after it", () => {
     const raft = member({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] });
     const stale = Array.from({ length: 9 }, (_, i) => entry(4 + i, 1));
     raft.step(append(1, { index: 3, term: 1 }, stale, 0));
@@ -141,14 +141,14 @@ describe("a follower", () => {
     raft.imageInstalled();
     raft.step(append(2, { index: 10, term: 2 }, [entry(11, 2)], 11));
     const effects = raft.takeEffects();
-    raft.persisted(write.ack); // the write from before the image says nothing about entry 11
+    raft.persisted(write.ack); // the write from before the snapshot does not make entry 11 stable
     expect(raft.takeEffects().filter((effect) => effect.kind === "commit")).toEqual([]);
     for (const effect of effects) if (effect.kind === "persist") raft.persisted(effect.ack);
     expect(settle(raft).applied).toEqual(["11/2"]);
   });
 });
 
-describe("a member whose disk went back in time", () => {
+describe("a member whose disk lost synced writes", () => {
   test("stops when it hears of entries that it has acknowledged and does not hold", () => {
     const raft = member();
     const heartbeat: Message = { type: "heartbeat", from: 2n, to: 1n, term: 2, commit: 40, round: 0 };
@@ -156,7 +156,7 @@ describe("a member whose disk went back in time", () => {
   });
 });
 
-/** How many entries each append to the second member has, without those that have none. */
+/** The number of entries in each non-empty append to member 2. */
 function entriesSent(raft: Raft): number[] {
   return settle(raft).messages.flatMap((message) =>
     message.to === 2n && message.type === "append" && message.entries.length > 0 ? [message.entries.length] : [],
@@ -207,7 +207,7 @@ describe("a leader", () => {
     expect(sent * data.length).toBe(16 << 20);
   });
 
-  test("greets the leader before it, which has started again, with the entry that it lacks and not with the whole state", () => {
+  test("sends a restarted former leader the entry that it lacks, not a snapshot", () => {
     const raft = leader({
       snapshot: { index: 90, term: 1 },
       entries: [entry(91, 1), entry(92, 1)],
@@ -220,7 +220,7 @@ describe("a leader", () => {
     expect(greeting).toMatchObject([{ type: "append", prevIndex: 92, entries: [{ index: 93, kind: "noop" }] }]);
   });
 
-  test("beats half as often once everybody has everything, until there is something new", () => {
+  test("halves its heartbeat rate while idle", () => {
     const raft = leader();
     const beatsIn = (ticks: number): number => {
       let beats = 0;
@@ -239,28 +239,28 @@ describe("a leader", () => {
     };
     expect(beatsIn(60)).toBe(30); // nobody has answered yet
     accept(1);
-    beatsIn(restAfterTicks);
+    beatsIn(idleAfterTicks);
     expect(beatsIn(60)).toBe(20); // three in the shortest election timeout
     raft.propose({ kind: "command", data: utf8("new") });
     expect(beatsIn(6)).toBe(3);
     accept(2);
-    beatsIn(restAfterTicks);
+    beatsIn(idleAfterTicks);
     expect(beatsIn(60)).toBe(20);
   });
 
-  test("gathers entries for the next message while many are on their way", () => {
+  test("batches entries while many are in flight", () => {
     const raft = leader();
     raft.step({ type: "append-accepted", from: 2n, to: 1n, term: 2, index: 1 });
     const sent: number[][] = [];
-    for (let i = 0; i < 4 * gatheredEntriesMin; i++) {
+    for (let i = 0; i < 4 * batchingInflightEntriesMin; i++) {
       raft.propose({ kind: "command", data: utf8("x") });
       sent.push(entriesSent(raft));
     }
-    const alone = Array.from({ length: gatheredEntriesMin }, () => 1);
-    expect(sent.flat()).toEqual([...alone, gatheredEntriesMin, 2 * gatheredEntriesMin]);
+    const alone = Array.from({ length: batchingInflightEntriesMin }, () => 1);
+    expect(sent.flat()).toEqual([...alone, batchingInflightEntriesMin, 2 * batchingInflightEntriesMin]);
     raft.propose({ kind: "command", data: utf8("x") });
     expect(entriesSent(raft)).toEqual([]);
-    raft.step({ type: "append-accepted", from: 2n, to: 1n, term: 2, index: 1 + 4 * gatheredEntriesMin });
+    raft.step({ type: "append-accepted", from: 2n, to: 1n, term: 2, index: 1 + 4 * batchingInflightEntriesMin });
     expect(entriesSent(raft)).toEqual([1]);
   });
 
@@ -288,7 +288,7 @@ test("reads go on after a group of two has shrunk to one in the middle of a roun
   expect(raft.propose({ kind: "membership", data: new Uint8Array(0), change }).kind).toBe("appended");
   raft.readIndex(7n);
   settle(raft);
-  // The other has the entry, and is a stranger before it answers the round.
+  // The other member has the entry, and is removed before it answers the read round.
   raft.step({ type: "append-accepted", from: 2n, to: 1n, term: 2, index: 2 });
   const confirmed: bigint[] = [];
   for (let effects = raft.takeEffects(); effects.length > 0; effects = raft.takeEffects()) {

@@ -1,6 +1,6 @@
-// One member of a Raft group as a pure, synchronous state machine. Inputs: messages, ticks, proposals, reads and
-// word from the disk and the state machine. Output: `takeEffects()`, an ordered list. No clock, no I/O, no chance
-// but the Prng it is given. The driver in libs/replication owns the one instance and is its only caller.
+// One member of a Raft group as a pure, synchronous state machine. Its inputs are messages, ticks, proposals, reads,
+// and acknowledgements from the disk and the state machine. Its output is the ordered list from `takeEffects()`. It has
+// no clock, no I/O and no randomness except the given Prng. The driver in libs/replication is its only caller.
 import { assert, Deque, must, type Prng, unreachable } from "@keelson/base";
 import { confChangeProblem, type ConfState, isLearner, isVoter } from "./conf-change.ts";
 import {
@@ -21,13 +21,13 @@ import {
   onVoteRequest,
   onVoteResponse,
   quietTicks,
-  sticksToLeader,
+  hasLiveLeader,
   tickElection,
   tickLeader,
 } from "./election.ts";
 import { type Entry, entryBytes, type HardState, type LogPosition, type Proposal, type SnapshotMark } from "./entry.ts";
-import { imageInstalled, imageSent, offerImage, wantedAfter } from "./images.ts";
-import { learnerReadyShare, uncommittedBytesMax } from "./limits.ts";
+import { onSnapshotInstalled, onSnapshotSent, onSnapshotOffer, wantedAfter } from "./snapshots.ts";
+import { learnerReadyFraction, uncommittedBytesMax } from "./limits.ts";
 import { RaftLog } from "./log.ts";
 import { hasQuorum } from "./quorum.ts";
 import type { MemberId } from "./member-id.ts";
@@ -36,7 +36,7 @@ import type { Message, VoteRequest } from "./messages.ts";
 import { addRead } from "./read-index.ts";
 import {
   appendOwn,
-  greetFollower,
+  onFollowerReconnected,
   onAccepted,
   onAppend,
   onHeartbeat,
@@ -53,7 +53,7 @@ export interface RaftOptions {
   readonly prng: Prng;
   /** Configuration as of `applied`. */
   readonly conf: ConfState;
-  /** Membership entries up to this index are in `conf` already, though not yet applied; default: `applied`. */
+  /** Membership entries up to this index are already reflected in `conf`, even if unapplied. Default: `applied`. */
   readonly confIndex?: number;
   readonly hardState: HardState;
   /** Position before the first of `entries`. */
@@ -67,7 +67,7 @@ export type ProposeResult =
   | { readonly kind: "not-leader"; readonly leader: MemberId | undefined }
   | { readonly kind: "overloaded" }
   | { readonly kind: "transferring" }
-  /** Not now, for a reason that passes by itself: a change in progress, no entry of the term committed yet. */
+  /** A temporary rejection: a change is in progress, or the leader has not committed in its term yet. */
   | { readonly kind: "busy"; readonly why: string }
   | { readonly kind: "refused"; readonly why: string };
 
@@ -88,7 +88,7 @@ export interface RaftView {
 
 export class Raft {
   readonly #core: Core;
-  /** Changes up to it are in the configuration that this member started with. */
+  /** Membership entries up to this index are already reflected in the initial configuration. */
   #confIndex: number;
 
   constructor(options: RaftOptions) {
@@ -128,7 +128,7 @@ export class Raft {
       persistedHardState: options.hardState,
       nextAck: 1,
       installed: undefined,
-      handedToApply: log.applied,
+      applying: log.applied,
     };
     resetElectionTimer(this.#core);
   }
@@ -157,42 +157,42 @@ export class Raft {
   }
 
   /**
-   * How many election timeouts a silence must last before it is acted on: a follower campaigns, a leader steps down. What
-   * members promise each other (stickiness, `confirmedLeader`) does not depend on it.
+   * Sets the multiplier of the election timeout after which a follower campaigns or a leader steps down. Leader
+   * stickiness and `confirmedLeader` always use the unscaled timeout.
    */
   set patience(timeouts: number) {
     this.#core.patience = timeouts;
   }
 
-  /** True when this member leads and a quorum was heard within the last election timeout. */
+  /** True when this member is the leader and a quorum was active within the last election timeout. */
   get confirmedLeader(): boolean {
     return this.#core.role === "leader" && quorumActive(this.#core);
   }
 
-  /** True when this member leads and `id` holds nearly everything, so that it could vote without holding others up. */
+  /** Leader: true when `id` holds nearly the whole log, so that promoting it would not stall commits. */
   isCaughtUp(id: MemberId): boolean {
     const match = this.#core.progress.get(id)?.match ?? 0;
-    return match >= this.#core.log.lastIndex * learnerReadyShare;
+    return match >= this.#core.log.lastIndex * learnerReadyFraction;
   }
 
-  /** True when this member leads and a quorum was heard within the last election timeout, with or without `id`. */
+  /** Leader: true when a quorum was active within the last election timeout, not counting `id`. */
   quorumHeardWithout(id: MemberId | undefined): boolean {
     return this.#core.role === "leader" && quorumActive(this.#core, id);
   }
 
-  /** True when `id` was heard within the last election timeout. */
+  /** Leader: true when `id` was active within the last election timeout. */
   hears(id: MemberId): boolean {
     const { progress, now, timing } = this.#core;
-    const heardAt = progress.get(id)?.heardAtTick;
-    return id === this.#core.id || (heardAt !== undefined && now - heardAt < timing.electionTicks);
+    const activeAt = progress.get(id)?.activeAtTick;
+    return id === this.#core.id || (activeAt !== undefined && now - activeAt < timing.electionTicks);
   }
 
-  /** True while an image may not be offered, because one is being installed. */
+  /** True while a snapshot is being installed. No other snapshot is accepted meanwhile. */
   get installing(): boolean {
     return this.#core.installing !== undefined;
   }
 
-  /** So many ticks may be made at once, late, by whoever makes them up before anything else is told to this member. */
+  /** Ticks until a timer is due. The driver may defer that many, if it delivers them before any other input. */
   get quietTicks(): number {
     return quietTicks(this.#core);
   }
@@ -204,14 +204,14 @@ export class Raft {
     else tickElection(core);
   }
 
-  /** Campaigns at once (with PreVote), whatever the timers say. */
+  /** Campaigns immediately (with PreVote), regardless of the timers. */
   campaign(): void {
     if (this.#core.role !== "leader" && promotable(this.#core)) campaign(this.#core, "pre-vote");
   }
 
   /**
-   * Gives up leadership without a successor: this member can no longer do the work. Not where it is a quorum by itself:
-   * nobody else could lead, nor could have led meanwhile, and whoever waits would be refused for nothing.
+   * Steps down without a transfer, because this member can no longer do the leader's work. Does nothing when the member
+   * is a quorum by itself: no other member could lead, and waiting requests would fail needlessly.
    */
   stepDown(): void {
     const { role, conf, id: self } = this.#core;
@@ -232,13 +232,13 @@ export class Raft {
         const why = confChangeProblem(core.conf, change);
         if (why !== undefined) return { kind: "refused", why };
       }
-      // The next change is judged by what this one says of the members, also when it changes nobody's vote.
+      // The next change is validated against this one's result, so even a data-only change must be applied first.
       core.pendingConfIndex = core.log.lastIndex + 1;
     }
     return { kind: "appended", index: appendOwn(core, proposal), term: core.term };
   }
 
-  /** Asks for an index to read at; the answer is a `read-confirmed` or `read-dropped` effect with this context. */
+  /** Requests a read index. The result is a `read-confirmed` or `read-dropped` effect with this context. */
   readIndex(context: bigint): void {
     const core = this.#core;
     if (core.role === "leader") {
@@ -250,7 +250,7 @@ export class Raft {
     }
   }
 
-  /** Starts handing leadership to `to`, which must be a voter; on a follower the wish is passed on. */
+  /** Starts a leadership transfer to `to`, which must be a voter. A follower forwards the request to the leader. */
   transferLeadership(to: MemberId): void {
     const core = this.#core;
     if (core.role !== "leader") {
@@ -264,53 +264,53 @@ export class Raft {
     sendTimeoutNowWhenCaughtUp(core);
   }
 
-  /** The voter, other than this member, that holds most of the log; undefined when this member does not lead. */
+  /** Leader: the other active voter with the highest match index, or undefined when there is none. */
   bestSuccessor(): MemberId | undefined {
     const core = this.#core;
     let best: { id: MemberId; match: number } | undefined;
     for (const [id, progress] of core.progress) {
       if (id === core.id || !isVoter(core.conf, id)) continue;
-      if (core.now - progress.heardAtTick >= core.timing.electionTicks) continue;
+      if (core.now - progress.activeAtTick >= core.timing.electionTicks) continue;
       if (best === undefined || progress.match > best.match) best = { id, match: progress.match };
     }
     return best?.id;
   }
 
-  /** Proof that the process of `id` ended: its port refuses connections, or it came back with another boot id. */
+  /** Reports that the process of `id` exited: its port refuses connections, or it reconnected with a new boot id. */
   peerGone(id: MemberId): void {
     onPeerGone(this.#core, id);
   }
 
-  /** The connection to `id` was replaced: what was in flight may be lost. */
+  /** Reports that the connection to `id` was replaced, so messages in flight may be lost. */
   peerReconnected(id: MemberId): void {
-    greetFollower(this.#core, id);
+    onFollowerReconnected(this.#core, id);
   }
 
   step(message: Message): void {
     const core = this.#core;
-    assert(message.to === core.id, "a message is for this member", { to: message.to, id: core.id });
-    if (message.term > core.term && !this.#meetNewerTerm(message)) return;
+    assert(message.to === core.id, "the message is addressed to this member", { to: message.to, id: core.id });
+    if (message.term > core.term && !this.#onHigherTerm(message)) return;
     if (message.term < core.term) {
-      this.#answerOldTerm(message);
+      this.#onLowerTerm(message);
       return;
     }
     this.#dispatch(message);
   }
 
-  /** Decides what a higher term means; false when the message is to be ignored. */
-  #meetNewerTerm(message: Message): boolean {
+  /** Handles a message with a higher term. Returns false when the message must be ignored. */
+  #onHigherTerm(message: Message): boolean {
     const core = this.#core;
     if (message.type === "vote" || message.type === "pre-vote") {
-      if (!message.transfer && sticksToLeader(core)) return false;
+      if (!message.transfer && hasLiveLeader(core)) return false;
     }
-    if (message.type === "pre-vote") return true; // a question about the future changes nothing
+    if (message.type === "pre-vote") return true; // a pre-vote never changes the receiver's term
     if (message.type === "pre-vote-response" && message.granted) return true;
     const leads = message.type === "append" || message.type === "heartbeat";
     becomeFollower(core, message.term, leads ? message.from : undefined);
     return true;
   }
 
-  #answerOldTerm(message: Message): void {
+  #onLowerTerm(message: Message): void {
     const core = this.#core;
     const reply = { from: core.id, to: message.from, term: core.term };
     if (message.type === "append" || message.type === "heartbeat") send(core, { ...reply, type: "newer-term" });
@@ -352,13 +352,13 @@ export class Raft {
         if (core.role !== "leader" && promotable(core)) campaign(core, "transfer");
         return;
       case "newer-term":
-        return; // its term did the work
+        return; // `step` has already handled its term
       default:
         unreachable(message);
     }
   }
 
-  /** Everything up to persist effect `ack` is durable. */
+  /** Reports that every persist effect up to `ack` is durable. */
   persisted(ack: number): void {
     const core = this.#core;
     while (core.persisting.size > 0 && ack >= core.nextAck - core.persisting.size) {
@@ -369,7 +369,7 @@ export class Raft {
     if (core.role === "leader") onOwnStable(core);
   }
 
-  /** The state machine holds the effect of every entry up to `index`. */
+  /** Reports that the state machine has applied every entry up to `index`. */
   applied(index: number): void {
     const core = this.#core;
     const from = core.log.applied + 1;
@@ -381,49 +381,49 @@ export class Raft {
     leaveJointWhenDue(core);
   }
 
-  /** As leader: entries up to here are needed by no follower in touch (images.ts); infinite when all are. */
+  /** Leader: no active follower needs entries up to this index (snapshots.ts). Infinity when all are caught up. */
   wantedAfter(): number {
     return wantedAfter(this.#core);
   }
 
-  /** Forgets applied entries up to `index`; the caller has made their effect durable elsewhere. */
+  /** Discards applied entries up to `index`. The caller must have made the state machine durable up to there. */
   compactTo(index: number): void {
     this.#core.log.compactTo(index);
   }
 
   /**
-   * A leader offers an image. True: install it, then call `imageInstalled` or `imageFailed`; the log stands still
-   * until then. False: it is old, or one is being installed.
+   * Handles a snapshot offered by a leader. On true, install it and then call `imageInstalled` or `imageFailed`; the
+   * log is frozen until then. False means that it is stale or that another one is being installed.
    */
   offerImage(from: MemberId, leaderTerm: number, mark: SnapshotMark): boolean {
-    return offerImage(this.#core, { from, leaderTerm, mark });
+    return onSnapshotOffer(this.#core, { from, leaderTerm, mark });
   }
 
-  /** The state machine now is the image offered last. */
+  /** Reports that the accepted snapshot is installed. */
   imageInstalled(): void {
-    imageInstalled(this.#core);
-    this.#confIndex = this.#core.log.applied; // an image may be older than what a newcomer was told
+    onSnapshotInstalled(this.#core);
+    this.#confIndex = this.#core.log.applied; // the snapshot may predate a new member's initial configuration
   }
 
-  /** The image could not be installed; the state machine is as it was. */
+  /** Reports that the snapshot could not be installed and the state machine is unchanged. */
   imageFailed(): void {
     this.#core.installing = undefined;
   }
 
-  /** Word from the driver on a `send-snapshot` effect: the image was delivered, or could not be. */
+  /** Reports the outcome of a `send-snapshot` effect. */
   snapshotSent(to: MemberId, delivered: boolean): void {
-    imageSent(this.#core, to, delivered);
+    onSnapshotSent(this.#core, to, delivered);
   }
 
-  /** What is to be done, in order; see `effects.ts`. Call after every batch of inputs, until it returns nothing. */
+  /** The effects to execute, in order (`effects.ts`). Call it after every batch of inputs until it returns none. */
   takeEffects(): Effect[] {
     return takeEffects(this.#core);
   }
 }
 
 /**
- * A crash may cut the hard state off the end of the batch that holds a term's first entries. The entries tell the term
- * then; nobody was voted for in it, since a vote leaves only after it is durable.
+ * The term and vote after a restart. A crash can cut the hard state off the end of the batch that holds a term's first
+ * entries. The term then comes from those entries. No vote was cast in it, since a vote is sent only once durable.
  */
 function termAtStart(durable: HardState, log: RaftLog): { term: number; vote: MemberId | undefined } {
   if (log.lastTerm > durable.term) return { term: log.lastTerm, vote: undefined };

@@ -1,7 +1,7 @@
-// Linearizable reads without a log entry and without trusting any clock (thesis 6.4). A read is answered with
-// the commit index at the start of a heartbeat round that a quorum answered. Reads that arrive during a round
-// share the next one. Rounds are numbered per leader and term, so an old answer can never confirm a new read;
-// and no round starts before the leader has committed an entry of its own term.
+// ReadIndex: linearizable reads that need no log entry and trust no clock (thesis 6.4). A read gets the commit index
+// from the start of a heartbeat round that a quorum acknowledged. Reads that arrive during a round share the next one.
+// Rounds are numbered per leader and term, so a stale response cannot confirm a new read. No round starts before the
+// leader has committed an entry of its own term.
 import { committedInTerm, type Core, others, type ReadRound, send } from "./core.ts";
 import type { MemberId } from "./member-id.ts";
 import { waitingReadsMax } from "./limits.ts";
@@ -16,7 +16,7 @@ export function addRead(core: Core, from: MemberId, context: bigint): void {
   core.waitingReads.push({ from, context });
 }
 
-/** Starts a round for everything that waits, unless one is on its way. Called when effects are taken. */
+/** Starts a round for all queued reads, unless one is in flight. Called when effects are taken. */
 export function releaseReads(core: Core): void {
   if (core.currentRound !== undefined || core.waitingReads.length === 0 || !committedInTerm(core)) return;
   core.readRound++;
@@ -31,7 +31,7 @@ export function releaseReads(core: Core): void {
   finishRound(core, core.currentRound);
 }
 
-/** A member answered a heartbeat of this term with this round. */
+/** Records a member's response to a heartbeat of this term and round. */
 export function acknowledgeRound(core: Core, from: MemberId, round: number): void {
   const current = core.currentRound;
   if (current === undefined || current.round !== round) return;
@@ -39,7 +39,7 @@ export function acknowledgeRound(core: Core, from: MemberId, round: number): voi
   finishRound(core, current);
 }
 
-/** Others count now: the round may be complete, and nobody may be left who could answer it. */
+/** Rechecks the round after a membership change: it may have a quorum now, and no further response may come. */
 export function recountRound(core: Core): void {
   if (core.currentRound !== undefined) finishRound(core, core.currentRound);
 }
@@ -64,7 +64,7 @@ function finishRound(core: Core, round: ReadRound): void {
   releaseReads(core);
 }
 
-/** Leader: shows every follower that it is alive; repeats the current read round, whose messages may have been lost. */
+/** Leader: sends heartbeats. They repeat the current read round, whose messages may have been lost. */
 export function broadcastHeartbeat(core: Core): void {
   for (const to of others(core)) {
     const match = core.progress.get(to)?.match ?? 0;

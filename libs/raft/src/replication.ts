@@ -1,11 +1,11 @@
-// How entries get from the leader into every log, and when they count as committed (paper 5.3, 5.4.2).
-// The leader sends optimistically and in parallel with its own disk write; a follower answers only once its
-// entries are durable. Entries of earlier terms are never committed by counting copies (paper, figure 8).
+// Log replication and the commit rule (paper 5.3, 5.4.2). The leader sends entries optimistically, in parallel with its
+// own disk write. A follower acknowledges them only once they are durable. Entries of earlier terms are never committed
+// by counting replicas (paper, figure 8).
 import { AppError, assert, must } from "@keelson/base";
 import { becomeFollower, type Core, others, send, sendWhenDurable } from "./core.ts";
 import { type Entry, entryBytes, type Proposal } from "./entry.ts";
 import type { MemberId } from "./member-id.ts";
-import { appendMessageBytesMax, appendMessageEntriesMax, gatheredEntriesMin } from "./limits.ts";
+import { appendMessageBytesMax, appendMessageEntriesMax, batchingInflightEntriesMin } from "./limits.ts";
 import type { Append, AppendAccepted, AppendRejected, Heartbeat, HeartbeatResponse } from "./messages.ts";
 import type { Progress } from "./progress.ts";
 import { quorumIndex } from "./quorum.ts";
@@ -13,7 +13,7 @@ import { acknowledgeRound, releaseReads } from "./read-index.ts";
 
 const messageLimits = { bytesMax: appendMessageBytesMax, entriesMax: appendMessageEntriesMax };
 
-/** Appends to the leader's own log; sending happens when effects are taken, so that one turn makes one message. */
+/** Appends to the leader's log. Entries are sent when effects are taken, so consecutive proposals share a message. */
 export function appendOwn(
   core: Core,
   proposal: Proposal | { readonly kind: "noop"; readonly data: Uint8Array },
@@ -26,19 +26,19 @@ export function appendOwn(
   return entry.index;
 }
 
-/** Sends every follower what it may have now. */
+/** Sends each follower the entries that flow control allows, and the current commit index. */
 export function replicateToAll(core: Core): void {
   for (const id of others(core)) {
     const progress = must(core.progress.get(id), "progress of a member");
-    while (progress.next <= core.log.lastIndex && !progress.paused && !gathers(core, progress)) {
+    while (progress.next <= core.log.lastIndex && !progress.paused && !shouldBatch(core, progress)) {
       if (!sendAppend(core, id, progress)) break;
     }
     if (progress.state === "replicate" && progress.sentCommit < core.log.committed) sendAppend(core, id, progress);
   }
 }
 
-/** A follower is there again, perhaps a new process: it hears at once who leads, and not with the next heartbeat. */
-export function greetFollower(core: Core, id: MemberId): void {
+/** Probes a reconnected follower, which may have restarted, so that it learns the leader before the next heartbeat. */
+export function onFollowerReconnected(core: Core, id: MemberId): void {
   const progress = core.progress.get(id);
   if (core.role !== "leader" || progress === undefined || progress.state === "snapshot") return;
   progress.becomeProbe();
@@ -46,16 +46,16 @@ export function greetFollower(core: Core, id: MemberId): void {
 }
 
 /**
- * Under load every message costs both sides more than the entries in it, and what it brings waits for the disk write that is
- * under way there: fewer and larger ones are as fast.
+ * True when the next append should wait for more entries. Under load a message costs both sides more than its entries,
+ * and they would wait for the follower's current disk write anyway, so fewer, larger messages are as fast.
  */
-function gathers({ log }: Core, { state, match, next }: Progress): boolean {
+function shouldBatch({ log }: Core, { state, match, next }: Progress): boolean {
   if (state !== "replicate") return false;
-  const underWay = next - 1 - match;
-  return underWay >= gatheredEntriesMin && log.lastIndex + 1 - next < underWay;
+  const inflight = next - 1 - match;
+  return inflight >= batchingInflightEntriesMin && log.lastIndex + 1 - next < inflight;
 }
 
-/** One append, or the wish for an image when the entries are gone. False when nothing more can be sent. */
+/** Sends one append, or requests a snapshot if the entries are compacted. False when nothing more can be sent. */
 function sendAppend(core: Core, to: MemberId, progress: Progress): boolean {
   const prevIndex = progress.next - 1;
   const prevTerm = core.log.termAt(prevIndex);
@@ -84,10 +84,10 @@ function sendAppend(core: Core, to: MemberId, progress: Progress): boolean {
   return entries.length > 0;
 }
 
-/** Follower: takes entries, or says where the logs may agree. */
+/** Follower: appends the entries, or rejects them with a hint of where the logs may match. */
 export function onAppend(core: Core, message: Append): void {
-  becomeLoyal(core, message.from);
-  if (core.installing !== undefined) return; // the leader probes again; the log must stand still now
+  followLeader(core, message.from);
+  if (core.installing !== undefined) return; // the log is frozen; the leader will probe again
   const { log } = core;
   const reply = { from: core.id, to: message.from, term: core.term };
   if (message.prevIndex < log.committed) {
@@ -111,14 +111,14 @@ export function onAppend(core: Core, message: Append): void {
   sendWhenDurable(core, { ...reply, type: "append-accepted", index: taken.lastNew });
 }
 
-/** Writes still on their way to the disk no longer make the entries from `index` on stable: those were replaced. */
+/** After a truncation, writes still in flight must not make the entries from `index` on stable. */
 function forgetReplaced(core: Core, index: number): void {
   for (const item of core.persisting) item.lastIndex = Math.min(item.lastIndex, index - 1);
 }
 
-/** Follower: a heartbeat commits, confirms loyalty and echoes the read round. */
+/** Follower: resets the election timer, advances the commit index and echoes the read round. */
 export function onHeartbeat(core: Core, message: Heartbeat): void {
-  becomeLoyal(core, message.from);
+  followLeader(core, message.from);
   if (core.installing === undefined) {
     requireAcknowledged(core, message.commit);
     core.log.commitTo(message.commit);
@@ -126,15 +126,15 @@ export function onHeartbeat(core: Core, message: Heartbeat): void {
   send(core, { type: "heartbeat-response", from: core.id, to: message.from, term: core.term, round: message.round });
 }
 
-/** A heartbeat never commits more than its receiver has acknowledged as durable. */
+/** Detects lost data: a heartbeat's commit index never exceeds what the receiver has acknowledged as durable. */
 function requireAcknowledged(core: Core, commit: number): void {
   const last = core.log.lastIndex;
   if (commit <= last) return;
-  const what = `this member has acknowledged entries up to ${commit} and its log ends at ${last}: its disk went back in time`;
+  const what = `this member has acknowledged entries up to ${commit}, but its log ends at ${last}: its disk lost synced writes`;
   throw new AppError("raft.data-lost", `${what}; remove and add this member`);
 }
 
-function becomeLoyal(core: Core, leader: MemberId): void {
+function followLeader(core: Core, leader: MemberId): void {
   assert(core.role !== "leader", "one leader per term", { term: core.term, other: leader });
   if (core.role !== "follower" || core.leader !== leader) becomeFollower(core, core.term, leader);
   core.electionElapsed = 0;
@@ -143,32 +143,32 @@ function becomeLoyal(core: Core, leader: MemberId): void {
 
 /** Leader: a follower made entries durable. */
 export function onAccepted(core: Core, message: AppendAccepted): void {
-  const progress = heard(core, message.from);
+  const progress = markActive(core, message.from);
   if (progress === undefined) return;
-  const news = progress.accepted(message.index);
-  if (progress.state === "probe" && (news || progress.match === message.index)) progress.becomeReplicate();
+  const advanced = progress.accepted(message.index);
+  if (progress.state === "probe" && (advanced || progress.match === message.index)) progress.becomeReplicate();
   else if (progress.state === "snapshot" && progress.match >= core.log.firstIndex - 1) progress.becomeProbe();
-  if (news) advanceCommit(core);
+  if (advanced) advanceCommit(core);
   if (core.transferee === message.from) sendTimeoutNowWhenCaughtUp(core);
 }
 
 /** Leader: a follower's log differs at `prevIndex`; probe from where the two may agree. */
 export function onRejected(core: Core, message: AppendRejected): void {
-  const progress = heard(core, message.from);
+  const progress = markActive(core, message.from);
   if (progress === undefined) return;
   const agree = core.log.lastNotAbove(message.hintIndex, message.hintTerm);
   progress.rejected(message.prevIndex, agree.index);
 }
 
-/** Leader: a follower is alive. Whatever is missing there is offered again: appends may have been lost. */
+/** Leader: a follower is alive. If it is behind, replication resumes, because appends may have been lost. */
 export function onHeartbeatResponse(core: Core, message: HeartbeatResponse): void {
-  const progress = heard(core, message.from);
+  const progress = markActive(core, message.from);
   if (progress === undefined) return;
   progress.probing = false;
   const delivered = progress.state === "snapshot" ? progress.deliveredAtTick : undefined;
   if (delivered !== undefined && core.now - delivered >= core.timing.electionTicks) {
-    // Its word may have been lost: asked for what follows the image, it says what it has.
-    const next = progress.imageIndex + 1;
+    // The snapshot's acknowledgement may have been lost. A probe after the snapshot index finds out.
+    const next = progress.snapshotIndex + 1;
     progress.becomeProbe();
     progress.next = Math.max(progress.next, next);
   }
@@ -179,19 +179,19 @@ export function onHeartbeatResponse(core: Core, message: HeartbeatResponse): voi
   if (core.transferee === message.from) sendTimeoutNowWhenCaughtUp(core);
 }
 
-function heard(core: Core, from: MemberId): Progress | undefined {
+function markActive(core: Core, from: MemberId): Progress | undefined {
   const progress = core.progress.get(from);
-  if (progress !== undefined) progress.heardAtTick = core.now;
+  if (progress !== undefined) progress.activeAtTick = core.now;
   return progress;
 }
 
-/** Leader: the own disk counts like any follower's, also when it is the only one. */
+/** Leader: its own disk write counts like a follower's acknowledgement, also in a single-member cluster. */
 export function onOwnStable(core: Core): void {
   const own = core.progress.get(core.id);
   if (own?.accepted(core.log.stable) === true) advanceCommit(core);
 }
 
-/** Leader: commits what a quorum holds, if the newest of it is of this term. */
+/** Leader: commits the highest index that a quorum holds, if that entry is of the current term. */
 export function advanceCommit(core: Core): void {
   const index = quorumIndex(core.conf, (id) => core.progress.get(id)?.match ?? 0);
   if (index <= core.log.committed || core.log.termAt(index) !== core.term) return;
@@ -203,7 +203,7 @@ export function advanceCommit(core: Core): void {
   releaseReads(core);
 }
 
-/** Leader: the chosen successor may campaign once it has everything. */
+/** Leader: tells the transferee to campaign once it has the whole log. */
 export function sendTimeoutNowWhenCaughtUp(core: Core): void {
   const to = core.transferee;
   if (to === undefined || core.progress.get(to)?.match !== core.log.lastIndex) return;

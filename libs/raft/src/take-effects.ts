@@ -1,6 +1,6 @@
-// From the core's state to the list of effects. The order within one list is the rule the driver relies on: what
-// needs nothing durable first (a leader's entries travel while its disk writes), then one persist effect with the
-// messages that depend on it, then what may be applied.
+// Builds the list of effects from the core's state. The driver relies on the order: first the messages that need no
+// disk write (so a leader replicates while it writes), then one persist effect with the messages that depend on it,
+// then the entries to apply.
 import { releaseReads } from "./read-index.ts";
 import type { Core } from "./core.ts";
 import type { Effect, PersistEffect } from "./effects.ts";
@@ -32,7 +32,7 @@ export function takeEffects(core: Core): Effect[] {
 
 function takePersist(core: Core): PersistEffect | undefined {
   const snapshot = core.installed;
-  const entries = core.log.takeUnhanded();
+  const entries = core.log.takeUnsubmitted();
   const hardState = takeHardState(core, entries.length > 0 || snapshot !== undefined);
   const messages = core.outboxAfterPersist;
   const nothing = snapshot === undefined && entries.length === 0 && hardState === undefined;
@@ -53,7 +53,7 @@ function takePersist(core: Core): PersistEffect | undefined {
   };
 }
 
-/** Term and vote force a write; the commit index only rides along with one. */
+/** A new term or vote forces a write. A new commit index is written only along with something else. */
 function takeHardState(core: Core, writing: boolean): HardState | undefined {
   const last = core.persistedHardState;
   const current: HardState = { term: core.term, vote: core.vote, commit: core.log.committed };
@@ -63,12 +63,12 @@ function takeHardState(core: Core, writing: boolean): HardState | undefined {
   return current;
 }
 
-/** Entries that are committed and durable here, one batch at a time: the next follows when this one is applied. */
+/** The next batch of entries that are committed and locally durable. Empty until the previous batch is applied. */
 function takeCommitted(core: Core): readonly Entry[] {
-  const { log, handedToApply } = core;
+  const { log, applying } = core;
   const to = Math.min(log.committed, log.stable);
-  if (core.installing !== undefined || to <= handedToApply || log.applied < handedToApply) return [];
-  const entries = log.slice(handedToApply + 1, to, commitLimits);
-  core.handedToApply += entries.length;
+  if (core.installing !== undefined || to <= applying || log.applied < applying) return [];
+  const entries = log.slice(applying + 1, to, commitLimits);
+  core.applying += entries.length;
   return entries;
 }

@@ -1,5 +1,5 @@
-// Proves that the conversations in testdata/ go exactly as written. After an intended change run with
-// REWRITE_TRANSCRIPTS=1 and read the difference: it is the review.
+// Checks that the transcripts in testdata/ replay exactly. After an intended change, run with REWRITE_TRANSCRIPTS=1 and
+// review the diff.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
@@ -7,7 +7,7 @@ import { runTranscript } from "../testing/transcript.ts";
 
 const directory = join(import.meta.dirname, "../testdata");
 
-describe("conversations", () => {
+describe("transcripts", () => {
   for (const name of readdirSync(directory).sort()) {
     test(`goes as written: ${name}`, () => {
       const path = join(directory, name);

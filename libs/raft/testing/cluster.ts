@@ -1,6 +1,6 @@
-// A whole Raft group on one desk: members, their disks, their state machines and the messages between them, all
-// moved by hand. Used by the property test (chance moves it) and by the transcripts (a script moves it). It
-// checks the Raft invariants after every move.
+// An in-memory Raft group: members, their disks, their state machines and the messages between them, advanced one step
+// at a time. The property test drives it randomly and the transcripts drive it by script. It checks the Raft invariants
+// after every step.
 import { assert, createPrng, must, utf8 } from "@keelson/base";
 import {
   type ConfState,
@@ -20,7 +20,7 @@ export interface MemberDisk {
   entries: Entry[];
 }
 
-export interface Image {
+export interface Snapshot {
   readonly mark: SnapshotMark;
   readonly hash: number;
 }
@@ -32,7 +32,7 @@ export type InFlight =
       readonly from: MemberId;
       readonly to: MemberId;
       readonly term: number;
-      readonly image: Image;
+      readonly image: Snapshot;
     };
 
 export interface Member {
@@ -47,9 +47,9 @@ export interface Member {
   hash: number;
   /** Configuration at `applied`. */
   conf: ConfState;
-  installing: Image | undefined;
-  /** The image installed last. */
-  lastImage: SnapshotMark | undefined;
+  installing: Snapshot | undefined;
+  /** The most recently installed snapshot. */
+  lastSnapshot: SnapshotMark | undefined;
   readonly reads: Map<bigint, number>;
 }
 
@@ -58,9 +58,9 @@ const timing = { heartbeatTicks: 2, electionTicks: 10, successionTicks: 3 };
 export class Cluster {
   readonly members = new Map<MemberId, Member>();
   network: InFlight[] = [];
-  /** What was counted, so that a test can require that it happened at all. */
+  /** Event counts, so that a test can require that each event happened. */
   readonly seen = { elections: 0, commits: 0, reads: 0, images: 0, truncations: 0, rejected: 0, confChanges: 0 };
-  /** Called with everything a member was told to do, before it happens. */
+  /** Called with every effect, before it is executed. */
   onEffect: (member: Member, effect: Effect) => void = () => {};
   readonly #seed: string;
   readonly #leaders = new Map<number, MemberId>();
@@ -83,7 +83,7 @@ export class Cluster {
         hash: 0,
         conf,
         installing: undefined,
-        lastImage: undefined,
+        lastSnapshot: undefined,
         reads: new Map(),
       });
       this.start(id);
@@ -103,7 +103,7 @@ export class Cluster {
     const member = this.member(id);
     if (member.raft !== undefined) return;
     member.boots++;
-    this.#adoptImage(member);
+    this.#recoverSnapshot(member);
     member.raft = new Raft({
       id,
       timing,
@@ -117,12 +117,12 @@ export class Cluster {
     this.drain(member);
   }
 
-  /** The process ended between installing an image and noting it in the log: the state machine tells. */
-  #adoptImage(member: Member): void {
-    const { disk, lastImage } = member;
-    if (lastImage === undefined || member.applied !== lastImage.index) return;
-    if (termIn(disk, member.applied) === lastImage.term) return;
-    disk.snapshot = lastImage;
+  /** Recovers from a crash between installing a snapshot and recording it in the log: the state machine decides. */
+  #recoverSnapshot(member: Member): void {
+    const { disk, lastSnapshot } = member;
+    if (lastSnapshot === undefined || member.applied !== lastSnapshot.index) return;
+    if (termIn(disk, member.applied) === lastSnapshot.term) return;
+    disk.snapshot = lastSnapshot;
     disk.entries = [];
   }
 
@@ -186,7 +186,7 @@ export class Cluster {
     this.#with(item.from, (raft) => raft.snapshotSent(item.to, true));
   }
 
-  /** An image that is being taken in is complete, or given up. */
+  /** Completes or aborts the snapshot install in progress. */
   finishInstall(id: MemberId, success: boolean): void {
     this.#with(id, (raft, member) => {
       const image = member.installing;
@@ -198,7 +198,7 @@ export class Cluster {
       member.appliedTerm = image.mark.term;
       member.hash = image.hash;
       member.conf = image.mark.conf;
-      member.lastImage = image.mark;
+      member.lastSnapshot = image.mark;
       raft.imageInstalled();
     });
   }

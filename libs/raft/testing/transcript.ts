@@ -1,5 +1,5 @@
-// Runs a conversation written as text: blocks of commands, each followed by `----` and by everything the members
-// did. The text is the test: read it like a dialogue. Lines of the output name a member, or a message `from>to`.
+// Runs a data-driven test: blocks of commands, each followed by `----` and by everything the members did. Each output
+// line names a member, or a message `from>to`.
 //
 //   cluster 1 2 3 [learners 4]   campaign 1        propose 1 text    read 1         write 1 [count]
 //   deliver [1>2 …]              drop 1>2 …        reverse           settle         tick 1 [count]
@@ -9,7 +9,7 @@ import { must, text } from "@keelson/base";
 import { type ConfStep, confOf, type Effect, type Entry, type Message } from "../src/mod.ts";
 import { Cluster, type InFlight, type Member } from "./cluster.ts";
 
-/** The same text with every block's output as it is now. */
+/** Returns the script with the actual output of every block. */
 export function runTranscript(script: string): string {
   const blocks = script.trim().split(/\n\n+/);
   const conversation = new Conversation();
@@ -153,7 +153,7 @@ function effectLines(member: Member, effect: Effect): string[] {
     case "read-dropped":
       return [`${id} drops read ${effect.context}`];
     case "send-snapshot":
-      return [`${id} wants to send an image to ${effect.to}`];
+      return [`${id} wants to send a snapshot to ${effect.to}`];
   }
 }
 

@@ -1,7 +1,7 @@
-// Why a log cannot be used as it is. Every report is a reason not to start; none is ever repaired by guessing.
+// The reasons why a WAL cannot be used. Each one stops the member from starting; none is repaired automatically.
 
 export type DamageReport =
-  /** Bytes that were durable once no longer check out. */
+  /** Corruption: data that was already synced fails its checks. */
   | {
       readonly kind: "rot";
       readonly segment: number;
@@ -13,17 +13,17 @@ export type DamageReport =
   /** The directory holds the log of another member or cluster. */
   | { readonly kind: "foreign"; readonly clusterId: bigint; readonly memberId: bigint }
   | { readonly kind: "missing-segment"; readonly segment: number }
-  /** A segment does not begin with its head, or a head stands elsewhere. */
+  /** A segment does not begin with a head record, or has one in another position. */
   | { readonly kind: "misplaced-head"; readonly segment: number }
   /** Entries are missing between two that are there. */
   | { readonly kind: "gap"; readonly after: number; readonly found: number };
 
-/** True for a log that was whole once: what is missing may have been acknowledged. */
+/** True when data was lost that the member may have acknowledged. */
 export function isLoss(report: DamageReport): boolean {
   return report.kind !== "foreign";
 }
 
-/** One line for people. */
+/** A one-line description for the operator. */
 export function describeDamage(report: DamageReport): string {
   switch (report.kind) {
     case "rot": {
@@ -35,7 +35,7 @@ export function describeDamage(report: DamageReport): string {
     case "missing-segment":
       return `segment ${report.segment} is missing`;
     case "misplaced-head":
-      return `segment ${report.segment} does not begin as a segment must`;
+      return `segment ${report.segment} has a missing or misplaced head record`;
     case "gap":
       return `entries ${report.after + 1} to ${report.found - 1} are missing`;
   }

@@ -1,8 +1,8 @@
-// Every bound of the log format, in one place.
+// The limits of the WAL format.
 
 /** Size of a segment file; it is filled with zeros before use, so that a write changes no metadata. */
 export const walSegmentBytes = 16 << 20;
-/** Largest payload of one record. A length beyond it is damage, not a reason to allocate. */
+/** Largest payload of one record. A larger length is treated as corruption and never allocated. */
 export const walPayloadBytesMax = 64 << 20;
 /** Records written and synced together; their count must fit the header. */
 export const walBatchRecordsMax = 0xffff;

@@ -1,4 +1,4 @@
-// The write-ahead log as a format and a set of recovery decisions; reading and writing files is the runtime's.
+// The write-ahead log's format and recovery rules. File I/O is in libs/replication.
 export type { DamageReport } from "./damage.ts";
 export { describeDamage, isLoss } from "./damage.ts";
 export { sectorBytes, walBatchBytesMax, walBatchRecordsMax, walPayloadBytesMax, walSegmentBytes } from "./limits.ts";

@@ -3,9 +3,9 @@
 //   0 type u8 │ 1 version u8 │ 2 remaining u16 │ 4 length u32 │ 8 index u64 │ 16 term u64 │ 24 batch u64
 //   32 payload crc u32 │ 36 header crc u32
 //
-// All numbers little-endian. The header checksum is seeded with the record's place (segment, offset): a header
-// that was written elsewhere never looks valid here. `batch` numbers the groups that were synced together and
-// `remaining` counts the records of the batch that follow: together they tell a torn tail from rot (recover.ts).
+// All numbers little-endian. The header checksum is seeded with the record's position (segment, offset): a header that
+// was written elsewhere never looks valid here. `batch` numbers the groups that were synced together and `remaining`
+// counts the records of the batch that follow: together they tell a torn tail from corruption (scan.ts).
 import { assert, crc32c } from "@keelson/base";
 import { walPayloadBytesMax } from "./limits.ts";
 
@@ -25,17 +25,17 @@ export const recordType = {
 export type RecordType = (typeof recordType)[keyof typeof recordType];
 const highestType = 6;
 
-/** A record as the format sees it; `index` and `term` mean what the type says, 0 where nothing. */
+/** An encoded record. The meaning of `index` and `term` depends on the type; they are 0 when unused. */
 export interface RawRecord {
   readonly type: RecordType;
   readonly index: number;
   readonly term: number;
   readonly payload: Uint8Array;
-  /** A byte that stands before `payload` and belongs to it, so that it need not be copied for that. Only when writing. */
+  /** An optional first byte of the payload, kept separate to avoid copying the payload. Only used for writing. */
   readonly lead?: number | undefined;
 }
 
-/** Where in the log's files something is. */
+/** A position in the WAL's files. */
 export interface Place {
   readonly segment: number;
   readonly offset: number;
@@ -67,10 +67,7 @@ function payloadBytes({ payload, lead }: RawRecord): number {
   return lead === undefined ? payload.length : payload.length + 1;
 }
 
-/**
- * Encodes records that are written and synced together, for the given place: into `buffer` if it is large enough. The
- * result is a view.
- */
+/** Encodes a batch of records for the given position. Returns a view of `buffer` if that is large enough. */
 export function encodeBatch(
   records: readonly RawRecord[],
   place: Place,
@@ -106,11 +103,11 @@ export function encodeBatch(
   return bytes;
 }
 
-/** The bytes of a segment, for reading: a start looks at every record of the log. */
+/** A segment's bytes, prepared once for reading, because startup decodes every record of the WAL. */
 export type SegmentBytes = {
   readonly segment: number;
   readonly bytes: Uint8Array;
-  /** On the same bytes. */
+  /** A view of `bytes`. */
   readonly view: DataView;
 };
 
@@ -131,7 +128,7 @@ export function decodeHeader({ segment, bytes, view }: SegmentBytes, at: number)
   };
 }
 
-/** Whether the payload under a valid header is whole: not cut off, and with the right checksum. */
+/** True when the payload after a valid header is complete and has the right checksum. */
 export function hasPayload({ bytes }: SegmentBytes, offset: number, { length, payloadCrc }: Header): boolean {
   const start = offset + headerBytes;
   if (length > walPayloadBytesMax || start + length > bytes.length) return false;

@@ -109,7 +109,7 @@ describe("recovery", () => {
     expect(rotated).toBeGreaterThan(40);
   });
 
-  test("reports rot in what was synced, wherever it is", () => {
+  test("reports corruption in what was synced, wherever it is", () => {
     for (let seed = 0; seed < 300; seed++) {
       const prng = createPrng(`rot-${seed}`);
       const disk = new Disk();

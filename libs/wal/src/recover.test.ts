@@ -18,7 +18,7 @@ function recover(bytes: Uint8Array): RecoveredLog | string {
 }
 
 describe("a batch whose end was lost without a trace", () => {
-  test("is continued under its own number, so that a second crash is not taken for rot", () => {
+  test("is continued under its own number, so that a second crash is not taken for corruption", () => {
     const segment = new Uint8Array(16 * 1024);
     const write = (records: readonly WalRecord[], offset: number, batch: number): void =>
       segment.set(encodeBatch(records.map(toRaw), { segment: 1, offset }, { batch }), offset);

@@ -1,5 +1,5 @@
-// Folds scanned segments, oldest first, into what the member knew when it stopped, or into a report of why that
-// cannot be said. Nothing is guessed: a gap, a foreign log or rot ends in a report and leaves the files alone.
+// Replays the segments, oldest first, into the member's state at shutdown. A gap, another member's WAL or corruption
+// produces a damage report instead, and the files are left untouched.
 import type { DamageReport } from "./damage.ts";
 import { type BatchPosition, scanSegment } from "./scan.ts";
 import type { EntryRecord, HardStateRecord, MarkRecord, WalRecord } from "./wal-record.ts";
@@ -14,7 +14,7 @@ export interface SegmentInfo {
 export interface WalTail {
   readonly segment: number;
   readonly offset: number;
-  /** Where the last batch begins: it was read back, but nobody knows whether its sync came to an end. */
+  /** The start of the last batch. It was read back intact, but its sync may not have completed. */
   readonly lastBatchOffset: number;
   readonly batch: number;
   /** The bytes after `offset` hold the remains of an unfinished write and must be zeroed first. */
@@ -23,9 +23,9 @@ export interface WalTail {
 
 export interface RecoveredLog {
   readonly hardState: HardStateRecord;
-  /** The log starts behind it; index 0 for a log that was never compacted. */
+  /** The log starts after this mark. Its index is 0 for a log that was never compacted. */
   readonly start: MarkRecord;
-  /** An image that was being installed after everything else here was written. */
+  /** A snapshot whose install had started but was not recorded as complete. */
   readonly restoring: MarkRecord | undefined;
   /** Contiguous, from `start.index + 1`. */
   readonly entries: readonly EntryRecord[];
@@ -58,10 +58,10 @@ export class LogRecovery {
     this.#owner = owner;
   }
 
-  /** Takes the bytes of one segment; returns a report as soon as the log is known to be damaged. */
+  /** Reads one segment. Returns a report as soon as the WAL is known to be damaged. */
   feed(sequence: number, bytes: Uint8Array): DamageReport | undefined {
     const scan = scanSegment(bytes, sequence, this.#last);
-    if (scan.unused) return undefined; // prepared, never written
+    if (scan.unused) return undefined; // preallocated, never written
     const previous = this.#segments.at(-1);
     if (previous !== undefined && sequence !== previous.sequence + 1) {
       return { kind: "missing-segment", segment: previous.sequence + 1 };
@@ -88,8 +88,8 @@ export class LogRecovery {
       return { kind: "rot", segment: sequence, offset, index: header?.index, why };
     }
     const torn = scan.end.kind === "torn";
-    // An unfinished batch is continued under its own number: what follows it is not "later" (scan.ts). It may also be
-    // unfinished where nothing is torn: when all of its further sectors were lost.
+    // An unfinished batch continues under its own number, so that scan.ts does not take the next records for a later
+    // batch. A batch can be unfinished without a torn record, if all of its remaining sectors were lost.
     const batch = scan.last.remaining > 0 ? scan.last.batch : scan.last.batch + 1;
     const { lastBatchOffset } = scan;
     this.#tail = { segment: sequence, offset: scan.end.offset, lastBatchOffset, batch, torn };

@@ -1,9 +1,9 @@
-// Reads one segment and decides what a record that does not check out means. The writer starts a batch only
-// after the batch before it was synced, which gives the rule:
+// Reads one segment and classifies an invalid record as a torn write or as corruption. The writer starts a batch only
+// after the previous one was synced, so:
 //
-//   damage followed by a record of a LATER batch     → it was durable once: rot. Never truncate.
-//   damage followed by nothing or by its OWN batch   → torn by a crash before the sync returned, if whole
-//                                                      sectors of it are missing (zero); otherwise rot again.
+//   followed by a record of a LATER batch     → it was synced: corruption. Never truncate.
+//   followed by nothing or by its OWN batch   → a torn write if whole sectors of it are missing (zero),
+//                                               otherwise corruption.
 import { type Header, decodeHeader, hasPayload, headerBytes, recordBytes, type SegmentBytes } from "./record.ts";
 import { sectorBytes } from "./limits.ts";
 import { readRecord, type WalRecord } from "./wal-record.ts";
@@ -43,12 +43,12 @@ export function scanSegment(bytes: Uint8Array, segment: number, before: BatchPos
     const header = decodeHeader(source, offset);
     if (header === undefined) {
       if (isZero(bytes, offset, bytes.length)) return done({ kind: "clean", offset });
-      return done(judge(source, offset, { header, last, damagedTo: offset + headerBytes }));
+      return done(classifyDamage(source, offset, { header, last, damagedTo: offset + headerBytes }));
     }
     const record = hasPayload(source, offset, header) ? readRecord(bytes, offset, header) : undefined;
     if (record === undefined) {
       const damagedTo = offset + headerBytes + header.length;
-      return done(judge(source, offset, { header, last, damagedTo }));
+      return done(classifyDamage(source, offset, { header, last, damagedTo }));
     }
     records.push(record);
     if (header.batch !== last.batch) lastBatchOffset = offset;
@@ -64,16 +64,16 @@ interface Damage {
   readonly damagedTo: number;
 }
 
-function judge(source: SegmentBytes, offset: number, damage: Damage): ScanEnd {
+function classifyDamage(source: SegmentBytes, offset: number, damage: Damage): ScanEnd {
   const { bytes } = source;
   const { header, last } = damage;
-  const rot = (why: string): ScanEnd => ({ kind: "rot", offset, header, why });
+  const corrupt = (why: string): ScanEnd => ({ kind: "rot", offset, header, why });
   const batch = header?.batch ?? (last.remaining > 0 ? last.batch : last.batch + 1);
-  if (laterBatchFollows(source, { from: offset + 8, batch })) return rot("valid records of a later batch follow");
-  if (damage.damagedTo > bytes.length) return rot("its length reaches beyond the segment");
+  if (laterBatchFollows(source, { from: offset + 8, batch })) return corrupt("valid records of a later batch follow");
+  if (damage.damagedTo > bytes.length) return corrupt("its length reaches beyond the segment");
   const from = header === undefined ? offset : offset + headerBytes;
   if (hasZeroSector(bytes, from, damage.damagedTo)) return { kind: "torn", offset };
-  return rot("its bytes changed, no sector is missing");
+  return corrupt("its content is invalid although no sector is missing");
 }
 
 /** Whether a complete record of a batch later than `batch` lies at or after `from`. */
@@ -88,7 +88,7 @@ function laterBatchFollows(source: SegmentBytes, search: { from: number; batch: 
   return false;
 }
 
-/** True when some sector's share of [from, to) is all zero. */
+/** True when the part of [from, to) within some sector is all zero. */
 function hasZeroSector(bytes: Uint8Array, from: number, to: number): boolean {
   for (let start = from; start < to;) {
     const end = Math.min(to, (Math.floor(start / sectorBytes) + 1) * sectorBytes);
@@ -98,7 +98,7 @@ function hasZeroSector(bytes: Uint8Array, from: number, to: number): boolean {
   return false;
 }
 
-/** Four bytes at a time: most of a log's last file is still empty, and a start looks at all of it. */
+/** Compares four bytes at a time: most of the last segment is usually empty, and startup reads all of it. */
 function isZero(bytes: Uint8Array, from: number, to: number): boolean {
   let at = from;
   for (; at < to && (bytes.byteOffset + at) % 4 !== 0; at++) if (bytes[at] !== 0) return false;

@@ -1,9 +1,9 @@
-// What the log says, as values: the meaning of each record type and how it lies in a raw record. Payloads that
-// belong to others (an entry's data, a configuration) are opaque bytes here.
+// The WAL's record types and their encoding as raw records. Payloads that belong to other packages (an entry's data, a
+// configuration) are opaque bytes here.
 import { emptyBytes } from "@keelson/base";
 import { type Header, headerBytes, type RawRecord, recordType } from "./record.ts";
 
-/** First record of every segment: whose log this is. */
+/** The first record of every segment. It identifies the member that owns the WAL. */
 export interface SegmentHead {
   readonly kind: "segment-head";
   readonly clusterId: bigint;
@@ -29,9 +29,9 @@ export interface EntryRecord {
 }
 
 /**
- * A position in the log with what the writer wants to know about it.
- * `compacted`: entries up to it are no longer needed. `restored`: the log restarts behind it, every entry before
- * is void. `restoring`: an image of this position is about to be installed in the state machine.
+ * A log position with opaque data from the writer. `compacted`: entries up to it are no longer needed. `restored`: the
+ * log restarts after it, and all earlier entries are void. `restoring`: a snapshot at this position is about to be
+ * installed in the state machine.
  */
 export interface MarkRecord {
   readonly kind: "compacted" | "restored" | "restoring";
