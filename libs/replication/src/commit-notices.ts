@@ -1,6 +1,6 @@
-// What a leader says only to move the others' commit index waits for a moment: under load the next entries say it too,
-// and a message and its answer are saved in every round. A member whose own proposal is in what was committed has
-// somebody waiting and is told at once. Dropping a notice is safe: whatever follows carries a commit index as high.
+// Briefly delays appends that only advance a follower's commit index. Under load the next entries carry the index
+// anyway, which saves a message and its response per round. A follower whose own proposal was committed has a client
+// waiting and is told immediately. Dropping a notice is safe, because later appends carry at least the same index.
 import type { Clock } from "@keelson/ports";
 import type { Message } from "@keelson/raft";
 import type { MemberId } from "./member.ts";
@@ -11,7 +11,7 @@ export class CommitNotices {
   readonly #clock: Clock;
   readonly #send: (to: MemberId, messages: readonly PeerMessage[]) => void;
   readonly #held = new Map<MemberId, PeerMessage>();
-  /** Members that proposed through this one, and the index of their last entry. */
+  /** Members that forwarded proposals to this one, with the index of their last entry. */
   readonly #waiting = new Map<MemberId, number>();
   #scheduled = false;
 
@@ -20,12 +20,12 @@ export class CommitNotices {
     this.#send = send;
   }
 
-  /** `member` has somebody waiting for the entry at `index`. */
+  /** Records that a client of `member` is waiting for the entry at `index`. */
   awaited(member: MemberId, index: number): void {
     this.#waiting.set(member, index);
   }
 
-  /** Sends what is for one member, without what can wait. */
+  /** Sends messages to one member, holding back commit notices that can wait. */
   send(to: MemberId, messages: readonly PeerMessage[]): void {
     const now: PeerMessage[] = [];
     for (const message of messages) {
@@ -56,13 +56,13 @@ export class CommitNotices {
   }
 }
 
-/** The commit index of a message that says nothing else. */
+/** The commit index of an append without entries; undefined for any other message. */
 function noticeOf(message: PeerMessage): number | undefined {
   if (message.kind !== "raft" || message.message.type !== "append") return undefined;
   return message.message.entries.length === 0 ? message.message.commit : undefined;
 }
 
-/** Puts what the core sends to the rest of what is for the same member. */
+/** Adds the core's messages to `outgoing`, grouped by recipient. */
 export function addMessages(outgoing: Map<MemberId, PeerMessage[]>, messages: readonly Message[]): void {
   for (const message of messages) {
     const list = outgoing.get(message.to);

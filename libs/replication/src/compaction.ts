@@ -1,6 +1,6 @@
-// When the beginning of the log goes: every so many entries, or when what is kept in memory grows large. A follower
-// that is in touch keeps what it still has to get from there, an image's receiver what follows its image: without that
-// it would need one image after the other for as long as writes go on.
+// Raft log compaction, triggered by the number of applied entries or by the log's size in memory. Entries that an
+// active follower still needs are kept, including those after a snapshot it is receiving. Otherwise that follower would
+// need one snapshot after another for as long as writes continue.
 import type { FlushTime } from "@keelson/ports";
 import type { RaftGroupOptions } from "./contract.ts";
 import { catchUpEntriesUnderPressure, logBytesHeldMax, logBytesSoftMax, logBytesStep } from "./limits.ts";
@@ -18,7 +18,7 @@ export interface CompactionParts {
 export class Compaction {
   readonly #parts: CompactionParts;
   #compactedAt: number;
-  /** The next compaction by size is due beyond this: what is held for others would make each batch try again. */
+  /** The size that triggers the next compaction. Raised while entries are kept, so that not every batch retries. */
   #pressureBytes = logBytesSoftMax;
   #running = false;
   #stopped = false;
@@ -50,15 +50,15 @@ export class Compaction {
     });
   }
 
-  /** None begins any more; what is under way stops before it changes the log. */
+  /** Starts no further compaction. One in progress stops before it changes the log. */
   stop(): void {
     this.#stopped = true;
     const { options, member } = this.#parts;
-    // It may wait for a commit that is due later.
+    // It may be waiting for the state machine's next periodic commit.
     if (this.#running) options.stateMachine.flush().catch((error: unknown) => member.fatal(error));
   }
 
-  /** The state is made durable first; then the log says where it starts; only then entries and files go. */
+  /** Makes the state durable, records the log's new start in the WAL, and only then deletes entries and segments. */
   async #compact(kept: number, when: FlushTime): Promise<void> {
     const { options, member, wal, incarnation } = this.#parts;
     const { applied, firstIndex, logBytes } = member.raft.view();
@@ -72,7 +72,7 @@ export class Compaction {
     const term = member.raft.termAt(index);
     if (term === undefined) return;
     await new Promise<void>((resolve) => wal.append([{ kind: "compacted", index, term, data }], resolve));
-    if (member.raft.view().firstIndex > index) return; // an image was installed meanwhile
+    if (member.raft.view().firstIndex > index) return; // a snapshot was installed meanwhile
     member.raft.compactTo(index);
     await wal.removeUpTo(index);
   }

@@ -1,7 +1,6 @@
-// What a replicated service sees of Raft: a group it proposes bytes to, and a state machine it hands in.
-// Invariants: every index is applied exactly once, in order, without gaps, on every member; `apply` is
-// synchronous and is the only writer of the state machine besides `installSnapshot`. The store consumes this;
-// `raft-group.ts` implements it.
+// The interface between Raft and a replicated service: a group to propose bytes to, and the service's state machine.
+// Every member applies every index exactly once, in order. `apply` is synchronous and, apart from `installSnapshot`,
+// the only writer of the state machine. The store uses this interface and `raft-group.ts` implements it.
 import type { AppError, LogIndex, Term } from "@keelson/base";
 import type { Clock, Disk, Entropy, FlushTime, Scope, Telemetry } from "@keelson/ports";
 import type { Member, MemberChange, MemberId } from "./member.ts";
@@ -18,37 +17,37 @@ export interface CommittedEntry {
   readonly own: boolean;
 }
 
-/** Position of a state machine image in the log. */
+/** The log position of a state machine snapshot. */
 export interface SnapshotPosition {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
-/** A readable image of the state machine at one index; `chunks` may be consumed while later entries are applied. */
+/** A snapshot of the state machine at one index. `chunks` may be consumed while later entries are applied. */
 export interface StateMachineSnapshot extends SnapshotPosition {
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
-/** What the log drives. */
+/** The state machine that committed entries are applied to. */
 export interface ReplicatedStateMachine {
-  /** Last index whose effect is in the state (0 when empty); read at start to know where replay begins. */
+  /** The last applied index (0 when empty). Read at startup to decide where replay begins. */
   readonly appliedIndex: LogIndex;
   /** Applies a whole batch in one storage transaction, together with its last index. Must not throw for a bad payload. */
   apply(entries: readonly CommittedEntry[]): void;
   /**
-   * Makes everything applied so far survive a crash of the machine; log segments are removed only after it. `soon`: when the
-   * state machine does so anyway.
+   * Makes everything applied so far durable. WAL segments are removed only afterwards. With `soon` it waits for the
+   * state machine's next periodic commit instead of forcing one.
    */
   flush(when?: FlushTime): Promise<void>;
   /** The state at `appliedIndex`. Called between two `apply`s; chunks are pulled later. */
   readSnapshot(): StateMachineSnapshot;
-  /** Replaces the whole state, atomically: when it rejects, the old state still stands. Durable when it resolves. */
+  /** Replaces the whole state atomically. If it rejects, the old state is intact. Durable when it resolves. */
   installSnapshot(position: SnapshotPosition, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 export type RaftRole = "follower" | "pre-candidate" | "candidate" | "leader";
 
-/** One consistent look at a member. */
+/** A consistent view of a member's status. */
 export interface RaftStatus {
   readonly memberId: MemberId;
   readonly clusterId: bigint;
@@ -72,35 +71,35 @@ export interface RaftGroupConfig {
   readonly directory: string;
   /** The members a new cluster starts with; ignored when the directory already holds a log. */
   readonly initialMembers: readonly Member[];
-  /** Of a member that joins: the log up to here is what made `initialMembers`. Default 0: a new cluster. */
+  /** For a joining member: the log index that `initialMembers` reflects. Default 0, for a new cluster. */
   readonly initialConfIndex?: number;
-  /** Starts without the others: from here on this member is the whole group, and all that its log holds counts. */
+  /** Forces a new cluster: this member becomes the only voter, and everything in its log gets committed. */
   readonly alone?: boolean;
-  /** What this member announces about itself once it can (name and client URLs in the membership). */
+  /** The attributes that this member publishes in the membership once there is a leader. */
   readonly self: {
     readonly name: string;
     readonly peerUrls: readonly string[];
     readonly clientUrls: readonly string[];
-    /** The peer URLs are told, too, when they are others than last time: this member may have moved. */
+    /** Also publish the peer URLs if they differ from those last published, because the member may have moved. */
     readonly tellsPeerUrls?: boolean;
-    /** What the membership was told first, for data that do not say what it was told last. */
+    /** The initial peer URLs, assumed for a data directory that has not recorded the last published ones. */
     readonly firstPeerUrls?: readonly string[] | undefined;
   };
-  /** While this member leads: refuses changes after which the group could not decide. Default true. */
+  /** As leader, reject membership changes that would lose quorum. Default true. */
   readonly strictReconfigCheck?: boolean;
-  /** A learner asks to be promoted as soon as it has caught up; default: somebody else decides. */
+  /** As a learner, request promotion as soon as it has caught up. Default false. */
   readonly autoPromote?: boolean;
-  /** Leader to follower; default 50. */
+  /** Heartbeat interval; default 50. */
   readonly heartbeatMs?: number;
   /** Lower bound of the randomised timeout [T, 2T); default 300. */
   readonly electionMs?: number;
   /** Entries applied between two log compactions; default 10,000. */
   readonly snapshotCount?: number;
-  /** Entries kept behind a compaction for slow followers; default 5,000. */
+  /** Entries kept after a compaction for slow followers; default 5,000. */
   readonly snapshotCatchupEntries?: number;
   /** How long a proposal may wait for a leader; default 1,000 + 2 × electionMs. */
   readonly leaderWaitMs?: number;
-  /** Size of one file of the log; default 16 MiB. */
+  /** Size of one WAL segment; default 16 MiB. */
   readonly walSegmentBytes?: number;
 }
 
@@ -114,19 +113,19 @@ export interface RaftGroupOptions {
   readonly stateMachine: ReplicatedStateMachine;
   readonly config: RaftGroupConfig;
   /**
-   * Runs on the leader of `term` right before a proposal is appended: what is added to its payload. It may run before
-   * `onStatus` has told of that term.
+   * Returns bytes to add to a proposal's payload. Runs on the leader of `term` just before the append, possibly before
+   * `onStatus` has reported that term.
    */
   readonly proposalStamp?: (term: number) => Uint8Array;
   /** The disk failed, or the log is damaged: the process must exit, nothing may be retried. */
   readonly onFatal: (error: unknown) => void;
-  /** The hash over the state machine's state at a revision, for peers that compare; undefined when it is not known. */
+  /** The hash of the state machine at a revision, for peers' corruption checks; undefined when unavailable. */
   readonly stateHash?: (revision: number) => number | undefined;
-  /** The cluster has removed this member: the process should end, and its data are of no use to anybody. */
+  /** The cluster has removed this member. The process should exit, and its data can be deleted. */
   readonly onRemoved?: () => void;
 }
 
-/** Who waits for the outcome of a proposal. */
+/** Callbacks for the outcome of a proposal. */
 export interface ProposalWaiter {
   applied(index: LogIndex): void;
   failed(error: AppError): void;
@@ -138,13 +137,13 @@ export interface ProposalWaiter {
  */
 export interface RaftGroup {
   /**
-   * Resolves with the entry's index after this member has applied it. Survives leader changes: it is handed to
-   * the next leader exactly when it is certain that the last one did not commit it, so it is applied at most once.
+   * Resolves with the entry's index once this member has applied it. After a leader change the proposal is resubmitted
+   * only when it is certain that the previous leader did not commit it, so it is applied at most once.
    */
   propose(payload: Uint8Array, options?: { readonly timeoutMs?: number }): Promise<LogIndex>;
-  /** The same with calls instead of a promise: one of them, once, in the turn in which the outcome is known. */
+  /** `propose` with callbacks. Exactly one is called, synchronously when the outcome becomes known. */
   submit(payload: Uint8Array, waiter: ProposalWaiter, options?: { readonly timeoutMs?: number }): void;
-  /** An index such that state applied up to it holds every write finished before this call. */
+  /** An index that includes every write that completed before this call. */
   readIndex(options?: { readonly timeoutMs?: number }): Promise<LogIndex>;
   /** Resolves once `appliedIndex >= index`. */
   waitApplied(index: LogIndex, options?: { readonly timeoutMs?: number }): Promise<void>;
@@ -152,19 +151,19 @@ export interface RaftGroup {
   linearizable(options?: { readonly timeoutMs?: number }): Promise<void>;
   /** Resolves with the new members once this member has applied the change. */
   proposeMemberChange(change: MemberChange, options?: { readonly timeoutMs?: number }): Promise<readonly Member[]>;
-  /** Hands leadership to `to`, or to the follower that is furthest; resolves when another leader is known. */
+  /** Transfers leadership to `to`, or to the most up-to-date follower. Resolves when a new leader is known. */
   transferLeadership(to?: MemberId): Promise<void>;
-  /** A peer's hash over its state at a revision; undefined when the peer does not know it (yet). */
+  /** The hash of a peer's state at a revision; undefined when the peer cannot compute it (yet). */
   askStateHash(member: Member, revision: number): Promise<number | undefined>;
   status(): RaftStatus;
-  /** `status().leader`, at no cost. */
+  /** `status().leader` without allocation. */
   readonly leader: MemberId | undefined;
-  /** `status().isLearner`, at no cost. */
+  /** `status().isLearner` without allocation. */
   readonly isLearner: boolean;
-  /** Called after role, leader, term or membership changed. Returns the way to take it back. */
+  /** Subscribes to changes of role, leader, term or membership. Returns a function that unsubscribes. */
   onStatus(callback: (status: RaftStatus) => void): () => void;
   /** True when this member leads and a quorum answered it within the last election timeout. */
   isConfirmedLeader(): boolean;
-  /** Hands over leadership if it leads (at most one second), then ends everything and closes the log. */
+  /** Transfers leadership if it is the leader (waiting at most one second), then stops and closes the WAL. */
   stop(): Promise<void>;
 }

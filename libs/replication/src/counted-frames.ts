@@ -1,9 +1,9 @@
-// The exchange of frames between members, with the size of each frame as it travels, counted under etcd's names.
+// Counts the bytes of the frames exchanged between members, under etcd's metric names.
 import type { Metrics, RpcMethod } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import type { MemberId } from "./member.ts";
 
-/** Plain sums on the hot path; they become counters when somebody collects. */
+/** Keeps plain sums on the hot path and adds them to the counters when metrics are collected. */
 export class PeerBytes {
   readonly #sent = new Map<MemberId, number>();
   readonly #received = new Map<MemberId, number>();
@@ -35,7 +35,7 @@ export function peerLabel(member: MemberId): string {
 
 const { Exchange } = raftpb.Transport;
 
-/** For who dials: `onFrame` is told of the bytes of every frame sent. */
+/** The client side of `Exchange`. Calls `onFrame` with the size of every frame sent. */
 export function countedExchange(onFrame: (bytes: number) => void): RpcMethod<raftpb.Frame, raftpb.Greeting> {
   return {
     ...Exchange,
@@ -49,7 +49,7 @@ export function countedExchange(onFrame: (bytes: number) => void): RpcMethod<raf
 
 export type SizedFrame = raftpb.Frame & { readonly frameBytes: number };
 
-/** For who serves: every frame comes with its size. */
+/** The server side of `Exchange`. Every frame carries its encoded size. */
 export const sizedExchange: RpcMethod<SizedFrame, raftpb.Greeting> = {
   ...Exchange,
   decodeRequest: (bytes) => ({ ...Exchange.decodeRequest(bytes), frameBytes: bytes.length }),

@@ -1,5 +1,5 @@
-// One question to the peer port of a member: which cluster is this, and who belongs to it. A member that joins asks
-// before it has an identity; one that nobody talks to asks whether it still belongs.
+// Asks a member's peer port for the cluster id and the membership. A joining member calls it before it has an identity,
+// and an isolated member calls it to find out whether it was removed.
 import { AppError, messageOf } from "@keelson/base";
 import { type RpcClient, RpcError, type TlsMaterial } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
@@ -23,12 +23,12 @@ export async function describeCluster(options: {
   const channel = client.connect(addressOf(url), url.startsWith("https:") ? (tls ?? {}) : undefined);
   try {
     const answer = await channel.unary(raftpb.Transport.Describe, {}, { timeoutMs: describeTimeoutMs });
-    if (answer.mark === undefined) throw new AppError("raft.malformed", "a description without members");
+    if (answer.mark === undefined) throw new AppError("raft.malformed", "the cluster description has no membership");
     const mark = decodeLogMark(raftpb.LogMark.encode(answer.mark));
     return { clusterId: answer.clusterId, mark, met: answer.met };
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    throw new AppError("raft.unreachable", `${url} does not say who its members are: ${messageOf(error)}`, {
+    throw new AppError("raft.unreachable", `cannot get the member list from ${url}: ${messageOf(error)}`, {
       retryable: true,
       cause: error,
     });

@@ -1,4 +1,4 @@
-// What kinds of entries there are, as numbers: the same on the wire and in the log.
+// The numeric codes of entry kinds, which are the same on the wire and in the WAL.
 import { AppError } from "@keelson/base";
 import type { Entry } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
@@ -12,7 +12,7 @@ export const entryKinds = {
   membership: EntryKind.MEMBERSHIP,
 } as const;
 
-/** An entry from its parts as the wire and the log keep them. Throws AppError `raft.malformed`. */
+/** Builds an entry from its wire or WAL fields. Throws AppError `raft.malformed`. */
 export function decodeEntry(kind: number, position: { index: number; term: number }, data: Uint8Array): Entry {
   const { index, term } = position;
   switch (kind) {

@@ -1,5 +1,5 @@
-// Entries on their way to another member: back to back, without their indexes, which follow from the message. Both
-// followers usually get the same entries, so the last result is kept. Unpacking trusts nothing.
+// Packs the entries of an append message back to back, without their indexes, which follow from the message. Followers
+// usually get the same entries, so the last result is cached. Unpacking validates its input.
 import { AppError, putVarint } from "@keelson/base";
 import type { Entry } from "@keelson/raft";
 import { decodeEntry, entryKinds } from "./entry-kinds.ts";
@@ -15,7 +15,7 @@ export function packEntries(entries: readonly Entry[]): Uint8Array {
   return last.bytes;
 }
 
-/** Same objects: an entry is never changed once it is in a log. */
+/** Compares by identity, since an entry never changes once it is in a log. */
 function sameEntries(a: readonly Entry[], b: readonly Entry[]): boolean {
   return a.length === b.length && a[0] === b[0] && a[a.length - 1] === b[b.length - 1];
 }
@@ -35,7 +35,7 @@ function pack(entries: readonly Entry[]): Uint8Array {
   return bytes.subarray(0, at);
 }
 
-/** The entries behind `prevIndex`. Throws AppError `raft.malformed`. */
+/** The entries after `prevIndex`. Throws AppError `raft.malformed`. */
 export function unpackEntries(bytes: Uint8Array, prevIndex: number): Entry[] {
   const entries: Entry[] = [];
   const place = { at: 0 };
@@ -52,7 +52,7 @@ export function unpackEntries(bytes: Uint8Array, prevIndex: number): Entry[] {
 }
 
 const nothing = new Uint8Array(0);
-/** Of a safe integer. */
+/** The longest varint of a safe integer. */
 const varintBytesMax = 8;
 
 function varint(bytes: Uint8Array, place: { at: number }): number {
@@ -69,5 +69,5 @@ function varint(bytes: Uint8Array, place: { at: number }): number {
 }
 
 function malformed(): AppError {
-  return new AppError("raft.malformed", "malformed peer data: entries that cannot be read");
+  return new AppError("raft.malformed", "malformed peer data: cannot decode entries");
 }

@@ -1,6 +1,6 @@
-// Answers to members that this one has not heard of. A member that was away while others were replaced knows neither
-// their ids nor their addresses; yet the newcomer that leads now must hear its answers, or it would never catch up. So
-// a greeting says where its sender listens, and the first answer dials there. Used by `rpc-peer-transport.ts` only.
+// Connections to members that this one does not know yet ("guests"). A member that was down while others were replaced
+// knows neither their ids nor their addresses, but must respond to the new leader to catch up. So a handshake includes
+// the sender's peer URLs, and the first response dials them. Used only by `rpc-peer-transport.ts`.
 import type { MemberId } from "./member.ts";
 import { guestsMax, guestUrlBytesMax, guestUrlsMax } from "./limits.ts";
 import type { PeerLink } from "./peer-link.ts";
@@ -8,12 +8,12 @@ import type { PeerAddress, PeerMessage } from "./peer-transport.ts";
 
 type Guest = {
   readonly urls: readonly string[];
-  /** Connections of it that have greeted: a new one may come before the old one's end is known. */
+  /** Its open inbound connections. A new one may arrive before the old one is seen to close. */
   connections: number;
   link: PeerLink | undefined;
 };
 
-/** Of the addresses that a greeting names, those that may be dialled. */
+/** The URLs from a handshake that may be dialled. */
 export function usableUrls(urls: readonly string[]): string[] {
   return urls.filter((url) => url.length <= guestUrlBytesMax && /^https?:\/\//.test(url)).slice(0, guestUrlsMax);
 }
@@ -27,7 +27,7 @@ export class GuestLinks {
     this.#dial = dial;
   }
 
-  /** A member that is not known here has greeted; `urls` are usable ones. */
+  /** Registers an inbound connection from an unknown member. `urls` must come from `usableUrls`. */
   enter(id: MemberId, urls: readonly string[]): void {
     const known = this.#guests.get(id);
     if (known !== undefined) known.connections++;
@@ -35,13 +35,13 @@ export class GuestLinks {
       this.#guests.set(id, { urls, connections: 1, link: undefined });
   }
 
-  /** A connection of it has ended. */
+  /** Unregisters an inbound connection. */
   leave(id: MemberId): void {
     const guest = this.#guests.get(id);
     if (guest !== undefined && --guest.connections === 0) this.forget(id);
   }
 
-  /** False when it cannot be sent now; from the first attempt on the guest is dialled. */
+  /** Returns false when the messages cannot be sent now. The first call dials the guest. */
   send(to: MemberId, messages: readonly PeerMessage[]): boolean {
     const guest = this.#guests.get(to);
     if (guest === undefined) return false;
@@ -49,7 +49,7 @@ export class GuestLinks {
     return guest.link.send(messages);
   }
 
-  /** It is a peer like others now. */
+  /** Closes the guest's link, because it has disconnected or become a known peer. */
   forget(id: MemberId): void {
     this.#guests.get(id)?.link?.stop();
     this.#guests.delete(id);

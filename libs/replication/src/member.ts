@@ -1,4 +1,4 @@
-// Who belongs to a group, and how that changes.
+// The types of a group's members and of membership changes.
 
 /** Raft member id: random or derived 64 bits, never 0. */
 export type MemberId = bigint;
@@ -12,7 +12,7 @@ export interface Member {
   /** Empty until the member has started once. */
   readonly clientUrls: readonly string[];
   readonly isLearner: boolean;
-  /** A joint change is in progress that ends its membership. */
+  /** True while a joint change that removes this member is in progress. */
   readonly leaving?: boolean;
 }
 
@@ -21,7 +21,7 @@ export type MemberChange =
   | { readonly kind: "add"; readonly member: Member }
   | { readonly kind: "promote"; readonly id: MemberId }
   | { readonly kind: "remove"; readonly id: MemberId }
-  /** One joint change: `by` votes, newly added or promoted from learner, and `id` goes. Its peer URLs may be those of `id`. */
+  /** One joint change that adds or promotes `by` and removes `id`. `by` may reuse the peer URLs of `id`. */
   | { readonly kind: "replace"; readonly id: MemberId; readonly by: Member }
   | {
       readonly kind: "update";

@@ -1,5 +1,5 @@
-// The membership as the replicated log makes it: one table of members per group, changed only by applied
-// membership entries, so that every member has the same. Maps changes to what the core counts.
+// The member list. Only applied membership entries change it, so it is the same on every member. Also validates member
+// changes and maps them to the core's configuration changes.
 import { AppError, type Init } from "@keelson/base";
 import { type ConfChange, type ConfState, confOf } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
@@ -10,32 +10,32 @@ import { decodeProposal } from "./proposals.ts";
 const { MemberChangeKind } = raftpb;
 const noMember: Member = { id: 0n, name: "", peerUrls: [], clientUrls: [], isLearner: false };
 
-/** What a position in the log is kept with: everybody who is a member there. */
+/** The membership that is stored with a log position. */
 export interface LogMark {
   readonly conf: ConfState;
   readonly members: readonly Member[];
-  /** Membership entries up to this index are contained. */
+  /** Membership entries up to this index are included. */
   readonly confIndex: number;
 }
 
-/** `incarnation` is that of the data directory the mark is kept in; 0 where it is not kept. */
+/** `incarnation` identifies the data directory that stores the mark. It is 0 for a mark that is not stored. */
 export function encodeLogMark(mark: LogMark, incarnation = 0n): Uint8Array {
   const { conf, members, confIndex } = mark;
   return raftpb.LogMark.encode({ conf, members, confIndex, incarnation });
 }
 
-/** The incarnation a mark was kept with; 0 when an older version wrote it. */
+/** The incarnation stored with a mark; 0 when an older version wrote it. */
 export function incarnationOf(bytes: Uint8Array): bigint {
   return raftpb.LogMark.decode(bytes).incarnation;
 }
 
 export function decodeLogMark(bytes: Uint8Array): LogMark {
   const { conf, members, confIndex } = raftpb.LogMark.decode(bytes);
-  if (conf === undefined) throw new AppError("raft.malformed", "a log position without a configuration");
+  if (conf === undefined) throw new AppError("raft.malformed", "a log mark has no configuration");
   return { conf, members, confIndex };
 }
 
-/** The configuration in which exactly these members count. */
+/** The Raft configuration of these members. */
 export function confOfMembers(members: readonly Member[]): ConfState {
   const ids = (learner: boolean): MemberId[] => members.filter((m) => m.isLearner === learner).map((m) => m.id);
   return confOf(ids(false), ids(true));
@@ -91,7 +91,7 @@ export function decodeMemberChange(payload: Uint8Array): MemberChange {
   }
 }
 
-/** What a change means for counting. */
+/** The Raft configuration change for a member change. */
 export function toConfChange(change: MemberChange): ConfChange {
   switch (change.kind) {
     case "add":
@@ -112,13 +112,13 @@ export function toConfChange(change: MemberChange): ConfChange {
   }
 }
 
-/** The core's view of a membership entry. Data that no proposal made belongs to the core: the end of a joint change. */
+/** The configuration change of a membership entry. An entry without a proposal is the core leaving a joint change. */
 export function changeOfEntryData(data: Uint8Array): ConfChange {
   const proposal = decodeProposal(data);
   return proposal === undefined ? { mode: "leave-joint" } : toConfChange(decodeMemberChange(proposal.payload));
 }
 
-/** Why a change makes no sense for these members, or undefined. */
+/** The reason why a change is invalid for these members, or undefined. */
 export function memberChangeProblem(members: readonly Member[], change: MemberChange): MemberChangeRefusal | undefined {
   const id = change.kind === "add" ? change.member.id : change.id;
   const member = members.find((m) => m.id === id);
@@ -151,17 +151,17 @@ function urlsTaken(members: readonly Member[], id: MemberId, urls: readonly stri
   return members.some((other) => other.id !== id && other.peerUrls.some((url) => urls.includes(url)));
 }
 
-/** What the leader knows about the voters when it judges a change. */
+/** What the leader knows about the voters' health when it validates a change. */
 export interface QuorumFacts {
   /** Whether the member answered within the last election timeout. */
   readonly hears: (id: MemberId) => boolean;
-  /** Whether a quorum answers, `without` taken as silent. */
+  /** Whether a quorum is active, not counting `without`. */
   readonly quorumWithout: (without: MemberId | undefined) => boolean;
 }
 
 /**
- * etcd's strict reconfiguration check: a change must not leave a cluster that cannot decide. A voter is only added
- * when the started members are a quorum of the larger cluster; none is removed that the rest needs.
+ * etcd's strict reconfiguration check: a change must not lose quorum. A voter is added only when the started members
+ * are a quorum of the larger cluster, and removed only when the rest keep a quorum.
  */
 export function strictProblem(
   members: readonly Member[],
@@ -171,34 +171,34 @@ export function strictProblem(
   const voters = members.filter((m) => !m.isLearner);
   const started = voters.filter((m) => m.name !== "");
   if (change.kind === "promote" || (change.kind === "add" && !change.member.isLearner)) {
-    const fewest = voters.length === 1 && started.length === 1 ? 1 : majorityOf(voters.length + 1);
+    const fewest = voters.length === 1 && started.length === 1 ? 1 : quorumOf(voters.length + 1);
     if (started.length < fewest) return "too-few-started";
     if (!facts.quorumWithout(undefined)) return "unhealthy";
-    // A newcomer is away until it has started: those that are here must decide without it, but for a first second one.
+    // A new voter is down until it starts, so the active ones must be a quorum without it, except from one to two.
     const here = voters.filter((m) => facts.hears(m.id)).length + (change.kind === "promote" ? 1 : 0);
-    return voters.length === 1 || here >= majorityOf(voters.length + 1) ? undefined : "unhealthy";
+    return voters.length === 1 || here >= quorumOf(voters.length + 1) ? undefined : "unhealthy";
   }
-  // As etcd: first the one that is away comes back or goes, then others join.
+  // As in etcd, no learner is added while a voter is down.
   if (change.kind === "add") return voters.every((m) => facts.hears(m.id)) ? undefined : "unhealthy";
   if (change.kind === "replace") {
-    // Both sets must decide now; one that comes counts only if it is here already, as a learner.
+    // Both voter sets need an active quorum now. The new member counts only if it is already an active learner.
     const heard = (all: readonly Member[]): boolean =>
-      all.filter((m) => members.includes(m) && facts.hears(m.id)).length >= majorityOf(all.length);
+      all.filter((m) => members.includes(m) && facts.hears(m.id)).length >= quorumOf(all.length);
     const by = members.find((m) => m.id === change.by.id) ?? change.by;
     return heard(voters) && heard([...voters.filter((m) => m.id !== change.id), by]) ? undefined : "unhealthy";
   }
   if (change.kind !== "remove" || voters.every((m) => m.id !== change.id)) return undefined;
   const rest = voters.filter((m) => m.id !== change.id);
-  if (rest.filter((m) => m.name !== "").length < majorityOf(rest.length)) return "too-few-started";
-  if (!facts.hears(change.id)) return undefined; // it decides nothing now: nothing is lost with it
-  return rest.filter((m) => facts.hears(m.id)).length >= majorityOf(rest.length) ? undefined : "unhealthy";
+  if (rest.filter((m) => m.name !== "").length < quorumOf(rest.length)) return "too-few-started";
+  if (!facts.hears(change.id)) return undefined; // removing an inactive voter cannot lose quorum
+  return rest.filter((m) => facts.hears(m.id)).length >= quorumOf(rest.length) ? undefined : "unhealthy";
 }
 
-function majorityOf(size: number): number {
+function quorumOf(size: number): number {
   return Math.floor(size / 2) + 1;
 }
 
-/** The table after an applied change; unchanged when the change makes no sense. */
+/** The member list after an applied change; unchanged when the change is invalid. */
 export function applyMemberChange(members: readonly Member[], change: MemberChange): readonly Member[] {
   if (memberChangeProblem(members, change) !== undefined) return members;
   switch (change.kind) {
@@ -221,14 +221,14 @@ export function applyMemberChange(members: readonly Member[], change: MemberChan
   }
 }
 
-/** The table after an applied membership entry with this data; one that no proposal made ends a joint change. */
+/** The member list after a membership entry with this data. An entry without a proposal ends a joint change. */
 export function membersAfterEntry(members: readonly Member[], data: Uint8Array): readonly Member[] {
   const proposal = decodeProposal(data);
   if (proposal === undefined) return withoutLeaving(members);
   return applyMemberChange(members, decodeMemberChange(proposal.payload));
 }
 
-/** The table after a joint change has ended; unchanged when nobody was leaving. */
+/** The member list after a joint change has ended; unchanged when no member was leaving. */
 export function withoutLeaving(members: readonly Member[]): readonly Member[] {
   return members.some((m) => m.leaving === true) ? members.filter((m) => m.leaving !== true) : members;
 }

@@ -1,5 +1,5 @@
-// What passes between members, counted under etcd's names: round trips of heartbeats, frames that found nobody, states sent
-// and received. Stands around any transport; a frame costs one look at each of its messages.
+// Wraps any transport with etcd's peer metrics: heartbeat round trips, dropped frames, and snapshots sent and received.
+// The cost per frame is one pass over its messages.
 import type { Clock, Metrics } from "@keelson/ports";
 import { PeerBytes, peerLabel } from "./counted-frames.ts";
 import type { MemberId } from "./member.ts";
@@ -8,9 +8,9 @@ import type { PeerHandler, PeerMessage, PeerTransport } from "./peer-transport.t
 const roundTripSeconds = [
   0.0001, 0.0002, 0.0004, 0.0008, 0.0016, 0.0032, 0.0064, 0.0128, 0.0256, 0.0512, 0.1024, 0.2048, 0.4096, 0.8192,
 ];
-const stateSeconds = [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 12.8, 25.6, 51.2, 102.4, 204.8, 409.6, 819.2];
+const snapshotSeconds = [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 6.4, 12.8, 25.6, 51.2, 102.4, 204.8, 409.6, 819.2];
 
-/** A heartbeat unanswered for so long was lost: its answer would say nothing about the network. */
+/** A heartbeat that is unanswered for this long counts as lost and is not measured. */
 const roundTripMaxMs = 5_000;
 
 export function meterTransport(
@@ -44,19 +44,19 @@ export function meterTransport(
       else meters.sentFailures.add(1, { To: peerLabel(to) });
       return sent;
     },
-    sendSnapshot: async (to, image, chunks) => {
+    sendSnapshot: async (to, header, chunks) => {
       const labels = { To: peerLabel(to) };
       const since = clock.monoMs();
       try {
         await inner.sendSnapshot(
           to,
-          image,
-          weighed(chunks, (bytes) => meters.bytes.sent(to, bytes)),
+          header,
+          counted(chunks, (bytes) => meters.bytes.sent(to, bytes)),
         );
-        meters.statesSent.add(1, labels);
+        meters.snapshotsSent.add(1, labels);
         meters.sendSeconds.record((clock.monoMs() - since) / 1000, labels);
       } catch (error) {
-        meters.stateSendFailures.add(1, labels);
+        meters.snapshotSendFailures.add(1, labels);
         throw error;
       }
     },
@@ -75,15 +75,29 @@ function createMeters(metrics: Metrics) {
     metrics.histogram(`etcd_network_${name}`, help, buckets);
   return {
     bytes: new PeerBytes(metrics),
-    roundTrip: seconds("peer_round_trip_time_seconds", "From a heartbeat to its answer.", roundTripSeconds),
-    sentFailures: counter("peer_sent_failures_total", "Frames that were not sent: no connection, or a full queue."),
-    statesSent: counter("snapshot_send_success", "States sent to members that lagged."),
-    stateSendFailures: counter("snapshot_send_failures", "States that were not sent."),
-    sendSeconds: seconds("snapshot_send_total_duration_seconds", "Time to send a state.", stateSeconds),
-    statesReceived: counter("snapshot_receive_success", "States received and installed."),
-    stateReceiveFailures: counter("snapshot_receive_failures", "States that were not installed."),
-    receiveSeconds: seconds("snapshot_receive_total_duration_seconds", "Time to take a state.", stateSeconds),
-    installing: metrics.gauge("etcd_server_snapshot_apply_in_progress_total", "1 while a state is being installed."),
+    roundTrip: seconds(
+      "peer_round_trip_time_seconds",
+      "Round-trip time of heartbeats between members.",
+      roundTripSeconds,
+    ),
+    sentFailures: counter(
+      "peer_sent_failures_total",
+      "Frames dropped because the peer was not connected or its queue was full.",
+    ),
+    snapshotsSent: counter("snapshot_send_success", "Snapshots sent successfully."),
+    snapshotSendFailures: counter("snapshot_send_failures", "Snapshots that failed to send."),
+    sendSeconds: seconds("snapshot_send_total_duration_seconds", "Time to send a snapshot.", snapshotSeconds),
+    snapshotsReceived: counter("snapshot_receive_success", "Snapshots received and installed."),
+    snapshotReceiveFailures: counter("snapshot_receive_failures", "Snapshots that failed to be received or installed."),
+    receiveSeconds: seconds(
+      "snapshot_receive_total_duration_seconds",
+      "Time to receive and install a snapshot.",
+      snapshotSeconds,
+    ),
+    installing: metrics.gauge(
+      "etcd_server_snapshot_apply_in_progress_total",
+      "1 while a snapshot is being installed, otherwise 0.",
+    ),
   };
 }
 
@@ -107,20 +121,20 @@ function meteredHandler(handler: PeerHandler, { clock, meters, noteReceived }: H
       noteReceived(from, messages);
       handler.onMessages(from, messages);
     },
-    onSnapshot: async (from, image, chunks) => {
+    onSnapshot: async (from, header, chunks) => {
       const labels = { From: peerLabel(from) };
       const since = clock.monoMs();
       meters.installing.set(1);
       try {
         await handler.onSnapshot(
           from,
-          image,
-          weighed(chunks, (bytes) => meters.bytes.received(from, bytes)),
+          header,
+          counted(chunks, (bytes) => meters.bytes.received(from, bytes)),
         );
-        meters.statesReceived.add(1, labels);
+        meters.snapshotsReceived.add(1, labels);
         meters.receiveSeconds.record((clock.monoMs() - since) / 1000, labels);
       } catch (error) {
-        meters.stateReceiveFailures.add(1, labels);
+        meters.snapshotReceiveFailures.add(1, labels);
         throw error;
       } finally {
         meters.installing.set(0);
@@ -129,8 +143,8 @@ function meteredHandler(handler: PeerHandler, { clock, meters, noteReceived }: H
   };
 }
 
-/** The same chunks; `onBytes` is told how much was taken. */
-async function* weighed(
+/** Passes the chunks through and calls `onBytes` with the size of each. */
+async function* counted(
   chunks: AsyncIterable<Uint8Array>,
   onBytes: (bytes: number) => void,
 ): AsyncGenerator<Uint8Array> {

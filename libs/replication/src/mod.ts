@@ -1,4 +1,4 @@
-// A replicated group over the pure Raft core: members with disks, networks and clocks.
+// The driver of the pure Raft core: it connects a member to its disk, network and clock.
 export type {
   CommittedEntry,
   ProposalWaiter,
@@ -20,6 +20,7 @@ export { createRaftGroup } from "./raft-group.ts";
 export { loggedEntries } from "./read-committed.ts";
 export type { RpcPeerTransportOptions } from "./rpc-peer-transport.ts";
 export { createRpcPeerTransport } from "./rpc-peer-transport.ts";
-export type { Image } from "./snapshot-image.ts";
+export type { SnapshotHeader } from "./snapshot-header.ts";
+export * from "./deprecated.ts";
 export { confOfMembers, decodeLogMark, encodeLogMark } from "./membership.ts";
 export { WalWriter, openWal } from "./wal-writer.ts";

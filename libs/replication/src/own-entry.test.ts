@@ -15,11 +15,11 @@ const entry = (id: bigint, host: string): Member => ({
   isLearner: false,
 });
 
-function start(id: bigint, host: string, toldUrls?: readonly string[]) {
+function start(id: bigint, host: string, publishedUrls?: readonly string[]) {
   const kept: (readonly string[])[] = [];
-  const book = { toldUrls, keepToldUrls: async (urls: readonly string[]) => void kept.push(urls) };
+  const peerRecords = { publishedUrls, savePublishedUrls: async (urls: readonly string[]) => void kept.push(urls) };
   const self = { name: `m${id}`, peerUrls: [url(host)], clientUrls: [], tellsPeerUrls: true };
-  const own = new OwnEntry({ config: { memberId: id, self }, book, onFatal: () => undefined });
+  const own = new OwnEntry({ config: { memberId: id, self }, peerRecords, onFatal: () => undefined });
   return { own, kept };
 }
 

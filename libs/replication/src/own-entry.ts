@@ -1,14 +1,14 @@
-// What a member puts right in its own entry of the membership: name and client URLs whenever they differ from its flags, and
-// peer URLs once after a start, if the flags name others than last time (its machine has a new address). Flags that stayed
-// as they were do not undo what somebody changed in the entry. Also asks for the promotion of a learner.
+// Keeps a member's own entry in the membership up to date. The name and client URLs are updated whenever they differ
+// from the flags. The peer URLs are updated once after startup, and only if the flags changed since the last run (the
+// machine has a new address), so unchanged flags do not undo a manual update. Also requests a learner's promotion.
 import { AppError } from "@keelson/base";
 import type { RaftGroupConfig } from "./contract.ts";
 import type { Member, MemberChange, MemberChangeRefusal } from "./member.ts";
-import type { PeerBook } from "./peer-book.ts";
+import type { PeerRecords } from "./peer-records.ts";
 
 export interface OwnEntryParts {
   readonly config: Pick<RaftGroupConfig, "memberId" | "self" | "autoPromote">;
-  readonly book: Pick<PeerBook, "toldUrls" | "keepToldUrls">;
+  readonly peerRecords: Pick<PeerRecords, "toldUrls" | "keepToldUrls">;
   /** The disk failed. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -26,7 +26,7 @@ export class OwnEntry {
     this.#urlsSettled = parts.config.self.tellsPeerUrls !== true;
   }
 
-  /** The next change to propose; undefined when the entry is right. */
+  /** The next change to propose; undefined when the entry is up to date. */
   next(known: Member): MemberChange | undefined {
     const { self, memberId: id, autoPromote } = this.#parts.config;
     const { name, clientUrls } = self;
@@ -36,22 +36,22 @@ export class OwnEntry {
     return known.isLearner && autoPromote === true ? { kind: "promote", id } : undefined;
   }
 
-  /** The change was proposed: with this error, or applied. */
+  /** Records the result of the proposed change. `error` is undefined when it was applied. */
   proposed(error: unknown): void {
     this.#urlsTaken = error instanceof AppError && error.details?.["refusal"] === urlTaken;
   }
 
   #newPeerUrls(known: Member): readonly string[] | undefined {
     if (this.#urlsSettled) return undefined;
-    const { config, book, onFatal } = this.#parts;
+    const { config, peerRecords, onFatal } = this.#parts;
     const { peerUrls, firstPeerUrls } = config.self;
-    const told = book.toldUrls ?? firstPeerUrls ?? [];
+    const told = peerRecords.publishedUrls ?? firstPeerUrls ?? [];
     const agrees = sameSet(known.peerUrls, peerUrls);
     this.#urlsSettled = agrees || sameSet(told, peerUrls);
-    if (agrees && !sameSet(told, peerUrls)) book.keepToldUrls(peerUrls).catch(onFatal);
+    if (agrees && !sameSet(told, peerUrls)) peerRecords.savePublishedUrls(peerUrls).catch(onFatal);
     if (this.#urlsSettled) return undefined;
-    // Machines that swapped their addresses would wait for each other. The same place under another spelling frees the old
-    // URL for its new owner; the right spelling is asked for until it is free.
+    // Two machines that swapped addresses would deadlock, each waiting for the other's URL. Registering the new URL
+    // with a trailing slash releases the old one. The exact URL is then retried until it is free.
     const aside = peerUrls.map((url) => `${url}/`);
     return this.#urlsTaken && !sameSet(known.peerUrls, aside) ? aside : peerUrls;
   }

@@ -1,6 +1,6 @@
-// The dialled connection to one peer: greets, sends frames, reconnects. When it breaks it is dialled again at
-// once; the port's answer to a probe tells whether the process is dead. Who is taken for dead and lives loses nothing: members
-// that hear their leader do not vote for another.
+// The outbound connection to one peer: handshake, frames and reconnects. When it breaks, the peer's port is probed to
+// find out whether the process is dead, and then dialled again. A false positive is harmless, because members that
+// still hear from their leader do not vote for another.
 import { messageOf } from "@keelson/base";
 import {
   type NetProbe,
@@ -16,7 +16,7 @@ import {
 } from "@keelson/ports";
 import { raftpb } from "@keelson/wire";
 import { countedExchange } from "./counted-frames.ts";
-import { greetingTimeoutMs, linkQueueMessagesMax, probeTimeoutMs, reconnectMaxMs, reconnectMinMs } from "./limits.ts";
+import { handshakeTimeoutMs, linkQueueMessagesMax, probeTimeoutMs, reconnectMaxMs, reconnectMinMs } from "./limits.ts";
 import type { PeerAddress, PeerIdentity, PeerMessage } from "./peer-transport.ts";
 import { encodePeerMessage } from "./raft-codec.ts";
 
@@ -29,16 +29,16 @@ export interface PeerLinkOptions {
   readonly identity: PeerIdentity;
   readonly peer: PeerAddress;
   readonly urlsOf: (peer: PeerAddress) => readonly string[];
-  /** Told of the bytes of every frame. */
+  /** Called with the size of every frame. */
   readonly onSent: (bytes: number) => void;
   /** Where this member listens. */
   readonly ownUrls: () => readonly string[];
   readonly onGreeting: (bootId: bigint) => void;
-  /** Whether the peer has the data it had. */
+  /** Whether this incarnation matches the one recorded for the peer. */
   readonly isKnownAs: (incarnation: bigint) => boolean;
-  /** The peer's port takes no connection any more. */
+  /** The peer's port no longer accepts connections. */
   readonly onGone: () => void;
-  /** The peer says that this member's data are not those it had. */
+  /** The peer has recorded a different incarnation for this member. */
   readonly onDisowned: () => void;
 }
 
@@ -52,12 +52,12 @@ export class PeerLink {
   #blocked = false;
   #stopped = false;
   #urlIndex = 0;
-  /** Until it is dialled again. */
+  /** The backoff before the next dial. */
   #pause: OwnedScope | undefined;
   peer: PeerAddress;
-  /** Where the peer itself said that it listens: it may have moved. */
-  toldUrls: readonly string[] = [];
-  /** Where it answers. */
+  /** The URLs from the peer's own handshake, which differ from its entry if it has moved. */
+  publishedUrls: readonly string[] = [];
+  /** The URL of the established connection. */
   #reachedAt: string | undefined;
 
   constructor(options: PeerLinkOptions) {
@@ -69,7 +69,7 @@ export class PeerLink {
     this.#options.scope.run(`raft-link-${this.peer.id.toString(16)}`, (scope) => this.#run(scope));
   }
 
-  /** The peer has just been heard: it is worth trying now. */
+  /** Ends the backoff, because the peer has just connected to this member. */
   dialNow(): void {
     void this.#pause?.stop();
   }
@@ -80,12 +80,12 @@ export class PeerLink {
     this.#channel?.close();
   }
 
-  /** Where it answers, or else is dialled next. */
+  /** The URL of the established connection, or else the next one to dial. */
   get url(): string {
     return this.#reachedAt ?? this.#nextUrl;
   }
 
-  /** A connection of its own to the same peer; the caller closes it. */
+  /** Opens a separate connection to the same peer. The caller closes it. */
   connect(): RpcChannel {
     const { url } = this;
     return this.#options.client.connect(
@@ -94,11 +94,11 @@ export class PeerLink {
     );
   }
 
-  get stands(): boolean {
+  get isConnected(): boolean {
     return this.#stream !== undefined;
   }
 
-  /** Whether the connection that stands, or else the next, is to where this peer is dialled. */
+  /** True when this link is still valid for the addresses of `peer`. */
   fits(peer: PeerAddress): boolean {
     const urls = this.#options.urlsOf(peer);
     return this.#reachedAt === undefined
@@ -106,11 +106,11 @@ export class PeerLink {
       : urls.includes(this.#reachedAt);
   }
 
-  /** Where it is dialled next. What the peer told counts only with the protection that its entry asks for. */
+  /** The next URL to dial. If the peer's entry has only https URLs, http URLs from its handshake are ignored. */
   get #nextUrl(): string {
     const known = this.#options.urlsOf(this.peer);
     const secure = known.every((url) => url.startsWith("https:"));
-    const told = this.toldUrls.filter((url) => !known.includes(url) && (!secure || url.startsWith("https:")));
+    const told = this.publishedUrls.filter((url) => !known.includes(url) && (!secure || url.startsWith("https:")));
     const urls = [...known, ...told];
     return urls[this.#urlIndex % urls.length] ?? "";
   }
@@ -144,7 +144,7 @@ export class PeerLink {
     let refusedBefore = false;
     const off = scope.onStop(() => this.stop());
     while (!this.#stopped && !scope.stopped) {
-      const greeted = await this.#converse(scope);
+      const greeted = await this.#runConnection(scope);
       if (this.#ended()) break;
       if (greeted) {
         pauseMs = 0;
@@ -152,7 +152,7 @@ export class PeerLink {
       }
       const answer = await this.#options.probe.probe(addressOf(this.#nextUrl), probeTimeoutMs);
       if (this.#ended()) break;
-      // A connection that the other side ends, and then silence: the machine is gone with its process.
+      // No response to the probe right after an established connection ended means that the machine is down.
       if ((answer === "refused" && !refusedBefore) || (answer === "silent" && greeted)) {
         refusedBefore = true;
         this.#options.onGone();
@@ -172,8 +172,8 @@ export class PeerLink {
     return this.#stopped;
   }
 
-  /** One connection from greeting to end. True when the peer greeted back. */
-  async #converse(scope: Scope): Promise<boolean> {
+  /** Runs one connection from handshake to close. Returns true when the handshake succeeded. */
+  async #runConnection(scope: Scope): Promise<boolean> {
     const { peer } = this;
     const url = this.#nextUrl;
     const { identity, ownUrls, onGreeting, isKnownAs, onDisowned, telemetry } = this.#options;
@@ -182,15 +182,15 @@ export class PeerLink {
     try {
       this.#channel = this.connect();
       const stream = this.#channel.stream(countedExchange(this.#options.onSent));
-      // Packets of a connection may have gone into a partition: it would be tried again ever more seldom.
+      // A dial into a partition would otherwise wait on TCP's ever longer retransmission backoff.
       dialling.run("deadline", async (dial) => {
-        await dial.sleep(greetingTimeoutMs);
+        await dial.sleep(handshakeTimeoutMs);
         if (!dial.stopped) stream.cancel();
       });
       stream.send({ greeting: { ...identity, to: peer.id, peerUrls: [...ownUrls()] }, messages: [] });
       for await (const greeting of stream.responses) {
         if (greeting.clusterId !== identity.clusterId || greeting.memberId !== peer.id) {
-          telemetry.logger.log("warn", "another member answers at a peer's address", { url });
+          telemetry.logger.log("warn", "a different member responded at a peer's address", { url });
           break;
         }
         if (!isKnownAs(greeting.incarnation)) break;

@@ -1,10 +1,10 @@
-// How members talk. A frame is a batch of peer messages; it arrives whole or not at all, in order within one
-// connection, and may be lost. Nothing here is trusted to be timely; Raft's safety never depends on it.
+// The transport between members. A frame is a batch of peer messages. It arrives whole or not at all, and in order
+// within one connection. Frames may be lost or delayed; Raft's safety does not depend on their timing.
 import type { Message } from "@keelson/raft";
 import type { Member, MemberId } from "./member.ts";
 import type { LogMark } from "./membership.ts";
 import type { ForwardedProposal, ProposalAnswer } from "./proposals.ts";
-import type { Image } from "./snapshot-image.ts";
+import type { SnapshotHeader } from "./snapshot-header.ts";
 
 /** Everything that travels between two members besides snapshots. */
 export type PeerMessage =
@@ -12,16 +12,16 @@ export type PeerMessage =
   | {
       readonly kind: "proposals";
       readonly bootId: bigint;
-      /** The leader takes them only in this term. */
+      /** The leader accepts them only in this term. */
       readonly term: number;
-      /** Everything the sender proposed below this sequence is settled. */
+      /** All of the sender's proposals below this sequence have an outcome. */
       readonly lowest: number;
       readonly proposals: readonly ForwardedProposal[];
     }
   | {
       readonly kind: "proposal-answers";
       readonly bootId: bigint;
-      /** Of the proposals that are answered: an answer about another term means nothing. */
+      /** The term that the proposals were sent for. An answer for another term is ignored. */
       readonly term: number;
       readonly answers: readonly ProposalAnswer[];
     };
@@ -29,7 +29,7 @@ export type PeerMessage =
 /** Where a peer can be reached. */
 export interface PeerAddress {
   readonly id: MemberId;
-  /** Of the member; empty or absent while it is not known. */
+  /** The member's name; empty or absent while it is unknown. */
   readonly name?: string;
   /** `http(s)://host:port` as in the membership. */
   readonly urls: readonly string[];
@@ -39,65 +39,65 @@ export function peerAddress({ id, name, peerUrls }: Member): PeerAddress {
   return { id, name, urls: peerUrls };
 }
 
-/** Identity of this process, shown to every peer on connect. */
+/** The identity of this process, sent to every peer in the handshake. */
 export interface PeerIdentity {
   readonly clusterId: bigint;
   readonly memberId: MemberId;
   /** Random per process start: a different one on reconnect proves that the peer died. */
   readonly bootId: bigint;
-  /** Of this member's data directory; 0: not told. */
+  /** The id of this member's data directory; 0 when unknown. */
   readonly incarnation: bigint;
 }
 
-/** What a member says about its cluster to whoever asks. */
+/** A member's response to `Describe`. */
 export interface PeerDescription {
-  /** `confIndex` is how much of the log it has applied. */
+  /** `confIndex` is the member's applied index. */
   readonly mark: LogMark;
-  /** Members whose data directories it has met. */
+  /** The peers whose incarnations it has recorded. */
   readonly met: readonly MetPeer[];
 }
 
-/** A member and the incarnation of the data directory it had when it was met. */
+/** A member and the incarnation that its data directory had at first contact. */
 export interface MetPeer {
   readonly id: MemberId;
   readonly incarnation: bigint;
 }
 
-/** What the transport calls; none of it may throw. */
+/** The transport's callbacks. None of them may throw. */
 export interface PeerHandler {
-  /** A peer greets, with the incarnation of its data. False: they are not those it had; nothing it says counts. */
+  /** A peer's handshake. Returns false when its incarnation is not the recorded one; the peer is then rejected. */
   onGreeting(from: MemberId, incarnation: bigint): Promise<boolean>;
-  /** Whether a peer that answered our greeting has the data it had; asks, notes nothing. */
+  /** Checks the incarnation in a peer's handshake response, without recording it. */
   isKnownAs(peer: MemberId, incarnation: bigint): boolean;
-  /** A peer knows this member with other data than it has now. */
+  /** A peer has recorded a different incarnation for this member. */
   onDisowned(by: MemberId): void;
   onMessages(from: MemberId, messages: readonly PeerMessage[]): void;
-  /** A connection to the peer stands; messages sent before it may have been lost. */
+  /** A connection to the peer is established. Earlier messages may have been lost. */
   onConnected(peer: MemberId): void;
-  /** Proof that the peer's process ended: its port refuses, or it came back with another boot id. */
+  /** The peer's process exited: its port refuses connections, or it reconnected with a new boot id. */
   onGone(peer: MemberId): void;
-  /** Who the members are, as far as this member has applied the log. */
+  /** The membership as of this member's applied index. */
   onDescribe(): PeerDescription;
-  /** The hash over the state at a revision; undefined when it is not known here. */
+  /** The hash of the state at a revision; undefined when unavailable. */
   onStateHash(revision: number): number | undefined;
-  /** An image is being streamed in. Resolves when it was installed or refused. */
-  onSnapshot(from: MemberId, image: Image, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /** A snapshot is being received. Resolves when it was installed or declined. */
+  onSnapshot(from: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
 export interface PeerTransport {
   /** Listens and starts to connect to the peers given by `setPeers`. */
   start(identity: PeerIdentity, handler: PeerHandler): Promise<void>;
-  /** The other members, and where this one listens; connections to members no longer named are closed. */
+  /** Sets the other members and this member's own URLs. Closes connections to members that are no longer listed. */
   setPeers(peers: readonly PeerAddress[], ownUrls: readonly string[]): void;
   /** Queues one frame. Returns false when it was dropped (not connected, or the queue is full). */
   send(to: MemberId, messages: readonly PeerMessage[]): boolean;
-  /** Whether a connection to the peer stands; absent: nobody knows. */
+  /** Whether a connection to the peer is established. Absent when the transport cannot tell. */
   reaches?(peer: MemberId): boolean;
-  /** Streams an image; resolves when the peer has installed it (or refused it as older than what it has). */
-  sendSnapshot(to: MemberId, image: Image, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Asks a peer who the members are, whether or not a connection stands. */
+  /** Streams a snapshot. Resolves when the peer has installed it or declined it as stale. */
+  sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /** Asks a peer for the membership, over a separate connection. */
   describe(peer: PeerAddress): Promise<PeerDescription>;
-  /** Asks a peer for the hash over its state at a revision. */
+  /** Asks a peer for the hash of its state at a revision. */
   stateHash(peer: PeerAddress, revision: number): Promise<number | undefined>;
   stop(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-// What a persist effect is in the log, in the order in which it is written.
+// Converts a persist effect to WAL records, in write order.
 import type { Entry, PersistEffect } from "@keelson/raft";
 import type { EntryRecord, WalRecord } from "@keelson/wal";
 import type { Member } from "./member.ts";

@@ -93,11 +93,11 @@ describe("a proposal", () => {
 test("a leader takes a repeated proposal once in its term, and none that its origin has settled", () => {
   const intake = new ProposalIntake();
   intake.begin(5, { member: 2n, bootId: 77n, lowest: 3 });
-  expect(intake.isRepetition(2n, 77n, 3)).toBe(false);
+  expect(intake.isDuplicate(2n, 77n, 3)).toBe(false);
   intake.took(2n, 77n, 3);
-  expect(intake.isRepetition(2n, 77n, 3)).toBe(true);
-  expect(intake.isRepetition(2n, 78n, 3)).toBe(false);
-  expect(intake.isRepetition(2n, 77n, 2)).toBe(true);
+  expect(intake.isDuplicate(2n, 77n, 3)).toBe(true);
+  expect(intake.isDuplicate(2n, 78n, 3)).toBe(false);
+  expect(intake.isDuplicate(2n, 77n, 2)).toBe(true);
   intake.begin(6, { member: 2n, bootId: 77n, lowest: 3 });
-  expect(intake.isRepetition(2n, 77n, 3)).toBe(false);
+  expect(intake.isDuplicate(2n, 77n, 3)).toBe(false);
 });

@@ -1,11 +1,9 @@
-// This member's proposals, from `propose` to the moment their entry is applied here, across leader changes.
-// What makes it exact, as a story:
-//   1. A proposal is handed to the leader of term T, and that leader takes it only while it leads T.
-//   2. If an entry of a later term is applied here and the proposal was not, it is not before that entry in the
-//      log, and nothing of term T can follow it. So it is in no log that counts: it is handed out again.
-//   3. Within T it may be handed over twice (a connection broke). The leader remembers whom it took what from
-//      in its term and takes it once (proposal-intake.ts).
-// So a proposal is applied at most once, and a leader's death costs latency, not an error.
+// Tracks this member's proposals from `propose` until their entries are applied locally, across leader changes:
+//   1. A proposal is sent to the leader of term T, which accepts it only while it leads T.
+//   2. If an entry of a later term is applied and the proposal was not, it can never commit: it is not before that
+//      entry, and no entry of term T can follow it. So it is sent again.
+//   3. Within T it may be sent twice, after a reconnect. The leader deduplicates it (proposal-intake.ts).
+// A proposal is therefore applied at most once, and a leader failure costs latency, not an error.
 import { AppError, logIndex, type LogIndex } from "@keelson/base";
 import type { ProposalWaiter } from "./contract.ts";
 import type { MemberId } from "./member.ts";
@@ -15,9 +13,9 @@ import type { ForwardedProposal, ProposalAnswer } from "./proposals.ts";
 interface Pending extends ForwardedProposal {
   readonly waiter: ProposalWaiter;
   readonly deadlineMs: number;
-  /** When it began to wait for a leader that takes it. */
+  /** When it began to wait for a leader to accept it. */
   waitingSinceMs: number;
-  /** Undefined: certainly in no log. Else the term it was handed out in, and to whom. */
+  /** The term and leader that it was sent to. Undefined when it is certainly in no log. */
   handed: { readonly term: number; readonly to: MemberId; attempts: number; accepted: boolean } | undefined;
 }
 
@@ -32,10 +30,10 @@ export class ProposalTracker {
   readonly #leaderWaitMs: number;
   /** In order of sequence. */
   readonly #pending = new Map<number, Pending>();
-  /** Sequences that wait to be handed out, in order. */
+  /** The sequences that are waiting to be sent, in order. */
   #waiting: number[] = [];
   #nextSequence = 1;
-  /** A leader that refuses for a moment (a transfer) is not asked again before this. */
+  /** After a temporary rejection (during a transfer), nothing is sent before this time. */
   #heldUntilMs = 0;
   #bytes = 0;
 
@@ -78,7 +76,7 @@ export class ProposalTracker {
     this.#waiting.push(sequence);
   }
 
-  /** Hands out everything that waits. `hand` returns false when nobody takes it now; the rest then waits too. */
+  /** Passes each waiting proposal to `hand`, and stops at the first one for which it returns false. */
   handOut(term: number, to: MemberId, hand: (proposal: ForwardedProposal) => boolean): void {
     let done = 0;
     for (const sequence of this.#waiting) {
@@ -96,12 +94,12 @@ export class ProposalTracker {
     return this.#waiting.length > 0 && nowMs >= this.#heldUntilMs;
   }
 
-  /** Whoever refused for a moment is no longer the one to ask. */
+  /** Ends the delay after a temporary rejection by the previous leader. */
   leaderChanged(): void {
     this.#heldUntilMs = 0;
   }
 
-  /** The connection to `to` was replaced: what it has not confirmed is to be sent again, in order. */
+  /** The proposals that `to` has not confirmed, in order, to be sent again after a reconnect. */
   unconfirmed(to: MemberId, term: number): ForwardedProposal[] {
     const again: ForwardedProposal[] = [];
     for (const pending of this.#pending.values()) {
@@ -113,7 +111,7 @@ export class ProposalTracker {
     return again;
   }
 
-  /** Word from the member that it was handed to. A late one, about an earlier term's attempt, is ignored. */
+  /** Handles the leader's answer. A late answer to an earlier term's attempt is ignored. */
   answered(by: { readonly from: MemberId; readonly term: number }, answer: ProposalAnswer, nowMs: number): void {
     const pending = this.#pending.get(answer.sequence);
     const handed = pending?.handed;
@@ -122,7 +120,7 @@ export class ProposalTracker {
       handed.accepted = true;
       return;
     }
-    if (handed.attempts > 1) return; // another attempt may have been taken: only a later term's entry can tell
+    if (handed.attempts > 1) return; // another attempt may have been accepted; only a later term's entry can tell
     switch (answer.outcome) {
       case "not-leader":
         this.#waitAgain(pending, nowMs);
@@ -143,7 +141,7 @@ export class ProposalTracker {
     this.#settle(sequence)?.waiter.applied(logIndex(index));
   }
 
-  /** An entry of `term` was applied: whatever was handed out earlier and was not applied by now never will be. */
+  /** An entry of `term` was applied. Proposals sent in earlier terms that are still pending can never commit. */
   termApplied(term: number, nowMs: number): void {
     for (const pending of this.#pending.values()) {
       if (pending.handed !== undefined && pending.handed.term < term) this.#waitAgain(pending, nowMs);
@@ -151,7 +149,7 @@ export class ProposalTracker {
     this.#waiting.sort((a, b) => a - b);
   }
 
-  /** An image replaced the state: nobody here can say whether it contains what was handed out. */
+  /** A snapshot replaced the state, so the outcome of the proposals already sent is unknown. */
   imageInstalled(): void {
     for (const pending of [...this.#pending.values()]) {
       if (pending.handed !== undefined) this.fail(pending.sequence, outcomeUnknown());
@@ -162,7 +160,7 @@ export class ProposalTracker {
     this.#settle(sequence)?.waiter.failed(error);
   }
 
-  /** Gives up on what is past its time. */
+  /** Fails the proposals that are past their deadline. */
   expire(nowMs: number): void {
     for (const pending of this.#pending.values()) {
       const leaderless = pending.handed === undefined && nowMs - pending.waitingSinceMs >= this.#leaderWaitMs;
@@ -193,7 +191,7 @@ export class ProposalTracker {
 }
 
 export function noLeader(): AppError {
-  return new AppError("raft.no-leader", "no leader took it in time", { retryable: true });
+  return new AppError("raft.no-leader", "no leader accepted the request in time", { retryable: true });
 }
 
 export function overloaded(): AppError {
@@ -205,7 +203,7 @@ export function refused(why: string): AppError {
 }
 
 export function outcomeUnknown(): AppError {
-  return new AppError("raft.timeout", "not applied in time; it may still be");
+  return new AppError("raft.timeout", "the request timed out; it may still be applied");
 }
 
 export function stopped(): AppError {

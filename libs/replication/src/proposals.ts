@@ -1,5 +1,5 @@
-// Proposals on their way into the log. An entry's data begins with the proposal's identity (origin member, its
-// boot, a sequence), so that its origin recognises it when it is applied, and a leader recognises a repetition.
+// The encoding of proposals. An entry's data begins with the proposal's identity (origin member, boot id, sequence), so
+// that the origin recognises the entry when it is applied and a leader recognises a duplicate.
 import { ByteSlab, emptyBytes } from "@keelson/base";
 import type { MemberId } from "./member.ts";
 
@@ -10,7 +10,7 @@ export interface ForwardedProposal {
   readonly payload: Uint8Array;
 }
 
-/** The leader's word on a forwarded proposal. Only `accepted` may still lead to an entry. */
+/** The leader's answer to a forwarded proposal. Only `accepted` can lead to an entry. */
 export interface ProposalAnswer {
   readonly sequence: number;
   readonly outcome: "accepted" | "overloaded" | "not-leader" | "refused";
@@ -20,7 +20,7 @@ export interface ProposalAnswer {
 const identityBytes = 24;
 const two32 = 0x1_0000_0000;
 
-/** Entries stay in the log when the requests that they came from have gone. */
+/** A separate slab, because entries outlive the requests that they came from. */
 const entries = new ByteSlab();
 
 /** The first bytes of every entry that a process proposes; see `encodeProposal`. */
@@ -32,7 +32,7 @@ export function proposerMark(origin: MemberId, bootId: bigint): Uint8Array {
   return mark;
 }
 
-/** Entry data: whose it is, its sequence, the payload, and what the leader adds to that. */
+/** Entry data: the proposer's prefix, the sequence, the payload and the leader's stamp. */
 export function encodeProposal(
   mark: Uint8Array,
   sequence: number,
@@ -48,7 +48,7 @@ export function encodeProposal(
   return data;
 }
 
-/** The payload of an entry, as a view; undefined for data that no proposal made (an entry of the core itself). */
+/** A view of an entry's payload; undefined for an entry that the core itself appended. */
 export function decodeProposal(data: Uint8Array): { readonly payload: Uint8Array } | undefined {
   return data.length < identityBytes ? undefined : { payload: data.subarray(identityBytes) };
 }

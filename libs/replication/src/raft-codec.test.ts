@@ -17,5 +17,5 @@ test("positions that nobody reaches, and entries of a term to come, are malforme
   expect(() => decode({ term: Number.MAX_SAFE_INTEGER })).toThrow("malformed");
   expect(() => decode({ index: 2 ** 49 })).toThrow("malformed");
   const append = { type: raftpb.MessageType.APPEND, entries: new Uint8Array([6, 0, 0]) };
-  expect(() => decode(append)).toThrow("later term");
+  expect(() => decode(append)).toThrow("above its leader");
 });

@@ -1,5 +1,5 @@
-// Peer messages, entries and configurations between the core's values and the wire (proto keelson.raft.v1).
-// Decoding trusts nothing: an unknown type or kind throws AppError `raft.malformed`, and the connection ends.
+// Converts peer messages, entries and configurations to and from the wire format (proto keelson.raft.v1). Decoding
+// validates its input: an unknown type or kind throws AppError `raft.malformed`, which closes the connection.
 import { AppError, type Init, unreachable } from "@keelson/base";
 import type { ConfState, Message } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
@@ -82,12 +82,12 @@ export function decodePeerMessage(message: raftpb.PeerMessage): PeerMessage {
       term: proposals.term,
       lowest: proposals.lowest,
       proposals: proposals.proposals.map(({ sequence, membership, payload }) => {
-        if (membership) decodeMemberChange(payload); // throws here, where only the connection ends
+        if (membership) decodeMemberChange(payload); // throw here, where an error only closes the connection
         return { sequence, kind: membership ? "membership" : "command", payload };
       }),
     };
   }
-  if (answers === undefined) throw malformed("a peer message without content");
+  if (answers === undefined) throw malformed("empty peer message");
   return {
     kind: "proposal-answers",
     bootId: answers.bootId,
@@ -138,7 +138,7 @@ function encodeRaftMessage(message: Message): Init<raftpb.RaftMessage> {
   }
 }
 
-/** Numbers so large that counting on from them would be inexact come from nobody honest. */
+/** Rejects numbers so large that incrementing them could become inexact. No correct member sends them. */
 export function checkPositions(...positions: readonly number[]): void {
   for (const position of positions) if (position > positionMax) throw malformed(`position ${position}`);
 }
@@ -157,7 +157,7 @@ function decodeRaftMessage(m: raftpb.RaftMessage): Message {
       return { ...head, type, granted: m.flag };
     case "append": {
       const entries = unpackEntries(m.entries, m.index);
-      for (const { term } of entries) if (term > m.term) throw malformed("an entry of a later term than its leader's");
+      for (const { term } of entries) if (term > m.term) throw malformed("an entry's term is above its leader's term");
       return { ...head, type, prevIndex: m.index, prevTerm: m.logTerm, entries, commit: m.commit };
     }
     case "append-accepted":

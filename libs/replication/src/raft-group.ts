@@ -3,26 +3,26 @@
 import { AppError, createPrng, type LogIndex, messageOf, toHex } from "@keelson/base";
 import type { Timer } from "@keelson/ports";
 import { Raft } from "@keelson/raft";
-import { Belonging } from "./belonging.ts";
+import { MembershipGuard } from "./membership-guard.ts";
 import { Compaction } from "./compaction.ts";
 import type { ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
 import type { Member, MemberChange, MemberId } from "./member.ts";
-import { announceRetryMs, catchUpTicksMax, diskStallMs, handOverMs, restShareMax, tickMs } from "./limits.ts";
+import { announceRetryMs, catchUpTicksMax, diskStallMs, transferTimeoutMs, idleFractionMax, tickMs } from "./limits.ts";
 import { encodeMemberChange } from "./membership.ts";
 import { OwnEntry } from "./own-entry.ts";
-import { Patience } from "./patience.ts";
-import { openPeerBook, type PeerBook } from "./peer-book.ts";
+import { AdaptiveTimeout } from "./adaptive-timeout.ts";
+import { openPeerRecords, type PeerRecords } from "./peer-records.ts";
 import { outcomeUnknown, ProposalTracker, stopped } from "./proposal-tracker.ts";
 import { peerAddress, type PeerHandler } from "./peer-transport.ts";
 import { RaftMember } from "./raft-member.ts";
 import { ReadTracker } from "./read-tracker.ts";
-import { requireFitting, restoreMember } from "./restore.ts";
+import { requireStateMatchesLog, restoreMember } from "./restore.ts";
 import { openWal, type WalWriter } from "./wal-writer.ts";
 
 /**
  * Starts a member. Rejects with AppError `wal.damaged`, `wal.foreign` or `raft.state-mismatch` when the directory
- * cannot be used, `raft.data-lost` when a peer knows this member with other data, and with the transport's error when
- * it cannot listen.
+ * cannot be used, `raft.data-lost` when a peer has recorded a different data directory for this member, and with the
+ * transport's error when it cannot listen.
  */
 export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGroup> {
   const { config, clock, disk, telemetry, stateMachine, entropy } = options;
@@ -35,20 +35,20 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
     owner,
     onFatal: options.onFatal,
     segmentBytes: config.walSegmentBytes,
-    judge: (log) => requireFitting(log, stateMachine.appliedIndex),
+    judge: (log) => requireStateMatchesLog(log, stateMachine.appliedIndex),
   });
   const identity = new DataView(entropy.bytes(24).slice().buffer);
-  const book = await openPeerBook(disk, config.directory);
+  const peerRecords = await openPeerRecords(disk, config.directory);
   const restored = restoreMember(recovered, stateMachine.appliedIndex, {
     members: config.initialMembers,
     confIndex: config.initialConfIndex ?? 0,
     incarnation: identity.getBigUint64(16) | 1n,
-    keptIncarnation: book.own,
+    keptIncarnation: peerRecords.own,
     alone: config.alone === true ? { id: config.memberId, ...config.self, isLearner: false } : undefined,
   });
   if (restored.firstRecords.length > 0)
     await new Promise<void>((resolve) => wal.append(restored.firstRecords, resolve));
-  await book.keepOwn(restored.incarnation);
+  await peerRecords.saveOwn(restored.incarnation);
   const electionMs = config.electionMs ?? 300;
   const raft = new Raft({
     id: config.memberId,
@@ -65,11 +65,11 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   const proposals = new ProposalTracker(leaderWaitMs);
   const reads = new ReadTracker({ firstContext: identity.getBigUint64(8), retryMs: electionMs / 2, leaderWaitMs });
   const member = new RaftMember({ options, bootId, raft, wal, proposals, reads, ...restored });
-  const { incarnation, untried } = restored;
-  const belonging = new Belonging({ options, member, book, incarnation, electionMs });
-  const group = new Group({ options, member, wal, book, belonging, incarnation, proposals, reads, electionMs });
+  const { incarnation, isNew } = restored;
+  const guard = new MembershipGuard({ options, member, peerRecords, incarnation, electionMs });
+  const group = new Group({ options, member, wal, peerRecords, guard, incarnation, proposals, reads, electionMs });
   try {
-    await group.start({ bootId, untried });
+    await group.start({ bootId, isNew });
   } catch (error) {
     await group.stop();
     throw error;
@@ -81,8 +81,8 @@ interface GroupParts {
   readonly options: RaftGroupOptions;
   readonly member: RaftMember;
   readonly wal: WalWriter;
-  readonly book: PeerBook;
-  readonly belonging: Belonging;
+  readonly peerRecords: PeerRecords;
+  readonly guard: MembershipGuard;
   readonly incarnation: bigint;
   readonly proposals: ProposalTracker;
   readonly reads: ReadTracker;
@@ -103,42 +103,42 @@ class Group implements RaftGroup {
   readonly #entry: OwnEntry;
   #applyWaiters: ApplyWaiter[] = [];
   #timer: Timer | undefined;
-  readonly #patience: Patience;
+  readonly #adaptiveTimeout: AdaptiveTimeout;
   #lastTickMs = 0;
-  /** Ticks that are not made yet, and that nothing depends on. */
-  #restTicks = 0;
-  /** When deadlines, disk and membership were looked at last. */
-  #lookedMs = 0;
+  /** Ticks deferred while idle. No timer is due during them. */
+  #deferredTicks = 0;
+  /** When deadlines, the disk and the membership were last checked. */
+  #checkedMs = 0;
   #announcing = false;
   #stopping = false;
-  /** Until the peers were asked whether they know this member with other data, nothing they say is heard. */
-  #onProbation = false;
+  /** While the peers are being asked whether this member has lost its data, their messages are ignored. */
+  #checkingForDataLoss = false;
 
   constructor(parts: GroupParts) {
     this.#parts = parts;
     this.#requestTimeoutMs = 5_000 + 2 * parts.electionMs;
-    this.#patience = new Patience(parts.electionMs, parts.options.clock.monoMs());
+    this.#adaptiveTimeout = new AdaptiveTimeout(parts.electionMs, parts.options.clock.monoMs());
     this.#compaction = new Compaction(parts);
-    const { book, member, options } = parts;
-    this.#entry = new OwnEntry({ config: options.config, book, onFatal: (error) => member.fatal(error) });
+    const { peerRecords, member, options } = parts;
+    this.#entry = new OwnEntry({ config: options.config, peerRecords, onFatal: (error) => member.fatal(error) });
   }
 
-  async start(own: { readonly bootId: bigint; readonly untried: boolean }): Promise<void> {
+  async start(own: { readonly bootId: bigint; readonly isNew: boolean }): Promise<void> {
     const { options, member, incarnation } = this.#parts;
     const { config, transport } = options;
     member.onApplied = (index) => this.#onApplied(index);
     this.#registerMetrics();
     const { clusterId, memberId } = config;
     const peers = member.members.filter((m) => m.id !== memberId).map(peerAddress);
-    this.#onProbation = own.untried;
+    this.#checkingForDataLoss = own.isNew;
     await transport.start({ clusterId, memberId, bootId: own.bootId, incarnation }, this.#handler());
-    if (own.untried) await this.#parts.belonging.askWhoKnowsThis(peers);
-    this.#onProbation = false;
-    member.tellTransport();
+    if (own.isNew) await this.#parts.guard.checkForDataLoss(peers);
+    this.#checkingForDataLoss = false;
+    member.updateTransportPeers();
     member.onStatus((status) => {
-      this.#patience.turn(this.#now());
+      this.#adaptiveTimeout.turn(this.#now());
       this.#logStatus(status);
-      this.#endRest();
+      this.#endIdle();
     });
     if (member.members.length === 1) member.raft.campaign();
     this.#lastTickMs = options.clock.monoMs();
@@ -147,32 +147,32 @@ class Group implements RaftGroup {
   }
 
   #handler(): PeerHandler {
-    const { options, member, book, belonging } = this.#parts;
+    const { options, member, peerRecords, guard } = this.#parts;
     return {
-      onGreeting: (from, incarnation) => belonging.meet(from, incarnation),
-      isKnownAs: (peer, incarnation) => book.isKnownAs(peer, incarnation),
-      onDisowned: (by) => belonging.disowned(by),
+      onGreeting: (from, incarnation) => guard.meet(from, incarnation),
+      isKnownAs: (peer, incarnation) => peerRecords.isKnownAs(peer, incarnation),
+      onDisowned: (by) => guard.rejectedBy(by),
       onMessages: (from, messages) => {
-        if (this.#onProbation) return;
+        if (this.#checkingForDataLoss) return;
         const { leader, role } = member.raft.view();
-        if (leader === from || role === "leader") this.#patience.heard(this.#now());
+        if (leader === from || role === "leader") this.#adaptiveTimeout.heard(this.#now());
         this.#guarded(() => {
-          this.#makeUpTicks();
+          this.#deliverDeferredTicks();
           member.receive(from, messages);
-          if (role === "follower") this.#restOn();
+          if (role === "follower") this.#extendIdle();
         });
       },
       onConnected: (peer) => this.#guarded(() => member.connected(peer)),
       onGone: (peer) =>
         this.#guarded(() => {
           options.telemetry.logger.log("info", "peer process ended", { peer: peer.toString(16) });
-          this.#endRest();
+          this.#endIdle();
           member.raft.peerGone(peer);
           member.wake();
         }),
-      onDescribe: () => ({ mark: member.describe(), met: book.met }),
+      onDescribe: () => ({ mark: member.describe(), met: peerRecords.met }),
       onStateHash: (revision) => options.stateHash?.(revision),
-      onSnapshot: (from, image, chunks) => member.installImage(from, image, chunks),
+      onSnapshot: (from, image, chunks) => member.installSnapshot(from, image, chunks),
     };
   }
 
@@ -186,7 +186,7 @@ class Group implements RaftGroup {
       return;
     }
     const timeoutMs = options.timeoutMs ?? this.#requestTimeoutMs;
-    this.#endRest();
+    this.#endIdle();
     this.#parts.proposals.submit({ kind: "command", payload, nowMs: this.#now(), timeoutMs }, waiter);
     this.#parts.member.wake();
   }
@@ -237,11 +237,11 @@ class Group implements RaftGroup {
   }
 
   get leader(): MemberId | undefined {
-    return this.#parts.member.standing.leader;
+    return this.#parts.member.cachedStatus.leader;
   }
 
   get isLearner(): boolean {
-    return this.#parts.member.standing.isLearner;
+    return this.#parts.member.cachedStatus.isLearner;
   }
 
   onStatus(callback: (status: RaftStatus) => void): () => void {
@@ -249,8 +249,8 @@ class Group implements RaftGroup {
   }
 
   isConfirmedLeader(): boolean {
-    // After a pause of the process the core has not ticked yet and would still believe what it last heard.
-    this.#guarded(() => this.#makeUpTicks());
+    // After a process pause the core has not ticked yet, so its view of the quorum is stale.
+    this.#guarded(() => this.#deliverDeferredTicks());
     const paused = this.#now() - this.#lastTickMs >= this.#parts.electionMs;
     return !paused && this.#parts.member.raft.confirmedLeader;
   }
@@ -262,7 +262,7 @@ class Group implements RaftGroup {
     const { member, proposals, reads, wal, options } = this.#parts;
     if (member.raft.view().role === "leader" && member.raft.bestSuccessor() !== undefined) {
       await this.transferLeadership().catch((error: unknown) => {
-        options.telemetry.logger.log("warn", "leadership was not handed over", { error: messageOf(error) });
+        options.telemetry.logger.log("warn", "leadership transfer failed", { error: messageOf(error) });
       });
     }
     this.#timer?.cancel();
@@ -276,7 +276,7 @@ class Group implements RaftGroup {
 
   #submit(kind: "command" | "membership", payload: Uint8Array, timeoutMs = this.#requestTimeoutMs): Promise<LogIndex> {
     if (this.#stopping) return Promise.reject(stopped());
-    this.#endRest();
+    this.#endIdle();
     const outcome = this.#parts.proposals.add({ kind, payload, nowMs: this.#now(), timeoutMs });
     this.#parts.member.wake();
     return outcome;
@@ -285,9 +285,9 @@ class Group implements RaftGroup {
   #leaderOtherThan(before: MemberId | undefined): Promise<void> {
     const { member, options } = this.#parts;
     return new Promise((resolve, reject) => {
-      const timer = options.clock.after(handOverMs, () => {
+      const timer = options.clock.after(transferTimeoutMs, () => {
         off();
-        reject(new AppError("raft.timeout", "leadership did not change hands in time", { retryable: true }));
+        reject(new AppError("raft.timeout", "leadership transfer timed out", { retryable: true }));
       });
       const off = member.onStatus(({ leader }) => {
         if (leader === undefined || leader === before) return;
@@ -299,11 +299,11 @@ class Group implements RaftGroup {
   }
 
   #scheduleTick(ticks = 1): void {
-    this.#restTicks = ticks - 1;
+    this.#deferredTicks = ticks - 1;
     this.#timer = this.#parts.options.clock.after(ticks * tickMs, () => {
-      this.#makeUpTicks(true);
+      this.#deliverDeferredTicks(true);
       const late = this.#now() - this.#lastTickMs;
-      // After a stall the messages that arrived meanwhile are heard before any timer runs out.
+      // After a stall, process the messages that arrived meanwhile before any timer expires.
       if (late > this.#parts.electionMs / 2) this.#parts.options.clock.soon(() => this.#tick(late));
       else this.#tick(late);
     });
@@ -315,53 +315,53 @@ class Group implements RaftGroup {
       const { member, electionMs, proposals, reads, wal } = this.#parts;
       const now = this.#now();
       this.#lastTickMs = now;
-      this.#lookedMs = now;
-      this.#patience.ticked(elapsedMs, now);
-      const patience = this.#patience.factor;
+      this.#checkedMs = now;
+      this.#adaptiveTimeout.ticked(elapsedMs, now);
+      const patience = this.#adaptiveTimeout.factor;
       member.raft.patience = patience;
       const diskStalled = wal.stalledMs > Math.max(electionMs, diskStallMs) * patience;
       if (diskStalled || elapsedMs > 2 * electionMs * patience) member.raft.stepDown();
       const ticks = diskStalled ? 0 : Math.min(catchUpTicksMax, Math.max(1, Math.floor(elapsedMs / tickMs)));
       for (let i = 0; i < ticks; i++) member.raft.tick();
       proposals.expire(now);
-      reads.expire(now, member.standing.leader !== undefined);
+      reads.expire(now, member.cachedStatus.leader !== undefined);
       this.#expireApplyWaiters(now);
       this.#announce();
-      this.#parts.belonging.askWhetherRemoved();
+      this.#parts.guard.checkForRemoval();
       member.wake();
     });
-    this.#scheduleTick(this.#ticksToRest(elapsedMs));
+    this.#scheduleTick(this.#ticksToSleep(elapsedMs));
   }
 
-  /** Who waits for a processor, or has something under way, makes every tick at its time. */
-  #ticksToRest(elapsedMs: number): number {
+  /** Ticks until the next wake-up. A member that is busy or starved of CPU defers none. */
+  #ticksToSleep(elapsedMs: number): number {
     const { electionMs, member, proposals, wal } = this.#parts;
-    if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || this.#patience.factor > 1) return 1;
-    return Math.max(1, Math.min(member.raft.quietTicks, Math.floor((electionMs * restShareMax) / tickMs)));
+    if (elapsedMs > 2 * tickMs || proposals.size > 0 || wal.stalledMs > 0 || this.#adaptiveTimeout.factor > 1) return 1;
+    return Math.max(1, Math.min(member.raft.quietTicks, Math.floor((electionMs * idleFractionMax) / tickMs)));
   }
 
-  /** The ticks of a rest whose time has come, or all of them: the core must know the time when it hears something. */
-  #makeUpTicks(all = false): void {
-    if (this.#restTicks === 0) return;
+  /** Delivers the deferred ticks that are due, or all of them. The core's time must be current before any input. */
+  #deliverDeferredTicks(all = false): void {
+    if (this.#deferredTicks === 0) return;
     const passed = Math.floor((this.#now() - this.#lastTickMs) / tickMs);
-    const ticks = all ? this.#restTicks : Math.min(this.#restTicks, passed);
-    this.#restTicks -= ticks;
+    const ticks = all ? this.#deferredTicks : Math.min(this.#deferredTicks, passed);
+    this.#deferredTicks -= ticks;
     this.#lastTickMs += ticks * tickMs;
     for (let i = 0; i < ticks; i++) this.#parts.member.raft.tick();
     if (ticks > 0) this.#parts.member.wake();
   }
 
-  /** The leader was heard: a follower's timer has time again, as long as all else is looked at now and then. */
-  #restOn(): void {
-    if (this.#restTicks === 0 || this.#now() - this.#lookedMs > this.#parts.electionMs / 2) return;
+  /** Extends a follower's idle period after a message, unless the periodic checks are due. */
+  #extendIdle(): void {
+    if (this.#deferredTicks === 0 || this.#now() - this.#checkedMs > this.#parts.electionMs / 2) return;
     this.#timer?.cancel();
-    this.#scheduleTick(this.#ticksToRest(tickMs));
+    this.#scheduleTick(this.#ticksToSleep(tickMs));
   }
 
-  /** Something is under way: the next tick comes at its time. */
-  #endRest(): void {
-    if (this.#restTicks === 0 || this.#stopping) return;
-    this.#makeUpTicks();
+  /** Ends the idle period, so that the next tick is on time. */
+  #endIdle(): void {
+    if (this.#deferredTicks === 0 || this.#stopping) return;
+    this.#deliverDeferredTicks();
     this.#timer?.cancel();
     this.#scheduleTick();
   }
@@ -382,13 +382,13 @@ class Group implements RaftGroup {
     for (const waiter of late) waiter.reject(outcomeUnknown());
   }
 
-  /** Puts this member's entry right. */
+  /** Publishes this member's attributes in the membership. */
   #announce(): void {
     const { options, member } = this.#parts;
     const { leader, applied } = member.raft.view();
     const known = member.members.find((m) => m.id === options.config.memberId);
     if (this.#announcing || this.#stopping || leader === undefined || known === undefined) return;
-    if (applied === 0) return; // a name in the membership proves that there are data here (belonging.ts)
+    if (applied === 0) return; // a published name must imply that there is data (membership-guard.ts)
     const change = this.#entry.next(known);
     if (change === undefined) return;
     this.#announcing = true;
@@ -424,7 +424,7 @@ class Group implements RaftGroup {
     const logBytes = metrics.gauge("keelson_raft_log_bytes", "Bytes of the log kept in memory.");
     const stalled = metrics.gauge(
       "keelson_raft_wal_stalled_seconds",
-      "How long the batch being written has been under way.",
+      "How long the current WAL write has been in progress.",
     );
     metrics.onCollect(() => {
       const view = member.raft.view();

@@ -1,6 +1,6 @@
-// The loop of one member. Inputs (messages, ticks, proposals, word from the disk) go into the core as they
-// arrive; once per turn of the event loop its effects are taken and carried out: sent, persisted, applied. So all
-// that arrives together is one batch, and no tick or message ever waits for the disk. The only caller of the core.
+// The main loop of one member, which drives the Raft core. Inputs (messages, ticks, proposals, write completions) enter
+// the core as they arrive. Once per turn of the event loop its effects are executed: send, persist, apply. Inputs that
+// arrive together form one batch, and no tick or message waits for the disk.
 import { AppError, logIndex, must, term as toTerm } from "@keelson/base";
 import { type Effect, type Entry, type PersistEffect, Raft, type RaftView } from "@keelson/raft";
 import type { WalRecord } from "@keelson/wal";
@@ -14,9 +14,9 @@ import { overloaded, type ProposalTracker, refused } from "./proposal-tracker.ts
 import { encodeProposal, type ForwardedProposal, type ProposalAnswer, proposerMark } from "./proposals.ts";
 import { persistRecords } from "./persist-records.ts";
 import type { ReadTracker } from "./read-tracker.ts";
-import { type Image, whileItFlows } from "./snapshot-image.ts";
-import { judgeMemberChange } from "./judge-member-change.ts";
-import { imageRetryMs, removedLingerMs } from "./limits.ts";
+import { type SnapshotHeader, withStallTimeout } from "./snapshot-header.ts";
+import { validateMemberChange } from "./validate-member-change.ts";
+import { snapshotRetryMs, removedLingerMs } from "./limits.ts";
 import { readCommitted } from "./read-committed.ts";
 import { SlowDisk } from "./slow-disk.ts";
 import type { WalWriter } from "./wal-writer.ts";
@@ -38,20 +38,20 @@ export class RaftMember {
   readonly #parts: MemberParts;
   readonly #intake = new ProposalIntake();
   readonly #notices: CommitNotices;
-  /** What this process's own entries begin with. */
+  /** The prefix of the entries that this process proposes. */
   readonly #mark: Uint8Array;
   readonly #disk = new SlowDisk();
   readonly #statusCallbacks = new Set<(status: RaftStatus) => void>();
   /** Called after a batch was applied. */
   onApplied: (index: number) => void = () => {};
   #members: readonly Member[];
-  /** Changes up to it are in `#members`. */
+  /** Membership entries up to this index are already in `#members`. */
   #confIndex: number;
   #appliedTerm: number;
   #scheduled = false;
   #ended = false;
-  #shown: { role: string; leader: MemberId | undefined; term: number; members: readonly Member[] } | undefined;
-  #standing: { readonly leader: MemberId | undefined; readonly isLearner: boolean };
+  #reported: { role: string; leader: MemberId | undefined; term: number; members: readonly Member[] } | undefined;
+  #cachedStatus: { readonly leader: MemberId | undefined; readonly isLearner: boolean };
 
   constructor(parts: MemberParts) {
     this.#parts = parts;
@@ -60,7 +60,7 @@ export class RaftMember {
       if (!this.#ended) transport.send(to, messages);
     });
     this.#mark = proposerMark(parts.raft.view().id, parts.bootId);
-    this.#standing = parts.raft.view();
+    this.#cachedStatus = parts.raft.view();
     this.#members = parts.members;
     this.#confIndex = parts.confIndex;
     this.#appliedTerm = parts.raft.termAt(parts.raft.view().applied) ?? 0;
@@ -73,9 +73,9 @@ export class RaftMember {
     return this.#members;
   }
 
-  /** What status callbacks last told, for those who ask with every request. */
-  get standing(): { readonly leader: MemberId | undefined; readonly isLearner: boolean } {
-    return this.#standing;
+  /** The last reported status, cached for callers that need it on every request. */
+  get cachedStatus(): { readonly leader: MemberId | undefined; readonly isLearner: boolean } {
+    return this.#cachedStatus;
   }
 
   status(): RaftStatus {
@@ -99,7 +99,7 @@ export class RaftMember {
     return () => this.#statusCallbacks.delete(callback);
   }
 
-  /** Asks for a turn; call after every input. */
+  /** Schedules a turn of the loop. Call it after every input. */
   wake(): void {
     if (this.#scheduled || this.#ended) return;
     this.#scheduled = true;
@@ -153,35 +153,35 @@ export class RaftMember {
     this.wake();
   }
 
-  /** An image arrives; resolves when it is installed or refused. */
-  async installImage(from: MemberId, image: Image, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  /** Receives a snapshot. Resolves when it is installed or declined. */
+  async installSnapshot(from: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { raft } = this;
     const { stateMachine, wal, clock } = { ...this.#parts, ...this.#parts.options };
-    const accepted = raft.offerImage(from, image.leaderTerm, {
-      index: image.index,
-      term: image.term,
-      conf: image.confState,
+    const accepted = raft.offerImage(from, header.leaderTerm, {
+      index: header.index,
+      term: header.term,
+      conf: header.confState,
     });
     this.wake();
     if (!accepted) return;
     try {
-      const mark = { conf: image.confState, members: image.members, confIndex: image.index };
+      const mark = { conf: header.confState, members: header.members, confIndex: header.index };
       const data = encodeLogMark(mark, this.#parts.incarnation);
-      const intent: WalRecord = { kind: "restoring", index: image.index, term: image.term, data };
+      const intent: WalRecord = { kind: "restoring", index: header.index, term: header.term, data };
       await new Promise<void>((resolve) => wal.append([intent], resolve));
-      const position = { index: logIndex(image.index), term: toTerm(image.term) };
-      await stateMachine.installSnapshot(position, whileItFlows(chunks, clock));
+      const position = { index: logIndex(header.index), term: toTerm(header.term) };
+      await stateMachine.installSnapshot(position, withStallTimeout(chunks, clock));
     } catch (error) {
       raft.imageFailed();
       this.wake();
       throw error;
     }
-    this.#adoptMembers(image.members);
-    this.#confIndex = image.index;
-    this.#appliedTerm = image.term;
+    this.#adoptMembers(header.members);
+    this.#confIndex = header.index;
+    this.#appliedTerm = header.term;
     raft.imageInstalled();
     this.#parts.proposals.imageInstalled();
-    this.onApplied(image.index);
+    this.onApplied(header.index);
     this.wake();
   }
 
@@ -189,18 +189,18 @@ export class RaftMember {
     this.#handOutProposals();
     this.#parts.reads.ask(this.#now(), (context) => this.raft.readIndex(context));
     const outgoing = new Map<MemberId, PeerMessage[]>();
-    for (const effect of this.raft.takeEffects()) this.#carryOut(effect, outgoing);
+    for (const effect of this.raft.takeEffects()) this.#execute(effect, outgoing);
     this.#flush(outgoing);
-    this.#showStatus();
+    this.#reportStatus();
   }
 
-  #carryOut(effect: Effect, outgoing: Map<MemberId, PeerMessage[]>): void {
+  #execute(effect: Effect, outgoing: Map<MemberId, PeerMessage[]>): void {
     switch (effect.kind) {
       case "send":
         addMessages(outgoing, effect.messages);
         return;
       case "persist":
-        this.#flush(outgoing); // before the disk: the leader's entries travel while it writes
+        this.#flush(outgoing); // send first, so that the leader replicates while it writes
         this.#persist(effect);
         return;
       case "commit":
@@ -214,7 +214,7 @@ export class RaftMember {
         this.#parts.reads.dropped(effect.context);
         return;
       case "send-snapshot":
-        this.#sendImage(effect.to);
+        this.#sendSnapshot(effect.to);
         return;
     }
   }
@@ -225,7 +225,7 @@ export class RaftMember {
     const last = effect.entries.at(-1)?.index;
     this.#parts.wal.append(records, () => {
       if (this.#ended) return;
-      if (last !== undefined) this.#judgeDisk(last, this.#now() - begunMs);
+      if (last !== undefined) this.#checkDiskSpeed(last, this.#now() - begunMs);
       const outgoing = new Map<MemberId, PeerMessage[]>();
       addMessages(outgoing, effect.messages);
       this.#flush(outgoing);
@@ -234,12 +234,12 @@ export class RaftMember {
     });
   }
 
-  /** A leader that is always behind the others gives way to one of them. */
-  #judgeDisk(written: number, tookMs: number): void {
+  /** Transfers leadership when this leader's disk is consistently slower than its followers'. */
+  #checkDiskSpeed(written: number, tookMs: number): void {
     const { role, committed } = this.raft.view();
     if (role !== "leader") return this.#disk.follows();
     if (!this.#disk.wrote({ tookMs, overtaken: committed >= written, nowMs: this.#now() })) return;
-    this.#parts.options.telemetry.logger.log("warn", "the disk is slow: another is to lead", { tookMs });
+    this.#parts.options.telemetry.logger.log("warn", "the disk is slow; transferring leadership", { tookMs });
     const successor = this.raft.bestSuccessor();
     if (successor !== undefined) this.raft.transferLeadership(successor);
   }
@@ -269,24 +269,24 @@ export class RaftMember {
     const me = this.raft.view().id;
     const removed = isAmong(this.#members, me) && !isAmong(members, me);
     this.#members = members;
-    this.tellTransport();
+    this.updateTransportPeers();
     if (removed) this.#parts.options.clock.after(removedLingerMs, () => this.removed());
   }
 
-  /** The cluster goes on without this member. */
+  /** Stops this member because the cluster has removed it. */
   removed(): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#parts.options.onRemoved?.();
   }
 
-  /** What this member knows of the membership, for those who ask; `confIndex` is the last index applied. */
+  /** This member's view of the membership. `confIndex` is the last applied index. */
   describe(): LogMark {
     const { conf, applied } = this.raft.view();
     return { conf, members: this.#members, confIndex: Math.max(applied, this.#confIndex) };
   }
 
-  /** Hands waiting proposals to whoever leads: into the own log, or to the leader's. */
+  /** Appends waiting proposals to the local log, or forwards them to the leader. */
   #handOutProposals(): void {
     const { proposals } = this.#parts;
     if (!proposals.wantsHandOut(this.#now())) return;
@@ -331,7 +331,7 @@ export class RaftMember {
     for (const proposal of message.proposals) {
       const { sequence } = proposal;
       if (!mine) answers.push({ sequence, outcome: "not-leader", why: "" });
-      else if (this.#intake.isRepetition(from, bootId, sequence))
+      else if (this.#intake.isDuplicate(from, bootId, sequence))
         answers.push({ sequence, outcome: "accepted", why: "" });
       else {
         const answer = this.#append(view.term, mark, proposal);
@@ -345,14 +345,14 @@ export class RaftMember {
     this.#parts.options.transport.send(from, [{ kind: "proposal-answers", bootId, term: message.term, answers }]);
   }
 
-  /** As the leader of `term`. */
+  /** Appends a proposal as the leader of `term`. */
   #append(term: number, mark: Uint8Array, proposal: ForwardedProposal): ProposalAnswer {
     const { sequence } = proposal;
     const refuse = (why: string): ProposalAnswer => ({ sequence, outcome: "refused", why });
     let result;
     if (proposal.kind === "membership") {
       const change = decodeMemberChange(proposal.payload);
-      const verdict = judgeMemberChange(this.raft, this.#members, {
+      const verdict = validateMemberChange(this.raft, this.#members, {
         change,
         strict: this.#parts.options.config.strictReconfigCheck ?? true,
       });
@@ -378,25 +378,26 @@ export class RaftMember {
     }
   }
 
-  #sendImage(to: MemberId): void {
+  #sendSnapshot(to: MemberId): void {
     const { stateMachine, transport, clock, scope, telemetry } = this.#parts.options;
     const view = this.raft.view();
     const snapshot = stateMachine.readSnapshot();
-    const image: Image = {
+    const header: SnapshotHeader = {
       index: snapshot.index,
       term: snapshot.term,
       confState: view.conf,
       members: this.#members,
       leaderTerm: view.term,
     };
-    if (image.index !== view.applied) throw new AppError("raft.state-mismatch", "an image is of the applied index");
+    if (header.index !== view.applied)
+      throw new AppError("raft.state-mismatch", "the snapshot is not at the applied index");
     scope.run("raft-image", async () => {
       try {
-        await transport.sendSnapshot(to, image, snapshot.chunks);
+        await transport.sendSnapshot(to, header, snapshot.chunks);
         this.raft.snapshotSent(to, true);
       } catch (error) {
-        telemetry.logger.log("warn", "image not delivered", { to: to.toString(16), error: String(error) });
-        clock.after(imageRetryMs, () => {
+        telemetry.logger.log("warn", "failed to send a snapshot", { to: to.toString(16), error: String(error) });
+        clock.after(snapshotRetryMs, () => {
           this.raft.snapshotSent(to, false);
           this.wake();
         });
@@ -405,8 +406,8 @@ export class RaftMember {
     });
   }
 
-  /** Who the peers are, and where this member listens: its entry may not say it yet. */
-  tellTransport(): void {
+  /** Gives the transport the peers and this member's own URLs, which its entry may not contain yet. */
+  updateTransportPeers(): void {
     const { transport, config } = this.#parts.options;
     const me = this.raft.view().id;
     const peers = this.#members.filter((member) => member.id !== me);
@@ -420,19 +421,20 @@ export class RaftMember {
     outgoing.clear();
   }
 
-  #showStatus(): void {
+  #reportStatus(): void {
     const { role, leader, term } = this.raft.view();
-    const shown = this.#shown;
+    const reported = this.#reported;
     const members = this.#members;
-    if (shown?.role === role && shown.leader === leader && shown.term === term && shown.members === members) return;
-    if (shown?.leader !== leader || shown?.term !== term) {
+    if (reported?.role === role && reported.leader === leader && reported.term === term && reported.members === members)
+      return;
+    if (reported?.leader !== leader || reported?.term !== term) {
       this.#parts.reads.leaderChanged();
       this.#parts.proposals.leaderChanged();
       this.wake();
     }
-    this.#shown = { role, leader, term, members };
+    this.#reported = { role, leader, term, members };
     const status = this.status();
-    this.#standing = status;
+    this.#cachedStatus = status;
     for (const callback of this.#statusCallbacks) callback(status);
   }
 

@@ -1,5 +1,5 @@
-// A batch of committed entries, read once: what the state machine is given, which entries this process waits for, and
-// what the membership is behind them. Used by the loop of a member.
+// Decodes a batch of committed entries in one pass: the input for the state machine, the entries that this process is
+// waiting for, and the resulting member list. Used by `raft-member.ts`.
 import { logIndex, term as toTerm } from "@keelson/base";
 import type { Entry } from "@keelson/raft";
 import type { RecoveredLog } from "@keelson/wal";
@@ -21,7 +21,7 @@ const noPayload = new Uint8Array(0);
 export function readCommitted(
   entries: readonly Entry[],
   before: {
-    /** What this process's own entries begin with. */
+    /** The prefix of the entries that this process proposes. */
     readonly mark: Uint8Array;
     readonly members: readonly Member[];
     /** Membership entries up to here are in `members` already. */
@@ -46,11 +46,11 @@ export function readCommitted(
   return { committed, own, members };
 }
 
-/** What a log on disk holds for its state machine, committed or not: for who reads a member that does not run. */
+/** All entries of a recovered WAL, committed or not. For tools that read a stopped member's data. */
 export function loggedEntries(log: RecoveredLog): readonly CommittedEntry[] {
   const entries = log.entries.map((record) => decodeEntry(record.entryKind, record, record.data));
   return readCommitted(entries, { mark: noProcess, members: [], confIndex: Number.MAX_SAFE_INTEGER }).committed;
 }
 
-/** No entry begins with it. */
+/** A placeholder prefix, since no running process is waiting for these entries. */
 const noProcess = new Uint8Array(0);

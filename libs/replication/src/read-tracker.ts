@@ -1,6 +1,5 @@
-// Reads that wait for a confirmed index. All reads of one turn share a context; a context that was dropped, or
-// not answered because a message or a leader was lost, is given up and its reads are asked again under a new one.
-// Asking again is always safe: a read changes nothing.
+// Reads that are waiting for a read index. All reads of one turn share a context. When a context is dropped or gets no
+// answer (a message or the leader was lost), its reads are retried under a new one, which is always safe.
 import { type AppError, logIndex, type LogIndex } from "@keelson/base";
 import { pendingReadsMax, readContextsMax } from "./limits.ts";
 import { noLeader, overloaded } from "./proposal-tracker.ts";
@@ -15,7 +14,7 @@ interface WaitingRead {
 export interface ReadTrackerOptions {
   /** Must make contexts unique across restarts. */
   readonly firstContext: bigint;
-  /** A context without an answer is given up after this time, and its reads are asked again. */
+  /** A context without an answer is abandoned after this time, and its reads are retried. */
   readonly retryMs: number;
   /** How long a read may wait for a leader. */
   readonly leaderWaitMs: number;
@@ -27,7 +26,7 @@ export class ReadTracker {
   readonly #asked = new Map<bigint, { readonly reads: WaitingRead[]; readonly sinceMs: number }>();
   #nextContext: bigint;
   #size = 0;
-  /** Since when no leader is known. */
+  /** The time since which no leader is known. */
   #leaderlessMs: number | undefined;
 
   constructor(options: ReadTrackerOptions) {
@@ -42,7 +41,7 @@ export class ReadTracker {
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject, ...times }));
   }
 
-  /** Asks for everything that waits, under one context. */
+  /** Requests one read index for all waiting reads. */
   ask(nowMs: number, readIndex: (context: bigint) => void): void {
     if (this.#waiting.length === 0 || this.#asked.size >= readContextsMax) return;
     const context = this.#nextContext;
@@ -60,7 +59,7 @@ export class ReadTracker {
     for (const read of asked.reads) read.resolve(logIndex(index));
   }
 
-  /** Its reads wait again. */
+  /** Queues the context's reads again. */
   dropped(context: bigint): void {
     const asked = this.#asked.get(context);
     if (asked === undefined) return;
@@ -68,12 +67,12 @@ export class ReadTracker {
     this.#waiting = [...asked.reads, ...this.#waiting];
   }
 
-  /** Another leader: what was asked of the last one will not be answered. */
+  /** Retries every read in flight, because the previous leader will not answer. */
   leaderChanged(): void {
     for (const context of [...this.#asked.keys()]) this.dropped(context);
   }
 
-  /** Gives up on reads past their time and asks again for those without an answer. */
+  /** Fails the reads that are past their deadline and retries those without an answer. */
   expire(nowMs: number, hasLeader: boolean): void {
     const { retryMs, leaderWaitMs } = this.#options;
     const leaderlessMs = hasLeader ? undefined : (this.#leaderlessMs ?? nowMs);

@@ -1,5 +1,5 @@
-// From files to a member: what the recovered log and the state machine say together. The log is the authority;
-// the state machine may lag behind it and is then replayed forward, but never the other way round.
+// Rebuilds a member's Raft state at startup from the recovered WAL and the state machine. The WAL is authoritative: the
+// state machine may lag behind it and is then replayed forward, but must never be ahead of it.
 import { AppError } from "@keelson/base";
 import { applyConfChange, type ConfState, type Entry, type HardState, type LogPosition } from "@keelson/raft";
 import type { MarkRecord, RecoveredLog, WalRecord } from "@keelson/wal";
@@ -22,45 +22,45 @@ export interface RestoredMember {
   /** Configuration and members as of `applied`. */
   readonly conf: ConfState;
   readonly members: readonly Member[];
-  /** Membership entries up to here are contained in these two. */
+  /** Membership entries up to this index are included in `conf` and `members`. */
   readonly confIndex: number;
-  /** Of the data directory: drawn when its log was made, and kept with every mark of the log. */
+  /** The id of the data directory, generated when its WAL was created and stored with every log mark. */
   readonly incarnation: bigint;
-  /** The log holds nothing and has promised nothing: this member has never taken part. */
-  readonly untried: boolean;
+  /** True when the log is empty and the term is 0: this member has never participated. */
+  readonly isNew: boolean;
   /** To be written before anything else. */
   readonly firstRecords: readonly WalRecord[];
 }
 
-/** What a member is made of that has no log yet. */
+/** The initial state of a member that has no WAL yet. */
 export interface FirstMember {
   readonly members: readonly Member[];
   readonly confIndex: number;
-  /** For a log that has none yet. Random, not 0. */
+  /** Used when the WAL has no incarnation yet. Random, not 0. */
   readonly incarnation: bigint;
-  /** For a log that has lost its own to a version that knows none; undefined when that is not known either. */
+  /** The copy from `peers.json`, used when an older version rewrote the WAL's marks without an incarnation. */
   readonly keptIncarnation: bigint | undefined;
-  /** Leaves all other members behind, whatever the log says about them; ignored where there is no log. */
+  /** Forces a new cluster of only this member, whatever the log says. Ignored when there is no log. */
   readonly alone?: Member | undefined;
 }
 
 /** Throws AppError `raft.state-mismatch` when the state machine cannot belong to this log. */
-export function requireFitting(log: RecoveredLog, applied: number): void {
+export function requireStateMatchesLog(log: RecoveredLog, applied: number): void {
   if (log.start.data.length === 0) {
-    if (applied > 0) throw mismatch(`it has applied ${applied}, but there is no log`);
+    if (applied > 0) throw mismatch(`its applied index is ${applied}, but there is no log`);
     return;
   }
-  if (adoptImage(log, applied) !== undefined) return;
+  if (unrecordedSnapshot(log, applied) !== undefined) return;
   const last = log.start.index + log.entries.length;
-  if (applied > last) throw mismatch(`it has applied ${applied}, but the log ends at ${last}`);
+  if (applied > last) throw mismatch(`its applied index is ${applied}, but the log ends at ${last}`);
   if (applied < log.start.index)
-    throw mismatch(`it has applied ${applied}, but the log starts after ${log.start.index}`);
+    throw mismatch(`its applied index is ${applied}, but the log starts after ${log.start.index}`);
 }
 
-/** Of a state machine and a log that `requireFitting` has let pass. */
+/** The log and the applied index must have passed `requireStateMatchesLog`. */
 export function restoreMember(log: RecoveredLog, applied: number, initial: FirstMember): RestoredMember {
   if (log.start.data.length === 0) return freshMember(log, initial);
-  const adopted = adoptImage(log, applied);
+  const adopted = unrecordedSnapshot(log, applied);
   const start = adopted ?? log.start;
   const entries = (adopted === undefined ? log.entries : []).map((record) =>
     decodeEntry(record.entryKind, record, record.data),
@@ -75,7 +75,7 @@ export function restoreMember(log: RecoveredLog, applied: number, initial: First
   const data = encodeLogMark(mark, incarnation);
   return {
     incarnation,
-    untried: last === 0 && term === 0,
+    isNew: last === 0 && term === 0,
     hardState: { term, vote: vote === 0n ? undefined : vote, commit: Math.min(commit, last) },
     snapshot: { index: start.index, term: start.term },
     entries,
@@ -92,16 +92,16 @@ export function restoreMember(log: RecoveredLog, applied: number, initial: First
   };
 }
 
-/** A group of one, behind every change of members that the log holds. */
+/** A single-member configuration that supersedes every membership change in the log. */
 function markOf(alone: Member, last: number): LogMark {
   return { conf: confOfMembers([alone]), members: [alone], confIndex: last };
 }
 
 /**
- * The process ended between installing an image and noting it in the log: the state machine tells. Entries of this log
- * at that index, or behind it, may be others that were never committed.
+ * Detects a crash between installing a snapshot and recording it in the WAL, from the state machine's applied index.
+ * The log's entries at or after that index may be different ones that were never committed.
  */
-function adoptImage(log: RecoveredLog, applied: number): MarkRecord | undefined {
+function unrecordedSnapshot(log: RecoveredLog, applied: number): MarkRecord | undefined {
   const image = log.restoring;
   if (image === undefined || applied !== image.index) return undefined;
   if (applied === log.start.index) return undefined;
@@ -114,7 +114,7 @@ function freshMember(log: RecoveredLog, { members, confIndex, incarnation }: Fir
   const { term, vote } = log.hardState;
   return {
     incarnation,
-    untried: term === 0,
+    isNew: term === 0,
     hardState: { term, vote: vote === 0n ? undefined : vote, commit: 0 },
     snapshot: { index: 0, term: 0 },
     entries: [],

@@ -1,7 +1,7 @@
-// PeerTransport over the Rpc ports. Every member dials every other; frames travel only on the dialled stream, so
-// a pair has two connections, one per direction. Each side greets with (cluster, member, boot): strangers and
-// mistaken addresses are refused. A peer whose connection ends and whose port then takes no other, or who greets with
-// another boot id, has died: that is evidence. A connection that merely breaks is none.
+// PeerTransport over the Rpc ports. Every member dials every other, and frames travel only on the dialled stream, so
+// each pair has one connection per direction. The handshake (`Greeting`) carries the cluster, member and boot ids, and
+// a mismatch is rejected. A peer counts as dead when its connection ends and its port accepts no new one, or when it
+// presents a new boot id. A broken connection alone proves nothing.
 import { AppError, messageOf } from "@keelson/base";
 import {
   type NetProbe,
@@ -24,7 +24,7 @@ import { PeerBytes, sizedExchange, type SizedFrame } from "./counted-frames.ts";
 import type { MemberId } from "./member.ts";
 import { describeCluster } from "./describe-cluster.ts";
 import { checkPositions, decodeConf, decodeMembers, decodePeerMessage, encodeConf } from "./raft-codec.ts";
-import { describeTimeoutMs, frameBytesMax, imageTimeoutMs } from "./limits.ts";
+import { describeTimeoutMs, frameBytesMax, snapshotTimeoutMs } from "./limits.ts";
 import { GuestLinks, usableUrls } from "./guest-links.ts";
 import { PeerLink } from "./peer-link.ts";
 import type {
@@ -35,7 +35,7 @@ import type {
   PeerMessage,
   PeerTransport,
 } from "./peer-transport.ts";
-import type { Image } from "./snapshot-image.ts";
+import type { SnapshotHeader } from "./snapshot-header.ts";
 
 export interface RpcPeerTransportOptions {
   readonly server: RpcServer;
@@ -48,7 +48,7 @@ export interface RpcPeerTransportOptions {
   readonly serverTls: ServerTls | undefined;
   /** For peers whose URL begins with `https`. */
   readonly clientTls: Partial<TlsMaterial> | undefined;
-  /** Where a peer is dialled now, asked before each attempt; default: at its URLs. */
+  /** Resolves a peer's addresses before each dial. Default: its URLs. */
   readonly urlsOf?: (peer: PeerAddress) => readonly string[];
 }
 
@@ -104,7 +104,7 @@ class RpcPeerTransport implements PeerTransport {
     const wanted = new Map(peers.map((peer) => [peer.id, peer]));
     for (const [id, link] of this.#links) {
       const peer = wanted.get(id);
-      // Who has put its entry right is reached there already.
+      // Keep the link if it is already connected to one of the peer's updated URLs.
       if (peer !== undefined && link.fits(peer)) {
         link.peer = peer;
         continue;
@@ -119,7 +119,7 @@ class RpcPeerTransport implements PeerTransport {
     }
   }
 
-  /** What becomes of a guest is no news: it is no member yet, as far as this one knows. */
+  /** A guest's connects and exits are not reported, since it is not a known member yet. */
   #dial(peer: PeerAddress, { isGuest }: { readonly isGuest: boolean }): PeerLink {
     const { identity, handler } = this.#running();
     const link = new PeerLink({
@@ -148,17 +148,17 @@ class RpcPeerTransport implements PeerTransport {
   }
 
   reaches(peer: MemberId): boolean {
-    return this.#links.get(peer)?.stands ?? false;
+    return this.#links.get(peer)?.isConnected ?? false;
   }
 
-  async sendSnapshot(to: MemberId, image: Image, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async sendSnapshot(to: MemberId, header: SnapshotHeader, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const { identity } = this.#running();
     const link = this.#links.get(to);
     if (link === undefined) throw new AppError("raft.unreachable", "the peer is not a member", { retryable: true });
     const channel = link.connect();
     try {
-      const stream = channel.stream(raftpb.Transport.Install, { timeoutMs: imageTimeoutMs });
-      const { confState, members, leaderTerm, index, term } = image;
+      const stream = channel.stream(raftpb.Transport.Install, { timeoutMs: snapshotTimeoutMs });
+      const { confState, members, leaderTerm, index, term } = header;
       const { clusterId, memberId } = identity;
       stream.send({
         head: { clusterId, from: memberId, to, leaderTerm, index, term, conf: encodeConf(confState), members },
@@ -167,12 +167,12 @@ class RpcPeerTransport implements PeerTransport {
       const confirmed = isConfirmed(stream.responses).finally(() => (isOver = true));
       confirmed.catch(() => undefined); // awaited below
       for await (const chunk of chunks) {
-        if (isOver) break; // a call that is over takes everything at once: the whole state would be read for nobody
+        if (isOver) break; // a finished call has no backpressure, so the whole snapshot would be read for nothing
         if (!stream.send({ chunk })) await stream.drained();
       }
       stream.end();
       if (!(await confirmed))
-        throw new AppError("raft.unreachable", "the peer did not confirm the image", { retryable: true });
+        throw new AppError("raft.unreachable", "the peer did not confirm the snapshot", { retryable: true });
     } finally {
       channel.close();
     }
@@ -186,7 +186,7 @@ class RpcPeerTransport implements PeerTransport {
       url: this.#links.get(peer.id)?.url ?? this.#urlsOf(peer)[0] ?? "",
     });
     if (theirs.clusterId !== clusterId)
-      throw new AppError("raft.foreign", "another cluster answers at the peer's address");
+      throw new AppError("raft.foreign", "a different cluster responded at the peer's address");
     return theirs;
   }
 
@@ -224,11 +224,11 @@ class RpcPeerTransport implements PeerTransport {
       for await (const frame of frames) {
         if (from === undefined) {
           from = await this.#admit(frame.greeting, context);
-          const toldUrls = usableUrls(frame.greeting?.peerUrls ?? []);
+          const publishedUrls = usableUrls(frame.greeting?.peerUrls ?? []);
           const link = this.#links.get(from);
-          if (link === undefined) this.#guests.enter(from, toldUrls);
+          if (link === undefined) this.#guests.enter(from, publishedUrls);
           else {
-            link.toldUrls = toldUrls;
+            link.publishedUrls = publishedUrls;
             link.dialNow();
           }
           sink.send({ ...identity, to: from, peerUrls: [] });
@@ -244,18 +244,21 @@ class RpcPeerTransport implements PeerTransport {
 
   async #admit(greeting: raftpb.Greeting | undefined, context: RpcCallContext): Promise<MemberId> {
     const { identity, handler } = this.#running();
-    if (greeting === undefined) throw new RpcError(rpcStatus.invalidArgument, "the first frame must greet");
+    if (greeting === undefined) throw new RpcError(rpcStatus.invalidArgument, "the first frame must be a handshake");
     const { clusterId, memberId, bootId, to } = greeting;
     if (clusterId !== identity.clusterId || to !== identity.memberId || memberId === identity.memberId) {
-      this.#options.telemetry.logger.log("warn", "refused a peer with a foreign identity", {
+      this.#options.telemetry.logger.log("warn", "rejected a peer with a cluster or member id mismatch", {
         from: memberId.toString(16),
         cluster: clusterId.toString(16),
         address: context.peer,
       });
-      throw new RpcError(rpcStatus.failedPrecondition, "the peer has another cluster or member id");
+      throw new RpcError(rpcStatus.failedPrecondition, "cluster or member id mismatch");
     }
     if (!(await handler.onGreeting(memberId, greeting.incarnation)))
-      throw new RpcError(rpcStatus.dataLoss, "the member's data directory is not the one it had: remove it and add it");
+      throw new RpcError(
+        rpcStatus.dataLoss,
+        "the member's data directory was lost or replaced: remove the member and add it again",
+      );
     this.#noteBoot(memberId, bootId);
     return memberId;
   }
@@ -273,21 +276,22 @@ class RpcPeerTransport implements PeerTransport {
     const iterator = parts[Symbol.asyncIterator]();
     const first = await iterator.next();
     const head = first.done === true ? undefined : first.value.head;
-    if (head === undefined) throw new RpcError(rpcStatus.invalidArgument, "an image begins with its head");
+    if (head === undefined) throw new RpcError(rpcStatus.invalidArgument, "a snapshot must begin with its header");
     if (head.clusterId !== identity.clusterId || head.to !== identity.memberId) {
-      throw new RpcError(rpcStatus.failedPrecondition, "the image is for another cluster or member");
+      throw new RpcError(rpcStatus.failedPrecondition, "the snapshot is for another cluster or member");
     }
-    if (!this.#boots.has(head.from)) throw new RpcError(rpcStatus.failedPrecondition, "the sender has not greeted");
-    const image = readImage(head);
+    if (!this.#boots.has(head.from))
+      throw new RpcError(rpcStatus.failedPrecondition, "the sender has not completed a handshake");
+    const header = decodeSnapshotHeader(head);
     try {
-      await handler.onSnapshot(head.from, image, chunksOf(iterator));
+      await handler.onSnapshot(head.from, header, chunksOf(iterator));
     } catch (error) {
       throw new RpcError(rpcStatus.internal, messageOf(error));
     }
     sink.send({});
   }
 
-  /** Another boot id than last time proves that the process we knew has ended. */
+  /** A new boot id proves that the peer's previous process has exited. */
   #noteBoot(peer: MemberId, bootId: bigint): void {
     const known = this.#boots.get(peer);
     this.#boots.set(peer, bootId);
@@ -308,8 +312,8 @@ async function isConfirmed(receipts: AsyncIterable<raftpb.ImageReceipt>): Promis
   return false;
 }
 
-/** Throws RpcError for a head that no member sends. */
-function readImage(head: raftpb.ImageHead): Image {
+/** Throws RpcError for an invalid header. */
+function decodeSnapshotHeader(head: raftpb.ImageHead): SnapshotHeader {
   const { index, term, leaderTerm } = head;
   try {
     checkPositions(index, term, leaderTerm);

@@ -1,6 +1,5 @@
-// Whether this leader's disk holds the group up. One stalled write is judged elsewhere (limits.ts, `diskStallMs`); here
-// is the disk that answers, but always late: time after time a quorum of the others had an entry durable, and this
-// member, slow by itself, did not. Then another should lead. Called with every write of the log while leading.
+// Detects a leader whose disk is consistently slow: write after write takes long, and the followers commit the entries
+// first. Leadership should then move. A single stalled write is handled separately (`diskStallMs` in limits.ts).
 import { slowDiskPauseMs, slowDiskWrites, slowWriteMs } from "./limits.ts";
 
 export class SlowDisk {
@@ -8,8 +7,8 @@ export class SlowDisk {
   #notBeforeMs = 0;
 
   /**
-   * A write of entries has become durable. `overtaken`: they were committed before, so others were faster. True when
-   * leadership should be handed over; not again for a while, since all disks may be slow by turns.
+   * Records a completed write. `overtaken` means that its entries were already committed. Returns true when leadership
+   * should be transferred, at most once per `slowDiskPauseMs`, since all disks may be slow in turn.
    */
   wrote(write: { readonly tookMs: number; readonly overtaken: boolean; readonly nowMs: number }): boolean {
     this.#inARow = write.overtaken && write.tookMs >= slowWriteMs ? this.#inARow + 1 : 0;
@@ -19,7 +18,7 @@ export class SlowDisk {
     return true;
   }
 
-  /** Another leads: what was counted says nothing about the next time. */
+  /** Resets the count, because this member is not the leader. */
   follows(): void {
     this.#inARow = 0;
   }

@@ -1,6 +1,6 @@
-// The files of the log: reading them back at start, preparing the next segment ahead of need, removing old ones.
-// A segment is filled with zeros and its name made durable before the first record goes in, so that writing a
-// record changes no metadata and a full disk shows up here and not in the middle of a batch.
+// The WAL's segment files: reading them at startup, preallocating the next one, and removing old ones. A segment is
+// zero-filled and its directory entry synced before the first record, so a write changes no metadata and a full disk
+// fails here, not in the middle of a batch.
 import { AppError, must } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import {
@@ -35,13 +35,13 @@ export class WalFiles {
     await this.#disk.makeDirectory(this.#directory);
     const recovery = new LogRecovery(owner);
     const sequences = await this.#sequences();
-    // The disk reads a file while the one before it is looked at.
+    // Read the next file while the current one is being scanned.
     let ahead = sequences[0] === undefined ? undefined : this.#read(sequences[0]);
     for (const [i, sequence] of sequences.entries()) {
       const bytes = must(await ahead, "a segment is read ahead");
       const following = sequences[i + 1];
       ahead = following === undefined ? undefined : this.#read(following);
-      ahead?.catch(() => undefined); // whoever awaits it hears of it
+      ahead?.catch(() => undefined); // the error surfaces where it is awaited
       const report = recovery.feed(sequence, bytes);
       if (report === undefined) continue;
       throw this.#unusable(report, owner);
@@ -60,20 +60,20 @@ export class WalFiles {
     }
   }
 
-  /** What is damaged, and what to do about it. */
+  /** The error for a damage report, with advice for the operator. */
   #unusable(report: DamageReport, owner: LogOwner): AppError {
     const what = `${this.#directory}: ${describeDamage(report)}`;
     const details = { ...report };
     if (!isLoss(report)) return new AppError("wal.foreign", what, { details });
     const member = owner.memberId.toString(16).padStart(16, "0");
-    const advice = `member ${member} may have acknowledged what is lost and must not go on: replace it (keelson store member replace ${member} PEER-URL), then start it with an empty directory`;
+    const advice = `member ${member} may have acknowledged the lost entries and must not be restarted with this data: replace it (keelson store member replace ${member} PEER-URL), then start it with an empty directory`;
     return new AppError("wal.damaged", `${what}; ${advice}`, { details });
   }
 
   /**
-   * Opens the segment that the log ends in; the remains of an unfinished write behind its end are zeroed. The last batch
-   * is written again: its sync may never have come to an end, or have failed, and then the page cache tells of bytes that
-   * the disk does not have, also after a later sync. Everything before it was synced when it was begun.
+   * Opens the last segment and zeroes the remains of a torn write. Rewrites the last batch: if its sync failed or never
+   * finished, the page cache may show bytes that are not on disk, even after a later sync. All earlier batches were
+   * synced before it began.
    */
   async reopen({ segment, offset, lastBatchOffset, torn }: WalTail): Promise<DiskFile> {
     const path = this.#path(segment);
@@ -95,7 +95,7 @@ export class WalFiles {
     const file = await (prepared ?? this.#create(sequence));
     this.#preparedSequence = sequence + 1;
     this.#prepared = this.#create(sequence + 1);
-    this.#prepared.catch(() => {}); // reported to whoever awaits it when the segment is needed
+    this.#prepared.catch(() => {}); // the error surfaces when the segment is needed
     return file;
   }
 

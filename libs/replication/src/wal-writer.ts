@@ -1,6 +1,6 @@
-// The one writer of the log. Whatever is queued while a sync runs becomes the next batch: one durable
-// write (group commit). Callbacks run in queue order once durable. The first failed write or sync is final:
-// the kernel may have dropped the pages, so nothing is retried and `onFatal` must end the process.
+// The WAL's only writer. Records queued during a sync form the next batch, which is one durable write (group commit).
+// Callbacks run in queue order once durable. The first failed write or sync is fatal: the kernel may have dropped the
+// pages, so nothing is retried and `onFatal` must end the process.
 import { assert, Deque, must } from "@keelson/base";
 import type { Clock, Disk, DiskFile, Telemetry } from "@keelson/ports";
 import {
@@ -28,7 +28,7 @@ export interface WalOptions {
   readonly onFatal: (error: unknown) => void;
   /** Size of a segment; default `walSegmentBytes`. */
   readonly segmentBytes?: number | undefined;
-  /** Throws when the log is of no use, before anything is written. */
+  /** Validates the recovered log before anything is written. Throws when it is unusable. */
   readonly judge?: (recovered: RecoveredLog) => void;
 }
 
@@ -63,7 +63,7 @@ export class WalWriter {
   #batch: number;
   #hardState: RawRecord;
   #mark: RawRecord;
-  /** Where batches are encoded: the next begins when the one before is on disk. */
+  /** The encoding buffer. It can be reused because a batch begins only when the previous one is on disk. */
   #buffer = new Uint8Array(0);
   #running = false;
   #failed = false;
@@ -82,12 +82,12 @@ export class WalWriter {
     this.#mark = toRaw({ ...recovered.start, kind: "compacted" });
     this.#syncSeconds = options.telemetry.metrics.histogram(
       "etcd_disk_wal_fsync_duration_seconds",
-      "Time to write and sync one batch of the log.",
+      "Time to write and sync one WAL batch.",
       [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5],
     );
   }
 
-  /** How long the batch being written has been under way; 0 when idle. */
+  /** How long the current batch has been in progress; 0 when idle. */
   get stalledMs(): number {
     return this.#busySinceMs === undefined ? 0 : this.#options.clock.monoMs() - this.#busySinceMs;
   }
@@ -103,7 +103,9 @@ export class WalWriter {
     this.#offset = tail.offset;
   }
 
-  /** Queues records; `onDurable` runs once they and everything queued before are on disk. None: a barrier. */
+  /**
+   * Queues records; `onDurable` runs once they and everything queued before are on disk. An empty list is a barrier.
+   */
   append(records: readonly WalRecord[], onDurable: () => void): void {
     assert(!this.#closed, "the log is open");
     const parts = this.#inBatches(records.map(toRaw));
@@ -137,8 +139,8 @@ export class WalWriter {
   }
 
   /**
-   * Parts that are written one after the other. None is larger than a segment, which would grow beyond its zeros: the
-   * end of the process could cut the file within a record, and that looks like rot.
+   * Splits records into batches smaller than a segment. A larger one would grow the file beyond its preallocated size,
+   * and a crash could then cut the file inside a record, which looks like corruption.
    */
   #inBatches(records: readonly RawRecord[]): Omit<Waiting, "onDurable">[] {
     const bytes = batchBytes(records);
@@ -192,7 +194,8 @@ export class WalWriter {
     } else {
       await this.#writeHere(records);
     }
-    // Only now: a segment that began with the hard state of this batch could, torn, commit what the batch replaces.
+    // Only after the write: a new segment that began with this batch's hard state could, if torn, commit entries that
+    // the batch replaces.
     this.#note(records);
   }
 
@@ -211,7 +214,7 @@ export class WalWriter {
     }
   }
 
-  /** Every segment begins with all that is needed from those before it, so that they can be removed. */
+  /** Every segment begins with the current hard state and mark, so that earlier segments can be removed. */
   async #startSegment(sequence: number, records: readonly RawRecord[]): Promise<void> {
     this.#file = await this.#files.next(sequence);
     this.#offset = 0;

@@ -1,8 +1,7 @@
-// Whose data this member has met. A member that comes back under its old id with an empty directory has forgotten
-// its votes and what it acknowledged: it must not count again. So each member notes, durably and before it heeds the
-// first message of a peer, the incarnation of that peer's data directory; another one later means lost data.
-// Kept beside the log in a file of its own, written once per peer; and with it the peer URLs that this member told the others
-// last. Called by `belonging.ts` and `own-entry.ts` only.
+// Records the incarnation (data directory id) of each peer in `peers.json`, beside the WAL. A member that returns under
+// its old id with an empty directory has forgotten its votes and acknowledgements and must not count again. So a peer's
+// incarnation is made durable before its first message is processed, and a different one later means lost data. The
+// file also holds this member's incarnation and the peer URLs that it last published.
 import { AppError, strictText, utf8 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import type { MemberId } from "./member.ts";
@@ -11,73 +10,73 @@ import type { MetPeer } from "./peer-transport.ts";
 
 const fileName = "peers.json";
 
-/** Throws AppError `raft.peers-damaged` when the file is there and does not say what it should. */
-export async function openPeerBook(disk: Disk, directory: string): Promise<PeerBook> {
+/** Throws AppError `raft.peers-damaged` when the file exists but cannot be parsed. */
+export async function openPeerRecords(disk: Disk, directory: string): Promise<PeerRecords> {
   const path = `${directory}/${fileName}`;
   const content = (await disk.exists(path))
     ? parse(await readAll(disk, path), path)
-    : { own: undefined, toldUrls: undefined, known: [] };
-  return new PeerBook({ disk, directory, ...content });
+    : { own: undefined, publishedUrls: undefined, known: [] };
+  return new PeerRecords({ disk, directory, ...content });
 }
 
 interface Content {
   readonly own: bigint | undefined;
-  readonly toldUrls: readonly string[] | undefined;
+  readonly publishedUrls: readonly string[] | undefined;
   readonly known: readonly (readonly [MemberId, bigint])[];
 }
 
-export class PeerBook {
+export class PeerRecords {
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #known: Map<MemberId, bigint>;
   #own: bigint | undefined;
-  #toldUrls: readonly string[] | undefined;
+  #publishedUrls: readonly string[] | undefined;
   #writing: Promise<void> = Promise.resolve();
 
   constructor(parts: Content & { readonly disk: Disk; readonly directory: string }) {
     this.#disk = parts.disk;
     this.#directory = parts.directory;
     this.#own = parts.own;
-    this.#toldUrls = parts.toldUrls;
+    this.#publishedUrls = parts.publishedUrls;
     this.#known = new Map(parts.known);
   }
 
-  /** The incarnation of this directory as far as the book knows; the log's own word comes first (restore.ts). */
+  /** This directory's incarnation as recorded here. The one in the WAL takes precedence (restore.ts). */
   get own(): bigint | undefined {
     return this.#own;
   }
 
-  /** A version that knows no incarnations may write the log for a while and leave this one's out: here it is kept. */
-  async keepOwn(incarnation: bigint): Promise<void> {
+  /** Stores a copy of the incarnation, because an older version may rewrite the WAL's marks without it. */
+  async saveOwn(incarnation: bigint): Promise<void> {
     if (this.#own === incarnation) return;
     this.#own = incarnation;
     this.#writing = this.#writing.then(() => this.#write());
     await this.#writing;
   }
 
-  /** The peer URLs of this member that the membership agreed with last; undefined when that was never noted. */
-  get toldUrls(): readonly string[] | undefined {
-    return this.#toldUrls;
+  /** The peer URLs that this member last published; undefined when none were recorded. */
+  get publishedUrls(): readonly string[] | undefined {
+    return this.#publishedUrls;
   }
 
-  async keepToldUrls(urls: readonly string[]): Promise<void> {
-    this.#toldUrls = urls;
+  async savePublishedUrls(urls: readonly string[]): Promise<void> {
+    this.#publishedUrls = urls;
     this.#writing = this.#writing.then(() => this.#write());
     await this.#writing;
   }
 
-  /** The peers whose data directories were met. */
+  /** The peers whose incarnations are recorded. */
   get met(): MetPeer[] {
     return [...this.#known].map(([id, incarnation]) => ({ id, incarnation }));
   }
 
-  /** False when the peer is known with other data. 0, from versions that do not tell, is never held against anybody. */
+  /** False when a different incarnation is recorded for the peer. Older versions send 0, which always passes. */
   isKnownAs(peer: MemberId, incarnation: bigint): boolean {
     const known = this.#known.get(peer);
     return known === undefined || incarnation === 0n || known === incarnation;
   }
 
-  /** `isKnownAs`, and the first time notes what was met; durable when it resolves. Rejects as the disk does. */
+  /** Like `isKnownAs`, but durably records a peer's first incarnation. Rejects when the write fails. */
   async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
     if (!this.isKnownAs(peer, incarnation)) return false;
     if (incarnation !== 0n && !this.#known.has(peer)) {
@@ -89,7 +88,7 @@ export class PeerBook {
     return true;
   }
 
-  /** Ids are never given twice: the oldest entries are of members that left long ago. */
+  /** Ids are never reused, so the oldest entries belong to members that left long ago. */
   #forgetOldest(): void {
     for (const id of this.#known.keys()) {
       if (this.#known.size <= peersKnownMax) return;
@@ -100,7 +99,7 @@ export class PeerBook {
   async #write(): Promise<void> {
     const peers = Object.fromEntries([...this.#known].map(([id, incarnation]) => [hex(id), hex(incarnation)]));
     const own = this.#own === undefined ? {} : { own: hex(this.#own) };
-    const told = this.#toldUrls === undefined ? {} : { told: this.#toldUrls };
+    const told = this.#publishedUrls === undefined ? {} : { told: this.#publishedUrls };
     const bytes = utf8(`${JSON.stringify({ version: 1, ...own, ...told, peers })}\n`);
     const path = `${this.#directory}/${fileName}`;
     const file = await this.#disk.open(`${path}.tmp`, { create: true });
@@ -139,8 +138,8 @@ function parse(json: string, path: string): Content {
     return BigInt(`0x${text}`);
   };
   const known = Object.entries(peers).map(([id, incarnation]) => [idOf(id), idOf(incarnation)] as const);
-  const toldUrls = Array.isArray(told) ? told.map(String) : undefined;
-  return { own: own === undefined ? undefined : idOf(own), toldUrls, known };
+  const publishedUrls = Array.isArray(told) ? told.map(String) : undefined;
+  return { own: own === undefined ? undefined : idOf(own), publishedUrls, known };
 }
 
 function isHex(text: string): boolean {

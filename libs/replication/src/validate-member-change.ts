@@ -1,4 +1,4 @@
-// What the leader says to a membership change right before it would append it. Called by the member's loop only.
+// The leader's validation of a membership change, just before it is appended. Called only by `raft-member.ts`.
 import type { Raft } from "@keelson/raft";
 import type { Member, MemberChange, MemberChangeRefusal } from "./member.ts";
 import { memberChangeProblem, strictProblem } from "./membership.ts";
@@ -6,11 +6,11 @@ import { memberChangeProblem, strictProblem } from "./membership.ts";
 export type ChangeVerdict =
   | { readonly kind: "append" }
   | { readonly kind: "refuse"; readonly why: MemberChangeRefusal }
-  /** Leadership is being handed over; the next leader is to be asked. */
+  /** Leadership is being transferred. Retry with the next leader. */
   | { readonly kind: "later" };
 
-/** Anything but the leader lets a change pass: the core refuses it then. */
-export function judgeMemberChange(
+/** On a non-leader every change passes, and the core then rejects it. */
+export function validateMemberChange(
   raft: Raft,
   members: readonly Member[],
   { change, strict }: { readonly change: MemberChange; readonly strict: boolean },
@@ -28,7 +28,7 @@ export function judgeMemberChange(
     return { kind: "refuse", why: "learner-behind" };
   const goes = change.kind === "remove" || change.kind === "replace" ? change.id : undefined;
   if (goes !== view.id) return { kind: "append" };
-  // A leader does not propose its own end: it would be gone before the others know that it may go.
+  // A leader does not propose its own removal: it would stop before the others learn that the change is committed.
   const successor = raft.bestSuccessor();
   if (successor === undefined) return { kind: "append" };
   raft.transferLeadership(successor);

@@ -1,0 +1,5 @@
+// Deprecated aliases of renamed exports.
+import type { SnapshotHeader } from "./snapshot-header.ts";
+
+/** @deprecated Use `SnapshotHeader`. */
+export type Image = SnapshotHeader;

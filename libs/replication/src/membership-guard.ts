@@ -1,0 +1,111 @@
+// Checks that this member still belongs to the cluster: before it first participates, at every peer handshake, and
+// after a long time without a leader. A member that lost its data could contradict its earlier votes and
+// acknowledgements, and a removed member may never have been told. Either one exits with a message that says what to
+// do.
+import { AppError, must } from "@keelson/base";
+import type { RaftGroupOptions } from "./contract.ts";
+import type { MemberId } from "./member.ts";
+import { describeIntervalMs, leaderlessTimeoutsMax } from "./limits.ts";
+import type { PeerRecords } from "./peer-records.ts";
+import { type PeerAddress, peerAddress, type PeerDescription } from "./peer-transport.ts";
+import type { RaftMember } from "./raft-member.ts";
+
+export interface MembershipGuardParts {
+  readonly options: RaftGroupOptions;
+  readonly member: RaftMember;
+  readonly peerRecords: PeerRecords;
+  readonly incarnation: bigint;
+  readonly electionMs: number;
+}
+
+export class MembershipGuard {
+  readonly #parts: MembershipGuardParts;
+  #leaderSeenMs: number;
+  #askAgainMs = 0;
+  #asked = 0;
+
+  constructor(parts: MembershipGuardParts) {
+    this.#parts = parts;
+    this.#leaderSeenMs = parts.options.clock.monoMs();
+  }
+
+  /** Handles a peer's handshake. Returns false when the peer's data directory is not the one recorded for it. */
+  async meet(peer: MemberId, incarnation: bigint): Promise<boolean> {
+    const { options, member, peerRecords } = this.#parts;
+    try {
+      const known = await peerRecords.meet(peer, incarnation);
+      const fields = { peer: peer.toString(16) };
+      if (!known) options.telemetry.logger.log("warn", "rejected a member whose data directory was lost", fields);
+      return known;
+    } catch (error) {
+      member.fatal(error);
+      throw error;
+    }
+  }
+
+  /** Stops this member: a peer has recorded a different data directory for it. */
+  rejectedBy(by: MemberId): void {
+    const { options, member } = this.#parts;
+    options.telemetry.logger.log("error", "a peer rejected this member", { by: by.toString(16) });
+    member.fatal(dataLost(options.config.memberId));
+  }
+
+  /**
+   * Asks the peers before a member with an empty log participates, and throws if it has lost its data. It does not wait
+   * for unreachable peers, which may not have started yet in a new cluster. Any peer that knew this member still
+   * rejects its handshake later.
+   */
+  async checkForDataLoss(peers: readonly PeerAddress[]): Promise<void> {
+    const { transport, telemetry, config } = this.#parts.options;
+    const known = peers.map(async (peer) => {
+      try {
+        return this.#showsDataLoss(await transport.describe(peer));
+      } catch (error) {
+        telemetry.logger.log("debug", "failed to query a peer", { cause: error });
+        return false;
+      }
+    });
+    if ((await Promise.all(known)).includes(true)) throw dataLost(config.memberId);
+  }
+
+  #showsDataLoss({ mark, met }: PeerDescription): boolean {
+    const { options, member, incarnation } = this.#parts;
+    const { memberId } = options.config;
+    const self = met.find(({ id }) => id === memberId);
+    if (self !== undefined) return self.incarnation !== incarnation;
+    // A member publishes its name only after it has applied an entry, so it had data.
+    return member.raft.view().applied === 0 && mark.members.some(({ id, name }) => id === memberId && name !== "");
+  }
+
+  /**
+   * Peers do not contact a removed member, so after a long time without a leader this one asks them. Ids are never
+   * reused, so a peer with a newer membership that lacks this member proves the removal. The answer may also reveal
+   * lost data, if that peer was unreachable at startup and has a different id by now.
+   */
+  checkForRemoval(): void {
+    const { options, member, electionMs } = this.#parts;
+    const now = options.clock.monoMs();
+    if (member.raft.view().leader !== undefined) this.#leaderSeenMs = now;
+    const { memberId } = options.config;
+    const others = member.members.filter((m) => m.id !== memberId);
+    if (now - this.#leaderSeenMs < leaderlessTimeoutsMax * electionMs || now < this.#askAgainMs || others.length === 0)
+      return;
+    this.#askAgainMs = now + describeIntervalMs;
+    const asked = must(others[this.#asked++ % others.length], "the index is in range");
+    options.transport.describe(peerAddress(asked)).then(
+      (description) => {
+        if (this.#showsDataLoss(description)) return this.rejectedBy(asked.id);
+        const { mark: theirs } = description;
+        const newer = theirs.confIndex > member.describe().confIndex;
+        if (newer && theirs.members.every((m) => m.id !== memberId)) member.removed();
+      },
+      (error: unknown) => options.telemetry.logger.log("debug", "failed to query a peer", { cause: error }),
+    );
+  }
+}
+
+function dataLost(id: MemberId): AppError {
+  const name = id.toString(16).padStart(16, "0");
+  const what = `data directory lost: the cluster has recorded a different data directory for member ${name}`;
+  return new AppError("raft.data-lost", `${what}; remove and add this member, then start it with an empty directory`);
+}
