@@ -72,7 +72,7 @@ function move(cluster: Cluster, prng: Prng, faults: Faults, links: { cut: Set<st
     const [item] = cluster.network.splice(at, 1) as [InFlight];
     const [from, to] = item.kind === "message" ? [item.message.from, item.message.to] : [item.from, item.to];
     if (links.cut.has(`${from}>${to}`) || prng.chance(faults.loss)) {
-      if (item.kind === "image") cluster.call(from, (raft) => raft.snapshotSent(to, false));
+      if (item.kind === "snapshot") cluster.call(from, (raft) => raft.snapshotSent(to, false));
       continue;
     }
     if (prng.chance(faults.twice)) cluster.network.push(item);

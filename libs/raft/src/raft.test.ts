@@ -133,9 +133,9 @@ describe("a follower", () => {
       raft.takeEffects().find((effect) => effect.kind === "persist"),
       "a write",
     );
-    const image = { index: 10, term: 2, conf: confOf([1n, 2n, 3n]) };
-    expect(raft.offerImage(2n, 2, image)).toBe(true);
-    expect(raft.offerImage(2n, 2, { ...image, index: 11 })).toBe(false);
+    const snapshot = { index: 10, term: 2, conf: confOf([1n, 2n, 3n]) };
+    expect(raft.offerImage(2n, 2, snapshot)).toBe(true);
+    expect(raft.offerImage(2n, 2, { ...snapshot, index: 11 })).toBe(false);
     raft.step(append(2, { index: 12, term: 1 }, [entry(13, 2)], 4));
     expect(raft.view().lastIndex).toBe(12);
     raft.imageInstalled();

@@ -28,11 +28,11 @@ export interface Snapshot {
 export type InFlight =
   | { readonly kind: "message"; readonly message: Message }
   | {
-      readonly kind: "image";
+      readonly kind: "snapshot";
       readonly from: MemberId;
       readonly to: MemberId;
       readonly term: number;
-      readonly image: Snapshot;
+      readonly snapshot: Snapshot;
     };
 
 export interface Member {
@@ -59,7 +59,7 @@ export class Cluster {
   readonly members = new Map<MemberId, Member>();
   network: InFlight[] = [];
   /** Event counts, so that a test can require that each event happened. */
-  readonly seen = { elections: 0, commits: 0, reads: 0, images: 0, truncations: 0, rejected: 0, confChanges: 0 };
+  readonly seen = { elections: 0, commits: 0, reads: 0, snapshots: 0, truncations: 0, rejected: 0, confChanges: 0 };
   /** Called with every effect, before it is executed. */
   onEffect: (member: Member, effect: Effect) => void = () => {};
   readonly #seed: string;
@@ -181,7 +181,7 @@ export class Cluster {
       return;
     }
     this.#with(item.to, (raft, member) => {
-      if (raft.offerImage(item.from, item.term, item.image.mark)) member.installing = item.image;
+      if (raft.offerImage(item.from, item.term, item.snapshot.mark)) member.installing = item.snapshot;
     });
     this.#with(item.from, (raft) => raft.snapshotSent(item.to, true));
   }
@@ -189,16 +189,16 @@ export class Cluster {
   /** Completes or aborts the snapshot install in progress. */
   finishInstall(id: MemberId, success: boolean): void {
     this.#with(id, (raft, member) => {
-      const image = member.installing;
-      if (image === undefined) return;
+      const snapshot = member.installing;
+      if (snapshot === undefined) return;
       member.installing = undefined;
       if (!success) return raft.imageFailed();
-      this.seen.images++;
-      member.applied = image.mark.index;
-      member.appliedTerm = image.mark.term;
-      member.hash = image.hash;
-      member.conf = image.mark.conf;
-      member.lastSnapshot = image.mark;
+      this.seen.snapshots++;
+      member.applied = snapshot.mark.index;
+      member.appliedTerm = snapshot.mark.term;
+      member.hash = snapshot.hash;
+      member.conf = snapshot.mark.conf;
+      member.lastSnapshot = snapshot.mark;
       raft.imageInstalled();
     });
   }
@@ -278,13 +278,13 @@ export class Cluster {
         this.#apply(member, raft, effect.entries);
         return;
       case "read-confirmed": {
-        const floor = member.reads.get(effect.context);
-        if (floor === undefined) return;
+        const minimum = member.reads.get(effect.context);
+        if (minimum === undefined) return;
         member.reads.delete(effect.context);
         this.seen.reads++;
-        assert(effect.index >= floor, "a read sees every write committed before it began", {
+        assert(effect.index >= minimum, "a read sees every write committed before it began", {
           index: effect.index,
-          floor,
+          minimum,
         });
         return;
       }
@@ -293,8 +293,8 @@ export class Cluster {
         return;
       case "send-snapshot": {
         const mark = { index: member.applied, term: member.appliedTerm, conf: member.conf };
-        const image = { mark, hash: member.hash };
-        this.network.push({ kind: "image", from: member.id, to: effect.to, term: raft.view().term, image });
+        const snapshot = { mark, hash: member.hash };
+        this.network.push({ kind: "snapshot", from: member.id, to: effect.to, term: raft.view().term, snapshot });
         return;
       }
     }

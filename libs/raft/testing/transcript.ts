@@ -139,7 +139,7 @@ function effectLines(member: Member, effect: Effect): string[] {
     case "persist": {
       const parts: string[] = [];
       const { hardState, snapshot, entries, messages } = effect;
-      if (snapshot !== undefined) parts.push(`image ${snapshot.index}/${snapshot.term}`);
+      if (snapshot !== undefined) parts.push(`snapshot ${snapshot.index}/${snapshot.term}`);
       if (entries.length > 0) parts.push(entriesOf(entries));
       if (hardState !== undefined)
         parts.push(`term ${hardState.term} vote ${hardState.vote ?? "none"} commit ${hardState.commit}`);

@@ -1,4 +1,4 @@
-// Proves that a notice waits, is dropped for entries that say more, and is sent at once to a member that waits.
+// Proves that a commit notice is delayed, is superseded by later entries, and goes at once to a member that is waiting.
 import { expect, test } from "vitest";
 import { createVirtualClock } from "@keelson/sim";
 import { CommitNotices } from "./commit-notices.ts";

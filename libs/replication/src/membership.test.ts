@@ -1,4 +1,4 @@
-// Proves the rules by which a leader refuses a membership change: sense, and etcd's strict check of quorums.
+// Proves the leader's validation of membership changes, including etcd's strict reconfiguration check.
 import { applyConfChange } from "@keelson/raft";
 import { describe, expect, test } from "vitest";
 import type { Member, MemberChange } from "./member.ts";

@@ -1,5 +1,5 @@
-// Proves that round trips are those of answered heartbeats, that frames and states that were not sent are counted, and
-// that everything passes through unchanged.
+// Proves that round trips are those of answered heartbeats, that frames and snapshots that were not sent are counted,
+// and that everything passes through unchanged.
 import { createMetrics } from "@keelson/adapters";
 import type { Clock } from "@keelson/ports";
 import { expect, test } from "vitest";
@@ -34,7 +34,7 @@ test("heartbeats, failures and states", async () => {
   };
   const metrics = createMetrics();
   const transport = meterTransport(inner, { clock: { monoMs: () => nowMs } as Clock, metrics });
-  const image = {} as Parameters<PeerTransport["sendSnapshot"]>[1];
+  const header = {} as Parameters<PeerTransport["sendSnapshot"]>[1];
   const chunks = (async function* () {
     yield new Uint8Array(40);
   })();
@@ -56,11 +56,11 @@ test("heartbeats, failures and states", async () => {
   transport.send(2n, [heartbeat]); // the one before was lost
   nowMs += 2;
   handler.onMessages(2n, [answer]);
-  await transport.sendSnapshot(3n, image, chunks);
+  await transport.sendSnapshot(3n, header, chunks);
   connected = false;
   expect(transport.send(2n, [heartbeat])).toBe(false);
-  await expect(transport.sendSnapshot(3n, image, chunks)).rejects.toThrow("gone");
-  await expect(handler.onSnapshot(2n, image, chunks)).rejects.toThrow("disk");
+  await expect(transport.sendSnapshot(3n, header, chunks)).rejects.toThrow("gone");
+  await expect(handler.onSnapshot(2n, header, chunks)).rejects.toThrow("disk");
   handler.onGone(2n);
   await transport.stop();
   expect(await transport.stateHash({ id: 2n, urls: [] }, 1)).toBe(7);

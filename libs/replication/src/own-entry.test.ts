@@ -1,5 +1,5 @@
-// Proves what a member changes in its own entry: peer URLs when its flags are new, not when somebody else knew better, and
-// that two machines with each other's addresses do not wait for each other.
+// Proves that a member updates its peer URLs only when its flags changed, and that two machines with swapped addresses
+// do not deadlock.
 import { AppError } from "@keelson/base";
 import { expect, test } from "vitest";
 import type { Member } from "./member.ts";

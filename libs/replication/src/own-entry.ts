@@ -8,7 +8,7 @@ import type { PeerRecords } from "./peer-records.ts";
 
 export interface OwnEntryParts {
   readonly config: Pick<RaftGroupConfig, "memberId" | "self" | "autoPromote">;
-  readonly peerRecords: Pick<PeerRecords, "toldUrls" | "keepToldUrls">;
+  readonly peerRecords: Pick<PeerRecords, "publishedUrls" | "savePublishedUrls">;
   /** The disk failed. */
   readonly onFatal: (error: unknown) => void;
 }

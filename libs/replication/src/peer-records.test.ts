@@ -1,5 +1,5 @@
-// Proves that whom a member has met survives a crash once it was told so, that other data are recognised, and that a
-// damaged file is refused.
+// Proves that recorded incarnations survive a crash, that a different one is detected, and that a damaged file is
+// rejected.
 import { createPrng } from "@keelson/base";
 import { createMemoryDisk } from "@keelson/sim";
 import { describe, expect, test } from "vitest";

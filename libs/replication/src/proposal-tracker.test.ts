@@ -1,5 +1,5 @@
-// Proves the rules that keep a proposal from being lost or applied twice: when it may be handed out again, when
-// it may not, and what its owner is told.
+// Proves the rules that keep a proposal from being lost or applied twice: when it may be sent again, and what its
+// caller is told.
 import { utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import { ProposalIntake } from "./proposal-intake.ts";

@@ -1,4 +1,4 @@
-// Proves that a forwarded proposal which cannot be what it says is refused where only its connection ends.
+// Proves that a malformed forwarded proposal is rejected during decoding, where it only closes the connection.
 import { expect, test } from "vitest";
 import { raftpb } from "@keelson/wire";
 import { decodePeerMessage } from "./raft-codec.ts";

@@ -1,5 +1,5 @@
-// Proves the driver where a member cannot do its work: a leader with a slow disk or a stalled event loop gives way, and
-// a member that lost its disk is not taken for the one it was.
+// Proves the driver under faults: a leader with a slow disk or a stalled event loop gives up leadership, and a member
+// that lost its disk is rejected.
 import { AppError, createPrng, must, utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import { ids, newWorlds, type World } from "../test/raft-world.ts";

@@ -1,6 +1,6 @@
 // Proves the driver: proposals from any member are applied everywhere exactly once, also when the leader dies in the
 // middle; the group is back within 150 ms of a proven death; members come back from what their disks kept; a member
-// that missed too much gets an image.
+// that missed too much gets a snapshot.
 import { AppError, createPrng, must, utf8 } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import { firstMember, ids, memberOf, newWorlds, type World } from "../test/raft-world.ts";
@@ -92,7 +92,7 @@ describe("a group of three", () => {
     expect(world.disk(1n).paths().length).toBeLessThan(6);
   });
 
-  test("brings a member that missed too much up to date with an image", async () => {
+  test("brings a member that missed too much up to date with a snapshot", async () => {
     const world = newWorld();
     await world.startAll({ snapshotCount: 20, snapshotCatchupEntries: 5 });
     const absent = world.follower().status().memberId;
@@ -101,7 +101,7 @@ describe("a group of three", () => {
     for (let i = 0; i < 100; i++) await world.done(world.leader().propose(utf8(`entry ${i}`)));
     await world.start(absent);
     expect(await world.clock.until(() => world.state(absent).commands.length === 100, 5_000)).toBe(true);
-    expect(world.state(absent).images).toBe(1);
+    expect(world.state(absent).snapshots).toBe(1);
     await world.done(world.leader().propose(utf8("more")));
     await world.converge();
     world.kill(absent);

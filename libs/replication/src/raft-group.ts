@@ -172,7 +172,7 @@ class Group implements RaftGroup {
         }),
       onDescribe: () => ({ mark: member.describe(), met: peerRecords.met }),
       onStateHash: (revision) => options.stateHash?.(revision),
-      onSnapshot: (from, image, chunks) => member.installSnapshot(from, image, chunks),
+      onSnapshot: (from, header, chunks) => member.installSnapshot(from, header, chunks),
     };
   }
 

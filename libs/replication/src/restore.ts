@@ -102,10 +102,10 @@ function markOf(alone: Member, last: number): LogMark {
  * The log's entries at or after that index may be different ones that were never committed.
  */
 function unrecordedSnapshot(log: RecoveredLog, applied: number): MarkRecord | undefined {
-  const image = log.restoring;
-  if (image === undefined || applied !== image.index) return undefined;
+  const mark = log.restoring;
+  if (mark === undefined || applied !== mark.index) return undefined;
   if (applied === log.start.index) return undefined;
-  return log.entries[applied - log.start.index - 1]?.term === image.term ? undefined : image;
+  return log.entries[applied - log.start.index - 1]?.term === mark.term ? undefined : mark;
 }
 
 function freshMember(log: RecoveredLog, { members, confIndex, incarnation }: FirstMember): RestoredMember {

@@ -1,5 +1,5 @@
-// Proves the transport over real gRPC: messages of every type arrive as sent, an image is streamed, strangers are
-// refused, and the end of a peer's process is reported as evidence.
+// Proves the transport over real gRPC: messages of every type arrive intact, a snapshot is streamed, foreign members
+// are rejected, and a peer's exit is reported.
 import { createServer, type Socket } from "node:net";
 import { utf8 } from "@keelson/base";
 import { silentTelemetry } from "@keelson/sim";
@@ -194,7 +194,7 @@ describe("peers over gRPC", () => {
     expect(bytes(one.metrics, /^etcd_network_peer_sent_bytes_total\{To="2"\} (\d+)$/m)).toBeGreaterThanOrEqual(arrived);
   });
 
-  test("stream an image of any size", async () => {
+  test("stream a snapshot of any size", async () => {
     const one = await start(1n);
     const two = await start(2n);
     await one.seen.until(() => one.seen.events.includes("connected 2"));
@@ -207,7 +207,7 @@ describe("peers over gRPC", () => {
     expect(two.seen.image).toBe(`10: ${64 * (64 << 10)}`);
   });
 
-  test("read no more of an image that nobody takes", async () => {
+  test("read no more of a snapshot that nobody takes", async () => {
     const a = await start(1n);
     const b = await start(2n);
     const met = (seen: Recorder, peer: number) => seen.until(() => seen.events.includes(`connected ${peer}`));

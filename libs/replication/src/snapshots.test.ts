@@ -1,12 +1,12 @@
-// Proves that an image under way stops nobody: not the others when its sender falls silent, and not its receiver when
-// writes go on for longer than the log is kept.
+// Proves that a snapshot transfer blocks nobody: neither the group when its sender stalls, nor its receiver when writes
+// outlast the retained log.
 import { utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { ids, newWorlds } from "../test/raft-world.ts";
 
 const newWorld = newWorlds();
 
-test("two of three go on although the leader fell silent while it sent an image to one of them", async () => {
+test("two of three go on although the leader fell silent while it sent a snapshot to one of them", async () => {
   const world = newWorld();
   await world.startAll({ snapshotCount: 10, snapshotCatchupEntries: 2 });
   const leader = world.leader();
@@ -31,7 +31,7 @@ test("two of three go on although the leader fell silent while it sent an image 
   await world.done(world.group(other).propose(utf8("after"), { timeoutMs: 20_000 }), 30_000);
 });
 
-test("a member catches up though more is written while its image travels than the log keeps", async () => {
+test("a member catches up though more is written while its snapshot travels than the log keeps", async () => {
   const world = newWorld();
   await world.startAll({ snapshotCount: 20, snapshotCatchupEntries: 10 });
   const leader = world.leader();
@@ -61,5 +61,5 @@ test("a member catches up though more is written while its image travels than th
   const caughtUp = await world.clock.until(() => behind() < 10, 5_000);
   stopped = true;
   await world.done(load);
-  expect([caughtUp, world.state(lagging).images]).toEqual([true, 1]);
+  expect([caughtUp, world.state(lagging).snapshots]).toEqual([true, 1]);
 });

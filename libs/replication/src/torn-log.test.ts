@@ -1,5 +1,5 @@
-// Proves what a member believes after its log was cut in an unlucky place: never an entry that was not committed, and
-// an installed image although the log before it was longer.
+// Proves recovery from a WAL that was torn at an unlucky point: an uncommitted entry never counts as committed, and an
+// installed snapshot wins over a longer log.
 import { createPrng, must } from "@keelson/base";
 import { confOf, Raft } from "@keelson/raft";
 import { createMemoryDisk, createVirtualClock, type MemoryDisk, silentTelemetry } from "@keelson/sim";
@@ -66,7 +66,7 @@ test("a commit index never comes back without the entries that it was said of", 
   }
 });
 
-test("an installed image is known although the log had entries of its own there", async () => {
+test("an installed snapshot is known although the log had entries of its own there", async () => {
   const { disk, wal } = await begin();
   await write(wal, entries(1, 30, { term: 1, size: 20 }));
   await write(wal, [{ kind: "restoring", index: 20, term: 3, data }]);

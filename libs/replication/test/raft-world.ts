@@ -1,5 +1,5 @@
 // A Raft group for tests: real drivers on a virtual clock, in-memory disks and an in-memory network, with members that
-// can be killed, paused, slowed and robbed of their disks.
+// can be killed, paused, slowed down and have their disks wiped.
 import { assert, createPrng, logIndex, must, text, utf8, term as toTerm } from "@keelson/base";
 import type { Disk, Entropy } from "@keelson/ports";
 import {
@@ -23,7 +23,7 @@ export class ListMachine implements ReplicatedStateMachine {
   appliedIndex = logIndex(0);
   #term = toTerm(0);
   durable = { commands: [] as string[], index: 0 };
-  images = 0;
+  snapshots = 0;
 
   apply(entries: readonly CommittedEntry[]): void {
     for (const entry of entries) {
@@ -50,7 +50,7 @@ export class ListMachine implements ReplicatedStateMachine {
     this.commands = JSON.parse(json) as string[];
     this.appliedIndex = logIndex(position.index);
     this.#term = toTerm(position.term);
-    this.images++;
+    this.snapshots++;
     await this.flush();
   }
   crash(): void {

@@ -1,5 +1,5 @@
-// Proves, for thousands of random histories: whatever was synced before a crash is recovered, entry for entry;
-// nothing is invented; and rot inside what was synced is reported, never truncated away.
+// Proves, for thousands of random histories: whatever was synced before a crash is recovered, entry for entry; nothing
+// is invented; and corruption of synced data is reported, never truncated away.
 import { createPrng, must, type Prng } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import { sectorBytes } from "./limits.ts";
@@ -31,7 +31,7 @@ class Disk {
     if (sync) segment.synced = segment.bytes.slice();
   }
 
-  /** Unsynced sectors survive or not, by chance. */
+  /** Each unsynced sector survives or not at random. */
   crash(prng: Prng): void {
     for (const segment of this.segments) {
       for (let at = 0; at < segmentBytes; at += sectorBytes) {
