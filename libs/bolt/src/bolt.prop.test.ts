@@ -1,5 +1,5 @@
-// Proves, for many random databases, that what is written is read back row for row, that the size known beforehand is the size,
-// and that damage is reported as such, or read to an end.
+// Proves, for many random databases, that every row is read back, that the predicted size is exact, and that a corrupt
+// file is either reported or read to its end.
 import { AppError, compareBytes, concatBytes, createPrng, type Prng, toHex } from "@keelson/base";
 import { describe, expect, test } from "vitest";
 import {

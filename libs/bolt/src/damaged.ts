@@ -1,4 +1,4 @@
-// What every reader of this package says of bytes that are no bolt file, or none any more.
+// The error for a file that is not a valid bbolt database.
 import { AppError } from "@keelson/base";
 
 export function damaged(problem: string): AppError {

@@ -1,20 +1,20 @@
-// Bounds of bolt files as they are written and read here.
+// The limits of the bbolt files that this package reads and writes.
 
-/** Size of a page that is written; files with others are read. */
+/** The page size of written files. Files with other page sizes can be read. */
 export const pageBytes = 4096;
 
-/** Sizes of a page that a file may name. */
+/** The range of page sizes that a file may declare. */
 export const pageBytesMin = 1024;
 export const pageBytesMax = 16 * 1024 * 1024;
 
 /**
- * A page is ended once its rows have this many bytes; it then takes as many places for pages as it needs. What is left over
- * in the last one is lost, so larger pages lose less.
+ * A node is closed once its rows reach this size, and then spans as many pages as it needs (overflow). The rest of its
+ * last page is wasted, so larger nodes waste less.
  */
 export const pageFillBytes = 64 * 1024;
 
-/** Longest key that is written: every branch holds some, or a tree would have no top. */
+/** The longest key that can be written. A branch must hold several keys, or the tree would never converge. */
 export const keyBytesMax = pageFillBytes / 4;
 
-/** Levels of a tree that is read: a real one has five at most. */
+/** The maximum depth of a tree that is read. Real trees have at most five levels. */
 export const treeDepthMax = 32;

@@ -1,4 +1,4 @@
-// Fixed numbers as bolt writes them, on the machines that run it.
+// Fixed-width little-endian integers, as bbolt writes them.
 
 const two32 = 0x1_0000_0000;
 
@@ -10,7 +10,7 @@ export function readU32(bytes: Uint8Array, at: number): number {
   return (readU16(bytes, at) | (readU16(bytes, at + 2) << 16)) >>> 0;
 }
 
-/** Beyond 2^53 the result is inexact, and larger than anything that a file can count. */
+/** Inexact above 2^53, which no valid file reaches. */
 export function readU64(bytes: Uint8Array, at: number): number {
   return readU32(bytes, at) + readU32(bytes, at + 4) * two32;
 }

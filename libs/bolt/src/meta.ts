@@ -1,12 +1,12 @@
-// The two pages that begin a file. Each commit of a program that changes the file writes one of them in turn, so that one
-// is always whole: the later one whose checksum is right says where everything is.
+// The two meta pages at the start of a file. bbolt's commits alternate between them, so one is always intact. The newer
+// one with a valid checksum describes the file.
 import { headerBytes, pageKinds } from "./page.ts";
 import { readU32, readU64, writeU16, writeU32, writeU64 } from "./little-endian.ts";
 import { pageBytes, pageBytesMax, pageBytesMin } from "./limits.ts";
 
 const magic = 0xed0c_daed;
 const version = 2;
-/** Of what the checksum covers. */
+/** The number of bytes that the checksum covers. */
 const coveredBytes = 56;
 export const metaBytes = headerBytes + coveredBytes + 8;
 
@@ -14,12 +14,12 @@ export interface Meta {
   readonly pageBytes: number;
   /** The page that lists the buckets. */
   readonly root: number;
-  /** Pages that the file has. */
+  /** The number of pages in the file. */
   readonly pages: number;
   readonly transaction: number;
 }
 
-/** What a meta page says; undefined when it is none, or was half written. */
+/** Parses a meta page. Undefined when it is invalid or was partly written. */
 export function readMeta(page: Uint8Array): Meta | undefined {
   const at = headerBytes;
   if (page.length < metaBytes || readU32(page, at) !== magic || readU32(page, at + 4) !== version) return undefined;
@@ -35,8 +35,8 @@ export function readMeta(page: Uint8Array): Meta | undefined {
 }
 
 /**
- * Both meta pages of a new file. They name no list of free pages: whoever opens the file to change it finds them by looking
- * which pages are in use, as etcd does at every start.
+ * Both meta pages of a new file. They reference no freelist, so bbolt rebuilds it by scanning the pages in use, as etcd
+ * does at every start.
  */
 export function encodeMetas({ root, pages }: Pick<Meta, "root" | "pages">): Uint8Array {
   const out = new Uint8Array(2 * pageBytes);

@@ -1,4 +1,4 @@
-// Files of bolt, the database that etcd keeps its data in: reading them, and writing new ones.
+// Reads and writes files of bbolt, etcd's storage engine.
 export { damaged } from "./damaged.ts";
 export { type BoltBucket, type BoltFile, type BoltReading, openBolt, readBucket, type Wanted } from "./read.ts";
 export type { BoltRow } from "./page.ts";

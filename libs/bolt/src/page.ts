@@ -1,9 +1,9 @@
-// A page: 16 bytes of header, then one element of 16 bytes per row, then what these point at. A page that needs more room
-// goes on over the places behind it (`overflow`).
+// A page: 16 bytes of header, then one element of 16 bytes per row, then what these point at. A page that needs more
+// space continues into the following pages (`overflow`).
 //
 //   u64 id │ u16 kind │ u16 rows │ u32 overflow
-//   leaf:   u32 flags │ u32 distance to the key │ u32 length of the key │ u32 length of the value, which follows the key
-//   branch: u32 distance to the key │ u32 length of the key │ u64 id of the page whose rows begin with that key
+//   leaf:   u32 flags │ u32 key offset │ u32 key length │ u32 length of the value, which follows the key
+//   branch: u32 key offset │ u32 key length │ u64 id of the page whose rows begin with that key
 import { compareBytes } from "@keelson/base";
 import { damaged } from "./damaged.ts";
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from "./little-endian.ts";
@@ -47,7 +47,7 @@ export function* leafRows(page: Uint8Array): Generator<LeafRow, void> {
     const middle = start + readU32(page, element + 8);
     const end = middle + readU32(page, element + 12);
     const key = keyAt(page, start, middle, before);
-    if (end > page.length) throw damaged("a row ends behind its page");
+    if (end > page.length) throw damaged("a row extends beyond its page");
     before = key;
     yield { key, value: page.subarray(middle, end), isBucket: (readU32(page, element) & bucketFlag) !== 0 };
   }
@@ -77,27 +77,27 @@ function keyAt(page: Uint8Array, start: number, end: number, before: Uint8Array 
   return key;
 }
 
-/** How many places a page with that many bytes of rows takes. */
-export function placesOf(rowBytes: number): number {
+/** The number of pages, including overflow, that this many bytes of rows occupy. */
+export function pageCount(rowBytes: number): number {
   return Math.ceil((headerBytes + rowBytes) / pageBytes);
 }
 
-/** What is collected for one page, and its bytes. */
+/** A row to be written to a page. */
 export interface PageRow {
   readonly key: Uint8Array;
-  /** Of a leaf; a branch has a page instead. */
+  /** Leaf rows only. A branch row has `page` instead. */
   readonly value: Uint8Array;
   readonly page: number;
   readonly isBucket: boolean;
 }
 
 export function encodePage(id: number, kind: number, rows: readonly PageRow[], rowBytes: number): Uint8Array {
-  const places = placesOf(rowBytes);
-  const out = new Uint8Array(places * pageBytes);
+  const pages = pageCount(rowBytes);
+  const out = new Uint8Array(pages * pageBytes);
   writeU64(out, 0, id);
   writeU16(out, 8, kind);
   writeU16(out, 10, rows.length);
-  writeU32(out, 12, places - 1);
+  writeU32(out, 12, pages - 1);
   let element = headerBytes;
   let data = headerBytes + rows.length * elementBytes;
   for (const { key, value, page, isBucket } of rows) {

@@ -1,40 +1,40 @@
-// A file written from its first byte to its last. Its first page says where the list of buckets is and how many pages there
-// are, before any row was seen: so the places for all pages are reckoned beforehand from the number and the size of the
-// rows, the list of buckets is the last page, and places that were not needed stay free before it.
+// Writes a file sequentially. The meta pages come first but must name the root page and the page count. So an upper
+// bound of pages is computed from the number and size of the rows, the root page goes last, and unused pages stay free
+// before it.
 import { assert, emptyBytes } from "@keelson/base";
 import { keyBytesMax as keyLimit, pageBytes, pageFillBytes } from "./limits.ts";
 import { encodeMetas } from "./meta.ts";
-import { type BoltRow, elementBytes, encodePage, headerBytes, pageKinds, type PageRow, placesOf } from "./page.ts";
+import { type BoltRow, elementBytes, encodePage, headerBytes, pageKinds, type PageRow, pageCount } from "./page.ts";
 
-/** What of a bucket has to be known before the file begins. */
+/** What must be known about a bucket before writing starts. */
 export interface BucketSize {
   readonly name: Uint8Array;
   readonly rows: number;
-  /** Keys and values. */
+  /** The total size of keys and values. */
   readonly bytes: number;
   readonly keyBytesMax: number;
 }
 
 export interface BucketToWrite extends BucketSize {
-  /** In the order of their keys; `undefined` gives the turn back, as an empty chunk. */
+  /** The rows in key order. `undefined` produces an empty chunk, so that the caller can yield to the event loop. */
   readonly content: Iterable<BoltRow | undefined>;
 }
 
 /** The exact size of the file. */
 export function boltFileBytes(buckets: readonly BucketSize[]): number {
-  return (rootPlace(buckets) + placesOf(rootBytes(buckets))) * pageBytes;
+  return (rootPageId(buckets) + pageCount(rootBytes(buckets))) * pageBytes;
 }
 
 /** The bytes of a file with these buckets, which are in the order of their names. */
 export function* writeBolt(buckets: readonly BucketToWrite[]): Generator<Uint8Array, void> {
-  const root = rootPlace(buckets);
+  const root = rootPageId(buckets);
   yield encodeMetas({ root, pages: boltFileBytes(buckets) / pageBytes });
   let next = 2;
   const list: PageRow[] = [];
   for (const bucket of buckets) {
-    const bound = next + placesBound(bucket);
+    const bound = next + pageCountBound(bucket);
     const { top, end } = yield* writeTree(bucket, next);
-    assert(end <= bound, "a bucket has the rows that were announced", { end, bound });
+    assert(end <= bound, "a bucket has no more rows than declared", { end, bound });
     const value = new Uint8Array(16);
     new DataView(value.buffer).setBigUint64(0, BigInt(top), true);
     list.push({ key: bucket.name, value, page: 0, isBucket: true });
@@ -45,7 +45,7 @@ export function* writeBolt(buckets: readonly BucketToWrite[]): Generator<Uint8Ar
   yield encodePage(root, pageKinds.leaf, list, rootBytes(buckets));
 }
 
-/** Writes leaves as rows come, then the branches above them; says which page is the top and which place is next. */
+/** Writes the leaves, then the branches above them. Returns the root page and the next free page. */
 function* writeTree(bucket: BucketToWrite, first: number): Generator<Uint8Array, { top: number; end: number }> {
   let next = first;
   let above: PageRow[] = [];
@@ -102,23 +102,23 @@ class PageRows {
   }
 }
 
-function rootPlace(buckets: readonly BucketSize[]): number {
-  return buckets.reduce((place, bucket) => place + placesBound(bucket), 2);
+function rootPageId(buckets: readonly BucketSize[]): number {
+  return buckets.reduce((id, bucket) => id + pageCountBound(bucket), 2);
 }
 
 function rootBytes(buckets: readonly BucketSize[]): number {
   return buckets.reduce((bytes, { name }) => bytes + elementBytes + name.length + 16, 0);
 }
 
-/** Places that the tree of a bucket never exceeds, however its rows fall on pages. */
-function placesBound({ rows, bytes, keyBytesMax }: BucketSize): number {
+/** An upper bound of the pages that a bucket's tree needs, however its rows are distributed. */
+function pageCountBound({ rows, bytes, keyBytesMax }: BucketSize): number {
   assert(keyBytesMax <= keyLimit, "several keys fit on a branch", { keyBytesMax });
-  let places = 0;
+  let total = 0;
   let level = rows * elementBytes + bytes;
   for (;;) {
     const pages = Math.floor(level / pageFillBytes) + 1;
-    places += Math.floor((level + pages * headerBytes) / pageBytes) + pages;
-    if (pages === 1) return places;
+    total += Math.floor((level + pages * headerBytes) / pageBytes) + pages;
+    if (pages === 1) return total;
     level = pages * (elementBytes + keyBytesMax);
   }
 }

@@ -1,6 +1,5 @@
-// One entry at a time against a state: the deterministic heart. An entry either changes the state completely or is
-// refused with etcd's words; which of the two depends on nothing but the state and the entry. Runs inside the
-// batch's storage write.
+// Applies one entry to the state, deterministically. An entry is either applied completely or rejected with etcd's
+// error, depending only on the state and the entry. Runs inside the batch's storage write.
 import {
   assert,
   emptyBytes,
@@ -15,13 +14,13 @@ import { etcdserverpb, storepb, WireError } from "@keelson/wire";
 import { mayAdminister, mayAskAnything, mayDelete, mayPut, mayTransact, mayUseLease } from "./authorize.ts";
 import type { Actor, ApplyResponse, ApplyResult, EtcdError, LeaseInfo, Outcome, StateEntry } from "./contract.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
-import { encodeLease } from "./lease-book.ts";
+import { encodeLease } from "./lease-store.ts";
 import { revisionError } from "./range-request.ts";
 import { checkDeleteRange, checkLeaseGrant, checkPut, checkTxn } from "./request-checks.ts";
-import type { StateImage } from "./state-image.ts";
+import type { StateInstance } from "./state-instance.ts";
 import { checkPath, checkPutState, decidePath, TxnRun } from "./txn.ts";
 
-/** What an entry did. The record is decoded for those who ask, who do so before it has left memory. */
+/** The result of an entry. `record` is decoded on demand, and callers read it while it is still cached. */
 class Applied implements ApplyResult {
   readonly index: LogIndex;
   readonly outcome: Outcome<ApplyResponse>;
@@ -49,9 +48,9 @@ interface Made {
   readonly log: EventLog;
 }
 
-/** What surrounds the operation of an entry. */
+/** The context in which an entry's operation runs. */
 interface Context {
-  readonly image: StateImage;
+  readonly state: StateInstance;
   readonly term: number;
   readonly cause: Uint8Array;
   readonly clusterTimeMs: number;
@@ -66,19 +65,19 @@ export interface EntryEffect {
 
 /** Applies one entry at the cluster time that earlier entries reached. */
 export function applyEntry(
-  image: StateImage,
+  state: StateInstance,
   entry: StateEntry,
   options: { readonly clusterTimeMs: number },
 ): EntryEffect {
   const proposal = decodeProposal(entry.payload);
   const clusterTimeMs = Math.max(options.clusterTimeMs, proposal?.clusterTimeMs ?? 0);
-  const { store } = image;
+  const { store } = state;
   const before = store.revision;
   const outcome =
     proposal === undefined
       ? refused<ApplyResponse>(etcdErrors.malformedProposal)
       : applyProposal(
-          { image, term: entry.term, cause: proposal.cause, clusterTimeMs, reads: entry.own !== false },
+          { state, term: entry.term, cause: proposal.cause, clusterTimeMs, reads: entry.own !== false },
           proposal,
         );
   const revision = toRevision(store.revision);
@@ -88,7 +87,7 @@ export function applyEntry(
 
 const noProposal = storepb.Proposal.decode(emptyBytes);
 
-/** Undefined when the bytes are not a proposal: every member sees the same and goes on. */
+/** Undefined when the bytes are not a valid proposal. Every member then rejects the entry alike and continues. */
 function decodeProposal(payload: Uint8Array): storepb.Proposal | undefined {
   if (payload.length === 0) return noProposal;
   try {
@@ -100,7 +99,7 @@ function decodeProposal(payload: Uint8Array): storepb.Proposal | undefined {
 }
 
 function applyProposal(context: Context, proposal: storepb.Proposal): Outcome<ApplyResponse> {
-  const { auth } = context.image;
+  const { auth } = context.state;
   if (auth.enabled && proposal.actor !== undefined) {
     const problem = checkActor(context, proposal, proposal.actor);
     if (problem !== undefined) return refuse(problem);
@@ -119,16 +118,16 @@ function applyProposal(context: Context, proposal: storepb.Proposal): Outcome<Ap
   return answer({ op: "none" });
 }
 
-/** What was allowed when the request came may not be any more. */
+/** Authorizes again at apply time, because permissions may have changed since the request arrived. */
 function checkActor(context: Context, proposal: storepb.Proposal, actor: Actor): EtcdError | undefined {
-  const { auth, leases } = context.image;
-  const judgement = { auth, leases, actor };
-  if (proposal.put !== undefined) return mayPut(judgement, proposal.put);
-  if (proposal.deleteRange !== undefined) return mayDelete(judgement, proposal.deleteRange);
-  if (proposal.txn !== undefined) return mayTransact(judgement, proposal.txn);
-  if (proposal.leaseGrant !== undefined) return mayAskAnything(judgement);
-  if (proposal.leaseRevoke !== undefined) return mayUseLease(judgement, proposal.leaseRevoke.ID);
-  return mayAdminister(judgement);
+  const { auth, leases } = context.state;
+  const authContext = { auth, leases, actor };
+  if (proposal.put !== undefined) return mayPut(authContext, proposal.put);
+  if (proposal.deleteRange !== undefined) return mayDelete(authContext, proposal.deleteRange);
+  if (proposal.txn !== undefined) return mayTransact(authContext, proposal.txn);
+  if (proposal.leaseGrant !== undefined) return mayAskAnything(authContext);
+  if (proposal.leaseRevoke !== undefined) return mayUseLease(authContext, proposal.leaseRevoke.ID);
+  return mayAdminister(authContext);
 }
 
 function answer(response: ApplyResponse): Outcome<ApplyResponse> {
@@ -139,9 +138,9 @@ function refuse(error: EtcdError): Outcome<ApplyResponse> {
   return refused(error);
 }
 
-/** Runs `body` as one revision and lets the leases follow. */
+/** Runs `body` as one revision and updates the lease attachments. */
 function transact<T>(context: Context, body: (txn: WriteTxn) => T): T {
-  const { store, leases } = context.image;
+  const { store, leases } = context.state;
   const txn = store.begin(context);
   const result = body(txn);
   if (txn.leaseChanges.length > 0) leases.reattach(txn.leaseChanges);
@@ -150,7 +149,7 @@ function transact<T>(context: Context, body: (txn: WriteTxn) => T): T {
 }
 
 function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<ApplyResponse> {
-  const { store, leases } = context.image;
+  const { store, leases } = context.state;
   const hasLease = request.lease === 0n || leases.get(request.lease) !== undefined;
   const problem =
     checkPut(request) ??
@@ -162,7 +161,7 @@ function applyPut(context: Context, request: etcdserverpb.PutRequest): Outcome<A
 }
 
 function applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeRequest): Outcome<ApplyResponse> {
-  const { store } = context.image;
+  const { store } = context.state;
   const problem = checkDeleteRange(request);
   if (problem !== undefined) return refuse(problem);
   const result = transact(context, (txn) => new TxnRun(store, txn, { reads: false }).deleteRange(request));
@@ -170,7 +169,7 @@ function applyDeleteRange(context: Context, request: etcdserverpb.DeleteRangeReq
 }
 
 function applyTxn(context: Context, request: etcdserverpb.TxnRequest): Outcome<ApplyResponse> {
-  const { store, leases } = context.image;
+  const { store, leases } = context.state;
   const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
   if (malformed !== undefined) return refuse(malformed);
   const path = decidePath(store, request);
@@ -181,7 +180,7 @@ function applyTxn(context: Context, request: etcdserverpb.TxnRequest): Outcome<A
 }
 
 function applyCompaction(context: Context, request: etcdserverpb.CompactionRequest): Outcome<ApplyResponse> {
-  const { store } = context.image;
+  const { store } = context.state;
   if (request.revision <= store.compactedRevision) return refuse(etcdErrors.compacted);
   const problem = revisionError(store, request.revision);
   if (problem !== undefined) return refuse(problem);
@@ -194,7 +193,7 @@ function applyLeaseGrant(context: Context, request: etcdserverpb.LeaseGrantReque
   const problem = checkLeaseGrant(request);
   if (problem !== undefined) return refuse(problem);
   if (request.ID === 0n) return refuse(etcdErrors.leaseNotFound);
-  if (context.image.leases.get(request.ID) !== undefined) return refuse(etcdErrors.leaseExists);
+  if (context.state.leases.get(request.ID) !== undefined) return refuse(etcdErrors.leaseExists);
   const ttlSeconds = Math.max(request.TTL, 1);
   const lease = {
     id: request.ID,
@@ -206,20 +205,20 @@ function applyLeaseGrant(context: Context, request: etcdserverpb.LeaseGrantReque
 }
 
 function putLease(context: Context, lease: LeaseInfo): void {
-  context.image.leases.put(lease);
-  context.image.store.foldIntoHash(encodeLease(lease));
+  context.state.leases.put(lease);
+  context.state.store.foldIntoHash(encodeLease(lease));
 }
 
 function applyLeaseRevoke(context: Context, request: etcdserverpb.LeaseRevokeRequest): Outcome<ApplyResponse> {
-  const lease = context.image.leases.get(request.ID);
+  const lease = context.state.leases.get(request.ID);
   if (lease === undefined) return refuse(etcdErrors.leaseNotFound);
   removeLease(context, lease);
   return answer({ op: "leaseRevoke", message: {} });
 }
 
-/** The fence against a stale leader: the deadline decides in the order of the log, not the one who proposes. */
+/** Fences a stale leader: the deadline is checked in log order, whoever proposed the expiry. */
 function applyLeaseExpire(context: Context, request: storepb.LeaseExpire): Outcome<ApplyResponse> {
-  const lease = context.image.leases.get(request.id);
+  const lease = context.state.leases.get(request.id);
   if (lease === undefined || lease.deadlineMs > context.clusterTimeMs)
     return answer({ op: "leaseExpire", expired: false });
   removeLease(context, lease);
@@ -227,7 +226,7 @@ function applyLeaseExpire(context: Context, request: storepb.LeaseExpire): Outco
 }
 
 function removeLease(context: Context, lease: LeaseInfo): void {
-  const { store, leases } = context.image;
+  const { store, leases } = context.state;
   store.foldIntoHash(encodeLease({ ...lease, deadlineMs: 0 }));
   transact(context, (txn) => {
     for (const key of leases.keys(lease.id)) assert(txn.delete(key) !== undefined, "an attached key exists");
@@ -235,10 +234,10 @@ function removeLease(context: Context, lease: LeaseInfo): void {
   leases.remove(lease.id);
 }
 
-/** An overdue lease is not renewed: it is as good as revoked. */
+/** A lease past its deadline is not renewed, even if it has not been revoked yet. */
 function applyLeaseRenew(context: Context, request: storepb.LeaseRenew): Outcome<ApplyResponse> {
   const ttls = request.ids.map((id) => {
-    const lease = context.image.leases.get(id);
+    const lease = context.state.leases.get(id);
     if (lease === undefined || lease.deadlineMs <= context.clusterTimeMs) return 0;
     putLease(context, { ...lease, deadlineMs: context.clusterTimeMs + lease.grantedTtlSeconds * 1000 });
     return lease.grantedTtlSeconds;
@@ -247,13 +246,13 @@ function applyLeaseRenew(context: Context, request: storepb.LeaseRenew): Outcome
 }
 
 function applyAlarm(context: Context, request: etcdserverpb.AlarmRequest): Outcome<ApplyResponse> {
-  const alarms = context.image.alarms.apply(request);
-  context.image.store.foldIntoHash(etcdserverpb.AlarmRequest.encode(request));
+  const alarms = context.state.alarms.apply(request);
+  context.state.store.foldIntoHash(etcdserverpb.AlarmRequest.encode(request));
   return answer({ op: "alarm", message: { alarms } });
 }
 
 function applyAuth(context: Context, change: storepb.AuthChange): Outcome<ApplyResponse> {
-  const { auth, store } = context.image;
+  const { auth, store } = context.state;
   const changed = auth.apply(change);
   if (!changed.ok) return refuse(changed.error);
   if (change.login === undefined) store.foldIntoHash(storepb.AuthChange.encode(change));
@@ -261,7 +260,7 @@ function applyAuth(context: Context, change: storepb.AuthChange): Outcome<ApplyR
 }
 
 function applyDowngrade(context: Context, { targetVersion }: storepb.DowngradeChange): Outcome<ApplyResponse> {
-  context.image.downgrade.set(targetVersion);
-  context.image.store.foldIntoHash(utf8(targetVersion));
+  context.state.downgrade.set(targetVersion);
+  context.state.store.foldIntoHash(utf8(targetVersion));
   return answer({ op: "none" });
 }

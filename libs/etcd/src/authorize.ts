@@ -1,28 +1,29 @@
-// May this actor do that? One walk for every operation, nested ones included; used when a request comes and again when
-// its entry is applied. Each function returns the refusal, or undefined when it may. With auth off everybody may.
+// Authorization of every operation, including nested ones. It runs when a request arrives and again when its entry is
+// applied. Each function returns the error, or undefined when the operation is allowed. With auth disabled everything
+// is allowed.
 import { emptyBytes } from "@keelson/base";
 import type { etcdserverpb } from "@keelson/wire";
-import { rootName } from "./auth-book.ts";
+import { rootName } from "./auth-store.ts";
 import type { Actor, AuthView, EtcdError, LeaseView } from "./contract.ts";
 import { etcdErrors } from "./errors.ts";
 import { covers } from "./permissions.ts";
 
-/** Who asks, and the state he is judged by. */
-export interface Judgement {
+/** The caller, and the state to authorize against. */
+export interface AuthContext {
   readonly auth: AuthView;
   readonly leases: Pick<LeaseView, "keys" | "list">;
   readonly actor: Actor;
 }
 
-/** Any user who has shown who he is. */
-export function mayAskAnything({ auth, actor }: Judgement): EtcdError | undefined {
+/** Allows any authenticated user. */
+export function mayAskAnything({ auth, actor }: AuthContext): EtcdError | undefined {
   if (!auth.enabled) return undefined;
   if (actor.user === "") return etcdErrors.userEmpty;
   return auth.user(actor.user) === undefined ? etcdErrors.permissionDenied : undefined;
 }
 
-/** What only root may do. */
-export function mayAdminister({ auth, actor }: Judgement): EtcdError | undefined {
+/** Allows only users with the root role. */
+export function mayAdminister({ auth, actor }: AuthContext): EtcdError | undefined {
   if (!auth.enabled) return undefined;
   if (actor.user === "") return etcdErrors.userEmpty;
   const user = auth.user(actor.user);
@@ -32,88 +33,88 @@ export function mayAdminister({ auth, actor }: Judgement): EtcdError | undefined
 
 type KeyRequest = { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
 
-export function mayRead(judgement: Judgement, { key, rangeEnd }: KeyRequest): EtcdError | undefined {
-  return mayTouch(judgement, "read", key, rangeEnd);
+export function mayRead(authContext: AuthContext, { key, rangeEnd }: KeyRequest): EtcdError | undefined {
+  return mayTouch(authContext, "read", key, rangeEnd);
 }
 
-export function mayPut(judgement: Judgement, request: etcdserverpb.PutRequest): EtcdError | undefined {
+export function mayPut(authContext: AuthContext, request: etcdserverpb.PutRequest): EtcdError | undefined {
   const { key } = request;
   return (
-    mayTouch(judgement, "write", key, emptyBytes) ??
-    (request.prevKv ? mayTouch(judgement, "read", key, emptyBytes) : undefined) ??
-    (request.lease === 0n ? undefined : mayUseLease(judgement, request.lease))
+    mayTouch(authContext, "write", key, emptyBytes) ??
+    (request.prevKv ? mayTouch(authContext, "read", key, emptyBytes) : undefined) ??
+    (request.lease === 0n ? undefined : mayUseLease(authContext, request.lease))
   );
 }
 
 export function mayDelete(
-  judgement: Judgement,
+  authContext: AuthContext,
   request: KeyRequest & { readonly prevKv: boolean },
 ): EtcdError | undefined {
   return (
-    mayTouch(judgement, "write", request.key, request.rangeEnd) ??
-    (request.prevKv ? mayTouch(judgement, "read", request.key, request.rangeEnd) : undefined)
+    mayTouch(authContext, "write", request.key, request.rangeEnd) ??
+    (request.prevKv ? mayTouch(authContext, "read", request.key, request.rangeEnd) : undefined)
   );
 }
 
-/** Compares, and both branches whichever is taken, as deep as they go. */
-export function mayTransact(judgement: Judgement, request: etcdserverpb.TxnRequest): EtcdError | undefined {
-  if (!judgement.auth.enabled) return undefined;
-  const nobody = mayAskAnything(judgement) ?? outdated(judgement);
-  if (nobody !== undefined) return nobody;
+/** Checks the compares and both branches, whichever is taken, at every nesting level. */
+export function mayTransact(authContext: AuthContext, request: etcdserverpb.TxnRequest): EtcdError | undefined {
+  if (!authContext.auth.enabled) return undefined;
+  const unauthenticated = mayAskAnything(authContext) ?? outdated(authContext);
+  if (unauthenticated !== undefined) return unauthenticated;
   for (const compare of request.compare) {
-    const problem = mayRead(judgement, compare);
+    const problem = mayRead(authContext, compare);
     if (problem !== undefined) return problem;
   }
   for (const op of [...request.success, ...request.failure]) {
-    const problem = mayRun(judgement, op);
+    const problem = mayRun(authContext, op);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
-function mayRun(judgement: Judgement, op: etcdserverpb.RequestOp): EtcdError | undefined {
-  if (op.requestRange !== undefined) return mayRead(judgement, op.requestRange);
-  if (op.requestPut !== undefined) return mayPut(judgement, op.requestPut);
-  if (op.requestDeleteRange !== undefined) return mayDelete(judgement, op.requestDeleteRange);
-  if (op.requestTxn !== undefined) return mayTransact(judgement, op.requestTxn);
-  return undefined; // an empty operation is refused for being empty
+function mayRun(authContext: AuthContext, op: etcdserverpb.RequestOp): EtcdError | undefined {
+  if (op.requestRange !== undefined) return mayRead(authContext, op.requestRange);
+  if (op.requestPut !== undefined) return mayPut(authContext, op.requestPut);
+  if (op.requestDeleteRange !== undefined) return mayDelete(authContext, op.requestDeleteRange);
+  if (op.requestTxn !== undefined) return mayTransact(authContext, op.requestTxn);
+  return undefined; // validation rejects an empty operation
 }
 
-/** A lease's keys go when it does: who ends, renews or hangs a key on it must be able to write them all. */
-export function mayUseLease(judgement: Judgement, id: bigint): EtcdError | undefined {
-  return mayTouchAll(judgement, "write", id);
+/** A lease's keys are deleted with it, so revoking, renewing or attaching to it needs write access to all of them. */
+export function mayUseLease(authContext: AuthContext, id: bigint): EtcdError | undefined {
+  return mayTouchAll(authContext, "write", id);
 }
 
-/** Its keys are told only to who may read them all. */
-export function mayReadLease(judgement: Judgement, id: bigint): EtcdError | undefined {
-  return mayTouchAll(judgement, "read", id);
+/** Listing a lease's keys needs read access to all of them. */
+export function mayReadLease(authContext: AuthContext, id: bigint): EtcdError | undefined {
+  return mayTouchAll(authContext, "read", id);
 }
 
-function mayTouchAll(judgement: Judgement, kind: "read" | "write", lease: bigint): EtcdError | undefined {
-  if (!judgement.auth.enabled) return undefined;
-  const nobody = mayAskAnything(judgement);
-  if (nobody !== undefined) return nobody;
-  for (const key of judgement.leases.keys(lease)) {
-    const problem = mayTouch(judgement, kind, key, emptyBytes);
+function mayTouchAll(authContext: AuthContext, kind: "read" | "write", lease: bigint): EtcdError | undefined {
+  if (!authContext.auth.enabled) return undefined;
+  const unauthenticated = mayAskAnything(authContext);
+  if (unauthenticated !== undefined) return unauthenticated;
+  for (const key of authContext.leases.keys(lease)) {
+    const problem = mayTouch(authContext, kind, key, emptyBytes);
     if (problem !== undefined) return problem;
   }
   return undefined;
 }
 
-function outdated({ auth, actor }: Judgement): EtcdError | undefined {
+function outdated({ auth, actor }: AuthContext): EtcdError | undefined {
   return actor.revision < auth.revision ? etcdErrors.authOldRevision : undefined;
 }
 
 function mayTouch(
-  judgement: Judgement,
+  authContext: AuthContext,
   kind: "read" | "write",
   key: Uint8Array,
   rangeEnd: Uint8Array,
 ): EtcdError | undefined {
-  const { auth, actor } = judgement;
+  const { auth, actor } = authContext;
   if (!auth.enabled) return undefined;
   if (actor.revision === 0) return etcdErrors.userEmpty;
-  const old = outdated(judgement);
+  const old = outdated(authContext);
   if (old !== undefined) return old;
   const user = auth.user(actor.user);
   if (user === undefined) return etcdErrors.permissionDenied;

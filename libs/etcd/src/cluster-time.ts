@@ -1,6 +1,6 @@
-// The leader's reading of cluster time, the clock that lease deadlines are in. It starts at 0 with the cluster and
-// runs while there is a leader: a new leader goes on from the greatest time that reached the log, so the time
-// without a leader, and the old leader's time after its last entry, do not count against any lease.
+// The leader's view of cluster time, the clock of lease deadlines. It starts at 0 with the cluster and runs only while
+// there is a leader. A new leader continues from the highest time in the log, so neither the time without a leader nor
+// the time after the old leader's last entry counts against a lease.
 import { assert } from "@keelson/base";
 
 export class ClusterTime {
@@ -13,7 +13,7 @@ export class ClusterTime {
     this.#monoMs = monoMs;
   }
 
-  /** Cluster time in whole milliseconds; never behind an earlier reading. */
+  /** Cluster time in whole milliseconds. It never decreases. */
   at(monoMs: number): number {
     assert(monoMs >= this.#monoMs, "monotonic time does not go back", { monoMs, since: this.#monoMs });
     return this.#clusterMs + Math.floor(monoMs - this.#monoMs);

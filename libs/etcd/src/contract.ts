@@ -1,7 +1,7 @@
-// What the store service sees of its state machine: one object that applies committed entries and answers reads.
-// Invariants: `applyBatch` (and the loader's `finish`) are the only writers; a batch is one storage transaction;
-// nothing here knows time, chance or the network; equal entries give equal states and equal answers everywhere. The
-// pure functions around it (checks, proposals, watch events) are listed in mod.ts.
+// The store service's interface to its state machine: one object that applies committed entries and serves reads.
+// `applyBatch` and the loaders' `finish` are the only writers, and a batch is one storage transaction. There is no
+// clock, randomness or network here, so the same entries give the same state and responses on every member. mod.ts
+// lists the related pure functions (validation, proposals, watch events).
 import type { Init, LogIndex, Revision, Term } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
@@ -9,13 +9,13 @@ import type { HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mv
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { Permissions } from "./permissions.ts";
 
-/** A refusal as etcd words it: gRPC status and full message text. */
+/** An etcd error: the gRPC status and the full message text. */
 export interface EtcdError {
   readonly code: RpcStatusCode;
   readonly text: string;
 }
 
-/** Either a value or the refusal to be sent. */
+/** Either a value or the error to send. */
 export type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: EtcdError };
 
 /** A committed Raft entry; `payload` is empty for entries that are not commands. */
@@ -25,7 +25,7 @@ export interface StateEntry {
   /** An encoded `storepb.Proposal`, stamped by the leader. */
   readonly payload: Uint8Array;
   /**
-   * False for a proposal nobody on this member waits for: ranges inside its transaction are not read, so its
+   * False when no request on this member waits for the entry. Ranges inside its transaction are then skipped, so its
    * response is incomplete and must not be sent. The state is the same either way. Default: true.
    */
   readonly own?: boolean;
@@ -47,7 +47,7 @@ export type ApplyResponse =
   /** False when the lease is gone or its deadline has moved. */
   | { readonly op: "leaseExpire"; readonly expired: boolean }
   | { readonly op: "alarm"; readonly message: Init<etcdserverpb.AlarmResponse> }
-  /** `event`: what those who keep tokens have to know. */
+  /** `event` is for the token provider. */
   | { readonly op: "auth"; readonly event: AuthEvent | undefined }
   /** Time marks and entries that are not commands. */
   | { readonly op: "none" };
@@ -59,7 +59,7 @@ export interface ApplyResult {
   /** Store revision after the entry: the header's revision. */
   readonly revision: Revision;
   readonly madeRevision: boolean;
-  /** The revision this entry made, if it made one: decoded anew for every asker, who asks soon. */
+  /** The revision that this entry created, if any. Decoded on every access, so read it promptly. */
   readonly record: RevisionRecord | undefined;
 }
 
@@ -67,9 +67,9 @@ export interface ApplyResult {
 export interface RangeAnswer {
   readonly kvs: readonly Uint8Array[];
   readonly more: boolean;
-  /** Keys in the range at the revision read, whatever limit and filters say. */
+  /** The number of keys in the range at that revision, regardless of limit and filters. */
   readonly count: number;
-  /** Key of the last element of `kvs`: where to go on (keyAfter) when streaming. */
+  /** The key of the last element of `kvs`. A stream continues after it. */
   readonly lastKey: Uint8Array | undefined;
 }
 
@@ -80,12 +80,12 @@ export interface RangeReadOptions {
   readonly maxBytes?: number;
 }
 
-/** A revision that stays readable, though it be compacted meanwhile, for readers that go on in steps. */
+/** A revision that stays readable even if it is compacted meanwhile, for incremental readers. */
 export interface PinnedRevision {
   readonly revision: number;
-  /** Answers a checked request at this revision; refused as compacted once the whole state was replaced. */
+  /** Serves a validated request at this revision. Fails as compacted once a snapshot has replaced the state. */
   range(request: etcdserverpb.RangeRequest, options?: RangeReadOptions): Outcome<RangeAnswer>;
-  /** Lets the revision go; until then its rows are not swept. */
+  /** Releases the revision. Until then its rows are not swept. */
   release(): void;
 }
 
@@ -110,10 +110,10 @@ export interface LeaseView {
   readonly nextDeadlineMs: number | undefined;
 }
 
-/** On whose authority something is asked; `user` is empty and `revision` 0 when nobody had to say. */
+/** The user on whose behalf a request runs. Without authentication `user` is empty and `revision` is 0. */
 export interface Actor {
   readonly user: string;
-  /** Auth revision that the actor was established at. */
+  /** The auth revision at which the user was authenticated. */
   readonly revision: number;
 }
 
@@ -135,7 +135,7 @@ export interface AuthView {
   permissions(user: string): Permissions;
 }
 
-/** A consistent image of the state at one index. Chunks may be pulled while later entries are applied. */
+/** A consistent snapshot of the state at one index. Chunks may be pulled while later entries are applied. */
 export interface StateDump {
   readonly index: LogIndex;
   readonly term: Term;
@@ -144,41 +144,41 @@ export interface StateDump {
   readonly chunks: Iterable<Uint8Array>;
 }
 
-/** The state as the database that etcd would have for it: a file of bolt, without a digest. */
+/** The state as an etcd database: a bbolt file, without a digest. */
 export interface StateDatabase {
   readonly revision: Revision;
-  /** Size of the file; known as soon as a chunk is not empty. */
+  /** The file size, known from the first non-empty chunk on. */
   readonly bytes: number | undefined;
-  /** To be consumed or ended as those of a dump. An empty one only gives the turn back. */
+  /** Consume or end them like a dump's. An empty chunk only lets the caller yield to the event loop. */
   readonly chunks: Iterable<Uint8Array>;
 }
 
 export interface LoadOptions {
   /**
-   * The dump becomes the beginning of another cluster, at log position (1, 1): its revision is raised, and revisions up to
-   * there may be made unreadable, so that nobody's watch goes on as if nothing had happened. Alarms are left out.
+   * Restores the dump as the start of a new cluster, at log position (1, 1), without its alarms. The revision is raised
+   * and can be marked compacted, so that no watch of the old cluster resumes unnoticed.
    */
   readonly rebirth?: { readonly bumpRevision: number; readonly markCompacted: boolean };
 }
 
 /** Fills a new state beside the current one; only `finish` makes it the current one, atomically. */
 export interface StateLoader {
-  /** Throws AppError `state.bad-dump` when the chunk does not fit; the current state stands. */
+  /** Throws AppError `state.bad-dump` for an invalid chunk. The current state is unaffected. */
   push(chunk: Uint8Array): void;
-  /** Throws AppError `state.bad-dump` when the dump is incomplete or damaged; the current state stands. */
+  /** Throws AppError `state.bad-dump` when the dump is incomplete or corrupt. The current state is unaffected. */
   finish(): void;
   /** Drops what was loaded so far. */
   abort(): void;
 }
 
-/** Fills a new state, as `StateLoader` does, from the database of an etcd or of this store. */
+/** Like `StateLoader`, but reads an etcd database, whether etcd or this store wrote it. */
 export interface DatabaseLoader {
   /**
-   * Reads a file of that size: asks for its bytes, and is given them by `next`. Throws AppError `bolt.damaged` or
-   * `state.bad-database`; the current state stands.
+   * Reads a file of that size by yielding byte ranges. Throws AppError `bolt.damaged` or `state.bad-database`, and
+   * leaves the current state unaffected.
    */
   read(fileBytes: number): BoltReading<void>;
-  /** About how many bytes were written since it was asked last: the caller waits for the disk now and then. */
+  /** The approximate bytes written since the last call, so that the caller can flush periodically. */
   takeWritten(): number;
   /** Makes what was read the current state. */
   finish(): void;
@@ -233,23 +233,23 @@ export interface StoreState {
   /** Removes up to `maxRows` compacted rows; false when none is left. Call it between batches while it returns true. */
   sweep(maxRows: number): boolean;
 
-  /** Which changes the tables have an index of. It is this member's own matter, and stays when a snapshot is loaded. */
+  /** The kind of history index. It is local to this member and survives loading a snapshot. */
   readonly historyIndex: HistoryIndexKind;
-  /** Changes that, in steps; the caller flushes after each, and applies nothing until the last. */
+  /** Converts the index in steps. The caller flushes after each step and applies nothing until the last. */
   reindex(kind: HistoryIndexKind): Iterable<void>;
   /** True while compacted rows wait for `sweep`. */
   readonly sweepPending: boolean;
 
   dump(): StateDump;
   beginLoad(options?: LoadOptions): StateLoader;
-  /** `storageVersion`: what the file says it was written by. */
+  /** `storageVersion` is the etcd storage version that the file declares. */
   database(storageVersion: string): StateDatabase;
   beginDatabaseLoad(options: Required<LoadOptions>): DatabaseLoader;
   /** Hash of the data up to a revision (0: current), in steps so that a large store does not block: run `next` until done. */
   hashKv(revision: number): Outcome<Iterator<void, Outcome<HashKv>>>;
   sizes(): StorageSizes;
-  /** `sizes().liveBytes` without asking the storage: cheap enough for every request. */
+  /** `sizes().liveBytes` without querying the storage. Cheap enough for every request. */
   readonly liveBytes: number;
-  /** Resolves when everything applied so far survives a crash of the machine; `soon`: with the next commit that is due anyway. */
+  /** Resolves when everything applied so far is durable. With `soon` it waits for the next periodic commit. */
   flush(when?: FlushTime): Promise<void>;
 }

@@ -1,14 +1,14 @@
-// Cuts a dump's bytes, which may arrive cut anywhere, into its parts. A part comes out only when the checksum over
-// everything up to it is right. After the end only zeros may follow: a backup file is padded.
+// Splits a dump, which may arrive in arbitrary chunks, into its parts. A part is emitted only when the running checksum
+// is correct. Only zeros may follow the end, because a backup file is padded.
 import { AppError, concatBytes, crc32c } from "@keelson/base";
 import { storepb, WireError } from "@keelson/wire";
 import { framePrefixBytes } from "./dump.ts";
 
 export class DumpFrames {
-  /** What has come of the part in progress, joined only when the part is whole: one may be as large as a revision. */
+  /** The chunks of the incomplete part. They are joined only once, since a part can be as large as a revision. */
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
-  /** Bytes the part in progress needs before anything can be said of it. */
+  /** The bytes needed before parsing can continue. */
   #needed = framePrefixBytes;
   #checksum = 0;
   #ended = false;
@@ -40,7 +40,7 @@ export class DumpFrames {
       this.#ended = part.end !== undefined;
       rest = rest.subarray(end);
     }
-    if (this.#ended && rest.some((byte) => byte !== 0)) throw badDump("something follows its end");
+    if (this.#ended && rest.some((byte) => byte !== 0)) throw badDump("data follows its end");
     if (!this.#ended && rest.length > 0) this.#keep(new Uint8Array(rest));
   }
 

@@ -1,6 +1,5 @@
-// Fills an empty image from a dump, chunk by chunk, deriving what the dump leaves out. The bytes may arrive cut
-// anywhere; a part is looked at only when its checksum is right. Nothing of it counts until `finish`, which makes
-// the image the current one in a single write.
+// Fills an empty state from a dump, chunk by chunk, and derives the rows that the dump omits. A part is loaded only
+// when its checksum is correct. Nothing is visible until `finish` makes the state current in a single write.
 import { assert } from "@keelson/base";
 import type { OrderedStorage } from "@keelson/ports";
 import { countRecords, type Generation } from "@keelson/mvcc";
@@ -8,13 +7,13 @@ import type { storepb } from "@keelson/wire";
 import type { LoadOptions, StateLoader } from "./contract.ts";
 import { dumpFormatVersion } from "./dump.ts";
 import { badDump, DumpFrames } from "./dump-frames.ts";
-import { clearImage, type StateImage } from "./state-image.ts";
+import { clearState, type StateInstance } from "./state-instance.ts";
 
 type Phase = "head" | "rows" | "ended" | "over";
 
 export class DumpLoader implements StateLoader {
   readonly #storage: OrderedStorage;
-  readonly #image: StateImage;
+  readonly #state: StateInstance;
   readonly #makeCurrent: () => Generation;
   readonly #rebirth: LoadOptions["rebirth"];
   #phase: Phase = "head";
@@ -23,20 +22,20 @@ export class DumpLoader implements StateLoader {
   #revisionCount = 0;
   #meta: storepb.MetaRow | undefined;
 
-  /** `makeCurrent` runs inside the last write and returns the generation that is not current any more. */
+  /** `makeCurrent` runs inside the last write and returns the generation that was replaced. */
   constructor(
     storage: OrderedStorage,
-    image: StateImage,
+    state: StateInstance,
     options: LoadOptions & { readonly makeCurrent: () => Generation },
   ) {
     this.#storage = storage;
-    this.#image = image;
+    this.#state = state;
     this.#makeCurrent = options.makeCurrent;
     this.#rebirth = options.rebirth;
   }
 
   push(chunk: Uint8Array): void {
-    assert(this.#phase !== "over", "a finished load takes no more");
+    assert(this.#phase !== "over", "no chunk follows the end of a load");
     this.#frames.push(chunk, (part) => this.#part(part));
   }
 
@@ -45,16 +44,16 @@ export class DumpLoader implements StateLoader {
     if (this.#phase !== "ended" || meta === undefined || !this.#frames.complete) throw badDump("it is incomplete");
     this.#phase = "over";
     const old = this.#storage.write(() => {
-      this.#image.store.load(meta);
+      this.#state.store.load(meta);
       return this.#makeCurrent();
     });
-    clearImage(this.#storage, old);
+    clearState(this.#storage, old);
   }
 
   abort(): void {
     if (this.#phase === "over") return;
     this.#phase = "over";
-    clearImage(this.#storage, this.#image.generation);
+    clearState(this.#storage, this.#state.generation);
   }
 
   #part(part: storepb.DumpPart): void {
@@ -71,21 +70,21 @@ export class DumpLoader implements StateLoader {
     if (this.#phase !== "head") throw badDump("a second head");
     if (head.formatVersion !== dumpFormatVersion) throw badDump(`format version ${head.formatVersion}`);
     if (head.meta === undefined) throw badDump("a head without meta");
-    this.#meta = this.#rebirth === undefined ? head.meta : reborn(head.meta, this.#rebirth);
+    this.#meta = this.#rebirth === undefined ? head.meta : restoredMeta(head.meta, this.#rebirth);
     this.#storage.write(() => {
       for (const { id, ttlSeconds, deadlineMs } of head.leases) {
-        this.#image.leases.put({ id, grantedTtlSeconds: ttlSeconds, deadlineMs });
+        this.#state.leases.put({ id, grantedTtlSeconds: ttlSeconds, deadlineMs });
       }
-      for (const { key, value } of head.settings) this.#image.store.tables.settings.put(key, value);
-      for (const { resource, revision } of head.heads) this.#image.store.loadHead(resource, revision);
-      // Alarms belong to members; those of a new cluster are others.
-      if (this.#rebirth === undefined) for (const alarm of head.alarms) this.#image.alarms.put(alarm);
+      for (const { key, value } of head.settings) this.#state.store.tables.settings.put(key, value);
+      for (const { resource, revision } of head.heads) this.#state.store.loadHead(resource, revision);
+      // Alarms belong to members, and a restored cluster has different members.
+      if (this.#rebirth === undefined) for (const alarm of head.alarms) this.#state.alarms.put(alarm);
     });
     this.#phase = "rows";
   }
 
   #rows(part: storepb.DumpPart): void {
-    const { store, leases } = this.#image;
+    const { store, leases } = this.#state;
     for (const bytes of part.current) {
       const kv = store.loadCurrent(bytes);
       if (kv.lease !== 0n) leases.reattach([{ key: kv.key, from: 0n, to: kv.lease }]);
@@ -107,15 +106,15 @@ export class DumpLoader implements StateLoader {
 }
 
 /** The first entry of a restored cluster's log stands for the whole backup. */
-export const rebirthPosition = { index: 1, term: 1 } as const;
+export const restoredPosition = { index: 1, term: 1 } as const;
 
-/** What a backup's state is at the beginning of a new cluster: no watcher may take it for the old one's past. */
-function reborn(meta: storepb.MetaRow, rebirth: NonNullable<LoadOptions["rebirth"]>): storepb.MetaRow {
+/** A backup's metadata as the start of a new cluster, which no watcher may mistake for the old one. */
+function restoredMeta(meta: storepb.MetaRow, rebirth: NonNullable<LoadOptions["rebirth"]>): storepb.MetaRow {
   const revision = meta.revision + rebirth.bumpRevision;
   return {
     ...meta,
-    appliedIndex: rebirthPosition.index,
-    appliedTerm: rebirthPosition.term,
+    appliedIndex: restoredPosition.index,
+    appliedTerm: restoredPosition.term,
     revision,
     compactedRevision: rebirth.markCompacted ? revision : meta.compactedRevision,
   };

@@ -1,14 +1,13 @@
-// A state as a stream of bytes: framed storepb.DumpPart, first a head, then the current key-values, then the readable
-// revisions, then an end with counts; every frame's checksum covers all before it. What can be derived (history, counts, graves,
-// attachments) is not in it. The stream shows the state at the moment of `dumpImage`, however long it takes:
-// small things are copied at once, keys are read as of that revision in short scans that go on by key, and
-// compacted rows are kept meanwhile.
+// Serializes a state as a stream of framed storepb.DumpPart: a head, the current key-values, the readable revisions,
+// and an end with counts. Each frame's checksum covers all frames up to it. Derived data (history index, counts,
+// tombstones, lease attachments) is omitted. The stream shows the state at the time of the call however long it takes:
+// small data is copied at once, keys are read at that revision in short scans, and the sweep is held back.
 import { AppError, concatBytes, crc32c, emptyBytes, keyAfter, logIndex, revision, term } from "@keelson/base";
 import { lastOf, type PastView, recordsBetween, scanAt } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
 import type { StateDump } from "./contract.ts";
 import { dumpChunkBytes, dumpPieceBytes } from "./limits.ts";
-import type { StateImage } from "./state-image.ts";
+import type { StateInstance } from "./state-instance.ts";
 
 /** Version of the stream; a loader refuses others. */
 export const dumpFormatVersion = 2;
@@ -16,23 +15,23 @@ export const dumpFormatVersion = 2;
 /** Length and checksum before each part. */
 export const framePrefixBytes = 8;
 
-/** The image as it is now; `isCurrent` tells later whether its tables still stand. */
-export function dumpImage(image: StateImage, isCurrent: (image: StateImage) => boolean): StateDump {
-  const meta = image.store.meta();
+/** Dumps the state as it is now. `isCurrent` returns false once a snapshot has replaced its tables. */
+export function dumpState(state: StateInstance, isCurrent: (state: StateInstance) => boolean): StateDump {
+  const meta = state.store.meta();
   const head: storepb.DumpHead = {
     formatVersion: dumpFormatVersion,
     meta,
-    leases: image.leases
+    leases: state.leases
       .list()
       .map((lease) => ({ id: lease.id, ttlSeconds: lease.grantedTtlSeconds, deadlineMs: lease.deadlineMs })),
-    heads: [...image.store.heads].map(([resource, at]) => ({ resource, revision: at })),
-    alarms: image.alarms.all,
-    settings: [...image.store.tables.settings.range(emptyBytes, undefined)],
+    heads: [...state.store.heads].map(([resource, at]) => ({ resource, revision: at })),
+    alarms: state.alarms.all,
+    settings: [...state.store.tables.settings.range(emptyBytes, undefined)],
   };
-  const release = image.store.hold();
-  const view = image.store.viewAt(meta.revision);
+  const release = state.store.hold();
+  const view = state.store.viewAt(meta.revision);
   const check = (): void => {
-    if (!isCurrent(image)) throw new AppError("state.replaced", "the state was replaced while it was read");
+    if (!isCurrent(state)) throw new AppError("state.replaced", "the state was replaced while it was read");
   };
   return {
     index: logIndex(meta.appliedIndex),
@@ -42,7 +41,7 @@ export function dumpImage(image: StateImage, isCurrent: (image: StateImage) => b
   };
 }
 
-/** Lets go at the end, on failure and on `return`, also when nothing was ever pulled (a generator would not run then). */
+/** Calls `release` at the end, on failure and on `return`, even if nothing was pulled, which a generator cannot do. */
 export function releasing(parts: Generator<Uint8Array, void>, release: () => void): Iterable<Uint8Array> {
   const iterator: Iterator<Uint8Array, void> = {
     next: () => {

@@ -1,20 +1,20 @@
-// HashKV: one number over what the keys were at a revision, equal on members that hold the same. It is read from the
-// tables, so it notices damage that the rolling state hash cannot. It does not depend on what was compacted since, nor on how
-// far a member has swept compacted rows: members can be compared while one of them is behind.
+// HashKV: a hash of all key-values at a revision. It reads the tables, so it detects corruption that the rolling state
+// hash cannot. It does not depend on later compactions or on the progress of the sweep, so members can be compared
+// while one of them lags.
 import { crc32c, emptyBytes, keyAfter, revision as toRevision, utf8 } from "@keelson/base";
 import { type MvccStore, scanAt } from "@keelson/mvcc";
 import type { EtcdError, HashKv, Outcome } from "./contract.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { hashStepRows } from "./limits.ts";
 
-/** Hashes in steps; `interrupted` says why to give up. Compacted rows stay until the iterator has ended. */
+/** Hashes in steps. `interrupted` returns an error to abort with. The sweep is held back until the iterator ends. */
 export function* hashSteps(
   store: MvccStore,
   revision: number,
   interrupted: () => EtcdError | undefined,
 ): Generator<void, Outcome<HashKv>> {
   const compacted = store.compactedRevision;
-  if (revision < compacted) return refused(etcdErrors.compacted); // it was still there when the iterator was made
+  if (revision < compacted) return refused(etcdErrors.compacted); // compacted after the iterator was created
   const release = store.hold();
   const view = store.viewAt(revision);
   let hash = crc32c(utf8(`revision ${revision}`)); // a store without keys has a hash, too

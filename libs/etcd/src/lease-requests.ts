@@ -1,9 +1,9 @@
-// What the proposing member decides about a lease before it becomes an entry, and how a lease is shown.
+// Prepares a lease grant before it is proposed, and builds the LeaseTimeToLive response.
 import type { Init } from "@keelson/base";
 import type { etcdserverpb } from "@keelson/wire";
 import type { LeaseInfo } from "./contract.ts";
 
-/** Fills in what etcd leaves to the server: a random positive id for 0, and the least TTL it keeps. */
+/** Fills in what etcd leaves to the server: a random positive id for 0, and the minimum TTL. */
 export function prepareLeaseGrant(
   request: etcdserverpb.LeaseGrantRequest,
   options: { readonly minTtlSeconds: number; /** Random positive 63 bits. */ readonly newId: bigint },
@@ -11,7 +11,7 @@ export function prepareLeaseGrant(
   return { ID: request.ID === 0n ? options.newId : request.ID, TTL: Math.max(request.TTL, options.minTtlSeconds) };
 }
 
-/** Least TTL for an election timeout: one and a half of it, in whole seconds. */
+/** The minimum TTL: 1.5 election timeouts, rounded up to whole seconds. */
 export function minLeaseTtlSeconds(electionTimeoutMs: number): number {
   return Math.ceil((electionTimeoutMs * 1.5) / 1000);
 }

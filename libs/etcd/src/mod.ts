@@ -1,7 +1,7 @@
 // The etcd v3 API's semantics as a state machine.
 export { ClusterTime } from "./cluster-time.ts";
 export {
-  type Judgement,
+  type AuthContext,
   mayAdminister,
   mayAskAnything,
   mayDelete,
@@ -11,7 +11,7 @@ export {
   mayTransact,
   mayUseLease,
 } from "./authorize.ts";
-export { rootName } from "./auth-book.ts";
+export { rootName } from "./auth-store.ts";
 export type {
   Actor,
   ApplyResponse,
@@ -50,7 +50,7 @@ export {
 } from "./request-checks.ts";
 export { type DatabaseStatus, readDatabaseStatus } from "./database/database-status.ts";
 export { badDump, DumpFrames } from "./dump-frames.ts";
-export { rebirthPosition } from "./dump-loader.ts";
+export { restoredPosition } from "./dump-loader.ts";
 export { isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes, snapshotParts } from "./snapshot-file.ts";
 export { createStoreState } from "./store-state.ts";
 export { isReadOnlyTxn, isSerializableTxn } from "./txn.ts";
@@ -61,3 +61,4 @@ export {
   type WatchCreation,
   type WatchSelection,
 } from "./watch-events.ts";
+export * from "./deprecated.ts";

@@ -10,7 +10,7 @@ interface Span {
   readonly to: Uint8Array | undefined;
 }
 
-/** Disjoint, in order, none touching the next. */
+/** Sorted, disjoint and not adjacent. */
 type KeySet = readonly Span[];
 
 export interface Permissions {

@@ -1,6 +1,5 @@
-// A request on its way through Raft. The proposing member encodes it; the leader appends its cluster time to the
-// bytes, which needs no decoding because the last occurrence of a protobuf field wins; every member decodes the
-// same bytes.
+// Encodes a request as a Raft payload. The leader appends its cluster time to the bytes without decoding them, because
+// the last occurrence of a protobuf field wins. Every member decodes the same bytes.
 import type { Init } from "@keelson/base";
 import { assert, concatBytes, emptyBytes } from "@keelson/base";
 import { storepb } from "@keelson/wire";
@@ -10,10 +9,10 @@ export function encodeProposal(proposal: Init<storepb.Proposal>): Uint8Array {
   return storepb.Proposal.encode(proposal);
 }
 
-/** The last stamp: a leader takes many proposals in one millisecond. */
+/** A cache of the last stamp, because a leader appends many proposals per millisecond. */
 const last = { clusterTimeMs: -1, stamp: emptyBytes };
 
-/** What the leader adds to a payload right before it enters the log: that it happens at this cluster time. */
+/** The bytes that the leader appends to a payload to record its cluster time. */
 export function clusterTimeStamp(clusterTimeMs: number): Uint8Array {
   assert(Number.isSafeInteger(clusterTimeMs) && clusterTimeMs >= 0, "cluster time is in whole ms", { clusterTimeMs });
   if (last.clusterTimeMs !== clusterTimeMs) {

@@ -1,4 +1,4 @@
-// Range requests against the store: etcd's fields as a query, etcd's words for a revision that cannot be read.
+// Serves Range requests: maps etcd's fields to a query, and an unreadable revision to etcd's error.
 import type { MvccStore, RangeQuery } from "@keelson/mvcc";
 import type { etcdserverpb } from "@keelson/wire";
 import type { EtcdError, Outcome, RangeAnswer, RangeReadOptions } from "./contract.ts";

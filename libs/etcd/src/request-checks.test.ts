@@ -1,4 +1,5 @@
-// Proves that a streamed range takes every request that comes out in the order of the keys, and names what it does not do.
+// Proves that RangeStream accepts every request whose result is in key order, and names the options that it does not
+// support.
 import { etcdserverpb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { etcdErrors } from "./errors.ts";

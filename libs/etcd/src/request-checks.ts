@@ -1,5 +1,5 @@
-// What is wrong with a request before anything is looked up, in etcd's order of checks. Called by the request
-// handlers before proposing, and again when an entry is applied, so that no entry can break a member.
+// Stateless request validation, in etcd's order of checks. The handlers run it before proposing. It runs again when an
+// entry is applied, so that no entry can crash a member.
 import { etcdserverpb } from "@keelson/wire";
 import { keyBytesMax } from "@keelson/mvcc";
 import type { EtcdError } from "./contract.ts";
@@ -10,7 +10,7 @@ import { checkOverlap } from "./txn-overlap.ts";
 const sortOrders = new Set<number>(Object.values(etcdserverpb.SortOrder));
 const sortTargets = new Set<number>(Object.values(etcdserverpb.SortTarget));
 
-/** Undefined when the request is in order. */
+/** Undefined when the request is valid. */
 export type Checked = EtcdError | undefined;
 
 export function checkRange(request: etcdserverpb.RangeRequest): Checked {

@@ -1,6 +1,6 @@
-// A backup as a file: one block that says what it is, the dump, zeros up to a whole block, then the SHA-256 of all
-// before. So its size leaves a remainder of 32 after 512, which is what `etcdctl snapshot save` looks for. Pure: the
-// digest is somebody else's.
+// The backup file format of earlier releases: a header block, the dump, zero padding to a whole block, and the SHA-256
+// of all that. Its size modulo 512 is therefore 32, which `etcdctl snapshot save` checks. The caller computes the
+// digest.
 import { equalBytes, utf8 } from "@keelson/base";
 import type { StateDump } from "./contract.ts";
 
@@ -23,7 +23,7 @@ export function* snapshotParts(dump: StateDump): Generator<Uint8Array, void> {
   if (past > 0) yield new Uint8Array(snapshotBlockBytes - past);
 }
 
-/** Whether a file begins as a backup of this version does; `block` is its first block. */
+/** True when `block`, the first block of a file, is this format's header. */
 export function isSnapshotBlock(block: Uint8Array): boolean {
   return block.length === snapshotBlockBytes && equalBytes(block.subarray(0, title.length), title);
 }

@@ -1,6 +1,5 @@
-// The state machine as one object, see `StoreState` in contract.ts. It owns the current image and replaces it when
-// a snapshot has been loaded. A failure while writing leaves memory ahead of the tables: the object then refuses
-// everything, and the process is expected to restart from its log.
+// Implements `StoreState` (contract.ts). It owns the current state and replaces it when a snapshot has been loaded. A
+// failed write leaves memory ahead of the tables, so all further writes fail and the process must restart from its WAL.
 import {
   AppError,
   assert,
@@ -41,125 +40,125 @@ import type {
   StateLoader,
   StoreState,
 } from "./contract.ts";
-import { ImageFromDatabase } from "./database/database-loader.ts";
+import { EtcdDatabaseLoader } from "./database/database-loader.ts";
 import { databaseOf } from "./database/write-database.ts";
-import { dumpImage } from "./dump.ts";
+import { dumpState } from "./dump.ts";
 import { DumpLoader } from "./dump-loader.ts";
 import { etcdErrors, ok, refused } from "./errors.ts";
 import { hashSteps } from "./hash-kv.ts";
 import { answerRange, queryOf, revisionError } from "./range-request.ts";
-import { clearImage, openImage, otherGeneration, type StateImage } from "./state-image.ts";
+import { clearState, openState, otherGeneration, type StateInstance } from "./state-instance.ts";
 import { checkPath, decidePath, TxnRun } from "./txn.ts";
 import { checkTxn } from "./request-checks.ts";
 
 /** Opens the state that `storage` holds; an empty storage is a fresh store at revision 1. */
 export function createStoreState(options: { readonly storage: OrderedStorage }): StoreState {
-  return new KeptState(options.storage);
+  return new StateMachine(options.storage);
 }
 
-class KeptState implements StoreState, DeferredChanges {
+class StateMachine implements StoreState, DeferredChanges {
   readonly #storage: OrderedStorage;
-  #image: StateImage;
+  #state: StateInstance;
   #broken: string | undefined;
 
   constructor(storage: OrderedStorage) {
     this.#storage = storage;
     storage.defer(this);
-    this.#image = openImage(storage, currentGeneration(storage));
+    this.#state = openState(storage, currentGeneration(storage));
   }
 
   get appliedIndex(): LogIndex {
-    return logIndex(this.#image.store.position.appliedIndex);
+    return logIndex(this.#state.store.position.appliedIndex);
   }
 
   get appliedTerm(): Term {
-    return term(this.#image.store.position.appliedTerm);
+    return term(this.#state.store.position.appliedTerm);
   }
 
   get revision(): Revision {
-    return revision(this.#image.store.revision);
+    return revision(this.#state.store.revision);
   }
 
   get compactedRevision(): number {
-    return this.#image.store.compactedRevision;
+    return this.#state.store.compactedRevision;
   }
 
   get clusterTimeMs(): number {
-    return this.#image.store.position.clusterTimeMs;
+    return this.#state.store.position.clusterTimeMs;
   }
 
   get stateHash(): number {
-    return this.#image.store.stateHash;
+    return this.#state.store.stateHash;
   }
 
   get heads(): ReadonlyMap<string, number> {
-    return this.#image.store.heads;
+    return this.#state.store.heads;
   }
 
   get leases(): LeaseView {
-    return this.#image.leases;
+    return this.#state.leases;
   }
 
   get auth(): AuthView {
-    return this.#image.auth;
+    return this.#state.auth;
   }
 
   get downgradeTarget(): string | undefined {
-    return this.#image.downgrade.target;
+    return this.#state.downgrade.target;
   }
 
   get alarms(): readonly etcdserverpb.AlarmMember[] {
-    return this.#image.alarms.all;
+    return this.#state.alarms.all;
   }
 
-  /** Of what is applied and not in the tables yet. */
+  /** Bytes that are applied but not written to the tables yet. */
   get bytes(): number {
-    return this.#image.store.unsettledBytes;
+    return this.#state.store.unsettledBytes;
   }
 
-  /** For the storage, right before it commits. */
+  /** Called by the storage just before it commits. */
   settle(): void {
     assert(this.#broken === undefined, "no write failed before", { failure: this.#broken });
-    this.#image.store.settle();
+    this.#state.store.settle();
   }
 
   applyBatch(entries: readonly StateEntry[]): ApplyResult[] {
-    const reached = this.#image.store.position.appliedIndex;
+    const reached = this.#state.store.position.appliedIndex;
     const fresh = entries.filter((entry) => entry.index > reached);
     if (fresh.length === 0) return [];
     return this.#write(() => {
       const results: ApplyResult[] = [];
-      let { appliedIndex, appliedTerm, clusterTimeMs } = this.#image.store.position;
+      let { appliedIndex, appliedTerm, clusterTimeMs } = this.#state.store.position;
       for (const entry of fresh) {
         assert(entry.index === appliedIndex + 1, "entries follow without a gap", {
           applied: appliedIndex,
           entry: entry.index,
         });
-        const effect = applyEntry(this.#image, entry, { clusterTimeMs });
+        const effect = applyEntry(this.#state, entry, { clusterTimeMs });
         ({ clusterTimeMs } = effect);
         appliedIndex = entry.index;
         appliedTerm = entry.term;
         results.push(effect.result);
       }
-      this.#image.store.reached({ appliedIndex, appliedTerm, clusterTimeMs });
+      this.#state.store.reached({ appliedIndex, appliedTerm, clusterTimeMs });
       return results;
     });
   }
 
   range(request: etcdserverpb.RangeRequest, options: RangeReadOptions = {}): Outcome<RangeAnswer> {
-    return answerRange(this.#image.store, request, options);
+    return answerRange(this.#state.store, request, options);
   }
 
   pin(wanted: number): Outcome<PinnedRevision> {
-    const image = this.#image;
-    const { store } = image;
+    const state = this.#state;
+    const { store } = state;
     const problem = revisionError(store, wanted);
     if (problem !== undefined) return refused(problem);
     const pinned = wanted <= 0 ? store.revision : wanted;
     return ok({
       revision: pinned,
       range: (request, options = {}) =>
-        image === this.#image
+        state === this.#state
           ? ok(store.range(queryOf(request, options), pinned))
           : refused<RangeAnswer>(etcdErrors.compacted),
       release: store.hold(),
@@ -167,7 +166,7 @@ class KeptState implements StoreState, DeferredChanges {
   }
 
   readTxn(request: etcdserverpb.TxnRequest): Outcome<Init<etcdserverpb.TxnResponse>> {
-    const { store } = this.#image;
+    const { store } = this.#state;
     const malformed = checkTxn(request, { maxTxnOps: Number.POSITIVE_INFINITY });
     if (malformed !== undefined) return refused(malformed);
     const path = decidePath(store, request);
@@ -177,30 +176,30 @@ class KeptState implements StoreState, DeferredChanges {
   }
 
   readRevision(wanted: number): RevisionRecord | undefined {
-    return this.#image.store.readRevision(wanted);
+    return this.#state.store.readRevision(wanted);
   }
 
   scanRevisions(from: number, limit: number, bytesMax?: number): RevisionRecord[] {
-    return this.#image.store.scanRevisions(from, limit, bytesMax);
+    return this.#state.store.scanRevisions(from, limit, bytesMax);
   }
 
   get sweepPending(): boolean {
-    return this.#image.store.sweepPending;
+    return this.#state.store.sweepPending;
   }
 
   sweep(maxRows: number): boolean {
-    const { store } = this.#image;
+    const { store } = this.#state;
     if (!store.sweepPending) return false;
     this.#write(() => store.sweep(maxRows));
     return store.sweepPending;
   }
 
   get historyIndex(): HistoryIndexKind {
-    return this.#image.store.historyIndex;
+    return this.#state.store.historyIndex;
   }
 
   *reindex(kind: HistoryIndexKind): Generator<void, void> {
-    const steps = this.#image.store.reindex(kind);
+    const steps = this.#state.store.reindex(kind);
     for (let done = false; !done;) {
       done = this.#write(() => steps.next().done === true);
       yield;
@@ -208,53 +207,53 @@ class KeptState implements StoreState, DeferredChanges {
   }
 
   dump(): StateDump {
-    return dumpImage(this.#image, (image) => image === this.#image);
+    return dumpState(this.#state, (state) => state === this.#state);
   }
 
   beginLoad(options: LoadOptions = {}): StateLoader {
-    const { image, makeCurrent } = this.#beside();
-    return new DumpLoader(this.#storage, image, { ...options, makeCurrent });
+    const { state, makeCurrent } = this.#createSibling();
+    return new DumpLoader(this.#storage, state, { ...options, makeCurrent });
   }
 
   database(storageVersion: string): StateDatabase {
-    return databaseOf(this.#image, { isCurrent: (image) => image === this.#image, storageVersion });
+    return databaseOf(this.#state, { isCurrent: (state) => state === this.#state, storageVersion });
   }
 
   beginDatabaseLoad(options: Required<LoadOptions>): DatabaseLoader {
-    const { image, makeCurrent } = this.#beside();
-    return new ImageFromDatabase(this.#storage, image, { ...options, makeCurrent });
+    const { state, makeCurrent } = this.#createSibling();
+    return new EtcdDatabaseLoader(this.#storage, state, { ...options, makeCurrent });
   }
 
-  /** An empty image beside the current one, and the way to put it in its place. */
-  #beside(): { readonly image: StateImage; readonly makeCurrent: () => Generation } {
-    const generation = otherGeneration(this.#image.generation);
-    clearImage(this.#storage, generation);
-    const image = openImage(this.#storage, generation, this.historyIndex);
+  /** Creates an empty state beside the current one, and a function that makes it current. */
+  #createSibling(): { readonly state: StateInstance; readonly makeCurrent: () => Generation } {
+    const generation = otherGeneration(this.#state.generation);
+    clearState(this.#storage, generation);
+    const state = openState(this.#storage, generation, this.historyIndex);
     const makeCurrent = (): Generation => {
       setCurrentGeneration(this.#storage, generation);
-      const old = this.#image.generation;
-      this.#image = openImage(this.#storage, generation);
+      const old = this.#state.generation;
+      this.#state = openState(this.#storage, generation);
       this.#broken = undefined;
       return old;
     };
-    return { image, makeCurrent };
+    return { state, makeCurrent };
   }
 
   hashKv(wanted: number): Outcome<Iterator<void, Outcome<HashKv>>> {
-    const { store } = this.#image;
+    const { store } = this.#state;
     const at = wanted <= 0 ? store.revision : wanted;
     const problem = revisionError(store, at);
     if (problem !== undefined) return refused(problem);
-    const image = this.#image;
-    return ok(hashSteps(store, at, () => (image === this.#image ? undefined : etcdErrors.compacted)));
+    const state = this.#state;
+    return ok(hashSteps(store, at, () => (state === this.#state ? undefined : etcdErrors.compacted)));
   }
 
   get liveBytes(): number {
-    return this.#image.store.liveBytes;
+    return this.#state.store.liveBytes;
   }
 
   sizes(): StorageSizes {
-    const { liveBytes, keyCount } = this.#image.store;
+    const { liveBytes, keyCount } = this.#state.store;
     return { ...this.#storage.size(), liveBytes, keys: keyCount };
   }
 

@@ -1,5 +1,5 @@
-// Compares of a transaction. A missing key counts as zero in version, revisions and lease; its value compares
-// false whatever is asked. Over a range every key found must pass; a range without keys is one missing key.
+// The compares of a transaction. A missing key has version, revisions and lease 0, and every value compare on it is
+// false. For a range, every key must pass; an empty range counts as one missing key.
 import { compareBytes } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { modRevisionOf, type MvccStore } from "@keelson/mvcc";
@@ -17,7 +17,7 @@ function holds(store: MvccStore, compare: etcdserverpb.Compare): boolean {
   if (compare.rangeEnd.length === 0) {
     const kv = store.get(compare.key);
     if (kv === undefined) return holdsForNone(compare);
-    // What Kubernetes asks with every update needs no decoding.
+    // Fast path for the compare that Kubernetes sends with every update.
     if (compare.target === target.MOD) return agrees(compare, modRevisionOf(kv) - (compare.modRevision ?? 0));
     return holdsFor(compare, mvccpb.KeyValue.decode(kv));
   }
@@ -40,7 +40,7 @@ function holdsFor(compare: etcdserverpb.Compare, kv: mvccpb.KeyValue): boolean {
   return agrees(compare, orderOf(compare, kv));
 }
 
-/** Whether the order of the stored and the given side is the one that was asked for. */
+/** Whether the ordering of the stored and the given value satisfies the compare's operator. */
 function agrees(compare: etcdserverpb.Compare, order: number): boolean {
   switch (compare.result) {
     case result.EQUAL:

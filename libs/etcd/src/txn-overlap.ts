@@ -1,7 +1,7 @@
-// The duplicate rule of a transaction's branch: no key is put twice, and no key is put that a delete of the
-// branch covers. Nested transactions count with both branches, which exclude each other. Deletes are compared
-// with their range_end as it stands, so one that ends at "\0" (everything above) covers nothing here; and a nested
-// put is compared with deletes of its own and earlier nested transactions only. Both as in etcd.
+// The duplicate key check of a transaction's branch: no key is put twice, and no key is put that a delete of the branch
+// covers. Nested transactions count with both branches, which exclude each other. Deletes are compared with their
+// literal range_end, so one that ends at "\0" (everything above) covers nothing here; and a nested put is compared with
+// deletes of its own and earlier nested transactions only. Both as in etcd.
 import { byteString } from "@keelson/base";
 import type { etcdserverpb } from "@keelson/wire";
 import type { EtcdError } from "./contract.ts";
@@ -21,7 +21,7 @@ interface Touched {
 type Ops = readonly etcdserverpb.RequestOp[];
 
 export function checkOverlap(ops: Ops): EtcdError | undefined {
-  if (ops.length < 2 && ops[0]?.requestTxn === undefined) return undefined; // one operation meets no other
+  if (ops.length < 2 && ops[0]?.requestTxn === undefined) return undefined; // one operation cannot overlap
   return touchedBy(ops) === undefined ? etcdErrors.duplicateKey : undefined;
 }
 

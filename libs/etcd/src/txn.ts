@@ -67,7 +67,7 @@ export function checkPath(
       }
       const put = op.requestPut;
       if (put === undefined) return undefined;
-      // A delete to the end of all keys may overlap a put, which the rule against duplicate keys does not see.
+      // An open-ended delete may cover a put's key, which the duplicate key check does not detect.
       const isGone = gone.some((range) => inKeyRange(range, put.key));
       return isGone && keepsAnything(put) ? etcdErrors.keyNotFound : checkPutState(store, put, hasLease);
     }) ??
@@ -77,7 +77,7 @@ export function checkPath(
   );
 }
 
-/** What a put needs of the state: the key for ignore_*, the lease it names. */
+/** Checks a put against the state: ignore_value and ignore_lease need the key, and its lease must exist. */
 export function checkPutState(
   store: MvccStore,
   request: etcdserverpb.PutRequest,
@@ -87,7 +87,7 @@ export function checkPutState(
   return request.lease !== 0n && !hasLease(request.lease) ? etcdErrors.leaseNotFound : undefined;
 }
 
-/** Value or lease stay as they are: there has to be a key. */
+/** True when the put keeps the value or the lease, so that the key must exist. */
 function keepsAnything({ ignoreValue, ignoreLease }: etcdserverpb.PutRequest): boolean {
   return ignoreValue || ignoreLease;
 }

@@ -1,5 +1,5 @@
-// The pure part of Watch: events in wire form, encoded once per revision and shared by every stream; which events
-// a watcher sees; what is wrong with a create request.
+// The pure part of Watch: encoding events once per revision for all streams, filtering them for a watcher, and
+// validating a create request.
 import { compareBytes } from "@keelson/base";
 import type { RevisionRecord } from "@keelson/mvcc";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
@@ -50,7 +50,7 @@ export function selectEvents(record: RevisionRecord, selection: WatchSelection):
   return selected;
 }
 
-/** A create request read as etcd reads it, or the reason with which it is created and canceled at once (watch id -1). */
+/** A parsed create request, or the reason why the watch is created and canceled at once (watch id -1), as in etcd. */
 export type WatchCreation =
   | {
       readonly ok: true;

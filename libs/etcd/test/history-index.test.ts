@@ -1,5 +1,5 @@
-// Proves that the past of keys with many versions and several lives reads the same with either history index, while one becomes
-// the other and in a member that got it as a snapshot; and that a sweep leaves no row of either.
+// Proves that the history of keys with many versions and recreations reads the same with either history index, during a
+// conversion, and after a snapshot; and that a sweep leaves no index rows.
 import { createPrng, emptyBytes, text, utf8 } from "@keelson/base";
 import { MemoryStorage } from "@keelson/sim";
 import { etcdserverpb, mvccpb } from "@keelson/wire";

@@ -1,5 +1,5 @@
-// Proves that nothing a client may ask stops a member: an entry that throws when it is applied would stop each of them,
-// again after every restart. Here are the requests at the bounds of what is let in.
+// Proves that no request can crash a member. An entry that throws on apply would crash every member, again after each
+// restart. These are the requests at the limits of validation.
 import type { Init } from "@keelson/base";
 import type { storepb } from "@keelson/wire";
 import { expect, test } from "vitest";

@@ -1,14 +1,13 @@
-// What the multi-version store hands out. Everything here is plain data: the watch hub, the event log publisher
-// and the request handlers read it; nobody changes it. Encoded parts are wire bytes of etcd messages and may be
-// placed into responses as they are.
+// The types that the MVCC store returns. They are plain, immutable data, read by the watch hub, the event log publisher
+// and the request handlers. Encoded fields are the wire bytes of etcd messages and can go into responses unchanged.
 import type { Revision, Term } from "@keelson/base";
 import type { mvccpb } from "@keelson/wire";
 
-/** One change of one key. Its place in `RevisionRecord.events` is its sub-revision. */
+/** One change of one key. Its position in `RevisionRecord.events` is its sub-revision. */
 export interface StoredEvent {
   readonly type: "put" | "delete";
   readonly key: Uint8Array;
-  /** The new state; of a delete only `key` and `modRevision`, as in etcd. */
+  /** The new state. For a delete it has only `key` and `modRevision`, as in etcd. */
   readonly kv: mvccpb.KeyValue;
   /** `kv` as an encoded mvccpb.KeyValue. */
   readonly kvBytes: Uint8Array;
@@ -16,7 +15,7 @@ export interface StoredEvent {
   readonly prevKvBytes: Uint8Array | undefined;
 }
 
-/** One revision: all changes of one transaction, and what is known about it. Equal on every member. */
+/** One revision: all changes of one transaction, with its metadata. Identical on every member. */
 export interface RevisionRecord {
   readonly revision: Revision;
   /** Raft term of the entry that made it. */

@@ -1,11 +1,11 @@
-// All revisions in order. The newest are in memory, in segments; a segment becomes a row of the event table when the
-// storage commits (`settle`), and stays in memory for a while because most readers want what is new. Segments that
-// are stored are told by their key, the first revision in them.
+// All revisions in order, grouped into segments. The newest segments are in memory. A segment is written as a row of
+// the event table, keyed by its first revision, when the storage commits (`settle`). It then stays cached for a while,
+// because most readers want recent revisions.
 import type { OrderedTable } from "@keelson/ports";
 import { assert, keyAfter, must } from "@keelson/base";
 import type { RevisionRecord } from "./contract.ts";
 import type { KeyValueFields } from "./key-value-bytes.ts";
-import { keptSegmentBytesMax } from "./limits.ts";
+import { cachedSegmentBytesMax } from "./limits.ts";
 import { decodeU64, encodeU64 } from "./row-keys.ts";
 import {
   decodeRecord,
@@ -13,9 +13,9 @@ import {
   flagDeleted,
   isOf,
   lastOf,
-  newPlace,
+  newCursor,
   parseSegment,
-  placeEvent,
+  seekEvent,
   readU32,
   recordHeadBytes,
   type Segment,
@@ -25,24 +25,24 @@ import { type RecordEnd, SegmentWriter } from "./segment-writer.ts";
 export class EventLog {
   readonly #table: OrderedTable;
   readonly #writer = new SegmentWriter();
-  /** Closed segments in memory, oldest first; those from `#settled` on have no row yet. */
-  #kept: Segment[] = [];
+  /** Closed segments in memory, oldest first. Those from index `#settled` on are not stored yet. */
+  #cached: Segment[] = [];
   #settled = 0;
-  #keptBytes = 0;
+  #cachedBytes = 0;
   #unsettledBytes = 0;
-  /** The row read last: readers come back to it. */
+  /** A cache of the row that was read last. */
   #read: Segment | undefined;
 
   constructor(table: OrderedTable) {
     this.#table = table;
   }
 
-  /** Bytes without a row. */
+  /** Bytes that are not stored yet. */
   get unsettledBytes(): number {
     return this.#unsettledBytes + this.#writer.length;
   }
 
-  /** First revision of the segment that a change now goes to, inside a record. */
+  /** The first revision of the open segment. Valid only while a record is open. */
   get openFirst(): number {
     return must(this.#writer.first, "a record is open");
   }
@@ -65,28 +65,28 @@ export class EventLog {
     this.#writer.abandon();
   }
 
-  /** Gives every segment a row; inside a write. */
+  /** Stores every segment that has no row yet. Call it inside a write. */
   settle(): void {
     if (this.#writer.length > 0) this.#close();
-    for (; this.#settled < this.#kept.length; this.#settled++) {
-      const segment = must(this.#kept[this.#settled], "index inside");
+    for (; this.#settled < this.#cached.length; this.#settled++) {
+      const segment = must(this.#cached[this.#settled], "the index is in range");
       this.#table.put(encodeU64(segment.first), segment.bytes);
     }
     this.#unsettledBytes = 0;
-    while (this.#keptBytes > keptSegmentBytesMax) {
-      this.#keptBytes -= must(this.#kept.shift(), "bytes are of segments").bytes.length;
+    while (this.#cachedBytes > cachedSegmentBytesMax) {
+      this.#cachedBytes -= must(this.#cached.shift(), "the cached bytes belong to a segment").bytes.length;
       this.#settled--;
     }
   }
 
   #close(): void {
     const segment = this.#writer.close();
-    this.#kept.push(segment);
-    this.#keptBytes += segment.bytes.length;
+    this.#cached.push(segment);
+    this.#cachedBytes += segment.bytes.length;
     this.#unsettledBytes += segment.bytes.length;
   }
 
-  /** Stores a run of records that another member wrote; runs come in order. */
+  /** Stores a segment received from another member. Segments must arrive in order. */
   load(segment: Segment): void {
     this.#table.put(encodeU64(segment.first), segment.bytes);
   }
@@ -95,17 +95,17 @@ export class EventLog {
   remove(first: number): void {
     this.#table.delete(encodeU64(first));
     this.#read = undefined;
-    while (this.#settled > 0 && must(this.#kept[0], "settled ones are kept").first <= first) {
-      this.#keptBytes -= must(this.#kept.shift(), "there is a first").bytes.length;
+    while (this.#settled > 0 && must(this.#cached[0], "settled segments are cached").first <= first) {
+      this.#cachedBytes -= must(this.#cached.shift(), "the cache is not empty").bytes.length;
       this.#settled--;
     }
   }
 
   /** The segment with `revision`, or the first one after it. Revisions of an open record count. */
   segmentFrom(revision: number): Segment | undefined {
-    const oldest = this.#kept[0]?.first ?? this.#writer.first ?? Number.POSITIVE_INFINITY;
-    if (revision >= oldest) return this.#keptFrom(revision);
-    return this.#storedFrom(revision) ?? (oldest === Number.POSITIVE_INFINITY ? undefined : this.#keptFrom(oldest));
+    const oldest = this.#cached[0]?.first ?? this.#writer.first ?? Number.POSITIVE_INFINITY;
+    if (revision >= oldest) return this.#cachedFrom(revision);
+    return this.#storedFrom(revision) ?? (oldest === Number.POSITIVE_INFINITY ? undefined : this.#cachedFrom(oldest));
   }
 
   record(revision: number): RevisionRecord | undefined {
@@ -114,7 +114,9 @@ export class EventLog {
     return segment === undefined || offset === undefined ? undefined : decodeRecord(segment.bytes, offset);
   }
 
-  /** Up to `limit` revisions from `from` on, in order; at most `bytesMax` of them, but at least one. */
+  /**
+   * Up to `limit` revisions from `from` on, in order, within `bytesMax`. The first is returned regardless of its size.
+   */
   records(from: number, limit: number, bytesMax = Number.POSITIVE_INFINITY): RevisionRecord[] {
     const records: RevisionRecord[] = [];
     let left = bytesMax;
@@ -123,7 +125,7 @@ export class EventLog {
       if (segment === undefined) break;
       const { bytes, first, offsets } = segment;
       for (let i = Math.max(0, next - first); i < offsets.length && records.length < limit; i++) {
-        const offset = must(offsets[i], "index inside");
+        const offset = must(offsets[i], "the index is in range");
         left -= readU32(bytes, offset);
         if (left < 0 && records.length > 0) return records;
         records.push(decodeRecord(bytes, offset));
@@ -139,57 +141,57 @@ export class EventLog {
     key: Uint8Array,
     revision: number,
   ): { readonly previous: Uint8Array | undefined } | undefined {
-    const { bytes, first, offsets } = must(this.segmentFrom(within), "a change that can be read has a segment");
-    const place = newPlace();
+    const { bytes, first, offsets } = must(this.segmentFrom(within), "a readable change has a segment");
+    const cursor = newCursor();
     for (let i = Math.max(0, revision + 1 - first); i < offsets.length; i++) {
-      const record = must(offsets[i], "index inside");
-      place.at = record + recordHeadBytes;
+      const record = must(offsets[i], "the index is in range");
+      cursor.at = record + recordHeadBytes;
       for (let left = eventCountAt(bytes, record); left > 0; left--) {
-        placeEvent(bytes, place.at, place);
-        if (!isOf(bytes, place, key)) continue;
-        return { previous: place.prevEnd === 0 ? undefined : bytes.subarray(place.prevStart, place.prevEnd) };
+        seekEvent(bytes, cursor.at, cursor);
+        if (!isOf(bytes, cursor, key)) continue;
+        return { previous: cursor.prevEnd === 0 ? undefined : bytes.subarray(cursor.prevStart, cursor.prevEnd) };
       }
     }
     return undefined;
   }
 
   /**
-   * Walks the events from `from` on: `visit` gets their encoded key-value, and whether the event made or ended the key (1
-   * or -1, else 0). False when there were more than `limit`.
+   * Calls `visit` for each event from `from` on that created (1) or deleted (-1) a key. Returns false when there are
+   * more than `limit` events.
    */
-  visitChanges(from: number, limit: number, visit: (kv: Uint8Array, born: number) => void): boolean {
-    const place = newPlace();
+  visitChanges(from: number, limit: number, visit: (kv: Uint8Array, delta: number) => void): boolean {
+    const cursor = newCursor();
     let left = limit;
     for (let segment = this.segmentFrom(from); segment !== undefined; segment = this.segmentFrom(lastOf(segment) + 1)) {
       const { bytes, offsets } = segment;
       for (let i = Math.max(0, from - segment.first); i < offsets.length; i++) {
-        const record = must(offsets[i], "index inside");
-        place.at = record + recordHeadBytes;
+        const record = must(offsets[i], "the index is in range");
+        cursor.at = record + recordHeadBytes;
         for (let events = eventCountAt(bytes, record); events > 0; events--) {
           if (--left < 0) return false;
-          placeEvent(bytes, place.at, place);
-          const born = (place.flags & flagDeleted) !== 0 ? -1 : place.prevEnd === 0 ? 1 : 0;
-          if (born !== 0) visit(bytes.subarray(place.kvStart, place.kvEnd), born);
+          seekEvent(bytes, cursor.at, cursor);
+          const delta = (cursor.flags & flagDeleted) !== 0 ? -1 : cursor.prevEnd === 0 ? 1 : 0;
+          if (delta !== 0) visit(bytes.subarray(cursor.kvStart, cursor.kvEnd), delta);
         }
       }
     }
     return true;
   }
 
-  #keptFrom(revision: number): Segment | undefined {
+  #cachedFrom(revision: number): Segment | undefined {
     const open = this.#writer.first;
     if (open !== undefined && revision >= open) {
       const segment = this.#writer.open;
       return revision <= lastOf(segment) ? segment : undefined;
     }
     let low = 0;
-    let high = this.#kept.length;
+    let high = this.#cached.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      if (lastOf(must(this.#kept[middle], "middle is inside")) < revision) low = middle + 1;
+      if (lastOf(must(this.#cached[middle], "the index is in range")) < revision) low = middle + 1;
       else high = middle;
     }
-    return this.#kept[low] ?? (open === undefined ? undefined : this.#writer.open);
+    return this.#cached[low] ?? (open === undefined ? undefined : this.#writer.open);
   }
 
   #storedFrom(revision: number): Segment | undefined {
@@ -208,7 +210,7 @@ export class EventLog {
         : this.#table.range(encodeU64(from), undefined, { limit: 1 });
     for (const { key, value } of rows) {
       const segment = parseSegment(value);
-      assert(segment.first === decodeU64(key), "a segment is named by its first revision", { first: segment.first });
+      assert(segment.first === decodeU64(key), "a segment is keyed by its first revision", { first: segment.first });
       this.#read = segment;
       return segment;
     }

@@ -1,8 +1,9 @@
-// Which changes of a key have a row in the history table. An event names the change before it, so the past of a key is a chain
-// that can be walked back, and rows only say where to enter it. They lie in key order, so each costs a page of the table.
+// Decides which changes of a key get a row in the history table. Each event names the previous change, so a key's
+// history is a chain that can be walked backwards, and the rows are only entry points. They are in key order, so each
+// row dirties a table page.
 //
-// A sparse index has a row for every deletion, where a chain ends, and for every few versions. A full one has a row for every
-// change, which releases need that do not walk the chain. The row that names the format of the tables says which it is.
+// A sparse index has a row for every deletion, where a chain ends, and for every few versions. A full index has a row
+// for every change, as releases that do not walk the chain require. The format row records which kind is in use.
 import { AppError, concatBytes } from "@keelson/base";
 import { changesOf } from "./changes.ts";
 import { keyOf, versionOf } from "./key-value-bytes.ts";
@@ -14,7 +15,7 @@ import type { Tables } from "./tables.ts";
 export type HistoryIndexKind = "sparse" | "full";
 
 const formatKey = new Uint8Array([0]);
-/** Counts how often rows of the tables have changed their meaning. */
+/** The table format version of each kind of index. */
 const formats = { full: 2, sparse: 3 } as const;
 /** A row with a value, because some storages cannot tell an empty value from none. */
 const present = new Uint8Array([1]);
@@ -22,10 +23,10 @@ const present = new Uint8Array([1]);
 export class HistoryIndex {
   readonly #tables: Tables;
   #kind: HistoryIndexKind;
-  /** Of a sparse index: segments that begin up to this revision may have the rows of a full one. */
+  /** In a sparse index, segments that begin at or before this revision may still have the rows of a full index. */
   #fullUpTo: number;
 
-  /** The index that tables in use have. Throws AppError `store.other-format`: their rows would be misread one by one. */
+  /** Opens the index of existing tables. Throws AppError `store.other-format` for a format that would be misread. */
   static stored(tables: Tables): HistoryIndex {
     const row = tables.meta.get(formatKey) ?? new Uint8Array([1]);
     if (row[0] === formats.full) return new HistoryIndex(tables, "full");
@@ -47,12 +48,12 @@ export class HistoryIndex {
     return this.#kind;
   }
 
-  /** A key has come to `version`, 0 by a deletion, in the segment that begins at `first`. */
+  /** Indexes a change of `key` to `version` (0 for a deletion) in the segment that begins at `first`. */
   add(key: Uint8Array, version: number, first: number): void {
     if (hasRow(this.#kind, version)) this.#tables.history.put(historyKey(key, first), present);
   }
 
-  /** The rows of a whole segment, as an index of that kind has them. */
+  /** Indexes a whole segment. */
   addSegment(segment: Segment, kind = this.#kind): void {
     for (const row of rowsOf(segment, kind)) this.#tables.history.put(row, present);
   }
@@ -62,13 +63,13 @@ export class HistoryIndex {
     for (const row of rowsOf(segment, kind)) this.#tables.history.delete(row);
   }
 
-  /** Changes its kind at the store's revision. It may be called full only when every segment has such rows. */
+  /** Switches the kind at the store's revision. Switch to full only when every segment has all its rows. */
   become(kind: HistoryIndexKind, revision: number): void {
     this.#kind = kind;
     this.#fullUpTo = revision;
   }
 
-  /** Writes the row of the format; inside a write. */
+  /** Writes the format row. Call it inside a write. */
   persist(): void {
     const format = new Uint8Array([formats[this.#kind]]);
     this.#tables.meta.put(formatKey, this.#kind === "full" ? format : concatBytes([format, encodeU64(this.#fullUpTo)]));

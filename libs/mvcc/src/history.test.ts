@@ -1,5 +1,4 @@
-// Proves that a look at the past which is not followed to its end lets go of everything it read from: a reader of the
-// storage that stays open keeps every page from being used again.
+// Proves that an abandoned historical read closes its storage cursors. An open one would prevent all page reuse.
 import { expect, it } from "vitest";
 import { utf8 } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";

@@ -1,7 +1,7 @@
-// What a key or a range was at a revision. The value of a key at R is the previous value of the first event on it
-// after R, or its current value when there is none; so events at or below the compacted revision are never
-// needed. That event is found by walking back from a later one (history-index.ts).
-// A range at R merges what is current with the graves of deleted keys, in key order.
+// Reads a key or a range at a past revision. The value of a key at R is the previous value of its first event after R,
+// or its current value if there is none, so events at or below the compacted revision are never needed. That event is
+// found by walking back from a later one (history-index.ts). A range at R merges the current keys with the tombstones
+// of deleted keys, in key order.
 import type { TableEntry } from "@keelson/ports";
 import { assert, compareBytes, must } from "@keelson/base";
 import type { EventLog } from "./event-log.ts";
@@ -29,20 +29,20 @@ export function valueAt(view: PastView, key: Uint8Array): Uint8Array | undefined
 export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undefined): Generator<TableEntry, void> {
   const graves = view.tables.graves.range(from, to);
   try {
-    let grave = graves.next();
+    let tombstone = graves.next();
     for (const entry of view.tables.current.range(from, to)) {
-      while (grave.done !== true && compareBytes(grave.value.key, entry.key) < 0) {
-        yield* entryOf(grave.value.key, buriedValue(view, grave.value));
-        grave = graves.next();
+      while (tombstone.done !== true && compareBytes(tombstone.value.key, entry.key) < 0) {
+        yield* entryOf(tombstone.value.key, deletedValue(view, tombstone.value));
+        tombstone = graves.next();
       }
       if (modRevisionOf(entry.value) <= view.revision) yield entry;
       else yield* entryOf(entry.key, valueBefore(view, entry.key, entry.value));
     }
-    for (; grave.done !== true; grave = graves.next()) {
-      yield* entryOf(grave.value.key, buriedValue(view, grave.value));
+    for (; tombstone.done !== true; tombstone = graves.next()) {
+      yield* entryOf(tombstone.value.key, deletedValue(view, tombstone.value));
     }
   } finally {
-    graves.return(undefined); // who stops early must not leave a reader of the storage behind
+    graves.return(undefined); // close the storage cursor if the caller stops early
   }
 }
 
@@ -50,9 +50,9 @@ export function* scanAt(view: PastView, from: Uint8Array, to: Uint8Array | undef
 export function countAt(view: PastView, counts: KeyCounts, from: Uint8Array, to: Uint8Array | undefined): number {
   let count = counts.count(from, to);
   const limit = Math.max(count, countEventsMax);
-  const counted = view.log.visitChanges(view.revision + 1, limit, (kv, born) => {
+  const counted = view.log.visitChanges(view.revision + 1, limit, (kv, delta) => {
     const key = keyOf(kv);
-    if (compareBytes(key, from) >= 0 && (to === undefined || compareBytes(key, to) < 0)) count -= born;
+    if (compareBytes(key, from) >= 0 && (to === undefined || compareBytes(key, to) < 0)) count -= delta;
   });
   return counted ? count : countByScan(view, from, to);
 }
@@ -63,24 +63,27 @@ function countByScan(view: PastView, from: Uint8Array, to: Uint8Array | undefine
   return count;
 }
 
-function buriedValue(view: PastView, grave: TableEntry): Uint8Array | undefined {
-  return decodeU64(grave.value) <= view.revision ? undefined : valueBefore(view, grave.key, undefined);
+function deletedValue(view: PastView, tombstone: TableEntry): Uint8Array | undefined {
+  return decodeU64(tombstone.value) <= view.revision ? undefined : valueBefore(view, tombstone.key, undefined);
 }
 
-/** Every deletion has a row, so a walk that comes to the making of the key has passed none: the key was not there. */
+/** Walks the key's chain backwards. Every deletion has a row, so reaching the key's creation means it did not exist. */
 function valueBefore(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   let kv = nearestKnown(view, key, current);
   for (let later = Number.POSITIVE_INFINITY; kv !== undefined;) {
     const changed = modRevisionOf(kv);
     if (changed <= view.revision) break;
     assert(changed < later, "a previous value is older than its event", { changed, later });
-    kv = must(view.log.firstChange(changed, key, changed - 1), "a key-value names its event").previous;
+    kv = must(
+      view.log.firstChange(changed, key, changed - 1),
+      "a key-value's revision has an event for its key",
+    ).previous;
     later = changed;
   }
   return kv;
 }
 
-/** What the key was before the first change after the view's revision that a row leads to; without one, what it is now. */
+/** The key's value before its first indexed change after the view's revision, or else its current value. */
 function nearestKnown(view: PastView, key: Uint8Array, current: Uint8Array | undefined): Uint8Array | undefined {
   const { tables, log, revision } = view;
   const begin = log.segmentFrom(revision + 1)?.first ?? revision + 1;

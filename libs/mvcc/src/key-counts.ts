@@ -1,7 +1,7 @@
-// How many keys a range of the current table holds, without reading them all. The key space is cut into blocks of
-// bounded size; a row per block keeps its first key and its count. A count adds up whole blocks and reads keys
-// only in the blocks at its two ends. Start-up reads the block rows, not the keys. Counts change together with
-// the keys: `added` and `removed` follow the table's change, `persist` ends the batch.
+// Counts the keys in a range of the current table without reading them all. The key space is split into blocks of
+// bounded size, and a row per block holds its first key and its count. A count sums whole blocks and reads keys only in
+// the two end blocks. Startup reads only the block rows. Call `added` and `removed` after each change of the table, and
+// `persist` at the end of the batch.
 import { assert, byteString, compareBytes, concatBytes, emptyBytes, must } from "@keelson/base";
 import { countBlockKeysMax } from "./limits.ts";
 import { decodeU32, encodeU32 } from "./row-keys.ts";
@@ -106,7 +106,7 @@ export class KeyCounts {
     let high = this.#blocks.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      if (must(this.#blocks[middle], "middle is inside").name <= name) low = middle;
+      if (must(this.#blocks[middle], "the index is in range").name <= name) low = middle;
       else high = middle - 1;
     }
     return low;

@@ -1,5 +1,5 @@
-// Encoded mvccpb.KeyValue: written in one allocation, and looked into without decoding. Fields are in number order,
-// so what a range needs stands at known places: key, create, mod and version come before value and lease.
+// Encodes mvccpb.KeyValue in one allocation, and reads single fields without decoding it. Fields are in tag order, so
+// key, create revision, mod revision and version come before value and lease.
 import { allocateBytes, assert, lengthOfVarint, putVarint, readVarint } from "@keelson/base";
 
 const tagKey = 0x0a;
@@ -36,7 +36,7 @@ export function keyValueLength(kv: KeyValueFields): number {
   return kv.lease === 0n ? size : size + 1 + leaseLength(kv.lease);
 }
 
-/** Writes the encoded key-value at `start`; returns the offset behind it. */
+/** Writes the encoded key-value at `start`; returns the offset after it. */
 export function writeKeyValue(out: Uint8Array, start: number, kv: KeyValueFields): number {
   out[start] = tagKey;
   let at = putVarint(out, start + 1, kv.key.length);
@@ -71,7 +71,7 @@ function putLease(out: Uint8Array, start: number, lease: bigint): number {
   }
 }
 
-/** What a put asks of the key-value before it. */
+/** The fields of the previous key-value that a put needs. */
 export interface KeyValueFront {
   createRevision: number;
   modRevision: number;
@@ -83,7 +83,7 @@ export interface KeyValueFront {
 
 const number = { value: 0, next: 0 };
 
-/** Looks into an encoded key-value, without a copy of anything. */
+/** Reads those fields from an encoded key-value without copying. */
 export function readFront(kv: Uint8Array, out: KeyValueFront): void {
   assert(kv[0] === tagKey, "an encoded key-value starts with its key");
   readVarint(kv, 1, number);
@@ -129,25 +129,25 @@ export function modRevisionOf(kv: Uint8Array): number {
   return numberField(kv, tagMod);
 }
 
-/** How often the key was put since it was made; 0 in the event of its deletion. */
+/** The number of puts since the key was created; 0 in a delete event. */
 export function versionOf(kv: Uint8Array): number {
   return numberField(kv, tagVersion);
 }
 
-/** The same key-value without value and lease, as keys-only ranges answer: a view of the front part. */
+/** A view of the key-value without its value and lease, for keys-only ranges. */
 export function withoutValue(kv: Uint8Array): Uint8Array {
-  return kv.subarray(0, placeOf(kv, tagValue));
+  return kv.subarray(0, fieldOffset(kv, tagValue));
 }
 
 function numberField(kv: Uint8Array, tag: number): number {
-  const at = placeOf(kv, tag);
+  const at = fieldOffset(kv, tag);
   if (at === kv.length || kv[at] !== tag) return 0;
   readVarint(kv, at + 1, number);
   return number.value;
 }
 
-/** Where a field is, or would be, that has only the key and numbers before it. */
-function placeOf(kv: Uint8Array, tag: number): number {
+/** The offset at which a field is or would be. Only the key and varint fields may precede it. */
+function fieldOffset(kv: Uint8Array, tag: number): number {
   let at = keySpan(kv, 0).end;
   for (; at < kv.length && (kv[at] as number) < tag; at = number.next) readVarint(kv, at + 1, number);
   return at;

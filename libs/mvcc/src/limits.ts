@@ -1,37 +1,42 @@
-// Bounds of the multi-version store and what happens at them.
+// The limits of the MVCC store.
 
-/** Longest key the store takes; etcd names no limit, requests are bounded by their total size. Longer: refused by the caller. */
+/** The longest key; the caller rejects longer ones. etcd has no key limit other than the request size. */
 export const keyBytesMax = 64 * 1024;
 
-/** Longest row key that is made of such a key: all of it zeros, each escaped by a second byte, and a number behind. */
+/** The longest history row key: a key of all zeros, each escaped with a second byte, plus the suffix. */
 export const rowKeyBytesMax = 2 * keyBytesMax + 10;
 
-/** A key of at least this many bytes is stored in segments of this size, because tables take 1,900 bytes. */
+/**
+ * A key of at least this many bytes is stored in segments of this size, because table keys are limited to 1,900 bytes.
+ */
 export const keySegmentBytes = 1800;
 
 /** Keys per counted block: a count reads at most this many keys at each end of the range. A fuller block is split. */
 export const countBlockKeysMax = 512;
 
-/** Events looked through to count at an old revision; beyond it, and beyond the keys there are, the range is counted. */
+/**
+ * A count at an old revision scans at most this many events (or the range's key count, if larger), then scans the
+ * range.
+ */
 export const countEventsMax = 50_000;
 
 /**
- * Of so many versions of a key one has a row in a sparse history index: a look at the past reads at most as many events of it.
- * Part of the tables' format: a sweep finds the rows by it.
+ * A sparse history index has a row for one in this many versions of a key, which bounds the events that a historical
+ * read walks. This is part of the table format, because the sweep derives the rows from it.
  */
 export const versionsPerHistoryRow = 16;
 
-/** Segments that get the rows of a full history index in one step. */
+/** Segments indexed per step when converting to a full history index. */
 export const reindexStepSegments = 1_000;
 
-/** A row of the event table is closed at this size; a revision that is larger has a row of its own. */
+/** A segment is closed at this size. A revision is never split, so a segment can be larger. */
 export const segmentBytes = 32 * 1024;
 
-/** Memory that segments are written into, several to one. */
+/** The size of the slabs that segments are written into. */
 export const segmentSlabBytes = 256 * 1024;
 
-/** Bytes of rows kept in memory after they were stored: who follows the head finds them there. */
-export const keptSegmentBytesMax = 16 * 1024 * 1024;
+/** Bytes of stored segments that stay cached, so that up-to-date watchers read from memory. */
+export const cachedSegmentBytesMax = 16 * 1024 * 1024;
 
 /** Fixed cost added to each key and value when live bytes are counted. */
 export const liveBytesPerKey = 64;

@@ -1,11 +1,11 @@
-// Stores revisions that another member wrote, with the rows that are derived from them.
+// Stores revisions received from another member, with the index and tombstone rows derived from them.
 import { changesOf } from "./changes.ts";
 import { keyOf } from "./key-value-bytes.ts";
 import { encodeU64 } from "./row-keys.ts";
 import { parseSegment } from "./segment.ts";
 import type { StoreParts } from "./store-parts.ts";
 
-/** Takes a run of records; returns how many. Throws AppError `mvcc.bad-segment`. */
+/** Loads consecutive records and returns their number. Throws AppError `mvcc.bad-segment`. */
 export function loadSegment({ tables, log, history }: StoreParts, run: Uint8Array): number {
   const segment = parseSegment(run);
   log.load(segment);

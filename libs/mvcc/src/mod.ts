@@ -1,4 +1,4 @@
-// Revisions over ordered tables: the multi-version store.
+// The MVCC store: revisions on top of ordered tables.
 export { type Change, changesOf, segmentsBetween } from "./changes.ts";
 export type { RevisionRecord, StorageSizes, StoredEvent } from "./contract.ts";
 export type { EventLog } from "./event-log.ts";

@@ -1,7 +1,7 @@
-// The multi-version store: one state's tables, what of them is kept in memory, and the operations on both. Time
-// moves only through transactions and compactions; `settle` makes the tables a whole again before they are committed.
-// Every method that changes something runs inside one `storage.write`; after a write that threw the object must be thrown away, because
-// what it keeps in memory is ahead of the tables.
+// The MVCC store: one set of tables, their in-memory state, and the operations on both. Only transactions and
+// compactions change it. `settle` writes the deferred rows, so that the tables are consistent when they are committed.
+// Every mutating method runs inside one `storage.write`. After a write that threw, discard the object, because its
+// memory is ahead of the tables.
 import type { OrderedStorage } from "@keelson/ports";
 import { assert, crc32c, emptyBytes, must, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
@@ -21,7 +21,7 @@ import { sweepRows } from "./sweep.ts";
 import { keyOf } from "./key-value-bytes.ts";
 import { type LeaseChange, liveBytesOf, WriteTxn, type StoreCounters, type TxnOrigin } from "./write-txn.ts";
 
-/** What a batch leaves besides its data. */
+/** The log position and cluster time that a batch has reached. */
 export interface AppliedPosition {
   readonly appliedIndex: number;
   readonly appliedTerm: number;
@@ -47,7 +47,7 @@ export class MvccStore {
   readonly #writer: WriteTxn;
   #txn: WriteTxn | undefined;
 
-  /** `historyIndex` is for empty tables; others keep the one they have. */
+  /** `historyIndex` applies only to empty tables. Existing tables keep their index. */
   constructor(storage: OrderedStorage, generation: Generation, historyIndex: HistoryIndexKind = "sparse") {
     this.tables = openTables(storage, generation);
     const row = this.tables.meta.get(metaKey);
@@ -95,7 +95,7 @@ export class MvccStore {
     return this.#counters.liveBytes;
   }
 
-  /** Everything of the store that one row holds; a dump's head. */
+  /** The store's metadata row, which is also the head of a dump. */
   meta(): storepb.MetaRow {
     return {
       appliedIndex: this.#position.appliedIndex,
@@ -117,7 +117,7 @@ export class MvccStore {
     return result;
   }
 
-  /** Starts the one transaction there can be; `commit` must follow, or the object is thrown away. */
+  /** Starts a transaction; only one may be open. Call `commit` next, or discard the store. */
   begin(origin: TxnOrigin): WriteTxn {
     assert(this.#txn === undefined, "transactions are not nested");
     this.#txn = this.#writer;
@@ -132,29 +132,31 @@ export class MvccStore {
     return made;
   }
 
-  /** Takes something into the state hash that is state but not a revision. */
+  /** Adds a change that creates no revision, such as a lease or an alarm, to the state hash. */
   foldIntoHash(bytes: Uint8Array): void {
     this.#counters.stateHash = crc32c(bytes, this.#counters.stateHash);
   }
 
   /** Makes revisions below `revision` unreadable; `sweep` removes their rows later. */
   compact(revision: number): void {
-    assert(revision > this.#compacted && revision <= this.revision, "a compaction was checked", { revision });
+    assert(revision > this.#compacted && revision <= this.revision, "the compaction revision was validated", {
+      revision,
+    });
     this.#compacted = revision;
     this.foldIntoHash(encodeU64(revision));
   }
 
-  /** Ends a batch. */
+  /** Records the position at the end of a batch. */
   reached({ appliedIndex, appliedTerm, clusterTimeMs }: AppliedPosition): void {
     this.#position = { appliedIndex, appliedTerm, clusterTimeMs };
   }
 
-  /** About how many bytes `settle` puts. */
+  /** The approximate number of bytes that `settle` will write. */
   get unsettledBytes(): number {
     return this.log.unsettledBytes;
   }
 
-  /** Puts what was held back, so that the tables are a whole: events, counts, heads and the meta row. */
+  /** Writes the deferred rows (events, counts, heads and metadata), which makes the tables consistent. */
   settle(): void {
     this.log.settle();
     this.#counts.persist();
@@ -189,7 +191,7 @@ export class MvccStore {
     return runRange(revision <= 0 || revision === now ? this.#currentSource() : this.#pastSource(revision), query);
   }
 
-  /** A view of a past revision, for readers that go on in steps. */
+  /** A view of a past revision, for incremental readers. */
   viewAt(revision: number): PastView {
     return { tables: this.tables, log: this.log, revision };
   }
@@ -208,7 +210,7 @@ export class MvccStore {
     return this.log.records(from, limit, bytesMax);
   }
 
-  /** Keeps the revisions that can be read now from being swept; returns the way to let go. */
+  /** Keeps the currently readable revisions from being swept. Returns a function that releases them. */
   hold(): () => void {
     const from = this.#compacted;
     this.#holds.push(from);
@@ -234,8 +236,8 @@ export class MvccStore {
   }
 
   /**
-   * Gives the tables the other kind of history index. Each step runs inside a write and leaves them whole, and nothing else changes
-   * them until the last.
+   * Converts the history index to the other kind. Each step runs inside a write and leaves the tables consistent.
+   * Nothing else may change them until the last step.
    */
   *reindex(kind: HistoryIndexKind): Generator<void, void> {
     const { history } = this.#parts;
@@ -250,13 +252,13 @@ export class MvccStore {
     history.become("full", this.revision);
   }
 
-  /** Loading, in this order: heads and rows in any number of writes, then `load` in the last. */
+  /** Loads a resource's head. Load heads and rows in any number of writes, then call `load` in the last one. */
   loadHead(resource: string, revision: number): void {
     this.#counters.heads.set(resource, revision);
     this.#counters.headsChanged.add(resource);
   }
 
-  /** Takes a current key-value; keys come in order or not, each once. */
+  /** Loads a current key-value. Keys may come in any order, each once. */
   loadCurrent(bytes: Uint8Array): mvccpb.KeyValue {
     const kv = mvccpb.KeyValue.decode(bytes);
     const key = new Uint8Array(kv.key);
@@ -266,27 +268,27 @@ export class MvccStore {
     return kv;
   }
 
-  /** Takes a run of revisions; runs come in order. Throws AppError `mvcc.bad-segment`. */
+  /** Loads consecutive revisions, which must arrive in order. Throws AppError `mvcc.bad-segment`. */
   loadEvents(run: Uint8Array): number {
     return loadSegment(this.#parts, new Uint8Array(run));
   }
 
-  /** Takes a key-value as it was at a revision that nobody will read: over what the key had before, if it had anything. */
+  /** Loads a key-value without recording history, replacing the key's current value if it has one. */
   replaceCurrent(bytes: Uint8Array): LeaseChange {
     const before = this.#forget(keyOf(bytes));
     const kv = this.loadCurrent(bytes);
     return { key: kv.key, from: before?.lease ?? 0n, to: kv.lease };
   }
 
-  /** The same for a deletion. */
+  /** Loads a deletion without recording history. */
   dropCurrent(key: Uint8Array): LeaseChange {
     const before = this.#forget(key);
     return { key, from: before?.lease ?? 0n, to: 0n };
   }
 
-  /** The next transaction makes the revision after this one. */
+  /** Sets the current revision, so that the next transaction creates `revision + 1`. */
   skipTo(revision: number): void {
-    assert(revision >= this.revision, "revisions do not go back", { revision });
+    assert(revision >= this.revision, "the revision never decreases", { revision });
     this.#counters.revision = revision;
   }
 
@@ -300,9 +302,9 @@ export class MvccStore {
     return kv;
   }
 
-  /** Takes over what a dump says of the whole, and persists it. */
+  /** Adopts a dump's metadata and persists it. */
   load(meta: storepb.MetaRow): void {
-    assert(meta.liveBytes === this.#counters.liveBytes, "a dump's live bytes are those of its keys", {
+    assert(meta.liveBytes === this.#counters.liveBytes, "a dump's live bytes match its keys", {
       said: meta.liveBytes,
       loaded: this.#counters.liveBytes,
     });
@@ -341,7 +343,7 @@ export class MvccStore {
           return;
         }
         const all = [...scanAt(view, from, to)];
-        for (let i = all.length - 1; i >= 0; i--) yield must(all[i], "index inside").value;
+        for (let i = all.length - 1; i >= 0; i--) yield must(all[i], "the index is in range").value;
       },
     };
   }

@@ -1,6 +1,6 @@
-// Range as etcd defines it: limit, sort, filters, keys-only and count-only over one view of the store. An answer
-// is made of stored bytes; key-values are decoded only to be sorted or filtered. The work of an unfiltered page
-// is the page, not the range.
+// etcd's Range over one view of the store: limit, sort, filters, keys-only and count-only. A result consists of stored
+// bytes, which are decoded only for sorting or filtering. An unfiltered page costs time in proportion to the page, not
+// to the range.
 import { assert, compareBytes, emptyBytes, must } from "@keelson/base";
 import { etcdserverpb, mvccpb } from "@keelson/wire";
 import { keyOf, withoutValue } from "./key-value-bytes.ts";
@@ -9,7 +9,7 @@ export interface RangeQuery {
   readonly from: Uint8Array;
   /** Undefined: no upper end. */
   readonly to: Uint8Array | undefined;
-  /** Only the key `from`; `to` is then not looked at. */
+  /** Only the key `from`; `to` is ignored. */
   readonly single: boolean;
   /** 0: no limit. */
   readonly limit: number;
@@ -22,7 +22,7 @@ export interface RangeQuery {
   readonly minCreateRevision: number;
   readonly maxCreateRevision: number;
   readonly skipCount: boolean;
-  /** 0: no bound. At least one key is answered. */
+  /** 0: no limit. At least one key is returned. */
   readonly maxBytes: number;
 }
 
@@ -53,13 +53,13 @@ export function runRange(source: RangeSource, query: RangeQuery): RangeResult {
   if (query.countOnly) return { kvs: [], more: false, count, lastKey: undefined };
   const page =
     isFiltered(query) || query.sortTarget !== target.KEY ? decodedPage(source, query) : directPage(source, query);
-  const kvs = query.keysOnly ? page.kvs.map(bareOf(query)) : page.kvs;
+  const kvs = query.keysOnly ? page.kvs.map(keysOnlyEncoder(query)) : page.kvs;
   const last = page.kvs.at(-1);
   return { kvs, more: page.more, count, lastKey: last === undefined ? undefined : keyOf(last) };
 }
 
 /** etcd 3.7 answers keys_only from an index without leases, unless it had to read the values to sort by them. */
-function bareOf(query: RangeQuery): (kv: Uint8Array) => Uint8Array {
+function keysOnlyEncoder(query: RangeQuery): (kv: Uint8Array) => Uint8Array {
   if (query.sortTarget !== target.VALUE) return withoutValue;
   return (kv) => mvccpb.KeyValue.encode({ ...mvccpb.KeyValue.decode(kv), value: emptyBytes });
 }
@@ -71,7 +71,7 @@ function runGet(source: RangeSource, query: RangeQuery): RangeResult {
   if (kv === undefined || query.countOnly || isHidden) {
     return { kvs: [], more: false, count, lastKey: undefined };
   }
-  return { kvs: [query.keysOnly ? bareOf(query)(kv) : kv], more: false, count, lastKey: query.from };
+  return { kvs: [query.keysOnly ? keysOnlyEncoder(query)(kv) : kv], more: false, count, lastKey: query.from };
 }
 
 function isFiltered(query: RangeQuery): boolean {
@@ -120,8 +120,8 @@ function decodedPage(source: RangeSource, query: RangeQuery): Page {
 }
 
 /**
- * Rows that are sorted and cut. As in etcd a limit counts before the sort when a target is named without an order:
- * then only the first keys are looked at, one more than asked for, to know whether there are more.
+ * How many rows to read before sorting. As in etcd, a sort target without a sort order applies the limit first. One
+ * extra row is read to determine `more`.
  */
 function scanLimit(query: RangeQuery): number {
   return query.sortOrder === NONE && query.limit > 0 && !isFiltered(query) ? query.limit + 1 : Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
-// How rows are keyed and small values written. Numbers are big-endian, so that byte order is number order; a
-// user key inside a longer row key is escaped, so that order and prefixes stay those of the key.
+// The encoding of row keys and small values. Numbers are big-endian, so that they sort numerically. A user key inside a
+// longer row key is escaped in a way that preserves its order and prefixes.
 import { allocateBytes, assert } from "@keelson/base";
 
 const two32 = 0x1_0000_0000;

@@ -1,5 +1,5 @@
-// Writes revisions into the segment that is open now, key-values straight into their final place: a change costs no
-// object but the view of its key-value. Bytes once written stay where they are, so that views may be handed out.
+// Appends revisions to the open segment. Key-values are encoded in place, so a change allocates only a view. Written
+// bytes are never overwritten, so views stay valid.
 import { assert, crc32c, utf8, lengthOfVarint, putVarint } from "@keelson/base";
 import { type KeyValueFields, keyValueLength, writeKeyValue } from "./key-value-bytes.ts";
 import { segmentBytes, segmentSlabBytes } from "./limits.ts";
@@ -7,7 +7,7 @@ import { flagDeleted, flagPrevious, recordHeadBytes, type Segment, writeU32 } fr
 
 const two32 = 0x1_0000_0000;
 
-/** A resource that a revision touches, and the last one before it that did. */
+/** A resource that a revision changes, and the previous revision that changed it. */
 export interface PreviousHead {
   readonly resource: string;
   readonly revision: number;
@@ -52,7 +52,7 @@ export class SegmentWriter {
     return this.length >= segmentBytes;
   }
 
-  /** Starts a record; the hash goes on from the one before. */
+  /** Starts a record. `hash` is the state hash of the previous one. */
   begin(revision: number, hash: number): void {
     assert(this.#record < 0, "records are not nested");
     assert(this.#offsets.length === 0 || revision === this.#first + this.#offsets.length, "revisions are dense", {
@@ -80,7 +80,7 @@ export class SegmentWriter {
     slab[at] = (deleted ? flagDeleted : 0) | (previous === undefined ? 0 : flagPrevious);
     const start = putVarint(slab, at + 1, length);
     const end = writeKeyValue(slab, start, kv);
-    assert(end === start + length, "a key-value is as long as was counted");
+    assert(end === start + length, "a key-value has its computed length");
     this.#hash = crc32c(slab, this.#hash, at, end);
     this.#used = end;
     if (previous !== undefined) {
@@ -130,14 +130,14 @@ export class SegmentWriter {
     return hash;
   }
 
-  /** The segment so far, with a record that is not finished if there is one: for readers inside a transaction. */
+  /** The open segment, including an unfinished record, for readers inside a transaction. */
   get open(): Segment {
     const offsets = this.#record < 0 ? this.#offsets : [...this.#offsets, this.#record - this.#start];
     if (this.#record >= 0) writeU32(this.#slab, this.#record + 16, this.#events);
     return { first: this.#first, bytes: this.#slab.subarray(this.#start, this.#used), offsets };
   }
 
-  /** Ends the segment and hands it out. */
+  /** Closes the segment and returns it. */
   close(): Segment {
     assert(this.#record < 0 && this.#offsets.length > 0, "a segment ends between two records");
     const segment = this.open;
@@ -146,14 +146,14 @@ export class SegmentWriter {
     return segment;
   }
 
-  /** Resources are few and their names repeat. */
+  /** Caches encoded resource names, which are few and repeat. */
   #nameOf(resource: string): Uint8Array {
     let name = this.#names.get(resource);
     if (name === undefined) this.#names.set(resource, (name = utf8(resource)));
     return name;
   }
 
-  /** Makes room; a segment that outgrows its slab moves to a larger one, as a whole. */
+  /** Reserves space. A segment that outgrows its slab is copied to a larger one. */
   #reserve(bytes: number): void {
     if (this.#used + bytes <= this.#slab.length) return;
     const kept = this.#used - this.#start;

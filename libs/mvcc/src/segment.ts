@@ -1,4 +1,5 @@
-// Revisions back to back, as they lie in one row of the event table and in a dump. A record holds a whole revision:
+// The segment format: consecutive revisions, as stored in one row of the event table and in a dump. A record holds a
+// whole revision:
 //
 //   u32 length of the record │ u32 state hash │ u64 revision │ u32 number of events │ events │ varint term
 //   │ varint length, cause │ varint number of resources, each: varint length, name, varint revision before
@@ -24,9 +25,9 @@ export interface Segment {
   readonly offsets: readonly number[];
 }
 
-/** Where the parts of an event are; filled anew by every step of a walk. */
-export interface EventPlace {
-  /** Of the event, its key-value's end, and the event after it. */
+/** A cursor: the offsets of an event's parts, overwritten at each step. */
+export interface EventCursor {
+  /** The offset of the next event. */
   at: number;
   flags: number;
   kvStart: number;
@@ -35,11 +36,11 @@ export interface EventPlace {
   prevEnd: number;
 }
 
-export function newPlace(): EventPlace {
+export function newCursor(): EventCursor {
   return { at: 0, flags: 0, kvStart: 0, kvEnd: 0, prevStart: 0, prevEnd: 0 };
 }
 
-/** Finds the records of a row or of what another member sent. Throws AppError `mvcc.bad-segment`. */
+/** Finds the records in a stored row or a received segment. Throws AppError `mvcc.bad-segment`. */
 export function parseSegment(bytes: Uint8Array): Segment {
   const offsets: number[] = [];
   let at = 0;
@@ -49,10 +50,10 @@ export function parseSegment(bytes: Uint8Array): Segment {
     if (length < recordHeadBytes || at + length > bytes.length) break;
     at += length;
   }
-  if (at !== bytes.length || offsets.length === 0) throw new AppError("mvcc.bad-segment", "a record is cut off");
+  if (at !== bytes.length || offsets.length === 0) throw new AppError("mvcc.bad-segment", "a record is truncated");
   const first = revisionAt(bytes, 0);
   const dense = offsets.every((offset, i) => revisionAt(bytes, offset) === first + i);
-  if (!dense) throw new AppError("mvcc.bad-segment", "its revisions are not dense");
+  if (!dense) throw new AppError("mvcc.bad-segment", "its revisions are not consecutive");
   return { first, bytes, offsets };
 }
 
@@ -84,27 +85,27 @@ export function eventCountAt(bytes: Uint8Array, record: number): number {
   return readU32(bytes, record + 16);
 }
 
-/** Moves `place` to the event that begins at `at`; the one after it begins at `place.at`. */
-export function placeEvent(bytes: Uint8Array, at: number, place: EventPlace): void {
-  place.flags = bytes[at] as number;
+/** Moves the cursor to the event that begins at `at`. */
+export function seekEvent(bytes: Uint8Array, at: number, cursor: EventCursor): void {
+  cursor.flags = bytes[at] as number;
   readVarint(bytes, at + 1, varint);
-  place.kvStart = varint.next;
-  place.kvEnd = varint.next + varint.value;
-  place.at = place.kvEnd;
-  place.prevStart = 0;
-  place.prevEnd = 0;
-  if ((place.flags & flagPrevious) === 0) return;
-  readVarint(bytes, place.kvEnd, varint);
-  place.prevStart = varint.next;
-  place.prevEnd = varint.next + varint.value;
-  place.at = place.prevEnd;
+  cursor.kvStart = varint.next;
+  cursor.kvEnd = varint.next + varint.value;
+  cursor.at = cursor.kvEnd;
+  cursor.prevStart = 0;
+  cursor.prevEnd = 0;
+  if ((cursor.flags & flagPrevious) === 0) return;
+  readVarint(bytes, cursor.kvEnd, varint);
+  cursor.prevStart = varint.next;
+  cursor.prevEnd = varint.next + varint.value;
+  cursor.at = cursor.prevEnd;
 }
 
 const varint = { value: 0, next: 0 };
 
-/** True when the key-value at the place is of `key`. */
-export function isOf(bytes: Uint8Array, place: EventPlace, key: Uint8Array): boolean {
-  const { start, end } = keySpan(bytes, place.kvStart);
+/** True when the event at the cursor is for `key`. */
+export function isOf(bytes: Uint8Array, cursor: EventCursor, key: Uint8Array): boolean {
+  const { start, end } = keySpan(bytes, cursor.kvStart);
   if (end - start !== key.length) return false;
   for (let i = 0; i < key.length; i++) if (bytes[start + i] !== key[i]) return false;
   return true;
@@ -112,22 +113,22 @@ export function isOf(bytes: Uint8Array, place: EventPlace, key: Uint8Array): boo
 
 /** The record at `offset`, decoded; its parts are views of the segment. */
 export function decodeRecord(bytes: Uint8Array, offset: number): RevisionRecord {
-  const place = newPlace();
-  place.at = offset + recordHeadBytes;
+  const cursor = newCursor();
+  cursor.at = offset + recordHeadBytes;
   const events: StoredEvent[] = [];
   for (let left = eventCountAt(bytes, offset); left > 0; left--) {
-    placeEvent(bytes, place.at, place);
-    const kvBytes = bytes.subarray(place.kvStart, place.kvEnd);
+    seekEvent(bytes, cursor.at, cursor);
+    const kvBytes = bytes.subarray(cursor.kvStart, cursor.kvEnd);
     const kv = mvccpb.KeyValue.decode(kvBytes);
     events.push({
-      type: (place.flags & flagDeleted) === 0 ? "put" : "delete",
+      type: (cursor.flags & flagDeleted) === 0 ? "put" : "delete",
       key: kv.key,
       kv,
       kvBytes,
-      prevKvBytes: place.prevEnd === 0 ? undefined : bytes.subarray(place.prevStart, place.prevEnd),
+      prevKvBytes: cursor.prevEnd === 0 ? undefined : bytes.subarray(cursor.prevStart, cursor.prevEnd),
     });
   }
-  readVarint(bytes, place.at, varint);
+  readVarint(bytes, cursor.at, varint);
   const term = varint.value;
   readVarint(bytes, varint.next, varint);
   const cause = bytes.subarray(varint.next, varint.next + varint.value);
@@ -140,7 +141,7 @@ export function decodeRecord(bytes: Uint8Array, offset: number): RevisionRecord 
     readVarint(bytes, nameEnd, varint);
     previous.set(name, varint.value);
   }
-  assert(varint.next === offset + readU32(bytes, offset), "a record ends where it says", { offset });
+  assert(varint.next === offset + readU32(bytes, offset), "a record has its declared length", { offset });
   const stateHash = stateHashAt(bytes, offset);
   return { revision: toRevision(revisionAt(bytes, offset)), term: toTerm(term), cause, previous, stateHash, events };
 }

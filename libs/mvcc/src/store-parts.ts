@@ -1,4 +1,4 @@
-// What a store is made of, for the code that changes several parts together: transactions, sweeping and loading.
+// The parts of a store, for code that changes several of them together: transactions, sweeping and loading.
 import type { EventLog } from "./event-log.ts";
 import type { HistoryIndex } from "./history-index.ts";
 import type { KeyCounts } from "./key-counts.ts";

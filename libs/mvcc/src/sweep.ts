@@ -1,6 +1,6 @@
-// The physical half of a compaction. Events below the compacted revision are not needed by any read (the value at
-// R is the previous value of the first event after R), so sweeping is walking the oldest segments and removing
-// each with its history and grave rows. Bounded steps. A segment goes as a whole, when all of it is compacted.
+// Physical compaction. No read needs events below the compacted revision (the value at R is the previous value of the
+// first event after R). So the sweep deletes the oldest segments with their history and tombstone rows, in bounded
+// steps. A segment is deleted only when all of it is compacted.
 import { assert } from "@keelson/base";
 import { changesOf } from "./changes.ts";
 import { keyOf } from "./key-value-bytes.ts";
@@ -10,15 +10,15 @@ import type { StoreParts } from "./store-parts.ts";
 import type { Tables } from "./tables.ts";
 
 export interface SweepStep {
-  /** Revisions below are gone already, or in a segment with later ones. */
+  /** Earlier revisions are already deleted, or share a segment with later ones. */
   readonly from: number;
   /** Revisions from here on stay. */
   readonly to: number;
-  /** A change counts as one, and so does a segment. */
+  /** Each change and each segment counts as one row. */
   readonly maxRows: number;
 }
 
-/** Removes segments that end below `to`; returns where to go on: `to` when there is nothing left to remove. */
+/** Deletes segments that end below `to`. Returns the revision to resume at, which is `to` when done. */
 export function sweepRows({ tables, log, history }: StoreParts, step: SweepStep): number {
   assert(step.maxRows > 0, "a step removes something");
   let rows = 0;
@@ -27,7 +27,7 @@ export function sweepRows({ tables, log, history }: StoreParts, step: SweepStep)
     if (segment === undefined || lastOf(segment) >= step.to) break;
     if (rows >= step.maxRows) return segment.first;
     for (const { kv, deleted, revision } of changesOf(segment)) {
-      if (deleted) dropGrave(tables, keyOf(kv), revision);
+      if (deleted) dropTombstone(tables, keyOf(kv), revision);
       rows++;
     }
     history.removeSegment(segment);
@@ -38,8 +38,8 @@ export function sweepRows({ tables, log, history }: StoreParts, step: SweepStep)
   return step.to;
 }
 
-/** A grave of this very deletion is of no use any more; one of a later deletion stays. */
-function dropGrave(tables: Tables, key: Uint8Array, revision: number): void {
-  const grave = tables.graves.get(key);
-  if (grave !== undefined && decodeU64(grave) === revision) tables.graves.delete(key);
+/** Deletes the tombstone of this deletion, but keeps that of a later one. */
+function dropTombstone(tables: Tables, key: Uint8Array, revision: number): void {
+  const tombstone = tables.graves.get(key);
+  if (tombstone !== undefined && decodeU64(tombstone) === revision) tables.graves.delete(key);
 }

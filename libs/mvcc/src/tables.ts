@@ -1,16 +1,16 @@
-// The tables of one state. A storage holds up to two states, each under a letter of its own: the current one and,
-// while a snapshot is being installed, the one that is being filled; one row says which is current.
+// The tables of one state. A storage holds up to two generations of them: the current one, and the one being filled
+// while a snapshot is installed. The root row names the current one.
 import type { OrderedStorage, OrderedTable } from "@keelson/ports";
 import { text, utf8 } from "@keelson/base";
 import { WideTable } from "./wide-table.ts";
 
-/** Which of the two places in the storage a state occupies. */
+/** Which of the storage's two sets of tables a state uses. */
 export type Generation = "a" | "b";
 
 export interface Tables {
   /** key -> encoded mvccpb.KeyValue. */
   readonly current: WideTable;
-  /** key -> revision that deleted it, for keys that are absent now and existed at a readable revision. */
+  /** Tombstones: key -> revision that deleted it, for deleted keys that existed at a readable revision. */
   readonly graves: WideTable;
   /** First revision of a segment -> its records, see segment.ts. */
   readonly events: OrderedTable;
@@ -28,7 +28,7 @@ export interface Tables {
   readonly leaseKeys: WideTable;
   /** member id and alarm -> nothing. */
   readonly alarms: OrderedTable;
-  /** Small state of the cluster as a whole (users, roles, a downgrade), by name. */
+  /** Small cluster-wide state (users, roles, the downgrade target), by name. */
   readonly settings: OrderedTable;
 }
 

@@ -1,7 +1,7 @@
-// A table whose keys may be longer than the storage takes, in true byte order. Keys shorter than a segment are
-// rows of the main table as they are. A longer key goes down a trie: its first segment, a row of exactly segment
-// length, points to a node; the rest of the key is stored under that node in the overflow table, again direct or
-// through a pointer. A row's length alone tells a pointer from an entry. Nodes without rows are removed.
+// A table whose keys may exceed the storage's key limit, in exact byte order. A key shorter than a segment is a plain
+// row of the main table. A longer key is stored in a trie: its first segment is a row of exactly that length that
+// points to a node, and the rest is stored under that node in the overflow table, recursively. The length of a row's
+// key distinguishes a pointer from an entry. Empty nodes are removed.
 import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 import { assert, concatBytes, emptyBytes, equalBytes, keyAfter, must } from "@keelson/base";
 import { keySegmentBytes, rowKeyBytesMax } from "./limits.ts";

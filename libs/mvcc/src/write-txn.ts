@@ -1,7 +1,6 @@
-// One mutating transaction: all its changes share one revision, each with its sub-revision. Changes go to the
-// tables and the event log at once, so that later reads of the same transaction see them; the revision itself
-// follows at `commit`. A transaction without changes makes no revision. One object per store, used over and over.
-// Lives inside one storage write.
+// A write transaction. All its changes share one revision, each with its own sub-revision. Changes go to the tables and
+// the event log immediately, so later reads in the transaction see them. The store's revision advances at `commit`,
+// unless nothing changed. Each store reuses one instance, always inside one storage write.
 import { mvccpb, resourceOfKey } from "@keelson/wire";
 import type { EventLog } from "./event-log.ts";
 import type { HistoryIndex } from "./history-index.ts";
@@ -19,7 +18,7 @@ export interface StoreCounters {
   stateHash: number;
   liveBytes: number;
   readonly heads: Map<string, number>;
-  /** Resources whose head has no row yet. */
+  /** Resources whose new head is not stored yet. */
   readonly headsChanged: Set<string>;
 }
 
@@ -100,7 +99,7 @@ export class WriteTxn {
     return before;
   }
 
-  /** Sets a key to what it was at this revision in another store. */
+  /** Imports a key-value of this revision from another store, unchanged. */
   take(kv: KeyValueFields): void {
     const before = this.#tables.current.get(kv.key);
     if (before !== undefined) readFront(before, this.#front);
@@ -109,9 +108,9 @@ export class WriteTxn {
 
   /** Removes the keys of a range in key order; returns their encoded key-values before. */
   deleteRange(from: Uint8Array, to: Uint8Array | undefined): Uint8Array[] {
-    const victims = [...this.#tables.current.range(from, to)];
-    for (const { key, value } of victims) this.#delete(key, value);
-    return victims.map((victim) => victim.value);
+    const deleted = [...this.#tables.current.range(from, to)];
+    for (const { key, value } of deleted) this.#delete(key, value);
+    return deleted.map((entry) => entry.value);
   }
 
   /** Removes one key; returns its encoded key-value before, undefined if there was none. */
@@ -133,14 +132,14 @@ export class WriteTxn {
     return true;
   }
 
-  /** `#front` is that of `before`. */
+  /** `#front` must hold the fields of `before`. */
   #set(kv: KeyValueFields, before: Uint8Array | undefined): void {
     const { key, value, lease } = kv;
     const front = this.#front;
     const kvBytes = this.#log.event(false, kv, before);
     this.#tables.current.put(key, kvBytes);
     this.#history.add(key, kv.version, this.#log.openFirst);
-    if (before === undefined) this.#born(key);
+    if (before === undefined) this.#created(key);
     else this.#counters.liveBytes -= liveBytesPerKey + front.keyLength + front.valueLength;
     this.#counters.liveBytes += liveBytesPerKey + key.length + value.length;
     const leaseBefore = before !== undefined && front.hasLease ? mvccpb.KeyValue.decode(before).lease : 0n;
@@ -163,7 +162,7 @@ export class WriteTxn {
     this.#touched(key);
   }
 
-  #born(key: Uint8Array): void {
+  #created(key: Uint8Array): void {
     const { graves } = this.#tables;
     this.#counts.added(key);
     if (graves.get(key) !== undefined) graves.delete(key);
@@ -183,7 +182,7 @@ export class WriteTxn {
 
 const nothing = new Uint8Array(0);
 
-/** What a current key costs: the same on every member, whatever its storage does. */
+/** The accounted size of a current key. It is the same on every member, whatever its storage engine. */
 export function liveBytesOf(kv: { readonly key: Uint8Array; readonly value: Uint8Array }): number {
   return liveBytesPerKey + kv.key.length + kv.value.length;
 }

@@ -1,15 +1,15 @@
-// Fills an empty image from the database of an etcd. What was compacted comes as the last change of each key and becomes
-// the beginning; every later revision is made again as a transaction, so that the event log, previous values and counts
-// are those that this store would have written itself.
+// Fills an empty state from an etcd database. Compacted history holds the last change of each key and becomes the
+// initial state. Every later revision is replayed as a transaction, so the event log, previous values and counts are
+// the same as if this store had written them.
 import { AppError, assert, emptyBytes } from "@keelson/base";
 import { type BoltFile, type BoltReading, type BoltRow, openBolt, readBucket } from "@keelson/bolt";
 import { type Generation, keyBytesMax, type LeaseChange } from "@keelson/mvcc";
 import type { OrderedStorage } from "@keelson/ports";
 import { mvccpb, resourceOfKey, WireError } from "@keelson/wire";
 import type { DatabaseLoader, LoadOptions } from "../contract.ts";
-import { rebirthPosition } from "../dump-loader.ts";
+import { restoredPosition } from "../dump-loader.ts";
 import { importUnsettledBytes } from "../limits.ts";
-import { clearImage, type StateImage } from "../state-image.ts";
+import { clearState, type StateInstance } from "../state-instance.ts";
 import { bucketNames, decodeRowName, encodeRowName, nameOf, type RowName } from "./names.ts";
 import { compactionOf, decodeAuth, decodeLease, type SmallBuckets } from "./small-buckets.ts";
 
@@ -19,24 +19,24 @@ interface Waiting extends RowName {
 }
 
 export interface DatabaseLoadOptions extends Required<LoadOptions> {
-  /** Runs inside the last write and returns the generation that is not current any more. */
+  /** Runs inside the last write and returns the generation that was replaced. */
   readonly makeCurrent: () => Generation;
 }
 
-export class ImageFromDatabase implements DatabaseLoader {
+export class EtcdDatabaseLoader implements DatabaseLoader {
   readonly #storage: OrderedStorage;
-  readonly #image: StateImage;
+  readonly #state: StateInstance;
   readonly #options: DatabaseLoadOptions;
-  /** Revisions below are not made again. Of this one itself etcd keeps the changes, too, so that a watch may begin there. */
+  /** Earlier revisions are not replayed. etcd keeps the changes of this one, so that a watch can start there. */
   #compacted = 0;
   #revision = 1;
   #waiting: Waiting[] = [];
   #written = 0;
   #complete = false;
 
-  constructor(storage: OrderedStorage, image: StateImage, options: DatabaseLoadOptions) {
+  constructor(storage: OrderedStorage, state: StateInstance, options: DatabaseLoadOptions) {
     this.#storage = storage;
-    this.#image = image;
+    this.#state = state;
     this.#options = options;
   }
 
@@ -44,13 +44,13 @@ export class ImageFromDatabase implements DatabaseLoader {
     const file = yield* openBolt(fileBytes);
     const small = yield* smallBuckets(file);
     const { finished, scheduled } = compactionOf(small.get(bucketNames.meta) ?? []);
-    // A compaction that etcd had begun counts: what it had removed already cannot be told.
+    // A compaction that etcd had only started counts too, since it is unknown which rows it had removed.
     this.#compacted = Math.max(finished, scheduled);
     this.#write(() => {
-      const { leases, auth } = this.#image;
+      const { leases, auth } = this.#state;
       for (const { value } of small.get(bucketNames.lease) ?? []) {
         const lease = decodeLease(value);
-        if (lease.id <= 0n) throw badDatabase(`lease ${lease.id} has no positive id`);
+        if (lease.id <= 0n) throw badDatabase(`lease id ${lease.id} is not positive`);
         leases.put(lease);
       }
       auth.load(decodeAuth(small));
@@ -71,23 +71,23 @@ export class ImageFromDatabase implements DatabaseLoader {
   finish(): void {
     assert(this.#complete, "the whole database was read");
     const { bumpRevision, markCompacted } = this.#options.rebirth;
-    const { store } = this.#image;
+    const { store } = this.#state;
     const revision = this.#revision + bumpRevision;
     const old = this.#storage.write(() => {
       store.load({
         ...store.meta(),
-        appliedIndex: rebirthPosition.index,
-        appliedTerm: rebirthPosition.term,
+        appliedIndex: restoredPosition.index,
+        appliedTerm: restoredPosition.term,
         revision,
         compactedRevision: markCompacted ? revision : this.#compacted === 0 ? -1 : this.#compacted,
       });
       return this.#options.makeCurrent();
     });
-    clearImage(this.#storage, old);
+    clearState(this.#storage, old);
   }
 
   #write(body: () => void): void {
-    const { store } = this.#image;
+    const { store } = this.#state;
     try {
       this.#storage.write(() => {
         body();
@@ -106,7 +106,7 @@ export class ImageFromDatabase implements DatabaseLoader {
       const kv = mvccpb.KeyValue.decode(value);
       if (!name.deleted && kv.key.length > 0 && kv.modRevision !== name.revision)
         throw badDatabase(`revision ${name.revision} holds a change of revision ${kv.modRevision}`);
-      if (kv.lease < 0n) throw badDatabase(`lease ${kv.lease} has no positive id`);
+      if (kv.lease < 0n) throw badDatabase(`lease id ${kv.lease} is not positive`);
       if (kv.key.length > keyBytesMax)
         throw badDatabase(`a key of ${kv.key.length} bytes is longer than ${keyBytesMax}`);
       if (name.revision !== this.#revision) this.#endRevision();
@@ -118,14 +118,14 @@ export class ImageFromDatabase implements DatabaseLoader {
     }
   }
 
-  /** A change that nobody will read as one: only what it left counts. */
+  /** Loads a change from compacted history. Only its result is kept. */
   #settle(name: RowName, kv: mvccpb.KeyValue): void {
-    const { store, leases } = this.#image;
+    const { store, leases } = this.#state;
     const value = mvccpb.KeyValue.encode(kv);
     const change: LeaseChange = name.deleted ? store.dropCurrent(kv.key) : store.replaceCurrent(value);
     if (change.from !== change.to) leases.reattach([change]);
     store.loadHead(resourceOfKey(change.key), name.revision);
-    // Members that were restored from different files must not take each other for equal.
+    // Members restored from different files must get different state hashes.
     store.foldIntoHash(encodeRowName(name));
     store.foldIntoHash(value);
   }
@@ -133,9 +133,9 @@ export class ImageFromDatabase implements DatabaseLoader {
   #endRevision(): void {
     const [first] = this.#waiting;
     if (first === undefined) return;
-    const { store, leases } = this.#image;
+    const { store, leases } = this.#state;
     store.skipTo(first.revision - 1);
-    const txn = store.begin({ term: rebirthPosition.term, cause: emptyBytes });
+    const txn = store.begin({ term: restoredPosition.term, cause: emptyBytes });
     for (const { kv, deleted } of this.#waiting) {
       if (deleted) txn.delete(kv.key);
       else txn.take(kv);
@@ -160,11 +160,11 @@ function* smallBuckets(file: BoltFile): BoltReading<SmallBuckets> {
   return small;
 }
 
-/** The bytes of a page are not the reader's to keep. */
+/** Copies the key-value, because the page's buffer belongs to the caller. */
 function copied(kv: mvccpb.KeyValue): mvccpb.KeyValue {
   return { ...kv, key: kv.key.slice(), value: kv.value.slice() };
 }
 
 function badDatabase(problem: string): AppError {
-  return new AppError("state.bad-database", `the database cannot be taken over: ${problem}`);
+  return new AppError("state.bad-database", `the database cannot be imported: ${problem}`);
 }

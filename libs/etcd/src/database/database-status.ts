@@ -1,4 +1,4 @@
-// What a database says of itself, in the words and numbers of `etcdutl snapshot status`.
+// A database's status, with the fields and values of `etcdutl snapshot status`.
 import { byteString, crc32c } from "@keelson/base";
 import { type BoltReading, type BoltRow, openBolt, readBucket } from "@keelson/bolt";
 import { mvccpb } from "@keelson/wire";
@@ -10,7 +10,7 @@ export interface DatabaseStatus {
   readonly hash: number;
   readonly revision: number;
   readonly totalKeys: number;
-  /** Of the database, without the digest behind it. */
+  /** The size of the database, without the trailing digest. */
   readonly totalBytes: number;
   /** Empty before etcd 3.6. */
   readonly storageVersion: string;
@@ -42,8 +42,8 @@ export function* readDatabaseStatus(fileBytes: number): BoltReading<DatabaseStat
 }
 
 /**
- * Counts the keys there are without keeping them: below the compacted revision a key has one row, and from there on its first
- * version and its deletion tell. Only of a compaction that was not finished the keys are remembered.
+ * Counts live keys without storing them. Below the compacted revision a key has one row, and after it creations and
+ * deletions adjust the count. Keys are stored only when a compaction was left unfinished.
  */
 class KeyTally {
   readonly #finished: number;
@@ -59,7 +59,7 @@ class KeyTally {
     this.#scheduled = scheduled;
   }
 
-  /** etcd counts the mark of a raised revision, too. */
+  /** etcd also counts the marker row of a bumped revision. */
   get total(): number {
     return this.#settled + this.#unsettled.size + (this.#marked ? 1 : 0);
   }

@@ -1,4 +1,4 @@
-// The names and keys in etcd's database: its buckets, what is in `meta` and `auth`, and how the rows of `key` are numbered.
+// The names in etcd's database: its buckets, the keys of `meta` and `auth`, and the row keys of the `key` bucket.
 import { assert, text, utf8 } from "@keelson/base";
 import { damaged } from "@keelson/bolt";
 
@@ -25,7 +25,7 @@ export const metaKeys = {
 
 export const authKeys = { enabled: "authEnabled", revision: "authRevision" } as const;
 
-/** A row of `key` is named by its revision, `_` and its place in it; a deletion has a `t` behind. */
+/** A row key in `key` is the revision, `_` and the sub-revision, followed by `t` for a tombstone. */
 export const revisionKeyBytes = 17;
 export const deletionKeyBytes = 18;
 const separator = 0x5f;
@@ -54,7 +54,7 @@ export function decodeRowName(key: Uint8Array): RowName {
   return { revision: readU64(view, 0), sub: readU64(view, 9), deleted };
 }
 
-/** A number as etcd's small buckets have it. */
+/** Encodes a number as etcd's metadata buckets do. */
 export function encodeNumber(value: number): Uint8Array {
   const out = new Uint8Array(8);
   writeU64(new DataView(out.buffer), 0, value);
@@ -62,7 +62,7 @@ export function encodeNumber(value: number): Uint8Array {
 }
 
 export function decodeNumber(bytes: Uint8Array): number {
-  if (bytes.length !== 8) throw damaged("a number has another length");
+  if (bytes.length !== 8) throw damaged("a number is not eight bytes long");
   return readU64(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0);
 }
 
@@ -77,11 +77,11 @@ export function nameBytes(name: string): Uint8Array {
 
 function readU64(view: DataView, at: number): number {
   const value = view.getBigUint64(at);
-  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw damaged(`${value} is no revision`);
+  if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw damaged(`${value} is not a valid revision`);
   return Number(value);
 }
 
 function writeU64(view: DataView, at: number, value: number): void {
-  assert(Number.isSafeInteger(value) && value >= 0, "revisions and places are counted from 0", { value });
+  assert(Number.isSafeInteger(value) && value >= 0, "revisions and sub-revisions are non-negative integers", { value });
   view.setBigUint64(at, BigInt(value));
 }

@@ -1,16 +1,16 @@
-// Keys of a past moment in the order in which they were last changed, though they are read in key order. As many as fit a
-// bound are collected in one walk, those with the lowest revisions; the next walk takes those after them. So a store of any
-// size is put into order in fixed memory, and one of a million keys in a single walk. No step takes long: writes go on.
+// Sorts keys by mod revision in bounded memory, while they are read in key order. Each pass collects as many keys with
+// the lowest revisions as fit, and the next pass continues after them. A million keys take a single pass. The work is
+// done in short steps, so that writes continue.
 import { windowKeyBytes, windowRows, windowStepRows } from "../limits.ts";
 
-/** What fits one window. */
-export interface WindowRoom {
+/** The capacity of one window. */
+export interface WindowCapacity {
   readonly rows: number;
   readonly keyBytes: number;
 }
 
-const usualRoom: WindowRoom = { rows: windowRows, keyBytes: windowKeyBytes };
-/** Keys lie in pieces of memory, so that more room costs no copy; none is longer than a piece. */
+const defaultCapacity: WindowCapacity = { rows: windowRows, keyBytes: windowKeyBytes };
+/** Keys are stored in fixed-size buffers, so growing copies nothing. No key is longer than a buffer. */
 const pieceBytes = 1024 * 1024;
 const digits = 0x1_0000;
 const sampleRows = 1000;
@@ -21,7 +21,7 @@ export class RevisionWindow {
   /** First revision that did not fit; infinite when all did. */
   #end = Number.POSITIVE_INFINITY;
   #revisions = new Float64Array(1024);
-  /** Where each key begins, counted over all pieces, and how long it is. */
+  /** The offset of each key, counted across all buffers, and its length. */
   #starts = new Uint32Array(1024);
   #lengths = new Uint32Array(1024);
   readonly #pieces: Uint8Array[] = [];
@@ -29,11 +29,11 @@ export class RevisionWindow {
   #used = 0;
   /** Grows only when one revision changed more keys than fit. */
   #scale = 1;
-  readonly #room: WindowRoom;
+  readonly #capacity: WindowCapacity;
 
-  constructor(from: number, room: WindowRoom = usualRoom) {
+  constructor(from: number, capacity: WindowCapacity = defaultCapacity) {
     this.from = from;
-    this.#room = room;
+    this.#capacity = capacity;
   }
 
   /** Where the next window begins. */
@@ -43,7 +43,7 @@ export class RevisionWindow {
 
   add(revision: number, key: Uint8Array): void {
     while (revision >= this.from && revision < this.#end) {
-      const { rows, keyBytes } = this.#room;
+      const { rows, keyBytes } = this.#capacity;
       if (this.#count < this.#scale * rows && this.#used + key.length <= this.#scale * keyBytes) {
         this.#put(revision, key);
         return;
@@ -52,7 +52,7 @@ export class RevisionWindow {
     }
   }
 
-  /** The keys, those of one revision in the order in which they came; `undefined` gives the turn back. */
+  /** The keys by revision, in insertion order within a revision. `undefined` lets the caller yield. */
   *inOrder(): Generator<{ readonly revision: number; readonly key: Uint8Array } | undefined, void> {
     const revisions = this.#revisions;
     const count = this.#count;
@@ -63,23 +63,23 @@ export class RevisionWindow {
       highest = Math.max(highest, revisions[i] as number);
     }
     let sorted = new Uint32Array(count);
-    // By the lowest digit first: each round keeps the order of the one before where its own digit is the same.
+    // A stable radix sort, least significant digit first.
     for (let scale = 1; scale <= highest; scale *= digits) {
-      const places = new Uint32Array(digits + 1);
+      const offsets = new Uint32Array(digits + 1);
       const digitOf = (i: number): number => Math.floor((revisions[i] as number) / scale) % digits;
       for (let i = 0; i < count; i++) {
         const next = digitOf(i) + 1;
-        places[next] = (places[next] as number) + 1;
+        offsets[next] = (offsets[next] as number) + 1;
         if (i % windowStepRows === 0) yield undefined;
       }
       for (let digit = 1; digit <= digits; digit++)
-        places[digit] = (places[digit] as number) + (places[digit - 1] as number);
+        offsets[digit] = (offsets[digit] as number) + (offsets[digit - 1] as number);
       for (let i = 0; i < count; i++) {
         const row = order[i] as number;
         const digit = digitOf(row);
-        const place = places[digit] as number;
-        sorted[place] = row;
-        places[digit] = place + 1;
+        const offset = offsets[digit] as number;
+        sorted[offset] = row;
+        offsets[digit] = offset + 1;
         if (i % windowStepRows === 0) yield undefined;
       }
       [order, sorted] = [sorted, order];
@@ -106,7 +106,7 @@ export class RevisionWindow {
     return piece.subarray(at, at + (this.#lengths[i] as number));
   }
 
-  /** Lets about half go, those that are later. The keys of one revision stay together, however many they are. */
+  /** Drops about half of the keys, those with higher revisions. The keys of one revision always stay together. */
   #cut(): void {
     const rows = this.#revisions.subarray(0, this.#count);
     const step = Math.max(Math.floor(this.#count / sampleRows), 1);
@@ -125,7 +125,7 @@ export class RevisionWindow {
     this.#end = end;
     this.#count = 0;
     this.#used = 0;
-    // Each key moves to where it was or before: over none that is still to come.
+    // Keys only move towards the start, so none overwrites a key that has yet to move.
     for (let i = 0; i < count; i++) {
       const revision = this.#revisions[i] as number;
       if (revision < end) this.#put(revision, this.#keyAt(i));

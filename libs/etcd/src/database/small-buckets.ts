@@ -1,27 +1,27 @@
-// What of the state lies in etcd's small buckets: leases, users and roles, alarms, and how far history goes back. Both ways.
+// Encodes and decodes etcd's small buckets: leases, users and roles, alarms, and the compacted revision.
 import { compareBytes, emptyBytes, text, utf8 } from "@keelson/base";
 import type { BoltRow } from "@keelson/bolt";
 import { authpb, etcdserverpb, leasepb, type storepb } from "@keelson/wire";
-import type { AuthState } from "../auth-book.ts";
+import type { AuthState } from "../auth-store.ts";
 import type { AuthView, LeaseInfo } from "../contract.ts";
-import type { StateImage } from "../state-image.ts";
+import type { StateInstance } from "../state-instance.ts";
 import { authKeys, bucketNames, decodeNumber, encodeNumber, encodeRowName, metaKeys } from "./names.ts";
 
 export type SmallBuckets = ReadonlyMap<string, readonly BoltRow[]>;
 
 /**
- * Rows in the order of their keys. Who the members are and which version they agreed on is left out: a restored cluster has
- * others, and etcd refuses to begin below the version that it finds.
+ * The rows in key order. Members and the cluster version are omitted: a restored cluster has different members, and
+ * etcd refuses to start with a version below the stored one.
  */
-export function smallBucketsOf(image: StateImage, storageVersion: string): SmallBuckets {
-  const { appliedIndex, appliedTerm, compactedRevision, clusterTimeMs } = image.store.meta();
+export function smallBucketsOf(state: StateInstance, storageVersion: string): SmallBuckets {
+  const { appliedIndex, appliedTerm, compactedRevision, clusterTimeMs } = state.store.meta();
   const compacted = encodeRowName({ revision: Math.max(compactedRevision, 0), sub: 0, deleted: false });
   const compaction = [metaKeys.finishedCompaction, metaKeys.scheduledCompaction].map((key) => row(key, compacted));
-  const { auth } = image;
+  const { auth } = state;
   return new Map<string, readonly BoltRow[]>([
     [
       bucketNames.alarm,
-      sorted(image.alarms.all.map((alarm) => row(etcdserverpb.AlarmMember.encode(alarm), emptyBytes))),
+      sorted(state.alarms.all.map((alarm) => row(etcdserverpb.AlarmMember.encode(alarm), emptyBytes))),
     ],
     [
       bucketNames.auth,
@@ -33,7 +33,7 @@ export function smallBucketsOf(image: StateImage, storageVersion: string): Small
     [bucketNames.authRoles, auth.roles().map((name) => row(name, encodeRole(auth, name)))],
     [bucketNames.authUsers, auth.users().map((name) => row(name, encodeUser(auth.user(name))))],
     [bucketNames.cluster, []],
-    [bucketNames.lease, sorted(image.leases.list().map((lease) => leaseRow(lease, clusterTimeMs)))],
+    [bucketNames.lease, sorted(state.leases.list().map((lease) => leaseRow(lease, clusterTimeMs)))],
     [bucketNames.members, []],
     [bucketNames.membersRemoved, []],
     [
@@ -48,7 +48,7 @@ export function smallBucketsOf(image: StateImage, storageVersion: string): Small
   ]);
 }
 
-/** How far a database's history was compacted: 0 for never, and what etcd had still to remove. */
+/** The revisions of a database's last finished and last scheduled compaction; 0 when there was none. */
 export function compactionOf(meta: readonly BoltRow[]): { readonly finished: number; readonly scheduled: number } {
   const at = (key: string): number => {
     const value = valueOf(meta, key);
@@ -62,7 +62,7 @@ export function storageVersionOf(meta: readonly BoltRow[]): string {
   return text(valueOf(meta, metaKeys.storageVersion) ?? emptyBytes);
 }
 
-/** The lease with its time from the beginning of the new cluster's clock. */
+/** Decodes a lease. Its deadline counts from the start of the new cluster's clock. */
 export function decodeLease(value: Uint8Array): LeaseInfo {
   const { ID, TTL, RemainingTTL } = leasepb.Lease.decode(value);
   return { id: ID, grantedTtlSeconds: TTL, deadlineMs: 1000 * (RemainingTTL > 0 ? RemainingTTL : TTL) };

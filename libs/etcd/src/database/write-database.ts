@@ -1,7 +1,7 @@
-// A state as the database that etcd would have for it, in chunks from the first byte to the last. etcd keeps one row per
-// change, in the order of revisions: below the compacted revision the last change of each key, from there on all of them.
-// So the first part is today's keys in another order, and the second is the event log. Read as of the moment of the
-// call, in short steps, as a dump is.
+// Streams the state as an etcd database. etcd keeps one row per change, in revision order: the last change of each key
+// below the compacted revision, and every change after it. So the first part is the keys at the compacted revision,
+// sorted by revision, and the second is the event log. Like a dump, it is read in short steps as of the moment of the
+// call.
 import { AppError, emptyBytes, keyAfter, lengthOfVarint, must, revision as toRevision } from "@keelson/base";
 import { boltFileBytes, type BoltRow, type BucketSize, type BucketToWrite, writeBolt } from "@keelson/bolt";
 import {
@@ -18,23 +18,23 @@ import { mvccpb } from "@keelson/wire";
 import type { StateDatabase } from "../contract.ts";
 import { releasing } from "../dump.ts";
 import { databaseStepBytes, databaseStepRows } from "../limits.ts";
-import type { StateImage } from "../state-image.ts";
+import type { StateInstance } from "../state-instance.ts";
 import { bucketNames, deletionKeyBytes, encodeRowName, nameBytes, revisionKeyBytes } from "./names.ts";
 import { RevisionWindow } from "./revision-window.ts";
 import { type SmallBuckets, smallBucketsOf } from "./small-buckets.ts";
 
 export interface DatabaseOptions {
-  /** Tells later whether the image's tables still stand. */
-  readonly isCurrent: (image: StateImage) => boolean;
+  /** Returns false once a snapshot has replaced the state's tables. */
+  readonly isCurrent: (state: StateInstance) => boolean;
   readonly storageVersion: string;
 }
 
-export function databaseOf(image: StateImage, { isCurrent, storageVersion }: DatabaseOptions): StateDatabase {
-  const { store } = image;
-  const small = smallBucketsOf(image, storageVersion);
+export function databaseOf(state: StateInstance, { isCurrent, storageVersion }: DatabaseOptions): StateDatabase {
+  const { store } = state;
+  const small = smallBucketsOf(state, storageVersion);
   const compacted = Math.max(store.compactedRevision, 0);
   const rows = new HistoryRows(store.viewAt(compacted), store.revision, () => {
-    if (!isCurrent(image)) throw new AppError("state.replaced", "the state was replaced while it was read");
+    if (!isCurrent(state)) throw new AppError("state.replaced", "the state was replaced while it was read");
   });
   const database = { revision: toRevision(store.revision), bytes: undefined as number | undefined };
   const write = function* (): Generator<Uint8Array, void> {
@@ -63,9 +63,9 @@ class HistoryRows {
   readonly #compacted: PastView;
   readonly #revision: number;
   readonly #check: () => void;
-  /** From this revision on changes come from the event log, which may have those of the compacted revision itself. */
+  /** Changes from this revision on come from the event log, which may include the compacted revision itself. */
   readonly #logged: number;
-  /** The keys that are first in order, collected while all were measured. */
+  /** The first window of keys, collected during `measure`. */
   #first: RevisionWindow | undefined;
   #rows = 0;
   #bytes = 0;
@@ -84,7 +84,7 @@ class HistoryRows {
     return { rows: this.#rows, bytes: this.#bytes, keyBytesMax: deletionKeyBytes };
   }
 
-  /** Looks at everything once. */
+  /** Counts all rows and their bytes in one pass. */
   *measure(): Generator<Uint8Array, void> {
     const window = new RevisionWindow(0);
     for (const found of this.#survivors()) {
@@ -122,7 +122,7 @@ class HistoryRows {
       if (change === undefined) yield undefined;
       else yield { key: encodeRowName(change), value: change.deleted ? deletion(change) : change.kv };
     }
-    // A store that was restored may count from a higher revision than its last change: etcd marks that with an empty row.
+    // A restored store's revision may be above its last change. etcd records that with an empty row.
     if (this.#isAhead) {
       yield { key: encodeRowName({ revision: this.#revision, sub: 0, deleted: false }), value: emptyBytes };
     }
@@ -147,10 +147,10 @@ class HistoryRows {
         continue;
       }
       const { revision, key } = found;
-      // Which place a change had in its revision is not known any more; only that it had one of its own.
+      // The original sub-revision is no longer known. It only has to be unique within the revision.
       sub = revision === before ? sub + 1 : 0;
       before = revision;
-      const value = must(valueAt(this.#compacted, key), "what was there at a revision stays");
+      const value = must(valueAt(this.#compacted, key), "a key stays readable at a held revision");
       yield { key: encodeRowName({ revision, sub, deleted: false }), value };
       step += value.length;
       if (step < databaseStepBytes) continue;
@@ -194,7 +194,7 @@ class HistoryRows {
   }
 }
 
-/** Of a deletion etcd keeps the key alone. */
+/** etcd's tombstone holds only the key. */
 function deletion({ kv }: Change): Uint8Array {
   return mvccpb.KeyValue.encode({ key: keyOf(kv) });
 }

@@ -1,10 +1,10 @@
-// Whether the cluster prepares for an older version, as replicated state: one row.
+// The target version of a cluster downgrade, as one row of replicated state.
 import { text, utf8 } from "@keelson/base";
 import type { Tables } from "@keelson/mvcc";
 
 const key = utf8("downgrade");
 
-export class DowngradeBook {
+export class DowngradeStore {
   readonly #tables: Tables;
   #target: string | undefined;
 
@@ -14,12 +14,12 @@ export class DowngradeBook {
     this.#target = row === undefined ? undefined : text(row);
   }
 
-  /** The version being prepared for. */
+  /** The target version, or undefined when no downgrade is in progress. */
   get target(): string | undefined {
     return this.#target;
   }
 
-  /** An empty version ends it. */
+  /** An empty version cancels the downgrade. */
   set(version: string): void {
     this.#target = version === "" ? undefined : version;
     if (version === "") this.#tables.settings.delete(key);

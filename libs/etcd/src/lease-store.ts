@@ -1,6 +1,6 @@
-// Leases as replicated state: every deadline is in cluster time and changes only by applied entries, so it
-// survives a change of leader. Which keys hang on a lease is a table ordered by key. The book only keeps records;
-// deleting a revoked lease's keys is the transaction's work.
+// Leases as replicated state. Deadlines are in cluster time and change only through applied entries, so they survive a
+// leader change. A table ordered by key holds the attached keys. This file only keeps the records: the transaction
+// deletes a revoked lease's keys.
 import { assert, emptyBytes, MinHeap } from "@keelson/base";
 import type { LeaseChange, Tables } from "@keelson/mvcc";
 import { storepb } from "@keelson/wire";
@@ -11,7 +11,7 @@ interface Due {
   readonly deadlineMs: number;
 }
 
-export class LeaseBook implements LeaseView {
+export class LeaseStore implements LeaseView {
   readonly #tables: Tables;
   readonly #leases = new Map<bigint, LeaseInfo>();
   /** Holds every lease's deadline, and deadlines that renewals have made stale. */
@@ -50,7 +50,7 @@ export class LeaseBook implements LeaseView {
     const found: LeaseInfo[] = [];
     const taken: Due[] = [];
     while (found.length < limit) {
-      const next = this.#freshest();
+      const next = this.#earliest();
       if (next === undefined || next.deadlineMs > clusterTimeMs) break;
       this.#queue.pop();
       taken.push(next);
@@ -62,7 +62,7 @@ export class LeaseBook implements LeaseView {
   }
 
   get nextDeadlineMs(): number | undefined {
-    return this.#freshest()?.deadlineMs;
+    return this.#earliest()?.deadlineMs;
   }
 
   /** Sets or replaces a lease. */
@@ -77,7 +77,7 @@ export class LeaseBook implements LeaseView {
     this.#leases.delete(id);
   }
 
-  /** Follows what a transaction did to the keys' leases. */
+  /** Updates the attachments after a transaction changed the leases of keys. */
   reattach(changes: readonly LeaseChange[]): void {
     for (const { key, from, to } of changes) {
       if (from !== 0n) this.#tables.leaseKeys.delete(attachmentKey(from, key));
@@ -93,8 +93,8 @@ export class LeaseBook implements LeaseView {
     for (const { id, deadlineMs } of this.#leases.values()) this.#queue.push({ id, deadlineMs });
   }
 
-  /** The earliest deadline that still is one. */
-  #freshest(): Due | undefined {
+  /** The earliest deadline that a renewal has not superseded. */
+  #earliest(): Due | undefined {
     for (;;) {
       const top = this.#queue.peek();
       if (top === undefined || this.#leases.get(top.id)?.deadlineMs === top.deadlineMs) return top;
@@ -114,7 +114,7 @@ export function encodeLease(lease: LeaseInfo): Uint8Array {
   });
 }
 
-/** Row key under which `key` hangs on the lease. */
+/** The row key that attaches `key` to the lease. */
 export function attachmentKey(id: bigint, key: Uint8Array): Uint8Array {
   const out = new Uint8Array(8 + key.length);
   out.set(leaseKey(id));

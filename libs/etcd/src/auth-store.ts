@@ -1,5 +1,6 @@
-// Users, roles and whether anybody is asked who he is: replicated state, changed only by applied entries. Every change
-// raises the auth revision, so that a decision made on an older one can be told apart. Rules and texts: etcd 3.7.
+// Users, roles and whether authentication is enabled: replicated state that only applied entries change. Every change
+// increments the auth revision, so that a decision based on an older one can be detected. Rules and error texts follow
+// etcd 3.7.
 import { assert, compareBytes, emptyBytes, equalBytes, text, utf8 } from "@keelson/base";
 import type { Tables } from "@keelson/mvcc";
 import { authpb, storepb } from "@keelson/wire";
@@ -20,13 +21,13 @@ const rootPermission: authpb.Permission = {
   rangeEnd: new Uint8Array([0]),
 };
 
-/** Everything that the book holds. */
+/** The complete contents of the auth store. */
 export interface AuthState extends storepb.AuthMeta {
   readonly users: readonly storepb.AuthUser[];
   readonly roles: readonly storepb.AuthRole[];
 }
 
-/** What a change came to: a refusal, or what the holders of tokens have to know. */
+/** The result of a change: an error, or an optional event for the token provider. */
 export type AuthChanged =
   | { readonly ok: true; readonly event: AuthEvent | undefined }
   | { readonly ok: false; readonly error: EtcdError };
@@ -34,7 +35,7 @@ export type AuthChanged =
 const done = (event?: AuthEvent): AuthChanged => ({ ok: true, event });
 const refuse = (error: EtcdError): AuthChanged => ({ ok: false, error });
 
-export class AuthBook implements AuthView {
+export class AuthStore implements AuthView {
   readonly #tables: Tables;
   readonly #users = new Map<string, storepb.AuthUser>();
   readonly #roles = new Map<string, storepb.AuthRole>();
@@ -88,7 +89,7 @@ export class AuthBook implements AuthView {
     return known;
   }
 
-  /** Takes over the users and roles of another store. */
+  /** Imports the users and roles of another store. */
   load({ users, roles, ...meta }: AuthState): void {
     for (const user of users) this.#putUser(user);
     for (const role of roles) this.#putRole(role);
@@ -126,7 +127,7 @@ export class AuthBook implements AuthView {
     return this.#changed({ kind: "forget-all" });
   }
 
-  /** The password was checked at the revision named; anything that changed since could have changed it. */
+  /** The password was checked at the given revision. Any later change may have replaced it. */
   #login({ user, token, revision }: storepb.AuthLogin): AuthChanged {
     if (!this.enabled) return refuse(etcdErrors.authNotEnabled);
     const known = this.#users.get(user);

@@ -1,11 +1,11 @@
-// Alarms as replicated state: which member raised which. A handful of rows; etcd's three actions.
+// The replicated alarms, and which member raised each. Implements etcd's three alarm actions.
 import { assert, emptyBytes } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { Tables } from "@keelson/mvcc";
 
 const { GET, ACTIVATE, DEACTIVATE } = etcdserverpb.AlarmAction;
 
-export class AlarmBook {
+export class AlarmStore {
   readonly #tables: Tables;
   #alarms: readonly etcdserverpb.AlarmMember[];
 
@@ -20,7 +20,7 @@ export class AlarmBook {
     return this.#alarms;
   }
 
-  /** Runs the action; returns the alarms it names (GET, filtered by kind) or changed. */
+  /** Runs the action. Returns the matching alarms for GET, and otherwise the alarms it affected. */
   apply(request: etcdserverpb.AlarmRequest): readonly etcdserverpb.AlarmMember[] {
     const { action, memberID, alarm } = request;
     const same = (other: etcdserverpb.AlarmMember): boolean => other.memberID === memberID && other.alarm === alarm;
@@ -45,7 +45,7 @@ export class AlarmBook {
   }
 }
 
-/** A client may send any number; what is no kind is never raised. */
+/** A client may send any number. One that does not fit a byte is never raised. */
 function isKind(alarm: number): boolean {
   return alarm >= 0 && alarm < 256;
 }

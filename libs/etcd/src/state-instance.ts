@@ -1,0 +1,44 @@
+// One complete state: the MVCC, lease, alarm, auth and downgrade stores on one set of tables. The state machine owns
+// the current one, and a loader fills a second one beside it.
+import type { OrderedStorage } from "@keelson/ports";
+import { clearTables, type Generation, type HistoryIndexKind, MvccStore, openTables } from "@keelson/mvcc";
+import { AlarmStore } from "./alarm-store.ts";
+import { AuthStore } from "./auth-store.ts";
+import { DowngradeStore } from "./downgrade-store.ts";
+import { LeaseStore } from "./lease-store.ts";
+
+export interface StateInstance {
+  readonly generation: Generation;
+  readonly store: MvccStore;
+  readonly leases: LeaseStore;
+  readonly alarms: AlarmStore;
+  readonly auth: AuthStore;
+  readonly downgrade: DowngradeStore;
+}
+
+/** `historyIndex` applies only to empty tables. */
+export function openState(
+  storage: OrderedStorage,
+  generation: Generation,
+  historyIndex?: HistoryIndexKind,
+): StateInstance {
+  const store = new MvccStore(storage, generation, historyIndex);
+  const { tables } = store;
+  return {
+    generation,
+    store,
+    leases: new LeaseStore(tables),
+    alarms: new AlarmStore(tables),
+    auth: new AuthStore(tables),
+    downgrade: new DowngradeStore(tables),
+  };
+}
+
+/** Empties a generation's tables, in a write of its own. */
+export function clearState(storage: OrderedStorage, generation: Generation): void {
+  storage.write(() => clearTables(openTables(storage, generation)));
+}
+
+export function otherGeneration(generation: Generation): Generation {
+  return generation === "a" ? "b" : "a";
+}
