@@ -1,5 +1,5 @@
-// Clients are served once the cluster knows this member's name and client URLs: whoever asks the first member for
-// the others' endpoints (`etcdctl endpoint status --cluster`) finds them all.
+// Delays serving clients until this member's name and client URLs are published in the membership, so that a client
+// that discovers endpoints from it (`etcdctl endpoint status --cluster`) finds them all.
 import type { Clock, Scope } from "@keelson/ports";
 import type { RaftGroup, RaftStatus } from "@keelson/replication";
 
@@ -7,8 +7,8 @@ import type { RaftGroup, RaftStatus } from "@keelson/replication";
 const announcementWaitMs = 5_000;
 
 /**
- * Resolves when this member stands in the membership with `clientUrls`, as it has since its first start, or after
- * five seconds: without a quorum nobody can be told, and reads of local state must still be answered.
+ * Resolves when the membership lists this member's `clientUrls`, or after five seconds. Without a quorum nothing can be
+ * published, and serializable reads must still be served.
  */
 export function announced(
   group: Pick<RaftGroup, "status" | "onStatus">,

@@ -1,8 +1,8 @@
-// etcd's configuration file, to settings by flag name.
+// Reads etcd's configuration file into settings by flag name.
 import { parseFlags } from "@keelson/process";
 import { storeFlags } from "./flags.ts";
 
-/** Reads a configuration file into a plain value; throws with a message for people. */
+/** Reads a configuration file into a plain value. Throws an error that is fit to show to the user. */
 export type LoadFile = (path: string) => unknown;
 
 /** Settings by flag name from the file that `--config-file` names, if it does. */
@@ -35,7 +35,7 @@ function onlyConfigFile(argv: readonly string[]): string[] {
   return at < 0 ? [] : argv.slice(at, at + 2).filter((_argument, i) => i === 0 || !(argv[at] as string).includes("="));
 }
 
-/** etcd's file groups the TLS settings, some under shorter names; everything else stands under its flag name. */
+/** etcd's file groups the TLS settings, some under shorter names. All other settings use their flag names. */
 const groups: Readonly<Record<string, string>> = {
   "client-transport-security": "",
   "peer-transport-security": "peer-",

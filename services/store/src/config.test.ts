@@ -41,7 +41,7 @@ it("takes the usual cost for passwords in place of one out of range, and says so
   for (const cost of [0, 3, 17]) {
     expect(parseStoreConfig([`--bcrypt-cost=${cost}`], {})).toMatchObject({
       config: { bcryptCost: 10 },
-      warnings: ["--bcrypt-cost is not from 4 to 16: 10 is used"],
+      warnings: ["--bcrypt-cost must be from 4 to 16; using 10"],
     });
   }
 });
@@ -289,7 +289,7 @@ describe("TLS", () => {
     });
   });
 
-  it("refuses weak suites, crossed versions, and names without an authority", () => {
+  it("refuses weak suites, crossed versions, and names without a CA", () => {
     expect(problems("--cipher-suites=TLS_RSA_WITH_AES_128_CBC_SHA", ...files)).toEqual([
       "--cipher-suites: TLS_RSA_WITH_AES_128_CBC_SHA is not the Go name of a suite with authenticated encryption",
     ]);
@@ -297,7 +297,7 @@ describe("TLS", () => {
       "--tls-min-version must not be above --tls-max-version",
     ]);
     expect(problems("--peer-cert-allowed-cn=a", "--peer-cert-allowed-hostname=b")).toEqual([
-      "names and revocations of certificates (b) need --peer-trusted-ca-file",
+      "certificate name and revocation checks (b) need --peer-trusted-ca-file",
       "--peer-cert-allowed-cn and --peer-cert-allowed-hostname cannot be given together",
     ]);
   });

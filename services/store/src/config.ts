@@ -1,11 +1,12 @@
-// From flags, ETCD_* variables and a configuration file to what the store runs with. Pure; all problems at once.
+// Builds the store's configuration from flags, ETCD_* variables and a configuration file. It is pure, and reports all
+// problems at once.
 import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
 import { type LoadFile, readConfigFile } from "./config-file.ts";
 import { storeFlags } from "./flags.ts";
-import { findRefusals, ignoredFlags, refusedFlags } from "./foreign-flags.ts";
+import { findRefusals, ignoredFlags, refusedFlags } from "./unsupported-flags.ts";
 import type { WebRules } from "./gateway/web-guard.ts";
 import type { SrvDiscovery } from "./srv-discovery.ts";
 import { asClient, requireTls, tlsFiles } from "./tls-config.ts";
@@ -30,7 +31,7 @@ export type EventLogConfig = {
   readonly servers: readonly string[];
   readonly caFile: string | undefined;
   readonly nkeySeedFile: string | undefined;
-  /** False: the servers keep nothing. */
+  /** False when the NATS servers keep no revisions for replay. */
   readonly isCaptured?: boolean;
 };
 
@@ -44,22 +45,22 @@ export type StoreConfig = {
   readonly advertiseClientUrls: readonly string[];
   readonly listenPeerUrls: readonly StoreUrl[];
   readonly advertisePeerUrls: readonly string[];
-  /** They were named, not made up of other flags. */
+  /** True when the peer URLs were given explicitly, not derived from other flags. */
   readonly tellsPeerUrls: boolean;
   readonly peerAddressesFile: string | undefined;
   readonly initialCluster: readonly ClusterEntry[];
-  /** Who the first members are is to be asked: `initialCluster` has this one alone. */
+  /** When set, the initial members come from DNS, and `initialCluster` holds only this member. */
   readonly discovery: SrvDiscovery | undefined;
   readonly initialClusterState: "new" | "existing";
-  /** What the directory holds goes on without the other members. */
+  /** Start a single-member cluster from the existing data. */
   readonly forceNewCluster: boolean;
   readonly strictReconfigCheck: boolean;
-  /** A learner asks for its promotion itself. */
+  /** A learner requests its own promotion. */
   readonly autoPromote: boolean;
   readonly token: string;
   readonly heartbeatMs: number;
   readonly electionMs: number;
-  /** Undefined: as the data directory has it. */
+  /** Undefined: keep the data directory's index. */
   readonly historyIndex: HistoryIndexKind | undefined;
   readonly snapshotCount: number;
   readonly snapshotCatchupEntries: number;
@@ -69,23 +70,23 @@ export type StoreConfig = {
   readonly maxRequestBytes: number;
   readonly maxTxnOps: number;
   readonly clientTls: TlsFiles | undefined;
-  /** The common name of a client's certificate is a user. */
+  /** The common name of a client certificate authenticates a user. */
   readonly certificateUsers: boolean;
   readonly authToken: AuthTokenConfig;
   readonly bcryptCost: number;
   readonly peerTls: TlsFiles | undefined;
-  /** What other members are called with. */
+  /** The TLS files for outbound peer connections. */
   readonly peerClientTls: TlsFiles | undefined;
   readonly metricsUrls: readonly StoreUrl[];
   readonly progressNotifyMs: number;
   readonly eventLog: EventLogConfig | undefined;
   /** JSON over HTTP on the client URLs. */
   readonly jsonGateway: boolean;
-  /** What browsers may do. */
+  /** The CORS origins and the host whitelist. */
   readonly web: WebRules;
   /** A unary request that takes longer is logged. */
   readonly slowRequestMs: number;
-  /** Whether how long RPCs take is kept for each of them. */
+  /** Whether to record a latency histogram per RPC. */
   readonly extensiveMetrics: boolean;
 };
 
@@ -119,13 +120,13 @@ export function parseStoreConfig(
   const values = withoutEmpty(parsed.values as unknown as Values);
   const config = build(values, parsed.given, problems);
   const warnings = [...parsed.warnings];
-  // etcd starts with such a cost, too.
+  // etcd also starts with an invalid cost.
   if (!isBcryptCost(values["bcrypt-cost"]))
-    warnings.push(`--bcrypt-cost is not from ${bcryptCosts.min} to ${bcryptCosts.max}: ${bcryptCosts.usual} is used`);
+    warnings.push(`--bcrypt-cost must be from ${bcryptCosts.min} to ${bcryptCosts.max}; using ${bcryptCosts.usual}`);
   return problems.length > 0 ? { ok: false, problems } : { ok: true, config, warnings };
 }
 
-/** As in etcd, a file or name that is given as nothing is not given; what has a default keeps the type it has. */
+/** As in etcd, an empty value of an optional flag counts as unset. Flags that have a default keep the empty value. */
 function withoutEmpty(values: Values): Values {
   const isOptional = (name: string): boolean => (allFlags as FlagSpec)[name]?.default === undefined;
   const entries = Object.entries(values).filter(([name, value]) => value !== "" || !isOptional(name));
@@ -150,7 +151,7 @@ function build(values: Values, given: ReadonlySet<string>, problems: string[]): 
   requireTls("listen-client-http-urls", listenHttpUrls, clientTls, "cert-file and --key-file", problems);
   requireTls("listen-metrics-urls", metricsUrls, clientTls, "cert-file and --key-file", problems);
   requireTls("listen-peer-urls", listenPeerUrls, peerTls, "peer-cert-file and --peer-key-file", problems);
-  const { heartbeatMs, electionMs } = rhythm(values, given);
+  const { heartbeatMs, electionMs } = raftTiming(values, given);
   if (heartbeatMs < 1) problems.push("--heartbeat-interval must be at least 1ms");
   if (electionMs < heartbeatsPerElection * heartbeatMs)
     problems.push(
@@ -205,8 +206,8 @@ function build(values: Values, given: ReadonlySet<string>, problems: string[]): 
 
 const heartbeatsPerElection = 5;
 
-/** Who sets only one of the two gets the other to fit. */
-function rhythm(values: Values, given: ReadonlySet<string>): Pick<StoreConfig, "heartbeatMs" | "electionMs"> {
+/** When only one of the two is set, the other is adjusted to keep the minimum ratio. */
+function raftTiming(values: Values, given: ReadonlySet<string>): Pick<StoreConfig, "heartbeatMs" | "electionMs"> {
   const [heartbeatMs, electionMs] = [values["heartbeat-interval"], values["election-timeout"]];
   if (!given.has("election-timeout"))
     return { heartbeatMs, electionMs: Math.max(electionMs, heartbeatsPerElection * heartbeatMs) };

@@ -1,11 +1,11 @@
-// `--force-new-cluster`: what one member's directory holds becomes a cluster of its own, when the others are lost for good.
-// While one of them still answers it is refused: they know this member and would bring their own history back to it.
+// `--force-new-cluster` turns one member's data into a single-member cluster after the others are permanently lost. It
+// is rejected while another member still responds, because that one would replicate its own history back to this one.
 import { AppError } from "@keelson/base";
 import type { ClusterDescription } from "@keelson/replication";
 import type { StoreConfig } from "./config.ts";
 import type { StoreIdentity } from "./member/store-identity.ts";
 
-/** Asks the member at a peer URL who belongs to the cluster; rejects with AppError when nobody answers. */
+/** Asks the member at a peer URL for the membership. Rejects with AppError when it is unreachable. */
 export type DescribeCluster = (peerUrl: string) => Promise<ClusterDescription>;
 
 /** Rejects with AppError `store.not-alone`. */
@@ -19,7 +19,7 @@ export async function requireAlone(
   const answers = await Promise.all(others.map(async (url) => ((await isOf(clusterId, url, describe)) ? [url] : [])));
   const [url] = answers.flat();
   if (url === undefined) return;
-  const text = `--force-new-cluster: another member of the cluster answers at ${url}: end it, or start without the flag`;
+  const text = `--force-new-cluster: another member of the cluster answers at ${url}: stop it, or start without the flag`;
   throw new AppError("store.not-alone", text);
 }
 
@@ -28,6 +28,6 @@ async function isOf(clusterId: bigint, url: string, describe: DescribeCluster): 
     return (await describe(url)).clusterId === clusterId;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    return false; // nobody is there
+    return false; // unreachable
   }
 }

@@ -1,4 +1,4 @@
-// Proves that probes are told the truth about a member that has started but does not serve clients yet.
+// Proves the health endpoints of a member that has started but does not serve clients yet.
 import type { StoreNode } from "./member/store-node.ts";
 import { silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";

@@ -17,13 +17,13 @@ const json = { "content-type": "application/json" };
 
 export type Endpoints = (method: string, target: string) => Promise<PlainHttpAnswer>;
 
-/** `node` is undefined until it has started; until `serving`, this member lives but is not ready for clients. */
+/** `node` is undefined until the member has started. Until `serving`, the member is live but not ready. */
 export function createEndpoints(options: {
   readonly node: () => StoreNode | undefined;
   readonly serving: () => boolean;
   readonly metrics: Metrics;
 }): Endpoints {
-  const marks = healthMarks(options.metrics);
+  const counters = healthMetrics(options.metrics);
   return async (method, target) => {
     const [path = "/", rest = ""] = target.split("?", 2);
     if (!known(path)) return { status: 404, headers: plain, body: "404 page not found\n" };
@@ -41,18 +41,21 @@ export function createEndpoints(options: {
       return { status: 503, headers: plain, body: "starting\n" };
     const query = parseQuery(rest);
     if (path === "/version") return version();
-    if (path === "/health") return health(node, query, marks);
+    if (path === "/health") return health(node, query, counters);
     const all = path.startsWith("/livez") ? liveChecks(node) : readyChecks(node);
-    return runChecks(path, { query, all, marks });
+    return runChecks(path, { query, all, counters });
   };
 }
 
-/** The same endpoints behind the HttpServer port; `further` headers go with every answer. */
-export function endpointsHandler(endpoints: Endpoints, further: Readonly<Record<string, string>> = {}): HttpHandler {
+/** The same endpoints behind the HttpServer port; `extraHeaders` are added to every response. */
+export function endpointsHandler(
+  endpoints: Endpoints,
+  extraHeaders: Readonly<Record<string, string>> = {},
+): HttpHandler {
   return async (request, response) => {
     const target = request.query === "" ? request.path : `${request.path}?${request.query}`;
     const { status, headers, body } = await endpoints(request.method, target);
-    response.head(status, { ...headers, ...further });
+    response.head(status, { ...headers, ...extraHeaders });
     response.end(utf8(body));
   };
 }
@@ -68,25 +71,25 @@ function version(): PlainHttpAnswer {
   return { status: 200, headers: json, body };
 }
 
-/** What probes were told, under etcd's names. */
-function healthMarks(metrics: Metrics) {
+/** The health check metrics, under etcd's names. */
+function healthMetrics(metrics: Metrics) {
   metrics.gauge("etcd_server_version", "Version of the API, as a label.").set(1, { server_version: apiVersion });
   const label = { cluster_version: clusterVersion.replace(/\.\d+$/, "") };
   metrics.gauge("etcd_cluster_version", "Major and minor version of the cluster, as a label.").set(1, label);
   return {
-    success: metrics.counter("etcd_server_health_success", "Answers of /health that all is well."),
-    failures: metrics.counter("etcd_server_health_failures", "Answers of /health that it is not."),
-    last: metrics.gauge("etcd_server_healthcheck", "Result of each check when it was asked for last."),
-    total: metrics.counter("etcd_server_healthchecks_total", "Results of checks."),
+    success: metrics.counter("etcd_server_health_success", "Successful /health checks."),
+    failures: metrics.counter("etcd_server_health_failures", "Failed /health checks."),
+    last: metrics.gauge("etcd_server_healthcheck", "Result of the most recent run of each health check."),
+    total: metrics.counter("etcd_server_healthchecks_total", "Health checks run, by result."),
   };
 }
 
-type HealthMarks = ReturnType<typeof healthMarks>;
+type HealthMetrics = ReturnType<typeof healthMetrics>;
 
-async function health(node: StoreNode, query: Query, marks: HealthMarks): Promise<PlainHttpAnswer> {
+async function health(node: StoreNode, query: Query, counters: HealthMetrics): Promise<PlainHttpAnswer> {
   const reason = await unhealthy(node, query);
-  if (reason === undefined) marks.success.add(1);
-  else marks.failures.add(1);
+  if (reason === undefined) counters.success.add(1);
+  else counters.failures.add(1);
   const body = JSON.stringify({ health: reason === undefined ? "true" : "false", reason: reason ?? "" });
   return { status: reason === undefined ? 200 : 503, headers: json, body };
 }
@@ -128,14 +131,14 @@ function readyChecks(node: StoreNode): Readonly<Record<string, Check>> {
 type Checks = {
   readonly query: Query;
   readonly all: Readonly<Record<string, Check>>;
-  readonly marks: HealthMarks;
+  readonly counters: HealthMetrics;
 };
 
-async function runChecks(path: string, { query, all, marks }: Checks): Promise<PlainHttpAnswer> {
+async function runChecks(path: string, { query, all, counters }: Checks): Promise<PlainHttpAnswer> {
   const type = path.split("/")[1] ?? "";
   const mark = (name: string, status: "success" | "error"): void => {
-    marks.last.set(status === "success" ? 1 : 0, { type, name });
-    marks.total.add(1, { type, name, status });
+    counters.last.set(status === "success" ? 1 : 0, { type, name });
+    counters.total.add(1, { type, name, status });
   };
   const only = path.split("/")[2];
   if (only !== undefined && !Object.hasOwn(all, only))

@@ -1,6 +1,5 @@
-// Proves who a member takes itself for: what the flags say in a new cluster, what the cluster says when it joins one,
-// and what its directory says ever after; that it does not join as somebody who has run before, and does not leave members
-// behind that still answer.
+// Proves where a member's identity comes from: the flags in a new cluster, the cluster when it joins, and its data
+// directory afterwards. It does not join under an id that has run before, or force a new cluster while others respond.
 import { AppError, utf8 } from "@keelson/base";
 import type { ClusterDescription } from "@keelson/replication";
 import { createMemoryDisk } from "@keelson/sim";
@@ -104,7 +103,7 @@ describe("the identity of a member", () => {
     const known = claimIdentity(createMemoryDisk(), config("existing"), async () => described({ met }));
     await expect(known).rejects.toThrow("its data are lost");
     const busy = claimIdentity(createMemoryDisk(), config("existing"), async () => described({}, true));
-    await expect(busy).rejects.toThrow("a change of its members is in progress");
+    await expect(busy).rejects.toThrow("a membership change is in progress");
     let asked = 0;
     const late = await claimIdentity(createMemoryDisk(), config("existing"), async () => described({}, asked++ < 3));
     expect(late.memberId).toBe(3_000n);

@@ -1,5 +1,5 @@
-// Who this member is. On the first start the flags say; afterwards the data directory does, and flags that
-// describe another cluster are refused before anything is opened.
+// This member's identity. The flags determine it at the first start, and the data directory afterwards. Flags that
+// describe another cluster are rejected before anything is opened.
 import { AppError, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import {
@@ -20,8 +20,8 @@ export function identityFromFlags(config: StoreConfig): StoreIdentity {
 
 /**
  * Reads or writes the directory's identity. Throws AppError `store.foreign-data` when flags and directory disagree,
- * `store.cannot-join` when the cluster to join does not know this member, and `store.not-alone` when it is to leave others
- * behind that still answer.
+ * `store.cannot-join` when the cluster to join does not know this member, and `store.not-alone` when
+ * `--force-new-cluster` finds another member still running.
  */
 export async function claimIdentity(
   disk: Disk,
@@ -39,7 +39,7 @@ export async function claimIdentity(
       if (stored.isForced !== true) await writeIdentity(disk, path, identity);
       return identity;
     }
-    // The flags may still name the members that were left behind, or this one alone.
+    // After a forced new cluster, the flags may list the old members or only this one.
     if (stored.isForced === true) return { ...wanted, ...stored };
     if (await hasMoved(disk, config, stored)) return { ...wanted, ...stored };
     const here = config.dataDir;
@@ -67,8 +67,8 @@ export async function claimIdentity(
 }
 
 /**
- * Members whose machines may have new addresses are who their directories say, whatever URLs the flags or DNS name now. A
- * log that was never begun needs the first URLs.
+ * True when the member's address may have changed, so that the data directory's identity overrides the URLs from the
+ * flags or DNS. A member without a WAL still needs its original URLs.
  */
 async function hasMoved(disk: Disk, config: StoreConfig, { name = config.name }: StoredIdentity): Promise<boolean> {
   const mayMove = config.peerAddressesFile !== undefined || config.discovery !== undefined;
@@ -79,18 +79,18 @@ async function holds(disk: Disk, directory: string, ending: string): Promise<boo
   return (await disk.exists(directory)) && (await disk.list(directory)).some((name) => name.endsWith(ending));
 }
 
-/** The identity is written first by a start and last by a restore: data without one are no whole. */
+/** A start writes the identity first and a restore writes it last, so data without one is incomplete. */
 async function requireEmpty(disk: Disk, { dataDir, walDir }: StoreConfig): Promise<void> {
   if (!(await holds(disk, `${dataDir}/data`, ".mdb")) && !(await holds(disk, walDir, ".wal"))) return;
   throw foreign(
-    `the data directory ${dataDir} is incomplete: it has data, but no ${identityFile}. A restore or a copy did not come to its end: remove it and begin again`,
+    `the data directory ${dataDir} is incomplete: it has data, but no ${identityFile}. A restore or a copy was interrupted: remove the directory and try again`,
   );
 }
 
-/** Rounds of questions before giving up; a member that lags may not know of the newcomer yet. */
+/** Attempts before giving up. A lagging member may not know of the new one yet. */
 const joinRoundsMax = 10;
 
-/** An empty directory joins under the id that the cluster gave to its peer URLs, with the members it has now. */
+/** Joins with the id that the cluster assigned to these peer URLs, and with its current members. */
 async function joinCluster(config: StoreConfig, describe: DescribeCluster): Promise<StoreIdentity> {
   const own = new Set(config.advertisePeerUrls);
   const others = config.initialCluster.flatMap(({ peerUrls }) => peerUrls).filter((url) => !own.has(url));
@@ -100,7 +100,7 @@ async function joinCluster(config: StoreConfig, describe: DescribeCluster): Prom
       try {
         const { clusterId: cluster, mark, met } = await describe(url);
         if (mark.conf.votersOutgoing.length > 0) {
-          problem = "a change of its members is in progress";
+          problem = "a membership change is in progress";
           continue;
         }
         const self = mark.members.find((member) => sameUrls(member.peerUrls, config.advertisePeerUrls));
@@ -126,7 +126,7 @@ function sameUrls(a: readonly string[], b: readonly string[]): boolean {
   return [...a].sort().join() === [...b].sort().join();
 }
 
-/** Refuses a directory that a later version wrote in another format. Changes nothing; AppError `store.newer-data`. */
+/** Rejects a directory in a newer format with AppError `store.newer-data`. Changes nothing. */
 export async function requireKnownFormat(disk: Disk, dataDir: string): Promise<void> {
   const path = `${dataDir}/${identityFile}`;
   if (!(await disk.exists(path))) return;
@@ -145,7 +145,7 @@ async function readText(disk: Disk, path: string): Promise<string> {
 
 type StoredIdentity = Pick<StoreIdentity, "clusterId" | "memberId"> & Partial<StoreIdentity>;
 
-/** What the file says; a member that joined has the members of that time in it, for a log that was never begun. */
+/** Reads the identity file. A joined member's also holds the membership at the join, needed until it has a WAL. */
 async function readIdentity(disk: Disk, path: string): Promise<StoredIdentity> {
   const fields = parse(await readText(disk, path));
   const [cluster, member] = [fields["clusterId"], fields["memberId"]];

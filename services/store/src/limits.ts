@@ -1,29 +1,31 @@
-// Bounds and rhythms of the store's edge. What happens at each bound stands beside it.
+// The limits and intervals of the store's service layer.
 
-/** Requests in progress get this long after their streams were told to end. */
+/** How long requests in progress may continue during shutdown. */
 export const drainMs = 500;
 
-/** Free on the disk before a member starts: with data, and without (two files of the log are made at once). */
+/**
+ * Free disk space required to start: with existing data, and at the first start, which preallocates two WAL segments.
+ */
 export const startBytesMin = 1024 ** 2;
 export const firstStartBytesMin = 34 * 1024 ** 2;
 
-/** Without a leader for so long a member says why in its log, and again after each of the longer times. */
+/** A member logs a warning after this long without a leader, and repeats it at the longer interval. */
 export const leaderlessFirstMs = 5_000;
 export const leaderlessNextMs = 5 * 60_000;
 
-/** Between two looks at the addresses of peers. */
+/** How often the peer addresses file is checked for changes. */
 export const peerAddressesReloadMs = 1_000;
 
-/** Copies of the event stream, and its size on each server. */
+/** Replicas of the event stream, and its size limit on each server. */
 export const streamReplicasMax = 3;
 export const streamBytesMax = 4 * 1024 ** 3;
 
-/** What a JSON request may have beyond twice the largest request, and the largest answer written in one piece. */
+/** How far a JSON body may exceed twice the maximum request size, and the largest gateway response. */
 export const gatewayBodyOverheadBytes = 64 * 1024;
 export const gatewayAnswerBytesMax = 64 * 1024 * 1024;
-/** Characters of a JSON answer that are made before other work has its turn. */
+/** Characters of a JSON response that are encoded before yielding to the event loop. */
 export const gatewayPieceLength = 256 * 1024;
 
-/** Lines about slow requests in each window; further ones are counted and told with the next line. */
+/** Slow request log lines per window. Further ones are counted and reported with the next line. */
 export const slowRequestLinesMax = 10;
 export const slowRequestWindowMs = 10_000;

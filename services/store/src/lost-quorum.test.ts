@@ -1,10 +1,11 @@
-// Proves that a member without a leader says why, for how long, who is missing and what to do, now and then and not at once.
+// Proves that a member without a leader logs the duration, the unreachable members and what to do, after a delay and
+// then periodically.
 import type { RaftStatus } from "@keelson/replication";
 import { createScope } from "@keelson/process";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { leaderlessFirstMs, leaderlessNextMs } from "./limits.ts";
-import { tellOfLostQuorum } from "./lost-quorum.ts";
+import { logLostQuorum } from "./lost-quorum.ts";
 
 const member = (id: bigint) => ({
   id,
@@ -32,7 +33,7 @@ test("a lost quorum is explained", async () => {
     },
   };
   const here = new Set<bigint>();
-  tellOfLostQuorum({ group, reaches: (id) => here.has(id), clock, scope, logger });
+  logLostQuorum({ group, reaches: (id) => here.has(id), clock, scope, logger });
   const becomes = (next: bigint | undefined): void => {
     leader = next;
     changed();
@@ -50,7 +51,7 @@ test("a lost quorum is explained", async () => {
   expect(lines[0]?.["do"]).toContain("--force-new-cluster");
   here.add(2n);
   await clock.advance(leaderlessNextMs);
-  expect(lines[1]?.["do"]).toContain("one way");
+  expect(lines[1]?.["do"]).toContain("one-way");
   becomes(2n);
   expect(lines.at(-1)).toMatchObject({
     message: "there is a leader again",

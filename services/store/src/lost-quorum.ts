@@ -1,12 +1,12 @@
-// Says in the log why nothing is written any more when there is no leader for long, who is missing, and what can be done.
-// Clients are told etcd's few words; how long each of them waited stands in the lines about slow requests.
+// Logs why writes fail when there is no leader for a long time: which members are unreachable, and what to do. Clients
+// get only etcd's short error. The slow request log shows how long each of them waited.
 import type { Clock, Logger, Scope, Timer } from "@keelson/ports";
 import type { Member, RaftGroup } from "@keelson/replication";
 import { leaderlessFirstMs, leaderlessNextMs } from "./limits.ts";
 
 export type LostQuorumOptions = {
   readonly group: Pick<RaftGroup, "status" | "onStatus">;
-  /** Whether a connection to the member stands. */
+  /** Whether a connection to the member is established. */
   readonly reaches: (id: Member["id"]) => boolean;
   readonly clock: Clock;
   readonly scope: Scope;
@@ -14,42 +14,42 @@ export type LostQuorumOptions = {
 };
 
 const startOthers =
-  "start the members that are away; if too many are lost for good, one that is here goes on with --force-new-cluster";
-const lookAtNetwork = "enough members are connected: look whether packets between them are lost one way";
+  "start the unreachable members; if quorum is permanently lost, restart one remaining member with --force-new-cluster";
+const checkNetwork = "a quorum of members is connected: check for one-way packet loss between them";
 
 /** Watches until the scope stops. */
-export function tellOfLostQuorum({ group, reaches, clock, scope, logger }: LostQuorumOptions): void {
+export function logLostQuorum({ group, reaches, clock, scope, logger }: LostQuorumOptions): void {
   let sinceMs = 0;
   let timer: Timer | undefined;
-  let isTold = false;
+  let isLogged = false;
   const forMs = (): number => Math.round(clock.monoMs() - sinceMs);
-  const tell = (): void => {
-    isTold = true;
+  const warn = (): void => {
+    isLogged = true;
     const { members, memberId } = group.status();
     const voters = members.filter(({ isLearner }) => !isLearner);
     const away = voters.filter(({ id }) => id !== memberId && !reaches(id));
-    const canDecide = 2 * (voters.length - away.length) > voters.length;
+    const hasQuorum = 2 * (voters.length - away.length) > voters.length;
     logger.log("warn", "no leader: writes and linearizable reads are refused, serializable reads are served", {
       forMs: forMs(),
       members: voters.length,
       away: away.map(({ name, peerUrls }) => `${name} ${peerUrls.join(" ")}`.trim()),
-      do: canDecide ? lookAtNetwork : startOthers,
+      do: hasQuorum ? checkNetwork : startOthers,
     });
-    timer = clock.after(leaderlessNextMs, tell);
+    timer = clock.after(leaderlessNextMs, warn);
   };
-  const look = (): void => {
+  const check = (): void => {
     if (group.status().leader === undefined) {
       if (timer !== undefined) return;
       sinceMs = clock.monoMs();
-      timer = clock.after(leaderlessFirstMs, tell);
+      timer = clock.after(leaderlessFirstMs, warn);
       return;
     }
     timer?.cancel();
     timer = undefined;
-    if (isTold) logger.log("info", "there is a leader again", { forMs: forMs() });
-    isTold = false;
+    if (isLogged) logger.log("info", "there is a leader again", { forMs: forMs() });
+    isLogged = false;
   };
-  scope.onStop(group.onStatus(look));
+  scope.onStop(group.onStatus(check));
   scope.onStop(() => timer?.cancel());
-  look();
+  check();
 }

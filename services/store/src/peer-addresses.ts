@@ -1,5 +1,5 @@
-// `--peer-addresses-file`: where the members are now, while their entries may still say where they were. Its lines are those
-// of /etc/hosts, an address and the names of members at it. It may be missing, and is read again when it changes.
+// `--peer-addresses-file`: the members' current addresses, for when the membership still has their old ones. The format
+// is that of /etc/hosts: an address, then member names. The file may be missing, and is reloaded when it changes.
 import { AppError, ipFamily } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
 import { LiveFiles } from "@keelson/process";
@@ -10,7 +10,7 @@ import type { ClusterEntry } from "./urls.ts";
 export type PeerAddressList = {
   /** By name of the member, in the order of the file. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
-  /** One for each line that is not understood. */
+  /** One for each invalid line. */
   readonly problems: readonly string[];
 };
 
@@ -41,11 +41,11 @@ export function urlAt(url: string, address: string): string {
 }
 
 export type PeerAddressesOptions = {
-  /** Undefined: every member is where its entry says. */
+  /** Undefined: use only the URLs in the membership. */
   readonly path: string | undefined;
   /** Throws AppError when there is no such file. */
   readonly readFile: (path: string) => string;
-  /** Names of members whose entries have none yet. */
+  /** Supplies the names of members that have not published one yet. */
   readonly initialCluster: readonly ClusterEntry[];
   readonly logger: Logger;
 };
@@ -63,7 +63,7 @@ export class PeerAddresses {
     this.#take();
   }
 
-  /** Where a member is to be dialled now: first where the file says, which may itself be older than the member's entry. */
+  /** The URLs to dial: the file's addresses first, then the member's own URLs, since the file may be outdated too. */
   urlsOf({ name = "", urls }: Pick<PeerAddress, "name" | "urls">): readonly string[] {
     const addresses = this.#list.addresses.get(name === "" ? this.#nameAt(urls) : name) ?? [];
     return [...new Set([...addresses.flatMap((address) => urls.map((url) => urlAt(url, address))), ...urls])];
@@ -91,8 +91,9 @@ export class PeerAddresses {
     const { path, logger } = this.#options;
     this.#list = parsePeerAddresses(this.#file?.current.text ?? "");
     const { addresses, problems } = this.#list;
-    for (const problem of problems) logger.log("warn", "passed over a line of the peer addresses", { path, problem });
-    logger.log("info", "took the addresses of peers", { path, members: Object.fromEntries(addresses) });
+    for (const problem of problems)
+      logger.log("warn", "skipped an invalid line of the peer addresses file", { path, problem });
+    logger.log("info", "loaded the peer addresses file", { path, members: Object.fromEntries(addresses) });
   }
 
   #nameAt(urls: readonly string[]): string {

@@ -1,4 +1,4 @@
-// The certificates of `--auto-tls` and `--peer-auto-tls`: made by the first start, and anew when their time is over.
+// The certificates of `--auto-tls` and `--peer-auto-tls`. A start generates them when they are missing or expired.
 import { utf8 } from "@keelson/base";
 import type { Disk, Secrets, SelfSignedOrder } from "@keelson/ports";
 import type { TlsFiles } from "@keelson/process";

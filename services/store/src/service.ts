@@ -1,5 +1,5 @@
-// The store service: takes a world and a configuration, starts one member, serves it, and stops it in the order
-// that loses nothing: new requests refused, leadership handed over, streams ended, log and data closed.
+// The store service: starts one member, serves it, and shuts it down without losing anything: it rejects new requests,
+// transfers leadership, ends streams, and closes the WAL and the database.
 import { AppError, utf8 } from "@keelson/base";
 import type {
   Clock,
@@ -35,11 +35,11 @@ import { PeerAddresses } from "./peer-addresses.ts";
 import { portsOf } from "./urls.ts";
 import { createGateway } from "./gateway/gateway.ts";
 import { isGatewayPath } from "./gateway/routes.ts";
-import { judgeWeb } from "./gateway/web-guard.ts";
+import { checkWebRequest } from "./gateway/web-guard.ts";
 import { createEndpoints, endpointsHandler, type Endpoints } from "./http-endpoints.ts";
 import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity.ts";
 import { drainMs, firstStartBytesMin, startBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
-import { tellOfLostQuorum } from "./lost-quorum.ts";
+import { logLostQuorum } from "./lost-quorum.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { authService } from "./rpc/auth.ts";
 import { clusterService } from "./rpc/cluster.ts";
@@ -55,7 +55,7 @@ import { StopSignal } from "./rpc/stop-signal.ts";
 import { watchService } from "./rpc/watch.ts";
 import { withDiscoveredMembers } from "./srv-discovery.ts";
 
-/** The outside world as the store needs it. */
+/** The store's injected dependencies. */
 export type StoreWorld = {
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -66,7 +66,7 @@ export type StoreWorld = {
   readonly rpcServer: RpcServer;
   readonly rpcClient: RpcClient;
   readonly netProbe: NetProbe;
-  /** Needed by `--discovery-srv` alone. */
+  /** Only `--discovery-srv` needs it. */
   readonly names?: Names;
   readonly httpServer: HttpServer;
   readonly readFile: (path: string) => string;
@@ -82,13 +82,13 @@ export type StoreWorld = {
   readonly openStorage: (directory: string) => Promise<OrderedStorage>;
   /** Connects to the event log's servers. */
   readonly openEventBus: (config: EventLogConfig) => EventBus | Promise<EventBus>;
-  /** Frees short-lived memory that the engine would count late. */
+  /** Triggers a garbage collection of short-lived buffers, which V8 would notice late. */
   readonly collect?: (() => void) | undefined;
   /** Ends the process: the disk failed or the log is damaged. */
   readonly fatal: (error: unknown) => void;
-  /** Ends the process: the cluster goes on without this member. */
+  /** Ends the process: the cluster has removed this member. */
   readonly removed: () => void;
-  /** Only the simulator sets it: sizes small enough for short runs, and a look at the running member. */
+  /** Only the simulator sets it: sizes small enough for short runs, and access to the running member. */
   readonly simulation?: {
     readonly raft: { readonly snapshotCatchupEntries: number; readonly walSegmentBytes: number };
     readonly observe: (node: StoreNode) => void;
@@ -127,7 +127,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
         describeCluster({ client: world.rpcClient, tls: peerClientTls, url: peers.urlOf(url) }),
       );
       for (const { address, secure } of config.metricsUrls) {
-        // With TLS it is the clients' listener without an RPC: whoever is refused there is refused here.
+        // With TLS this is a client listener without RPCs, so the same client certificate rules apply.
         const { maxRequestBytes } = config;
         const secured = { address, tls: clientTls, maxRequestBytes, plainHttp: endpoints };
         const listener = secure
@@ -139,7 +139,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       node = started;
       const { scope, transport } = started.options;
       const reaches = (id: bigint): boolean => transport.reaches?.(id) ?? false;
-      tellOfLostQuorum({ group: started.group, reaches, clock: world.clock, scope, logger });
+      logLostQuorum({ group: started.group, reaches, clock: world.clock, scope, logger });
       world.simulation?.observe(started);
       await announced(started.group, config.advertiseClientUrls, { clock: world.clock, scope: started.options.scope });
       if (stop.stopped) return;
@@ -173,7 +173,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
       stop.stop();
       const member = node;
       // Leadership goes first, so that the others serve while this member still drains.
-      if (member?.group.status().role === "leader") await handOver(member);
+      if (member?.group.status().role === "leader") await transferLeadership(member);
       await Promise.all(listeners.map((listener) => listener.close(drainMs)));
       await member?.stop();
       await bus?.close();
@@ -225,7 +225,7 @@ function webHandlers(
   const pause = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
   const gateway = config.jsonGateway ? createGateway({ registrations, maxRequestBytes, pause }) : undefined;
   return (secure) => async (request, response) => {
-    const verdict = judgeWeb(request, config.web, secure);
+    const verdict = checkWebRequest(request, config.web, secure);
     if (!verdict.allowed) {
       response.head(verdict.status, { "content-type": "text/plain; charset=utf-8" });
       response.end(utf8(verdict.message));
@@ -338,7 +338,7 @@ function authTokens(world: StoreWorld, { authToken }: StoreConfig): AuthTokenKin
   return { kind: "jwt", signer, ttlMs: authToken.ttlMs };
 }
 
-/** Every member has the publisher; it does something while the member leads. */
+/** Every member runs the publisher, which is active only on the leader. */
 async function startPublishing(world: StoreWorld, config: EventLogConfig, node: StoreNode): Promise<EventBus> {
   const bus = await world.openEventBus(config);
   createEventPublisher({
@@ -350,7 +350,7 @@ async function startPublishing(world: StoreWorld, config: EventLogConfig, node: 
     source: node.events,
     config: {
       replay: config.isCaptured === false ? "store" : "jetstream",
-      // A copy on each server, as far as JetStream allows; two would stop the capture whenever either is away.
+      // Three replicas or one. With two, capture would stop whenever either server is down.
       replicas: config.servers.length >= streamReplicasMax ? streamReplicasMax : 1,
       maxBytes: streamBytesMax,
     },
@@ -358,13 +358,13 @@ async function startPublishing(world: StoreWorld, config: EventLogConfig, node: 
   return bus;
 }
 
-async function handOver(node: StoreNode): Promise<void> {
+async function transferLeadership(node: StoreNode): Promise<void> {
   try {
     await node.group.transferLeadership();
   } catch (error) {
-    // Alone, or the others are away: they will elect when they miss the heartbeats.
+    // There is no other active member. Any others hold an election when they miss the heartbeats.
     if (!(error instanceof AppError)) throw error;
-    node.options.telemetry.logger.log("info", "could not hand leadership over", { cause: error });
+    node.options.telemetry.logger.log("info", "could not transfer leadership", { cause: error });
   }
 }
 

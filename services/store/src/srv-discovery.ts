@@ -1,5 +1,5 @@
-// `--discovery-srv`: the first members of a cluster as DNS lists them, instead of `--initial-cluster`. Asked only by a member
-// that has no data yet; afterwards its data know better.
+// `--discovery-srv`: takes the initial members from DNS instead of `--initial-cluster`. Only a member without data
+// queries it.
 import { AppError, messageOf, must } from "@keelson/base";
 import type { Names } from "@keelson/ports";
 import type { StoreConfig } from "./config.ts";
@@ -7,7 +7,7 @@ import { type ClusterEntry, parseStoreUrl } from "./urls.ts";
 
 export type SrvDiscovery = {
   readonly domain: string;
-  /** Of one store among several in the domain; empty: the only one. */
+  /** The suffix that selects one of several clusters in the domain; empty when there is only one. */
   readonly name: string;
 };
 
@@ -20,19 +20,19 @@ const schemes = [
 export async function withDiscoveredMembers(names: Names | undefined, config: StoreConfig): Promise<StoreConfig> {
   const { discovery } = config;
   if (discovery === undefined) return config;
-  return { ...config, ...(await discoverMembers(must(names, "there is a DNS to ask"), discovery, config)) };
+  return { ...config, ...(await discoverMembers(must(names, "a DNS resolver is available"), discovery, config)) };
 }
 
 /**
- * The members, and the URLs under which this one is among them: its own are compared by address, as in etcd. Rejects with
- * AppError `store.not-discovered`.
+ * The members, and this member's URLs among them, which are matched by address as in etcd. Rejects with AppError
+ * `store.not-discovered`.
  */
 export async function discoverMembers(
   names: Names,
   { domain, name }: SrvDiscovery,
   config: Pick<StoreConfig, "name" | "advertisePeerUrls">,
 ): Promise<Pick<StoreConfig, "initialCluster" | "advertisePeerUrls">> {
-  const own = new Set((await Promise.all(config.advertisePeerUrls.map((url) => placesOf(names, url)))).flat());
+  const own = new Set((await Promise.all(config.advertisePeerUrls.map((url) => resolvedAddresses(names, url)))).flat());
   const problems: string[] = [];
   const urls: string[] = [];
   for (const { service, scheme } of schemes) {
@@ -46,7 +46,7 @@ export async function discoverMembers(
   if (urls.length === 0) throw undiscovered(`no members: ${problems.join("; ")}`);
   const members = await Promise.all(
     urls.map(async (url): Promise<ClusterEntry> => {
-      const isOwn = (await placesOf(names, url)).some((place) => own.has(place));
+      const isOwn = (await resolvedAddresses(names, url)).some((place) => own.has(place));
       return { name: isOwn ? config.name : url, peerUrls: [url] };
     }),
   );
@@ -62,7 +62,7 @@ export async function discoverMembers(
 }
 
 /** Scheme, addresses and port of a URL. */
-async function placesOf(names: Names, url: string): Promise<string[]> {
+async function resolvedAddresses(names: Names, url: string): Promise<string[]> {
   const { address = "", secure = false } = parseStoreUrl(url) ?? {};
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");

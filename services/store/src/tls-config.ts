@@ -1,4 +1,4 @@
-// The TLS flags of the client and the peer port, to what a listener is made of. Pure.
+// Converts the TLS flags of the client and peer ports to listener settings. Pure.
 import type { FlagValues, TlsFiles } from "@keelson/process";
 import type { storeFlags } from "./flags.ts";
 import type { StoreUrl } from "./urls.ts";
@@ -28,7 +28,7 @@ export function tlsFiles(values: Values, port: TlsPort, problems: string[]): Tls
   if (clientAuth && caFile === undefined) problems.push(`--${prefix}client-cert-auth needs --${prefix}trusted-ca-file`);
   const verified = revocationFile ?? allowedHostname ?? allowedCommonName;
   if (verified !== undefined && caFile === undefined) {
-    problems.push(`names and revocations of certificates (${verified}) need --${prefix}trusted-ca-file`);
+    problems.push(`certificate name and revocation checks (${verified}) need --${prefix}trusted-ca-file`);
   }
   if (allowedCommonName !== undefined && allowedHostname !== undefined) {
     problems.push("--peer-cert-allowed-cn and --peer-cert-allowed-hostname cannot be given together");
@@ -51,7 +51,7 @@ export function tlsFiles(values: Values, port: TlsPort, problems: string[]): Tls
 
 const yearMs = 365 * 24 * 3_600_000;
 
-/** What `--auto-tls` makes, where etcd has it; a certificate that is given counts more. */
+/** The files that `--auto-tls` generates, at etcd's paths. An explicit certificate takes precedence. */
 function generated(
   values: Values,
   { prefix, listenUrls, dataDir }: TlsPort,
@@ -69,12 +69,12 @@ function generated(
   };
 }
 
-/** The peer port's files for calls to other members, who may be shown another certificate. */
+/** The TLS files for outbound peer connections, which may use a separate client certificate. */
 export function asClient(peer: TlsFiles | undefined, values: Values, problems: string[]): TlsFiles | undefined {
   const { "peer-client-cert-file": certFile, "peer-client-key-file": keyFile } = values;
   if (certFile === undefined && keyFile === undefined) return peer;
   if (certFile !== undefined && keyFile !== undefined && peer !== undefined) return { ...peer, certFile, keyFile };
-  problems.push("--peer-client-cert-file and --peer-client-key-file must be given together, beside --peer-cert-file");
+  problems.push("--peer-client-cert-file and --peer-client-key-file must be given together, and need --peer-cert-file");
   return peer;
 }
 

@@ -1,4 +1,4 @@
-// Proves that a port with several URLs is listened on once, for all that they ask.
+// Proves that a port with several URLs gets one listener that serves all of them.
 import { expect, test } from "vitest";
 import { parseStoreUrl, portsOf } from "./urls.ts";
 

@@ -3,5 +3,5 @@
 export const apiVersion = "3.7.1";
 export const clusterVersion = "3.7.0";
 export const storageVersion = "3.7.0";
-/** What backups say that they are made for: no etcd begins with a database of a later version than its own. */
+/** The storage version that backups declare. etcd does not start with a database newer than itself. */
 export const databaseVersion = "3.6.0";

@@ -1,4 +1,4 @@
-// An HTTP request as the call of an RPC: its token and metadata, and when its caller goes away.
+// Adapts an HTTP request to an RPC call context: its token, metadata and cancellation.
 import {
   type HttpRequest,
   type HttpResponse,
@@ -11,7 +11,7 @@ import {
 export class GatewayCall implements RpcCallContext {
   readonly metadata: RpcMetadata;
   readonly peer: string;
-  /** Never told: whoever holds the certificate need not be the one who asks. */
+  /** Always undefined: as in etcd, a client certificate does not authenticate a gateway request. */
   readonly peerCommonName = undefined;
   #cancelled = false;
   #closed = false;
@@ -42,13 +42,13 @@ export class GatewayCall implements RpcCallContext {
     else this.#onClose.push(callback);
   }
 
-  /** The call is over. */
+  /** Ends the call. */
   close(): void {
     this.#closed = true;
     for (const callback of this.#onClose.splice(0)) callback();
   }
 
-  /** Gives up on the work when the caller has gone. */
+  /** Rejects when the caller disconnects before the work is done. */
   limited<T>(work: Promise<T>): Promise<T> {
     const gone = new Promise<never>((_resolve, reject) => {
       this.onCancel(() => reject(new RpcError(rpcStatus.canceled, "context canceled")));
@@ -59,7 +59,7 @@ export class GatewayCall implements RpcCallContext {
 
 const metadataPrefix = "grpc-metadata-";
 
-/** `Authorization` and `Grpc-Metadata-*`; the mark tells that it came this way. */
+/** `Authorization` and `Grpc-Metadata-*`. `grpcgateway-accept` marks the call as coming through the gateway. */
 function metadataOf({ headers }: HttpRequest): RpcMetadata {
   const metadata: Record<string, string> = Object.create(null) as Record<string, string>;
   for (const [name, value] of Object.entries(headers)) {

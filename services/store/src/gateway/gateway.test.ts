@@ -5,7 +5,7 @@ import { jsonMethods } from "@keelson/wire";
 import fc from "fast-check";
 import { splitJsonValues } from "./json-values.ts";
 import { gatewayRoutes } from "./routes.ts";
-import { judgeWeb } from "./web-guard.ts";
+import { checkWebRequest } from "./web-guard.ts";
 
 test("every RPC but RangeStream has a path", () => {
   const served = new Set(gatewayRoutes.values());
@@ -24,23 +24,23 @@ test("values are found whatever they hold and whatever stands between them", () 
   );
 });
 
-test("who says where he comes from must be named", () => {
-  const judge = (headers: Record<string, string>, origins: string[] = [], hosts: string[] = []) =>
-    judgeWeb({ headers }, { origins, hosts }, false);
-  expect(judge({ host: "store:2379" })).toEqual({ allowed: true, headers: {} });
-  expect(judge({ host: "store:2379", origin: "http://evil.test" })).toMatchObject({ allowed: false, status: 403 });
-  expect(judge({ origin: "http://ui.test" }, ["http://ui.test"])).toMatchObject({
+test("a request with an Origin must be listed in --cors", () => {
+  const authorizer = (headers: Record<string, string>, origins: string[] = [], hosts: string[] = []) =>
+    checkWebRequest({ headers }, { origins, hosts }, false);
+  expect(authorizer({ host: "store:2379" })).toEqual({ allowed: true, headers: {} });
+  expect(authorizer({ host: "store:2379", origin: "http://evil.test" })).toMatchObject({ allowed: false, status: 403 });
+  expect(authorizer({ origin: "http://ui.test" }, ["http://ui.test"])).toMatchObject({
     allowed: true,
     headers: { "access-control-allow-origin": "http://ui.test" },
   });
-  expect(judge({ origin: "http://any.test" }, ["*"])).toMatchObject({
+  expect(authorizer({ origin: "http://any.test" }, ["*"])).toMatchObject({
     headers: { "access-control-allow-origin": "*" },
   });
 });
 
 test("without TLS only hosts on the list are answered, and addresses, which nobody can point elsewhere", () => {
   const rules = { origins: [], hosts: ["store.test"] };
-  const allowed = (host: string, secure = false) => judgeWeb({ headers: { host } }, rules, secure).allowed;
+  const allowed = (host: string, secure = false) => checkWebRequest({ headers: { host } }, rules, secure).allowed;
   expect(["store.test:2379", "localhost:2379", "127.0.0.1:2379", "[::1]:2379"].map((host) => allowed(host))).toEqual([
     true,
     true,

@@ -1,6 +1,6 @@
-// etcd's JSON gateway: POST /v3/... with the JSON form of an RPC's request, answered in JSON; streams as one line per
-// message, `{"result": ...}` or at last `{"error": ...}`. Calls go through the same guarded handlers as gRPC, with the
-// token of the Authorization header; a client certificate says nothing here about who calls, as in etcd.
+// etcd's JSON gateway: POST /v3/... with an RPC's request as JSON. A stream has one line per message, `{"result": ...}`
+// or a final `{"error": ...}`. Calls go through the same guarded handlers as gRPC, with the token from the
+// Authorization header. As in etcd, a client certificate does not identify the user here.
 import { strictText, utf8 } from "@keelson/base";
 import {
   type HttpHandler,
@@ -24,7 +24,7 @@ import { gatewayRoutes } from "./routes.ts";
 export type GatewayOptions = {
   readonly registrations: readonly RpcRegistration[];
   readonly maxRequestBytes: number;
-  /** Lets other work run. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 };
 
@@ -33,21 +33,21 @@ type Codec = {
   readonly registration: RpcRegistration;
   readonly method: Method;
   readonly decode: (text: string) => unknown;
-  /** The message, or what its bytes on the wire say. */
+  /** Normalizes a response, which may already be encoded, to a message object. */
   readonly read: (message: unknown) => object;
-  /** Name of its answers' message. */
+  /** The name of the response message type. */
   readonly answers: string;
 };
 
 const json = { "content-type": "application/json" };
 const plain = { "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff" };
 
-/** Serves the paths of `isGatewayPath`. `headers` go with every answer. */
+/** Serves the paths of `isGatewayPath`. `headers` are added to every response. */
 export function createGateway(options: GatewayOptions) {
   const codecs = new Map(
     options.registrations.map((registration) => [registration.method.path, codecOf(registration)]),
   );
-  // Base64 is a third longer than what it stands for, and names take room, too.
+  // Base64 adds a third, and field names add more.
   const bodyBytesMax = 2 * options.maxRequestBytes + gatewayBodyOverheadBytes;
   return (headers: Readonly<Record<string, string>>): HttpHandler =>
     async (request, response) => {
@@ -58,7 +58,7 @@ export function createGateway(options: GatewayOptions) {
         response.end(utf8(text as string));
         return;
       }
-      const answer = new Answer(response, headers);
+      const answer = new ResponseWriter(response, headers);
       const call = new GatewayCall(request, response);
       try {
         const body = await readText(request, bodyBytesMax);
@@ -72,11 +72,11 @@ export function createGateway(options: GatewayOptions) {
     };
 }
 
-type Ends = { readonly call: GatewayCall; readonly answer: Answer };
+type Ends = { readonly call: GatewayCall; readonly answer: ResponseWriter };
 type UnaryEnds = Ends & { readonly pause: () => Promise<void> };
 
-/** The one answer of a call, or its lines. */
-class Answer {
+/** Writes a call's response, as one body or as a stream of lines. */
+class ResponseWriter {
   readonly #response: HttpResponse;
   readonly #headers: Readonly<Record<string, string>>;
   #begun = false;
@@ -132,7 +132,7 @@ async function serveUnary(codec: Codec, body: string, { call, answer, pause }: U
   let next = pieces.next();
   if (next.done === true) return answer.whole(first.value ?? "");
   answer.piece(first.value ?? "");
-  // A large answer is made and sent bit by bit: meanwhile the member has heartbeats to answer.
+  // A large response is encoded and sent in pieces, so that the member can answer heartbeats meanwhile.
   for (; next.done !== true && !call.cancelled; next = pieces.next()) {
     if (!answer.piece(next.value)) await answer.drained();
     await pause();
@@ -143,8 +143,8 @@ async function serveUnary(codec: Codec, body: string, { call, answer, pause }: U
 async function serveStream(codec: Codec, body: string, { call, answer }: Ends): Promise<void> {
   const handler = codec.registration.handler as unknown as StreamHandler<unknown, unknown>;
   const { values, rest } = codec.method.requestStream ? splitJsonValues(body) : { values: [body], rest: "" };
-  // As in etcd: what follows after a good request is not looked at before the answer has begun.
-  if (values.length === 0 && rest !== "") throw new JsonError("the body is no JSON object");
+  // As in etcd, trailing data after a valid request does not fail the call up front.
+  if (values.length === 0 && rest !== "") throw new JsonError("the body is not a JSON object");
   const requests = values.map(codec.decode);
   const sink = {
     send: (message: unknown) => answer.piece(`{"result":${messageToJson(codec.answers, codec.read(message))}}\n`),
@@ -161,7 +161,7 @@ async function* each(requests: readonly unknown[]): AsyncGenerator<unknown> {
 
 async function joined(pieces: RpcPieces): Promise<Uint8Array> {
   if (pieces.byteLength > gatewayAnswerBytesMax) {
-    const text = `the answer of ${pieces.byteLength} bytes is larger than the gateway writes in one piece; use a limit`;
+    const text = `the response of ${pieces.byteLength} bytes is larger than the gateway's maximum; use a limit`;
     throw new RpcError(rpcStatus.resourceExhausted, text);
   }
   const bytes = new Uint8Array(pieces.byteLength);
@@ -185,7 +185,7 @@ function codecOf(registration: RpcRegistration): Codec {
   return {
     registration,
     method,
-    // Through the wire form, which fills in what the text leaves out.
+    // The round trip through the wire format fills in default values.
     decode: (text) =>
       method.decodeRequest(
         method.encodeRequest((text.trim() === "" ? {} : messageFromJson(types?.request ?? "", text)) as never),

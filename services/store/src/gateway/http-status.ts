@@ -1,9 +1,9 @@
-// How gRPC's outcomes look in HTTP: status codes as in the gateway of etcd 3.4, and the body of an error.
+// Maps gRPC errors to HTTP status codes and error bodies, as the gateway of etcd 3.4 does.
 import { JsonError } from "@keelson/wire";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { AppError, messageOf } from "@keelson/base";
 
-/** HTTP status by gRPC code; what is missing is 500. */
+/** HTTP status by gRPC code. Other codes map to 500. */
 const statuses: ReadonlyMap<number, number> = new Map([
   [rpcStatus.ok, 200],
   [rpcStatus.canceled, 408],
@@ -37,7 +37,7 @@ const texts: Readonly<Record<number, string>> = {
   504: "Gateway Timeout",
 };
 
-/** What went wrong, for both worlds. */
+/** An error with both its gRPC code and its HTTP status. */
 export type Failure = { readonly code: number; readonly status: number; readonly message: string };
 
 export function failureOf(error: unknown): Failure {
@@ -51,7 +51,7 @@ export function failureOf(error: unknown): Failure {
   return { code: rpcStatus.unknown, status: 500, message: messageOf(error) };
 }
 
-/** The body of an answer that is nothing but an error. */
+/** The body of an error response. */
 export function errorBody({ code, message }: Failure): string {
   return JSON.stringify({ error: message, message, code });
 }

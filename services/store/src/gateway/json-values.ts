@@ -1,6 +1,6 @@
-// Cuts a body into the JSON values that stand in it one after the other: the requests of a stream.
+// Splits a body into its consecutive JSON values, which are the requests of a stream.
 
-/** The texts of all complete values, and whether something follows that is none. */
+/** The text of each complete value, and the unparsed rest. */
 export function splitJsonValues(text: string): { readonly values: readonly string[]; readonly rest: string } {
   const values: string[] = [];
   let at = 0;
@@ -17,7 +17,7 @@ function isSpace(code: number): boolean {
   return code === 32 || code === 10 || code === 13 || code === 9;
 }
 
-/** Index behind the object that begins at `start`; undefined when none does or it is not complete. */
+/** The index after the object that begins at `start`; undefined when none does or it is not complete. */
 function endOfObject(text: string, start: number): number | undefined {
   if (text[start] !== "{") return undefined;
   let depth = 0;

@@ -1,12 +1,12 @@
-// Browsers at the door. A page of another site may send requests to a store it can reach, without being able to read
-// the answers: a write needs no more. So who says where he comes from must be named by `--cors`, and where there is no
-// TLS, the host he asked for by `--host-whitelist` (names that resolve to this machine).
+// Protects against CSRF and DNS rebinding. A web page can send requests to a reachable store without being able to read
+// the responses, which is enough for a write. So a request's Origin must be listed in `--cors`, and without TLS its
+// Host must be listed in `--host-whitelist`.
 import type { HttpRequest } from "@keelson/ports";
 
 export type WebRules = {
   /** Origins whose pages may use the API; `*`: all. */
   readonly origins: readonly string[];
-  /** Host names that may be asked for without TLS; empty or `*`: any. */
+  /** Host header values accepted without TLS; empty or `*`: any. */
   readonly hosts: readonly string[];
 };
 
@@ -14,10 +14,10 @@ export type WebVerdict =
   | { readonly allowed: true; readonly headers: Readonly<Record<string, string>> }
   | { readonly allowed: false; readonly status: 403 | 421; readonly message: string };
 
-/** Judges an HTTP request by its Origin and Host. */
-export function judgeWeb(request: Pick<HttpRequest, "headers">, rules: WebRules, secure: boolean): WebVerdict {
+/** Checks an HTTP request's Origin and Host headers. */
+export function checkWebRequest(request: Pick<HttpRequest, "headers">, rules: WebRules, secure: boolean): WebVerdict {
   const host = hostName(request.headers["host"] ?? "");
-  if (!secure && !mayAskFor(host, rules.hosts)) {
+  if (!secure && !isAllowedHost(host, rules.hosts)) {
     return { allowed: false, status: 421, message: `the host ${host} is not in --host-whitelist\n` };
   }
   const origin = request.headers["origin"];
@@ -36,11 +36,11 @@ export function judgeWeb(request: Pick<HttpRequest, "headers">, rules: WebRules,
   };
 }
 
-function mayAskFor(host: string, hosts: readonly string[]): boolean {
+function isAllowedHost(host: string, hosts: readonly string[]): boolean {
   return hosts.length === 0 || hosts.includes("*") || hosts.includes(host) || host === "localhost" || isAddress(host);
 }
 
-/** No name server can make an address mean something else. */
+/** An IP address is not subject to DNS rebinding. */
 function isAddress(host: string): boolean {
   return /^[\d.]+$/.test(host) || host.startsWith("[");
 }

@@ -1,5 +1,5 @@
-// What was done to the data, counted as entries are applied: plain numbers on the hot path, handed to the instruments of
-// etcd's names when somebody collects. Entries of every member count, as in etcd; so do the operations in transactions.
+// Counts applied operations under etcd's metric names. The hot path increments plain numbers, which go to the counters
+// at collection. As in etcd, entries from all members count, and so do the operations inside transactions.
 import type { ApplyResponse } from "@keelson/etcd";
 import type { Init } from "@keelson/base";
 import type { Metrics } from "@keelson/ports";
@@ -10,8 +10,8 @@ const instruments = {
   deletes: ["etcd_mvcc_delete_total", "Keys deleted."],
   txns: ["etcd_mvcc_txn_total", "Transactions applied."],
   granted: ["etcd_debugging_lease_granted_total", "Leases granted."],
-  revoked: ["etcd_debugging_lease_revoked_total", "Leases revoked, or ended for want of renewal."],
-  renewed: ["etcd_debugging_lease_renewed_total", "Renewals of leases."],
+  revoked: ["etcd_debugging_lease_revoked_total", "Leases revoked or expired."],
+  renewed: ["etcd_debugging_lease_renewed_total", "Leases renewed."],
 } as const;
 
 export class ApplyCounters {
@@ -29,7 +29,7 @@ export class ApplyCounters {
     }
   }
 
-  /** One applied command that was not refused. */
+  /** Counts one successfully applied command. */
   count(response: ApplyResponse): void {
     switch (response.op) {
       case "put":

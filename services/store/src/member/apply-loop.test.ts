@@ -1,10 +1,11 @@
-// Proves that an installed image is announced in the turn in which it becomes the state, however long the disk takes.
+// Proves that an installed snapshot is announced in the turn in which it becomes the state, however long the disk
+// takes.
 import type { StoreState } from "@keelson/etcd";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { createStoreStateMachine } from "./apply-loop.ts";
 
-it("announces an installed image before anybody can look at it, and resolves once it is durable", async () => {
+it("announces an installed snapshot before anybody can look at it, and resolves once it is durable", async () => {
   const disk = Promise.withResolvers<void>();
   const seen: string[] = [];
   const loader = { push: () => undefined, abort: () => undefined, finish: () => seen.push("replaced") };

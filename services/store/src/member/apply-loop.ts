@@ -1,5 +1,5 @@
-// The state machine as Raft drives it: committed entries go into the store's state in one storage transaction per
-// batch, then, in the same turn, watchers get the new revisions and callers their results. Nothing else writes.
+// The state machine that Raft drives. Each batch of committed entries is applied in one storage transaction. In the
+// same turn, watchers get the new revisions and callers get their results. Nothing else writes to the state.
 import type { ApplyResult, StoreState } from "@keelson/etcd";
 import type { Clock, Metrics } from "@keelson/ports";
 import type { ReplicatedStateMachine, StateMachineSnapshot } from "@keelson/replication";
@@ -10,7 +10,7 @@ export type ApplyLoopOptions = {
   readonly metrics: Metrics;
   /** After each batch, before anything else runs. */
   readonly onApplied: (results: readonly ApplyResult[]) => void;
-  /** So many bytes of entries were applied: what they were copied from on their way is dead now. */
+  /** Reports the size of the applied entries, whose transport buffers are now garbage. */
   readonly onPassed: (bytes: number) => void;
   /** The state was replaced by a snapshot. */
   readonly onReplaced: () => void;
@@ -18,7 +18,7 @@ export type ApplyLoopOptions = {
 
 const applySeconds = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5];
 
-/** etcd's measure. */
+/** etcd's threshold. */
 const slowApplyMs = 100;
 
 /** Binds the store's state to a Raft group. */
@@ -41,13 +41,13 @@ export function createStoreStateMachine(options: ApplyLoopOptions): ReplicatedSt
       duration.record(tookMs / 1000);
       let bytes = 0;
       for (const { payload } of entries) bytes += payload.length;
-      options.onPassed(bytes); // may collect, which is not the time of this batch
+      options.onPassed(bytes); // may trigger a collection, which must not count as apply time
     },
     flush: (when) => state.flush(when),
     readSnapshot: () => readSnapshot(state),
     installSnapshot: async (_position, chunks) => {
       await install(state, chunks);
-      // In the turn in which the state changed: watchers and readers must not meet it before they are told.
+      // Notify in the same turn, so that no watcher or reader sees the new state first.
       options.onReplaced();
       await state.flush();
     },
@@ -84,7 +84,7 @@ async function install(state: StoreState, chunks: AsyncIterable<Uint8Array>): Pr
       loader.push(chunk);
       unflushedBytes += chunk.length;
       if (unflushedBytes < installFlushBytes) continue;
-      await state.flush(); // the tables take no more than the disk follows
+      await state.flush(); // backpressure: do not load faster than the disk can write
       unflushedBytes = 0;
     }
   } catch (error) {

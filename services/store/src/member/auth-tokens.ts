@@ -1,11 +1,12 @@
-// Who a caller is. Simple tokens are given out through the log, so every member knows them; each forgets one that was
-// not used for its time to live. JSON web tokens need no memory: they carry the auth revision they were made at.
+// Authentication of callers. Simple tokens are issued through the Raft log, so every member knows them, and each member
+// expires those unused for their TTL. JSON web tokens are stateless and carry the auth revision at which they were
+// issued.
 import { type Actor, type AuthEvent, type AuthView, etcdErrors, type Outcome } from "@keelson/etcd";
 import type { Clock, RpcCallContext, TokenSigner } from "@keelson/ports";
 import { authTokensMax, simpleTokenTtlMs } from "./limits.ts";
 
 export type AuthTokenKind =
-  /** An unused token is forgotten after `ttlMs` (default 5 minutes). */
+  /** An unused token expires after `ttlMs` (default 5 minutes). */
   | { readonly kind: "simple"; readonly ttlMs?: number }
   | { readonly kind: "jwt"; readonly signer: TokenSigner; readonly ttlMs: number };
 
@@ -13,7 +14,7 @@ export type AuthTokensOptions = {
   readonly clock: Clock;
   readonly auth: () => AuthView;
   readonly kind: AuthTokenKind;
-  /** Whether the name in a verified client certificate is a user. */
+  /** Whether the common name of a verified client certificate authenticates a user. */
   readonly certificateUsers: boolean;
   /** Resolves when everything that was written before the call has been applied here. */
   readonly caughtUp: () => Promise<void>;
@@ -28,7 +29,7 @@ export const nobody: Actor = { user: "", revision: 0 };
 
 export class AuthTokens {
   readonly #options: AuthTokensOptions;
-  /** Least recently given out first. */
+  /** In order of issue. */
   readonly #simple = new Map<string, Known>();
   readonly #actors = new WeakMap<RpcCallContext, Actor>();
 
@@ -36,7 +37,7 @@ export class AuthTokens {
     this.#options = options;
   }
 
-  /** The token of a user who has just shown his password, or undefined when it has to go through the log. */
+  /** Signs a JWT for an authenticated user. Undefined for simple tokens, which go through the log. */
   sign(user: string, revision: number): string | undefined {
     const { kind, clock } = this.#options;
     if (kind.kind === "simple") return undefined;
@@ -44,7 +45,7 @@ export class AuthTokens {
     return kind.signer.sign({ username: user, revision, exp });
   }
 
-  /** Follows the log. */
+  /** Handles the event of an applied auth entry. */
   handle(event: AuthEvent): void {
     switch (event.kind) {
       case "token":
@@ -59,7 +60,7 @@ export class AuthTokens {
     }
   }
 
-  /** Who calls; nobody when auth is off, or when he does not say. Kept for `of`. */
+  /** Authenticates the caller and remembers the result for `of`. Anonymous with auth off or without credentials. */
   async identify(context: RpcCallContext): Promise<Outcome<Actor>> {
     const { auth, certificateUsers } = this.#options;
     if (!auth().enabled) return { ok: true, value: nobody };
@@ -85,7 +86,7 @@ export class AuthTokens {
     if (kind.kind === "jwt") return this.#readJwt(token, kind.signer);
     const known = this.#lookUp(token);
     if (known !== undefined || !/^[A-Za-z]{16}\.\d{1,16}$/.test(token)) return known;
-    await this.#options.caughtUp(); // it may have been given out a moment ago, by another member
+    await this.#options.caughtUp(); // another member may have issued it a moment ago
     return this.#lookUp(token);
   }
 

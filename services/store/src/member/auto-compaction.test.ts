@@ -10,7 +10,7 @@ import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.
 const minuteMs = 60_000;
 const logger: Logger = { log: () => undefined, with: () => logger };
 
-/** One member, for as many lives as are asked for. */
+/** One member that can be restarted. */
 class Member {
   readonly clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   readonly storage = new MemoryStorage();

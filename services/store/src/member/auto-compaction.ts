@@ -1,17 +1,17 @@
-// Auto-compaction as etcd's flags describe it. The leader proposes; the others only keep note of which revision was
-// current when, so that a new leader knows how old its revisions are. The notes are in the member's storage: a cluster
-// that is started every morning must not count its history from then.
+// Auto-compaction with etcd's flags. Every member records which revision was current at which time, so that a new
+// leader knows the age of its revisions, and the leader proposes the compaction. The samples are stored on disk,
+// because a cluster that restarts every morning would otherwise never compact.
 import type { StoreState } from "@keelson/etcd";
 import { AppError, Deque } from "@keelson/base";
 import type { Clock, Logger, OrderedStorage, OrderedTable, Scope } from "@keelson/ports";
-import { compactionLookMaxMs, compactionNotesMax } from "./limits.ts";
+import { compactionCheckMaxMs, compactionSamplesMax } from "./limits.ts";
 import type { Proposer } from "./proposer.ts";
 
 export type AutoCompactionPolicy =
   | {
       readonly mode: "periodic";
       readonly retentionMs: number;
-      /** Bytes of the database that history may take before the oldest goes early; undefined: any number. */
+      /** The history size above which the oldest revisions are compacted early; undefined: no limit. */
       readonly historyBytesMax?: number | undefined;
     }
   | { readonly mode: "revision"; readonly revisions: number };
@@ -25,16 +25,16 @@ export type AutoCompactionOptions = {
   readonly leads: () => boolean;
   readonly proposer: Pick<Proposer, "propose">;
   readonly policy: AutoCompactionPolicy;
-  /** Of the whole database: history gives way to live data. */
+  /** The database quota. History is compacted to leave room for live data. */
   readonly quotaBytes?: number | undefined;
 };
 
 const revisionModeMs = 5 * 60_000;
-const looksPerRetention = 10;
-/** The part of the history that goes at least where there is too much of it. */
-const overflowShare = 0.1;
-/** The part of what live data leave of the quota that history may take. */
-const quotaShare = 0.75;
+const checksPerRetention = 10;
+/** The minimum fraction of the history that is compacted when it is too large. */
+const overflowFraction = 0.1;
+/** The fraction of the quota left by live data that history may use. */
+const quotaFraction = 0.75;
 
 /** Runs until the scope stops. */
 export function runAutoCompaction(options: AutoCompactionOptions): void {
@@ -48,21 +48,21 @@ export function runAutoCompaction(options: AutoCompactionOptions): void {
       return;
     }
     const { retentionMs } = policy;
-    const lookMs = Math.max(
-      Math.min(retentionMs / looksPerRetention, compactionLookMaxMs),
-      retentionMs / compactionNotesMax,
+    const checkMs = Math.max(
+      Math.min(retentionMs / checksPerRetention, compactionCheckMaxMs),
+      retentionMs / compactionSamplesMax,
     );
-    const notes = new RevisionNotes(options);
+    const samples = new RevisionSamples(options);
     while (!scope.stopped) {
-      notes.add(state.revision);
+      samples.add(state.revision);
       const outgrown = beyondSize(options, policy.historyBytesMax);
-      await compactTo(Math.max(notes.currentBefore(retentionMs), outgrown), options);
-      await scope.sleep(lookMs);
+      await compactTo(Math.max(samples.currentBefore(retentionMs), outgrown), options);
+      await scope.sleep(checkMs);
     }
   });
 }
 
-/** What must go for the history to fit; 0: it does. While the last compaction is being swept nobody knows. */
+/** The revision to compact to so that the history fits. 0 when it fits, or while a sweep makes the size unknown. */
 function beyondSize(
   { state, quotaBytes = Number.POSITIVE_INFINITY }: AutoCompactionOptions,
   historyBytesMax: number | undefined,
@@ -70,13 +70,13 @@ function beyondSize(
   if (historyBytesMax === undefined || state.sweepPending) return 0;
   const { usedBytes, liveBytes } = state.sizes();
   const historyBytes = usedBytes - liveBytes;
-  const allowed = Math.min(historyBytesMax, Math.max(quotaBytes - liveBytes, 0) * quotaShare);
+  const allowed = Math.min(historyBytesMax, Math.max(quotaBytes - liveBytes, 0) * quotaFraction);
   if (historyBytes <= allowed) return 0;
-  const share = Math.max(overflowShare, 1 - allowed / historyBytes);
+  const share = Math.max(overflowFraction, 1 - allowed / historyBytes);
   return state.compactedRevision + Math.ceil((state.revision - state.compactedRevision) * share);
 }
 
-/** What fails is tried again at the next look. */
+/** A failure is retried at the next check. */
 async function compactTo(revision: number, options: AutoCompactionOptions): Promise<void> {
   const { compactedRevision, revision: newest } = options.state;
   if (!options.leads() || revision <= Math.max(1, compactedRevision) || revision > newest) return;
@@ -88,14 +88,14 @@ async function compactTo(revision: number, options: AutoCompactionOptions): Prom
   }
 }
 
-type Note = { readonly atMs: number; readonly revision: number };
+type Sample = { readonly atMs: number; readonly revision: number };
 
 /**
- * Which revision was current at which time. Within a life of the process time is monotonic; between two lives the wall
- * clock tells how long it was away, and one that went back counts as no time.
+ * Samples of which revision was current at which time. Time is monotonic within a process. Across a restart the wall
+ * clock gives the downtime, and a clock that went backwards counts as none.
  */
-class RevisionNotes {
-  readonly #notes = new Deque<Note>();
+class RevisionSamples {
+  readonly #samples = new Deque<Sample>();
   readonly #table: OrderedTable;
   readonly #storage: Pick<OrderedStorage, "write">;
   readonly #logger: Logger;
@@ -108,45 +108,45 @@ class RevisionNotes {
     const offsetMs = clock.wallMs() - clock.monoMs();
     this.#nowMs = () => offsetMs + clock.monoMs();
     for (const { key, value } of this.#table.range(new Uint8Array(0), undefined))
-      this.#notes.pushBack({ atMs: Math.min(decode(key), this.#nowMs()), revision: decode(value) });
+      this.#samples.pushBack({ atMs: Math.min(decode(key), this.#nowMs()), revision: decode(value) });
   }
 
   add(revision: number): void {
-    const last = this.#notes.size === 0 ? undefined : this.#notes.at(this.#notes.size - 1);
+    const last = this.#samples.size === 0 ? undefined : this.#samples.at(this.#samples.size - 1);
     if (last?.revision === revision) return;
     const atMs = Math.max(this.#nowMs(), last?.atMs ?? 0);
-    this.#notes.pushBack({ atMs, revision });
+    this.#samples.pushBack({ atMs, revision });
     this.#keep(() => this.#table.put(encode(atMs), encode(revision)));
   }
 
-  /** The revision that was current `ageMs` ago; 0 when nobody knows. Older notes are dropped. */
+  /** The revision that was current `ageMs` ago; 0 when unknown. Drops older samples. */
   currentBefore(ageMs: number): number {
     const untilMs = this.#nowMs() - ageMs;
-    const dropped: Note[] = [];
-    while (this.#notes.size > 1 && this.#notes.at(1).atMs <= untilMs) {
-      const note = this.#notes.popFront();
-      if (note !== undefined) dropped.push(note);
+    const dropped: Sample[] = [];
+    while (this.#samples.size > 1 && this.#samples.at(1).atMs <= untilMs) {
+      const sample = this.#samples.popFront();
+      if (sample !== undefined) dropped.push(sample);
     }
     if (dropped.length > 0)
       this.#keep(() => {
         for (const { atMs } of dropped) this.#table.delete(encode(atMs));
       });
-    const oldest = this.#notes.size === 0 ? undefined : this.#notes.at(0);
+    const oldest = this.#samples.size === 0 ? undefined : this.#samples.at(0);
     return oldest !== undefined && oldest.atMs <= untilMs ? oldest.revision : 0;
   }
 
-  /** A disk that is too slow at the moment costs the next life a note, not this one its history. */
+  /** A failed write only loses the sample at the next restart, so it does not stop compaction. */
   #keep(change: () => void): void {
     try {
       this.#storage.write(change);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#logger.log("warn", "could not note the age of a revision", { cause: error });
+      this.#logger.log("warn", "could not store the age of a revision", { cause: error });
     }
   }
 }
 
-/** Eight bytes, big-endian: in order. */
+/** Eight bytes, big-endian, so that keys sort by time. */
 function encode(value: number): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, BigInt(Math.floor(value)));

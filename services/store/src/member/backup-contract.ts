@@ -1,4 +1,4 @@
-// What the readers of backups share: the open file, what can be said of it, and how damage is reported.
+// The types that the backup readers share: the open file, its status, and the error for a corrupt one.
 import { AppError } from "@keelson/base";
 import type { DiskFile } from "@keelson/ports";
 
@@ -10,7 +10,7 @@ export type BackupStatus = {
   readonly revision: number;
   readonly totalKey: number;
   readonly totalSize: number;
-  /** Version of etcd that the file is made for; empty before 3.6, and of backups in the form of earlier releases. */
+  /** The etcd storage version of the file. Empty before etcd 3.6 and for the dump format of earlier releases. */
   readonly version: string;
 };
 

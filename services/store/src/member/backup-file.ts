@@ -1,7 +1,7 @@
-// Reading a backup: its checksums, what it says of itself, and a new member's data directory made from it. Every
-// member of the new cluster is restored from the same file with the same flags, so all begin with equal state.
+// Verifies a backup, reports its status, and restores a member's data directory from it. Every member of the new
+// cluster is restored from the same file with the same flags, so all start with the same state.
 import { AppError } from "@keelson/base";
-import { createStoreState, rebirthPosition, type StoreState } from "@keelson/etcd";
+import { createStoreState, restoredPosition, type StoreState } from "@keelson/etcd";
 import type { Clock, Disk, OrderedStorage, Secrets, Telemetry } from "@keelson/ports";
 import { confOfMembers, encodeLogMark, openWal } from "@keelson/replication";
 import { type BackupFile, type BackupStatus, damagedBackup } from "./backup-contract.ts";
@@ -24,9 +24,9 @@ export type RestoreOptions = {
   readonly identity: StoreIdentity;
   /** Added to the backup's revision: more than any client can have seen after the backup was taken. */
   readonly bumpRevision: number;
-  /** Makes everything up to the new revision unreadable, so that watchers of the old cluster start anew. */
+  /** Marks everything up to the new revision as compacted, so that watchers of the old cluster must list again. */
   readonly markCompacted: boolean;
-  /** Takes a database without a digest, or with a wrong one. */
+  /** Accepts a database whose digest is missing or wrong. */
   readonly skipHashCheck?: boolean;
 };
 
@@ -43,7 +43,7 @@ export async function restoreBackup(world: RestoreWorld, path: string, options: 
   if (await disk.exists(dataDir)) throw new AppError("backup.directory-in-use", `the data directory ${dataDir} exists`);
   return withBackup(world, path, async (backup) => {
     const isDump = await isDumpBackup(backup);
-    // Nothing is made from a damaged file.
+    // Verify the file before creating anything.
     if (isDump) await readDumpStatus(backup, world.secrets);
     else await checkDatabase(backup, world.secrets, options.skipHashCheck === true);
     await disk.makeDirectory(dataDir);
@@ -73,14 +73,14 @@ async function withBackup<T>(
   }
 }
 
-/** What a digest does not vouch for is read once before anything is made of it. */
+/** Verifies the digest or, when that check is skipped, reads the whole database once. */
 async function checkDatabase(backup: BackupFile, secrets: Secrets, skipHashCheck: boolean): Promise<void> {
   if (skipHashCheck) await readStatusOfDatabase({ ...backup, size: databaseBytes(backup) }, secrets);
   else if (hasDigest(backup)) await checkDigest(backup, secrets);
   else
     throw damagedBackup(
       backup.path,
-      "it has no SHA-256 behind it; a database from a data directory has none: --skip-hash-check takes it",
+      "it has no trailing SHA-256; for a database copied from a data directory, use --skip-hash-check",
     );
 }
 
@@ -102,12 +102,12 @@ async function loadDatabase(state: StoreState, backup: BackupFile, rebirth: Rest
     waiting += loader.takeWritten();
     if (waiting < restoreFlushBytes) return undefined;
     waiting = 0;
-    return state.flush(); // the disk may be slower than the reading
+    return state.flush(); // the disk may be slower than the reader
   });
   loader.finish();
 }
 
-/** A log that begins after the backup: a member that joins later can only get an image, never replay from nothing. */
+/** Writes a WAL that starts after the backup, so a member that joins later gets a snapshot, not an incomplete log. */
 async function writeFirstLog(world: RestoreWorld, { dataDir, identity }: RestoreOptions): Promise<void> {
   const failed = Promise.withResolvers<never>();
   const { wal } = await openWal({
@@ -117,7 +117,7 @@ async function writeFirstLog(world: RestoreWorld, { dataDir, identity }: Restore
     onFatal: failed.reject,
   });
   const members = identity.initialMembers;
-  const { index, term } = rebirthPosition;
+  const { index, term } = restoredPosition;
   const data = encodeLogMark({ conf: confOfMembers(members), members, confIndex: index });
   const written = new Promise<void>((resolve) => {
     wal.append(

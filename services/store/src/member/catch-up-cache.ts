@@ -1,6 +1,6 @@
-// Encoded responses with history, kept for the next watcher that asks for the same piece: watchers that fall behind
-// together read on together. A piece stays true whatever is applied later, because it is a prefix of what follows;
-// only the revision in its header is that of the moment. Used by the watch hub.
+// Caches encoded catch-up responses, so that watchers that fall behind together share them. A cached response stays
+// valid whatever is applied later, because it is a prefix of what follows; only its header's revision gets old. Used by
+// the watch hub.
 import { catchUpCacheMax } from "./limits.ts";
 
 export interface CatchUpPiece {

@@ -4,7 +4,7 @@ import { utf8 } from "@keelson/base";
 import { RpcError, rpcStatus, type RpcMetadata, type TraceParent } from "@keelson/ports";
 import { causeBytesMax, causeMetadata, traceOfCause } from "@keelson/feeds";
 
-/** The bytes to keep with the revision, undefined when the caller gave none. Throws RpcError for what is no JSON object. */
+/** The bytes to store with the revision, or undefined without a cause. Throws RpcError unless it is a JSON object. */
 export function readCause(metadata: RpcMetadata): Uint8Array | undefined {
   const given = metadata[causeMetadata];
   if (given === undefined || given === "") return undefined;
@@ -24,7 +24,7 @@ function decodePercent(text: string): string | undefined {
   try {
     return decodeURIComponent(text);
   } catch {
-    return undefined; // a URIError is the only thing it throws, for a malformed escape
+    return undefined; // decodeURIComponent throws only URIError, for a malformed escape
   }
 }
 
@@ -35,6 +35,6 @@ function parseObject(json: string): Readonly<Record<string, unknown>> | undefine
       ? (value as Record<string, unknown>)
       : undefined;
   } catch {
-    return undefined; // a SyntaxError is the only thing it throws
+    return undefined; // JSON.parse throws only SyntaxError
   }
 }

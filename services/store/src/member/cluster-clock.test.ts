@@ -1,4 +1,4 @@
-// Proves that time without a leader costs no lease anything: it is in nobody's stamps.
+// Proves that time without a leader does not count against leases, because no stamp includes it.
 import { describe, expect, it } from "vitest";
 import { ClusterClock } from "./cluster-clock.ts";
 

@@ -1,6 +1,6 @@
-// Cluster time on this member. The leader's reading stamps proposals; it starts, at leadership, from the greatest
-// time that was applied, so that time without a leader costs no lease anything. Elsewhere the reading follows the
-// applied entries and is an estimate, good enough for telling a client what is left of a lease.
+// Cluster time on this member. The leader's reading stamps proposals. It starts from the highest applied time when
+// leadership begins, so time without a leader does not count against leases. On other members the reading follows the
+// applied entries. It is an estimate there, good enough to report a lease's remaining TTL.
 import { ClusterTime } from "@keelson/etcd";
 
 export type ClusterClockOptions = {
@@ -23,18 +23,18 @@ export class ClusterClock {
   /** Whole milliseconds. */
   readonly now = (): number => this.#time.at(this.#options.monoMs());
 
-  /** The reading for an entry that the leader of `term` appends; it may append before anybody is told that it leads. */
+  /** The time for an entry that the leader of `term` appends, possibly before its leadership was reported. */
   stamp(term: number): number {
     this.leadership(term);
     return this.now();
   }
 
-  /** After each applied batch. A new leader may still apply entries that are ahead of it. */
+  /** Call it after each applied batch. A new leader may still apply entries that are ahead of its clock. */
   applied(): void {
     if (this.#leads === undefined || this.#options.appliedMs() > this.now()) this.#time = this.#fromApplied();
   }
 
-  /** With the term while this member leads. The estimate of a follower counts time that nobody led: it ends here. */
+  /** Pass the term while this member leads. Resets the follower's estimate, which includes time without a leader. */
   leadership(term: number | undefined): void {
     if (term !== undefined && term !== this.#leads) this.#time = this.#fromApplied();
     this.#leads = term;

@@ -1,6 +1,6 @@
-// Do the members hold the same? The leader compares the hash that every member keeps with each revision. What most
-// members have is taken for right; each other one gets the CORRUPT alarm, which stops reads and writes until somebody
-// has looked. A member that is behind, or away, is compared the next time.
+// The periodic corruption check. The leader compares the members' state hashes at one revision. The most common hash is
+// taken as correct, and every other member gets the CORRUPT alarm, which blocks writes until an operator disarms it. A
+// lagging or unreachable member is compared next time.
 import type { StoreState } from "@keelson/etcd";
 import type { Logger, Metrics, Scope } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -22,13 +22,13 @@ const { ACTIVATE } = etcdserverpb.AlarmAction;
 
 /** Runs until the scope stops. */
 export function runCorruptionCheck(options: CorruptionCheckOptions): void {
-  const checks = options.metrics.counter("keelson_store_corruption_checks_total", "Comparisons of members' states.");
+  const checks = options.metrics.counter("keelson_store_corruption_checks_total", "Corruption checks run.");
   options.scope.run("corruption-check", async (scope) => {
     while (!scope.stopped) {
       await scope.sleep(corruptionCheckMs);
       if (scope.stopped || !options.group.isConfirmedLeader()) continue;
       const { revision } = options.state;
-      await scope.sleep(corruptionSettleMs); // the others apply it meanwhile
+      await scope.sleep(corruptionSettleMs); // let the others apply it
       const hashes = await collect(options, revision);
       checks.add(1);
       for (const member of disagreeing(hashes)) await raise(options, member, revision);
@@ -47,19 +47,19 @@ async function collect(options: CorruptionCheckOptions, revision: number): Promi
   answers.forEach((answer, i) => {
     const id = others[i]?.id;
     if (answer.status === "rejected")
-      options.logger.log("debug", "a member's hash is not known", { cause: answer.reason });
+      options.logger.log("debug", "could not get a member's state hash", { cause: answer.reason });
     else if (answer.value !== undefined && id !== undefined) hashes.set(id, answer.value);
   });
   return hashes;
 }
 
-/** Those who do not hold what most hold; where no value has a majority, all whose value is not the commonest. */
+/** The members whose hash differs from the most common one. */
 export function disagreeing(hashes: ReadonlyMap<bigint, number>): bigint[] {
   const counts = new Map<number, number>();
   for (const hash of hashes.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1);
   const most = Math.max(0, ...counts.values());
   const commonest = [...counts].filter(([, count]) => count === most).map(([hash]) => hash);
-  // Between two halves nobody can say who is right: both are named.
+  // In a tie it is unknown which side is right, so all members are reported.
   return [...hashes].filter(([, hash]) => commonest.length > 1 || hash !== commonest[0]).map(([id]) => id);
 }
 
@@ -69,7 +69,7 @@ async function raise(
   revision: number,
 ): Promise<void> {
   if (state.alarms.some(({ alarm, memberID }) => alarm === CORRUPT && memberID === member)) return;
-  logger.log("error", "a member's state differs from the others'", { member: member.toString(16), revision });
+  logger.log("error", "a member's state hash differs from the others'", { member: member.toString(16), revision });
   try {
     await proposer.propose({ alarm: { action: ACTIVATE, alarm: CORRUPT, memberID: member } });
   } catch (error) {

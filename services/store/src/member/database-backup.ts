@@ -1,5 +1,5 @@
-// Backups that are a database of etcd: what `etcdctl snapshot save` takes from a store or from an etcd, with a digest behind
-// it, or the file `member/snap/db` of an etcd's data directory, which has none.
+// Backups that are an etcd database: a file from `etcdctl snapshot save` (of this store or of etcd), which ends in a
+// digest, or `member/snap/db` from etcd's data directory, which has none.
 import { AppError, equalBytes, toHex } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
 import { readDatabaseStatus, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
@@ -19,7 +19,7 @@ export async function readStatusOfDatabase(backup: BackupFile, secrets: Secrets)
   };
 }
 
-/** Databases are made of whole blocks. */
+/** A database consists of whole blocks, so a remainder of the digest's size is a digest. */
 export function hasDigest({ size }: BackupFile): boolean {
   return size % snapshotBlockBytes === snapshotDigestBytes;
 }
@@ -33,17 +33,17 @@ export async function checkDigest({ file, path, size }: BackupFile, secrets: Sec
   const end = size - snapshotDigestBytes;
   for (let offset = 0; offset < end;) {
     const bytes = await file.read(offset, Math.min(backupReadBytes, end - offset));
-    if (bytes.length === 0) throw damagedBackup(path, "it got shorter while it was read");
+    if (bytes.length === 0) throw damagedBackup(path, "it was truncated while being read");
     sha.update(bytes);
     offset += bytes.length;
   }
   const digest = await file.read(end, snapshotDigestBytes);
   const computed = sha.digest();
   if (!equalBytes(digest, computed))
-    throw damagedBackup(path, `its SHA-256 is ${toHex(computed)}, it says ${toHex(digest)}`);
+    throw damagedBackup(path, `its SHA-256 is ${toHex(computed)}, but its digest is ${toHex(digest)}`);
 }
 
-/** Gives a reading the bytes that it asks for. `between` is waited for now and then. */
+/** Runs a bbolt reader on the file. Awaits `between` after each read. */
 export async function runOnFile<T>(
   { file, path }: BackupFile,
   reading: BoltReading<T>,
@@ -65,10 +65,10 @@ export async function runOnFile<T>(
   }
 }
 
-/** Pages lie beside their neighbours more often than not: files are read in larger blocks, some of which are kept. */
+/** Reads the file in large blocks with an LRU cache, because related pages are usually adjacent. */
 class FileBlocks {
   readonly #file: BackupFile["file"];
-  /** In the order of their use. */
+  /** Least recently used first. */
   readonly #blocks = new Map<number, Uint8Array>();
 
   constructor(file: BackupFile["file"]) {

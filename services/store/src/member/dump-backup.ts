@@ -1,4 +1,4 @@
-// Backups as releases before the database of etcd wrote them: a block that says so, a dump of the state, a digest.
+// Backups in the format of earlier releases: a header block, a dump of the state, and a digest.
 import { crc32c, equalBytes, toHex } from "@keelson/base";
 import { DumpFrames, isSnapshotBlock, snapshotBlockBytes, snapshotDigestBytes } from "@keelson/etcd";
 import type { Secrets } from "@keelson/ports";
@@ -39,7 +39,7 @@ export async function readDump(
   sha.update(await file.read(0, snapshotBlockBytes));
   for (let offset = snapshotBlockBytes; offset < end;) {
     const bytes = await file.read(offset, Math.min(backupReadBytes, end - offset));
-    if (bytes.length === 0) throw damagedBackup(path, "it got shorter while it was read");
+    if (bytes.length === 0) throw damagedBackup(path, "it was truncated while being read");
     sha.update(bytes);
     onBytes(bytes);
     offset += bytes.length;
@@ -47,5 +47,5 @@ export async function readDump(
   const digest = await file.read(end, snapshotDigestBytes);
   const computed = sha.digest();
   if (!equalBytes(digest, computed))
-    throw damagedBackup(path, `its SHA-256 is ${toHex(computed)}, it says ${toHex(digest)}`);
+    throw damagedBackup(path, `its SHA-256 is ${toHex(computed)}, but its digest is ${toHex(digest)}`);
 }

@@ -1,5 +1,4 @@
-// Proves that a change of leaders is not seen by those who require one, and that its absence is: after three election
-// timeouts running streams end, waiting calls are refused, and new ones at once.
+// Proves that `hasleader` calls do not notice a leader change, but fail after three election timeouts without a leader.
 import { messageOf } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, test } from "vitest";

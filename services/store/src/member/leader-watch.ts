@@ -1,13 +1,13 @@
-// Who requires a leader (metadata `hasleader`) is not bothered by a change of leaders: calls wait for the next one, and
-// streams go on. Only when this member has known none for three election timeouts do they end, as in etcd. (etcd refuses
-// new calls at once. Its client then gives its watches up for good, though the next leader is there a moment later.)
+// Implements `hasleader` metadata. During a leader change calls wait for the next leader and streams continue. They
+// fail only after three election timeouts without a leader, as etcd's streams do. (etcd rejects new calls at once, and
+// its client then abandons its watches, even if a leader is elected a moment later.)
 import type { Clock, Scope } from "@keelson/ports";
 import type { RaftGroup } from "@keelson/replication";
 import { leaderlessElectionsMax } from "./limits.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 
 export class LeaderWatch {
-  /** `leader` is what callbacks told last: a leader that is missed for a part of a turn is never told of. */
+  /** `leader` is the last reported value, so a loss of the leader within one turn is never seen. */
   readonly #group: Pick<RaftGroup, "leader" | "onStatus">;
   readonly #dependents = new Set<(error: unknown) => void>();
   readonly #waiting = new Set<PromiseWithResolvers<void>>();
@@ -22,7 +22,7 @@ export class LeaderWatch {
     const { group, clock, scope, electionMs } = options;
     this.#group = group;
     let timer: { cancel(): void } | undefined;
-    const look = (): void => {
+    const check = (): void => {
       if (group.leader !== undefined) {
         timer?.cancel();
         timer = undefined;
@@ -33,17 +33,17 @@ export class LeaderWatch {
         timer ??= clock.after(leaderlessElectionsMax * electionMs, () => this.#endAll());
       }
     };
-    scope.onStop(group.onStatus(look));
+    scope.onStop(group.onStatus(check));
     scope.onStop(() => {
       timer?.cancel();
       this.#endAll();
     });
-    look();
+    check();
   }
 
   /**
-   * Undefined while there is a leader. Otherwise resolves when there is one, or rejects with the RpcError for "no
-   * leader": at once if none has been known for three election timeouts, else when that has become true.
+   * Undefined while there is a leader. Otherwise resolves when there is one, or rejects with the "no leader" RpcError
+   * once there has been none for three election timeouts.
    */
   awaited(): Promise<void> | undefined {
     if (this.#group.leader !== undefined) return undefined;
@@ -53,7 +53,7 @@ export class LeaderWatch {
     return waiting.promise;
   }
 
-  /** Calls `end` once the leader has been missing for too long. Returns the way to take it back. */
+  /** Calls `end` once the leader has been missing for too long. Returns a function that unsubscribes. */
   depend(end: (error: unknown) => void): () => void {
     this.#dependents.add(end);
     return () => this.#dependents.delete(end);

@@ -1,7 +1,7 @@
-// Expiry of leases: deadlines are replicated state in cluster time; the member that leads (and has heard from a
-// quorum recently) proposes the end of those that are due. The state machine checks the deadline again when the
-// entry is applied, so a proposal that comes late, twice or from a deposed leader does nothing.
-// While leases exist and nothing else is written, a time mark carries cluster time into the log.
+// Lease expiry. Deadlines are replicated state in cluster time, and a leader with an active quorum proposes to expire
+// the leases that are due. The state machine checks the deadline again on apply, so a proposal that is late, repeated
+// or from a deposed leader has no effect. While leases exist and nothing else is written, a time mark records cluster
+// time in the log.
 import type { LeaseView } from "@keelson/etcd";
 import type { Counter, Logger, Metrics, Scope } from "@keelson/ports";
 import { leaseExpiriesInFlightMax, leaseExpiriesPerTurnMax, leaseExpiryMs, timeMarkMs } from "./limits.ts";
@@ -22,7 +22,7 @@ export type LeaseLoopOptions = {
 
 /** Runs until the scope stops. */
 export function runLeaseLoop(options: LeaseLoopOptions): void {
-  const expired = options.metrics.counter("etcd_debugging_server_lease_expired_total", "Leases that ran out.");
+  const expired = options.metrics.counter("etcd_debugging_server_lease_expired_total", "Leases expired.");
   options.scope.run("leases", async (scope) => {
     while (!scope.stopped) {
       await scope.sleep(leaseExpiryMs);
@@ -54,6 +54,6 @@ async function markTime(options: LeaseLoopOptions): Promise<void> {
   try {
     await options.proposer.propose({ timeMark: {} });
   } catch (error) {
-    options.logger.log("debug", "could not mark time", { cause: error });
+    options.logger.log("debug", "could not propose a time mark", { cause: error });
   }
 }

@@ -1,8 +1,8 @@
-// Keepalives of many streams, renewed together: ids that come while one proposal is under way go into the next.
-// A lease named twice in a round is renewed once and both callers get the answer.
+// Batches the keepalives of all streams: ids that arrive while one proposal is in flight go into the next. A lease that
+// appears twice in a batch is renewed once, and both callers get the result.
 import { must } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
-import { leaseRenewIdsMax, leaseRoundPatienceMs } from "./limits.ts";
+import { leaseRenewIdsMax, leaseRoundWaitMs } from "./limits.ts";
 import type { Proposer } from "./proposer.ts";
 
 type Waiter = PromiseWithResolvers<number>;
@@ -34,9 +34,9 @@ export class LeaseRenewals {
     while (this.#waiting.size > 0) {
       const round = [...this.#waiting].slice(0, leaseRenewIdsMax);
       for (const [id] of round) this.#waiting.delete(id);
-      // A round that hangs, because the leader was lost, does not hold back those who came later.
+      // A round that hangs because the leader was lost must not block later ones.
       const late = Promise.withResolvers<void>();
-      const timer = this.#clock.after(leaseRoundPatienceMs, late.resolve);
+      const timer = this.#clock.after(leaseRoundWaitMs, late.resolve);
       await Promise.race([this.#renew(round), late.promise]);
       timer.cancel();
     }

@@ -1,5 +1,5 @@
-// Identity of members and clusters: 64-bit hashes of what the flags say, so that every member of a new cluster
-// computes the same ids without talking. Only the first start uses them; later the data directory knows.
+// Member and cluster ids: 64-bit hashes of the flags, so that all members of a new cluster compute the same ids without
+// communicating. Only the first start uses them; afterwards the ids come from the data directory.
 import { utf8 } from "@keelson/base";
 
 const offset = 0xcbf29ce484222325n;

@@ -1,4 +1,4 @@
-// One member of the store, assembled: for its service, the simulator and the tools that work on its files.
+// One assembled store member, for its service, the simulator and the tools that work on its files.
 export { encodeRangeResponse, encodeRangeStreamResponse } from "./range-answer.ts";
 export { RangeReader } from "./range-reader.ts";
 export type { Gate } from "./admission/admission.ts";

@@ -1,5 +1,5 @@
-// From a request to its result: a proposal goes through the Raft group, and the caller is answered with what this
-// member's own state machine made of it. Used by every write; the apply loop hands over the results.
+// Proposes a request to the Raft group and resolves with the result from this member's own state machine. Every write
+// uses it. The apply loop supplies the results.
 import { type AppError, type Init, type LogIndex, must } from "@keelson/base";
 import { encodeProposal, type ApplyResult } from "@keelson/etcd";
 import type { Counter, Gauge, Metrics } from "@keelson/ports";
@@ -19,7 +19,7 @@ export class Proposer {
   readonly #failed: Counter;
   #group: RaftGroup | undefined;
   #waiting = 0;
-  /** Of the batch applied last: the group tells of each own entry before the next batch. */
+  /** The results of the last applied batch. The group reports each local proposal before the next batch. */
   #results: readonly ApplyResult[] = [];
 
   constructor(options: ProposerOptions) {
@@ -29,12 +29,12 @@ export class Proposer {
     options.metrics.onCollect(() => this.#pending.set(this.#waiting));
   }
 
-  /** The group exists after the state machine, which needs this object. */
+  /** Sets the group, which is created after the state machine that needs this object. */
   attach(group: RaftGroup): void {
     this.#group = group;
   }
 
-  /** Rejects with an RpcError as etcd words it; resolves with the result, which may itself be a refusal. */
+  /** Rejects with etcd's RpcError. Resolves with the result, which may itself be an error. */
   propose(proposal: Init<storepb.Proposal>): Promise<ApplyResult> {
     const group = must(this.#group, "the raft group is attached before requests come");
     return new Promise((resolve, reject) => {
@@ -48,7 +48,7 @@ export class Proposer {
     });
   }
 
-  /** The results of one applied batch, for the callers that are told of their entries next. */
+  /** Stores the results of one applied batch, just before the group notifies their callers. */
   applied(results: readonly ApplyResult[]): void {
     this.#results = results;
   }
@@ -59,7 +59,7 @@ export class Proposer {
       applied: (index) => {
         this.#waiting--;
         const result = this.#resultOf(index);
-        // Applied as part of a snapshot: it took effect, but what it answered is not known here.
+        // It was applied as part of a snapshot, so it took effect but its response is unknown.
         if (result === undefined) reject(toRpcError(loopErrors.timeout));
         else resolve(result);
       },

@@ -1,6 +1,6 @@
-// Proves how old the size may be by which writes are judged.
+// Proves how stale the database size used for the quota may be.
 import { expect, test } from "vitest";
-import { quotaLookMs } from "./limits.ts";
+import { quotaCacheMs } from "./limits.ts";
 import { Quota } from "./quota.ts";
 
 test("a full database is noticed soon, and room at once", () => {
@@ -9,7 +9,7 @@ test("a full database is noticed soon, and room at once", () => {
   const quota = new Quota({ clock: { monoMs: () => nowMs }, state, bytesMax: 100 });
   expect(quota.exceeded).toBe(false);
   usedBytes = 200;
-  nowMs += quotaLookMs;
+  nowMs += quotaCacheMs;
   expect(quota.exceeded).toBe(true);
   usedBytes = 50;
   expect(quota.exceeded).toBe(false);

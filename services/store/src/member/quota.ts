@@ -1,7 +1,7 @@
-// The limit on the database, history included. What the storage takes is asked for now and then: every write wants to know.
+// The database size quota, history included. The size is cached briefly, because every write checks it.
 import type { StoreState } from "@keelson/etcd";
 import type { Clock } from "@keelson/ports";
-import { quotaLookMs } from "./limits.ts";
+import { quotaCacheMs } from "./limits.ts";
 
 export type QuotaOptions = {
   readonly clock: Pick<Clock, "monoMs">;
@@ -19,13 +19,13 @@ export class Quota {
     this.#options = options;
   }
 
-  /** Whether nothing may be added. After a compaction there is room as soon as its rows are gone. */
+  /** True when writes that add data must fail. After a compaction it is false as soon as the rows are swept. */
   get exceeded(): boolean {
     const { bytesMax, clock, state } = this.#options;
     if (bytesMax === undefined) return false;
     const now = clock.monoMs();
-    // Nobody is refused for what was so a moment ago: a compaction may have ended since.
-    if (this.#exceeded || now - this.#askedMs >= quotaLookMs) {
+    // Never reject on a cached value: a compaction may have finished since.
+    if (this.#exceeded || now - this.#askedMs >= quotaCacheMs) {
       this.#askedMs = now;
       this.#exceeded = state.sizes().usedBytes > bytesMax;
     }

@@ -1,10 +1,10 @@
-// A RangeResponse written from stored key-values in one allocation of its exact size: a large range costs one copy of
-// its bytes and nothing else. The same bytes as the generated encoder's.
+// Encodes a RangeResponse from stored key-values in one exact allocation, so a large range costs a single copy. The
+// bytes equal those of the generated encoder.
 import { allocateBytes, emptyBytes, lengthOfVarint, putVarint } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 
 const tagKvs = 0x12;
-/** Of the one field of a RangeStreamResponse. */
+/** The tag of the only field of a RangeStreamResponse. */
 const tagRangeResponse = 0x0a;
 
 export type RangeAnswerParts = {
@@ -21,7 +21,7 @@ export function encodeRangeResponse({ header, kvs, more, count }: RangeAnswerPar
   return around(RangeResponse.encode({ header }), kvs, RangeResponse.encode({ more, count }));
 }
 
-/** One message of a streamed range; `last`: what only the last one tells. */
+/** One message of a streamed range. `last` holds the fields that only the final message has. */
 export function encodeRangeStreamResponse(
   kvs: readonly Uint8Array[],
   last: Omit<RangeAnswerParts, "kvs"> | undefined,
@@ -36,19 +36,19 @@ export function encodeRangeStreamResponse(
   return around(head, kvs, back);
 }
 
-/** The key-values of one slice as they stand in an answer. */
+/** The key-values of one slice, encoded as fields of a response. */
 export function encodeKvs(kvs: readonly Uint8Array[]): Uint8Array {
   return around(emptyBytes, kvs, emptyBytes);
 }
 
-/** How long they are there. */
+/** The length of `encodeKvs(kvs)`. */
 export function kvsBytes(kvs: readonly Uint8Array[]): number {
   let size = 0;
   for (const kv of kvs) size += 1 + lengthOfVarint(kv.length) + kv.length;
   return size;
 }
 
-/** Key-values between what comes before and behind them. */
+/** Encodes the key-values between a prefix and a suffix. */
 function around(front: Uint8Array, kvs: readonly Uint8Array[], back: Uint8Array): Uint8Array {
   const out = allocateBytes(front.length + kvsBytes(kvs) + back.length);
   out.set(front);

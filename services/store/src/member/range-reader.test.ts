@@ -1,6 +1,5 @@
-// Proves that a range read in slices answers what one read in one go does, while writes and compactions go on between
-// the slices; that what is too large to be held goes out in pieces of the announced size; and that who does not take
-// answers waits, alone.
+// Proves that a range read in slices equals one read at once, even with writes and compactions in between; that a very
+// large one is streamed with the announced size; and that a client that does not read delays only itself.
 import { expect, it } from "vitest";
 import { assert, concatBytes, logIndex, must, term, utf8, type Init } from "@keelson/base";
 import { createStoreState, encodeProposal, stampClusterTime, type StoreState } from "@keelson/etcd";

@@ -1,7 +1,7 @@
-// Answers to KV.Range without holding the event loop or the memory up. What fits one slice is read and answered in
-// one go. More is read slice by slice at one pinned revision, with other work in between, after the client's turn has
-// come; the same question at the same revision is read once for all who ask. What is too large to be held is walked
-// twice: first for its size, then piece by piece as the client takes it. Called by the handlers of KV.
+// Serves KV.Range without blocking the event loop or using unbounded memory. A range that fits one slice is served at
+// once. A larger one waits for admission and is read slice by slice at a pinned revision, and identical requests at the
+// same revision share one read. A range that is too large to buffer is scanned twice: for its size, and then piece by
+// piece as the client consumes it.
 import { keyAfter } from "@keelson/base";
 import type { Outcome, PinnedRevision, RangeAnswer, StoreState } from "@keelson/etcd";
 import { type Clock, type RpcCallContext, RpcPieces } from "@keelson/ports";
@@ -13,7 +13,7 @@ import { RangeSizes } from "./admission/range-sizes.ts";
 import { answerHeldBytesMax, pieceBufferBytes } from "./limits.ts";
 import { encodeKvs, encodeRangeResponse, kvsBytes } from "./range-answer.ts";
 import { SharedAnswers } from "./shared-answers.ts";
-import { whileTaken } from "./stalled-readers.ts";
+import { withReaderTimeout } from "./stalled-readers.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 
 type Request = etcdserverpb.RangeRequest;
@@ -21,7 +21,7 @@ type Answer = Uint8Array | RpcPieces;
 
 export type RangeReaderOptions = {
   readonly state: Pick<StoreState, "range" | "pin">;
-  /** Encoded header of the current revision: one object as long as nothing changes. */
+  /** The encoded header of the current revision. It is the same object until the revision or term changes. */
   readonly header: () => Uint8Array;
   readonly admission: Admission;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export class RangeReader {
     this.#shared = new SharedAnswers(options.admission.answers);
   }
 
-  /** Answers a checked request from what is applied now. Throws or rejects with an RpcError. */
+  /** Serves a validated request from the applied state. Throws or rejects with an RpcError. */
   read(request: Request, context: RpcCallContext): Answer | Promise<Answer> {
     if (request.rangeEnd.length === 0 || request.countOnly) return this.#atOnce(request);
     const known = this.#sizes.of(request);
@@ -59,7 +59,7 @@ export class RangeReader {
     return encodeRangeResponse({ header: header(), ...valueOf(state.range(request)) });
   }
 
-  /** Read already; held until the client has it. */
+  /** Accounts for a response that is already read, until the client has received it. */
   #small(request: Request, context: RpcCallContext, first: RangeAnswer): Uint8Array {
     const { header, admission } = this.#options;
     const bytes = encodeRangeResponse({ header: header(), ...first });
@@ -111,7 +111,7 @@ export class RangeReader {
     }
   }
 
-  /** Walks the range for its size, and again for its bytes while they are taken. */
+  /** Scans the range for its size, and again for its bytes as the client consumes them. */
   async #pieces(request: Request, context: RpcCallContext, ticket: LaneTicket): Promise<RpcPieces> {
     const { state, header, admission, clock } = this.#options;
     const front = etcdserverpb.RangeResponse.encode({ header: header() });
@@ -133,7 +133,7 @@ export class RangeReader {
       };
       this.#sizes.note(request, front.length + size + back.length);
       admission.holdUntilClosed(ticket, context, pinned.release);
-      return new RpcPieces(front.length + size + back.length, whileTaken(pieces(), clock, pinned.release));
+      return new RpcPieces(front.length + size + back.length, withReaderTimeout(pieces(), clock, pinned.release));
     } catch (error) {
       pinned.release();
       throw error;
@@ -163,7 +163,7 @@ export class RangeReader {
   }
 }
 
-/** In key order and without filters: what was not read goes on behind what was. */
+/** True for a range in key order without filters, which can be resumed after its last key. */
 function isPlain(request: Request): boolean {
   const { SortOrder, SortTarget } = etcdserverpb;
   const sorted = request.sortTarget !== SortTarget.KEY || request.sortOrder === SortOrder.DESCEND;

@@ -1,5 +1,5 @@
-// Linearizable reads: every read that waits shares one ReadIndex with the others that came meanwhile. A read
-// joins the round that starts after it, never one already under way, so that it cannot be told an older index.
+// Linearizable reads. All waiting reads share one ReadIndex round. A read joins the next round to start, never one in
+// flight, so it cannot get an index from before it arrived.
 import { must } from "@keelson/base";
 import type { RaftGroup } from "@keelson/replication";
 import { raftFailure } from "./store-errors.ts";
@@ -11,7 +11,7 @@ export class ReadBarrier {
   #group: RaftGroup | undefined;
   #next: Round | undefined;
   #running = false;
-  /** Rounds that nobody answered. */
+  /** Rounds that failed. */
   failures = 0;
 
   constructor(options: { readonly timeoutMs: number }) {

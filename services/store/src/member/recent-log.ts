@@ -1,6 +1,6 @@
-// The newest revisions, decoded, in order and without gaps: where watchers at or near the head read from, so that they
-// share what is made of a revision. Bounded by count and bytes; what falls out is read from the store's own log.
-// Filled by the watch hub only, while there are watchers.
+// A cache of the newest revisions, decoded and consecutive, so that watchers at or near the head share their encoded
+// events. It is bounded by count and bytes, and older revisions are read from the store. The watch hub fills it while
+// there are watchers.
 import { assert, Deque } from "@keelson/base";
 import type { RevisionRecord } from "@keelson/mvcc";
 import { recentBytesMax, recentRevisionsMax } from "./limits.ts";

@@ -1,5 +1,5 @@
-// How a client says with MemberAdd or MemberPromote that the member is to take another's place in the same step: etcd's
-// API has no call for it. Written by the command line, read by the Cluster service.
+// The metadata with which MemberAdd or MemberPromote replaces another member in the same step. etcd's API has no such
+// call. The CLI writes it and the Cluster service reads it.
 import type { RpcMetadata } from "@keelson/ports";
 
 const name = "keelson-replaces";
@@ -8,7 +8,7 @@ export function replacesMetadata(id: bigint): RpcMetadata {
   return { [name]: id.toString(16).padStart(16, "0") };
 }
 
-/** Undefined when nobody is to go; `malformed` when what is said is no id. */
+/** The id of the member to replace: undefined when there is none, `malformed` when it is invalid. */
 export function replacedMember(metadata: RpcMetadata): bigint | "malformed" | undefined {
   const value = metadata[name];
   if (value === undefined) return undefined;

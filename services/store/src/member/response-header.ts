@@ -1,5 +1,5 @@
-// The header of every response: who answered, at which revision and term. Reads at one revision share it; every write has
-// its own, so the ids, which cost most, are encoded once.
+// The header of every response: cluster, member, revision and term. Reads at one revision share a header. Every write
+// needs its own, so the ids, which cost the most, are encoded once.
 import { lengthOfVarint, putVarint } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 

@@ -1,7 +1,7 @@
-// Counters of what is summed up elsewhere: read when somebody collects.
+// A counter that mirrors a total kept elsewhere, read when metrics are collected.
 import type { Metrics } from "@keelson/ports";
 
-/** `read` never goes back while the process lives. */
+/** `read` must never decrease. */
 export function countTotal(metrics: Metrics, name: string, help: string, read: () => number): void {
   const counter = metrics.counter(name, help);
   let counted = 0;

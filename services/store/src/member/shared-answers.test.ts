@@ -1,4 +1,4 @@
-// Proves that large range answers are made once per question and revision, and paid for by one of those who hold them.
+// Proves that a large range response is built once per request and revision, and is charged to one of its holders.
 import { expect, it } from "vitest";
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";

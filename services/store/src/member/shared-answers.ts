@@ -1,13 +1,14 @@
-// Large range answers, shared by everybody who asks the same at the same revision: when many clients list one prefix
-// at once (after a restart, say), the rows are read and the bytes held once. Nothing outlives the revision it was
-// made at, but for those who still take it. Who holds it first pays for it in the lane of answers; the debt passes on.
+// Shares large range responses among identical requests at the same revision. When many clients list one prefix at
+// once, for example after a restart, the rows are read and buffered once. A response is dropped at the next revision,
+// unless clients are still reading it. Its first holder is charged for it in the admission lane, and the charge passes
+// to the next holder.
 import { byteString, concatBytes } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { FairLane, LaneTicket } from "./admission/fair-lane.ts";
 import { heldAnswerBytesMin } from "./admission/limits.ts";
 import { sharedAnswersBytesMax } from "./limits.ts";
 
-/** An answer and those who have not let go of it. */
+/** A response and the requests that still hold it. */
 export class HeldAnswer {
   readonly byteLength: number;
   readonly parts: readonly Uint8Array[];
@@ -49,7 +50,7 @@ export class HeldAnswer {
 export class SharedAnswers {
   readonly #lane: FairLane;
   readonly #answers = new Map<string, Promise<HeldAnswer>>();
-  /** The header all of them carry; a new revision or term makes a new one. */
+  /** The header of all cached responses. A new revision or term has a new one. */
   #header: Uint8Array | undefined;
   #bytes = 0;
 
@@ -57,14 +58,14 @@ export class SharedAnswers {
     this.#lane = lane;
   }
 
-  /** The answer to a request under this header, from memory or from `make`, which is called at once. */
+  /** The response to a request under this header, from the cache or from `make`, which is called immediately. */
   of(
     request: etcdserverpb.RangeRequest,
     header: Uint8Array,
     make: () => Promise<readonly Uint8Array[]>,
   ): Promise<HeldAnswer> {
     if (header !== this.#header) this.#clear(header);
-    // Whether it was linearizable was settled before; it makes no difference to the answer.
+    // The read barrier has already been passed, so `serializable` does not affect the response.
     const name = byteString(etcdserverpb.RangeRequest.encode({ ...request, serializable: false }));
     let answer = this.#answers.get(name);
     if (answer === undefined) {

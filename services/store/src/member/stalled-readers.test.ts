@@ -1,11 +1,11 @@
-// Proves that who takes nothing for five minutes loses what is held for him, and that who is only slow does not.
+// Proves that a client that reads nothing for five minutes loses its pinned revision, and that a slow one does not.
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { readerStallMs } from "./limits.ts";
-import { taken, whileTaken } from "./stalled-readers.ts";
+import { taken, withReaderTimeout } from "./stalled-readers.ts";
 
 const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
-const gone = `the caller took nothing for ${readerStallMs / 60_000} minutes`;
+const gone = `the client read nothing for ${readerStallMs / 60_000} minutes`;
 
 async function* pieces(): AsyncGenerator<Uint8Array> {
   for (let i = 0; i < 3; i++) yield new Uint8Array([i]);
@@ -20,7 +20,7 @@ test("a stream that is not drained is given up", async () => {
 
 test("an answer in pieces is held for a slow reader, and let go for one that stands still", async () => {
   let held = true;
-  const reader = whileTaken(pieces(), clock, () => (held = false));
+  const reader = withReaderTimeout(pieces(), clock, () => (held = false));
   await reader.next();
   await clock.advance(readerStallMs - 1);
   await reader.next();

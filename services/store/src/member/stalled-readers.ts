@@ -1,35 +1,35 @@
-// A caller that takes nothing must not keep old revisions from being removed for ever: a backup onto a disk that hangs
-// would let the data directory grow until it is full.
+// Times out clients that stop reading, so that they cannot pin old revisions forever. A backup to a hung disk would
+// otherwise make the data directory grow until it is full.
 import { type Clock, RpcError, rpcStatus } from "@keelson/ports";
 import { within } from "@keelson/process";
 import { readerStallMs } from "./limits.ts";
 
-/** Resolves when the caller has room for more. Rejects with RpcError DEADLINE_EXCEEDED when it takes nothing for too long. */
+/** Resolves when the client can take more data. Rejects with RpcError DEADLINE_EXCEEDED when it stalls for too long. */
 export async function taken(sink: { drained(): Promise<void> }, clock: Clock): Promise<void> {
-  await within(sink.drained(), clock, readerStallMs, tookNothing);
+  await within(sink.drained(), clock, readerStallMs, readerStalled);
 }
 
-/** The same pieces. `letGo` is called when the next one is not asked for in time; who comes later gets the RpcError. */
-export async function* whileTaken(
+/** Passes the pieces through. If the next one is not requested in time, calls `release` and fails the next request. */
+export async function* withReaderTimeout(
   pieces: AsyncIterable<Uint8Array>,
   clock: Clock,
-  letGo: () => void,
+  release: () => void,
 ): AsyncGenerator<Uint8Array> {
   for await (const piece of pieces) {
     let isLate = false;
     const timer = clock.after(readerStallMs, () => {
       isLate = true;
-      letGo();
+      release();
     });
     try {
       yield piece;
     } finally {
       timer.cancel();
     }
-    if (isLate) throw tookNothing();
+    if (isLate) throw readerStalled();
   }
 }
 
-function tookNothing(): RpcError {
-  return new RpcError(rpcStatus.deadlineExceeded, `the caller took nothing for ${readerStallMs / 60_000} minutes`);
+function readerStalled(): RpcError {
+  return new RpcError(rpcStatus.deadlineExceeded, `the client read nothing for ${readerStallMs / 60_000} minutes`);
 }

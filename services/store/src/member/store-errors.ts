@@ -1,11 +1,11 @@
-// From what went wrong to what an etcd client is told: status and text of refusals of the state machine, of the
-// Raft group and of the loops here. Go clients map by text, so every word counts.
+// Maps errors of the state machine, the Raft group and the member's loops to etcd's statuses and texts. Go clients map
+// errors by text, so the texts must match exactly.
 import { AppError } from "@keelson/base";
 import type { EtcdError } from "@keelson/etcd";
 import type { MemberChangeRefusal } from "@keelson/replication";
 import { RpcError, rpcStatus } from "@keelson/ports";
 
-/** Refusals that come from the loops around the state machine. */
+/** Errors from outside the state machine. */
 export const loopErrors = {
   noLeader: { code: rpcStatus.unavailable, text: "etcdserver: no leader" },
   leaderChanged: { code: rpcStatus.unavailable, text: "etcdserver: leader changed" },
@@ -52,7 +52,7 @@ export const loopErrors = {
   memberNotFound: { code: rpcStatus.notFound, text: "etcdserver: member not found" },
 } as const satisfies Readonly<Record<string, EtcdError>>;
 
-/** What a refused membership change is to a client. */
+/** The client's error for each rejected membership change. */
 const refusals: Readonly<Record<MemberChangeRefusal, EtcdError>> = {
   "member-exists": loopErrors.memberExists,
   "member-unknown": loopErrors.memberNotFound,
@@ -70,8 +70,8 @@ export function toRpcError(error: EtcdError): RpcError {
 }
 
 /**
- * What a failed proposal or read index means to the client. `leaderLost`: the leader went away, or another took
- * over, since the request came.
+ * The client's error for a failed proposal or read index. `leaderLost` is true when the leader was lost or changed
+ * since the request arrived.
  */
 export function raftFailure(error: unknown, leaderLost: boolean): unknown {
   if (!(error instanceof AppError)) return error;

@@ -1,4 +1,4 @@
-// Who a member is, as its data directory keeps it: written once, by the first start or by a restore.
+// A member's identity as stored in its data directory. The first start or a restore writes it.
 import { decodeBase64, encodeBase64, utf8 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { type Member, confOfMembers, decodeLogMark, encodeLogMark } from "@keelson/replication";
@@ -7,17 +7,17 @@ import { clusterId, memberId } from "./member-ids.ts";
 export type StoreIdentity = {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** As the first start had it: URLs may change, a member's name does not. Absent in older directories. */
+  /** The name at the first start. URLs may change, but the name does not. Absent in older directories. */
   readonly name?: string | undefined;
   readonly initialMembers: readonly Member[];
-  /** The log up to here is what made `initialMembers`; 0 in a new cluster. */
+  /** The log index that `initialMembers` reflects; 0 in a new cluster. */
   readonly initialConfIndex: number;
-  /** The member went on without the others of its first cluster: flags that describe another one are no mistake. */
+  /** The member was started with `--force-new-cluster`, so flags that describe a different cluster are accepted. */
   readonly isForced?: boolean | undefined;
 };
 
 export const identityFile = "identity.json";
-/** Of everything in the data directory. Later versions write a higher one when this one could not read it. */
+/** The format version of the whole data directory. A release raises it when older releases could not read the data. */
 export const identityVersion = 1;
 
 /** The identity of a member of a new cluster: every member computes the same ids from the same flags. */
@@ -61,13 +61,13 @@ export async function writeIdentity(disk: Disk, path: string, identity: StoreIde
   await disk.rename(temporary, path);
 }
 
-/** Flags cannot say later who the members were when this one joined; needed until its log has begun. */
+/** The membership at the time of the join, which the flags cannot reproduce. Needed until the member has a WAL. */
 function joinedField({ initialMembers: members, initialConfIndex: confIndex }: StoreIdentity): { joined?: string } {
   if (confIndex === 0) return {};
   return { joined: encodeBase64(encodeLogMark({ conf: confOfMembers(members), members, confIndex })) };
 }
 
-/** What `writeIdentity` kept in the field `joined`; undefined when it is nothing of the kind. */
+/** Decodes the `joined` field; undefined when it is invalid. */
 export function membersAtJoin(joined: unknown): Pick<StoreIdentity, "initialMembers" | "initialConfIndex"> | undefined {
   const bytes = typeof joined === "string" ? decodeBase64(joined) : undefined;
   if (bytes?.ok !== true) return undefined;

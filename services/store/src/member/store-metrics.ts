@@ -41,8 +41,8 @@ export function registerStoreMetrics(options: StoreMetricsOptions): void {
     () => barrier.failures,
   );
   gauge("etcd_mvcc_db_total_size_in_bytes", "Bytes of the database on disk.", () => state.sizes().totalBytes);
-  gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of it in use.", () => state.sizes().usedBytes);
-  gauge("etcd_server_quota_backend_bytes", "Limit on the database.", () => options.quotaBytes ?? 0);
+  gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of the database in use.", () => state.sizes().usedBytes);
+  gauge("etcd_server_quota_backend_bytes", "The database size quota, in bytes.", () => options.quotaBytes ?? 0);
   gauge("etcd_debugging_mvcc_keys_total", "Current keys.", () => state.sizes().keys);
   gauge("etcd_debugging_mvcc_current_revision", "Current revision.", () => state.revision);
   gauge("etcd_debugging_mvcc_compact_revision", "Last compacted revision.", () => Math.max(0, state.compactedRevision));

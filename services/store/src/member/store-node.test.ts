@@ -1,13 +1,13 @@
-// Proves the assembled store on virtual time, in-memory disks and an in-memory network: writes through any member
-// are answered from local apply and readable everywhere; leases expire on time, keep what is left of them across
-// a leader's death, and are renewed in batches; a member that missed too much gets the state, watchers and all.
+// Proves the assembled store on virtual time, in-memory disks and an in-memory network: writes through any member are
+// answered from local apply and readable everywhere; leases expire on time, keep what is left of them across a leader's
+// death, and are renewed in batches; a member that missed too much gets a snapshot, and its watchers continue.
 import { assert, text, utf8 } from "@keelson/base";
 import { RpcError } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Cluster, ids } from "../../../../test/sim/store/virtual-cluster.ts";
 import { disagreeing } from "./corruption-check.ts";
-import { corruptionCheckMs, quotaLookMs } from "./limits.ts";
+import { corruptionCheckMs, quotaCacheMs } from "./limits.ts";
 import type { StoreNode } from "./store-node.ts";
 
 let cluster: Cluster;
@@ -48,18 +48,18 @@ describe("writes", () => {
     const big = new Uint8Array(500_000);
     for (let i = 0; !leader.overQuota(); i++) {
       await cluster.done(leader.proposeGrowth({ put: { key: utf8(`big-${i}`), value: big } }));
-      await cluster.clock.advance(quotaLookMs);
+      await cluster.clock.advance(quotaCacheMs);
     }
     const revision = leader.state.revision;
     const error = await cluster.put(leader, "more").catch((thrown: unknown) => thrown);
     expect((error as RpcError).message).toBe("etcdserver: mvcc: database space exceeded");
     expect(leader.state.revision).toBe(revision);
     await cluster.done(leader.proposer.propose({ deleteRange: { key: utf8("big-"), rangeEnd: utf8("big.") } }));
-    await cluster.clock.advance(quotaLookMs);
+    await cluster.clock.advance(quotaCacheMs);
     await expect(cluster.put(leader, "more")).rejects.toThrow("space exceeded"); // they are history now
     await cluster.done(leader.proposer.propose({ compaction: { revision: leader.state.revision } }));
     await cluster.done(leader.sweep.finished());
-    await cluster.clock.advance(quotaLookMs);
+    await cluster.clock.advance(quotaCacheMs);
     await cluster.put(leader, "more");
   });
 
@@ -68,13 +68,13 @@ describe("writes", () => {
     const value = new Uint8Array(400_000);
     for (let i = 0; i < 10 && !leader.overQuota(); i++) {
       await cluster.done(leader.proposeGrowth({ put: { key: utf8("one"), value } }));
-      await cluster.clock.advance(quotaLookMs);
+      await cluster.clock.advance(quotaCacheMs);
     }
     expect(leader.overQuota()).toBe(true);
     expect(leader.state.liveBytes).toBeLessThan(500_000);
     await cluster.done(leader.proposer.propose({ compaction: { revision: leader.state.revision } }));
     await cluster.done(leader.sweep.finished());
-    await cluster.clock.advance(quotaLookMs);
+    await cluster.clock.advance(quotaCacheMs);
     expect(leader.overQuota()).toBe(false);
   });
 });

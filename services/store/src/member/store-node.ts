@@ -1,6 +1,6 @@
-// One member of the store, assembled: state machine, Raft group and the loops around them. Request handlers (in
-// services/store) use nothing else. Order of start: state, loops that the state machine calls, Raft group, then
-// what needs the group. `stop` hands leadership over before anything is closed.
+// Assembles one store member: the state machine, the Raft group and the loops around them. Request handlers use nothing
+// else. Start order: the state, the loops that the state machine calls, the Raft group, then whatever needs the group.
+// `stop` transfers leadership before it closes anything.
 import { clusterTimeStamp, createStoreState, type ApplyResult, type StoreState } from "@keelson/etcd";
 import type { HistoryIndexKind } from "@keelson/mvcc";
 import type { Clock, Disk, Entropy, OrderedStorage, OwnedScope, Telemetry } from "@keelson/ports";
@@ -48,14 +48,14 @@ export type StoreNodeOptions = {
   readonly maxTxnOps: number;
   /** Bytes of the database beyond which writes are refused; undefined: no limit. */
   readonly quotaBytes: number | undefined;
-  /** Undefined: as the tables have it. */
+  /** Undefined: keep the existing index. */
   readonly historyIndex?: HistoryIndexKind | undefined;
   readonly progressNotifyMs: number;
   readonly autoCompaction: AutoCompactionPolicy | undefined;
   readonly authTokens: AuthTokenKind;
-  /** Whether the name in a verified client certificate is a user. */
+  /** Whether the common name of a verified client certificate authenticates a user. */
   readonly certificateUsers: boolean;
-  /** Frees short-lived memory that the engine would count late. */
+  /** Triggers a garbage collection of short-lived buffers, which V8 would notice late. */
   readonly collect?: (() => void) | undefined;
   readonly onFatal: (error: unknown) => void;
   /** The cluster has removed this member. */
@@ -76,7 +76,7 @@ export interface StoreNode {
   readonly tokens: AuthTokens;
   readonly headers: ResponseHeaders;
   readonly events: EventSource;
-  /** Who may begin what, and when. */
+  /** Admission control. */
   readonly admission: Admission;
   /** How long a request may wait, in ms. */
   readonly requestTimeoutMs: number;
@@ -84,9 +84,9 @@ export interface StoreNode {
   random32(): number;
   /** Estimate of the leader's cluster time, ms: exact on the leader, behind by the delivery time elsewhere. */
   clusterTimeMs(): number;
-  /** True while an alarm says that members disagree about the data. */
+  /** True while a CORRUPT alarm is active. */
   corrupt(): boolean;
-  /** True while the database exceeds the quota, or somebody has raised the alarm by hand. */
+  /** True while the database exceeds the quota or a NOSPACE alarm was raised manually. */
   overQuota(): boolean;
   /** Proposes an operation that adds data; refused with NOSPACE while over the quota. */
   proposeGrowth(proposal: Init<storepb.Proposal>): Promise<ApplyResult>;
@@ -149,7 +149,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     },
     onReplaced: () => {
       time.applied();
-      tokens.handle({ kind: "forget-all" }); // which ones were revoked meanwhile nobody tells
+      tokens.handle({ kind: "forget-all" }); // a snapshot does not say which tokens were revoked
       hub.reset();
       for (const listener of appliedListeners) listener();
     },
@@ -183,7 +183,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
     logger,
     metrics,
     proposer,
-    // Asked anew each time: an installed image brings its own.
+    // A getter, because installing a snapshot replaces the lease store.
     get leases() {
       return state.leases;
     },

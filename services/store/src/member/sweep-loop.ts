@@ -1,5 +1,5 @@
-// After a compaction: removes what it made unreachable in bounded steps between batches, so that neither writes
-// nor reads wait for it. `finished` lets a physical compaction answer only when the data are gone.
+// Deletes compacted rows in bounded steps between batches, so that neither writes nor reads wait for it. `finished`
+// lets a physical compaction respond only when the data is gone.
 import type { StoreState } from "@keelson/etcd";
 import type { Clock, Histogram, Metrics, Scope } from "@keelson/ports";
 import { sweepPauseMs, sweepRowsPerStep } from "./limits.ts";

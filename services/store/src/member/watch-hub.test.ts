@@ -190,7 +190,7 @@ describe("events", () => {
     expect(client.events).toEqual(["k@4", "k@5"]);
   });
 
-  it("before a future start revision are left out also after an image was installed", async () => {
+  it("before a future start revision are left out also after a snapshot was installed", async () => {
     const client = bench.client();
     client.create({ key: utf8("k"), startRevision: 4 });
     bench.hub.reset();

@@ -1,8 +1,8 @@
-// The watch hub: watchers are cursors over one shared log of applied revisions. A watcher at the head gets events
-// as they are applied; one whose stream is blocked, or that starts in the past, reads the log at its own pace
-// (recent revisions from memory, older ones from storage) and rejoins the head. An event is encoded once and its
-// bytes are shared. Invariants: a watcher sees each matching event once, in order, a revision never split; a
-// progress mark at R follows all events <= R, because both take the same path.
+// The watch hub: watchers are cursors over one shared log of applied revisions. A watcher at the head gets events as
+// they are applied; one whose stream is blocked, or that starts in the past, reads the log at its own pace (recent
+// revisions from memory, older ones from storage) and rejoins the head. An event is encoded once and its bytes are
+// shared. Invariants: a watcher sees each matching event once, in order, a revision never split; a progress
+// notification at R follows all events <= R, because both take the same path.
 import { createPrng, type Prng } from "@keelson/base";
 import { type ApplyResult, encodeEvents, type StoreState } from "@keelson/etcd";
 import type { RevisionRecord } from "@keelson/mvcc";
@@ -28,7 +28,7 @@ export type WatchHubOptions = {
   readonly turns?: Turns;
 };
 
-/** Events of one audience gathered from one batch, each with its revision. */
+/** The events of one batch for one group of watchers, each with its revision. */
 type Gathered = { readonly events: Uint8Array[]; readonly revisions: number[] };
 
 export class WatchHub {
@@ -37,14 +37,14 @@ export class WatchHub {
   readonly #recent = new RecentLog();
   readonly #synced = new AudienceIndex<Watcher>();
   readonly catchUps = new CatchUpCache();
-  /** Streams that catch up take turns: a storm of them must not hold requests up. */
+  /** Time-slices the streams that are catching up, so that many of them cannot delay requests. */
   readonly turns: Turns;
   readonly #streams = new Set<WatchStream>();
-  /** Streams that owe an answer to a progress request. */
+  /** Streams with an unanswered progress request. */
   readonly #owing = new Set<WatchStream>();
   readonly #eventsTotal;
   #watchers = 0;
-  /** What watchers at the head have been offered. */
+  /** The last revision offered to the watchers at the head. */
   #published: number;
 
   constructor(options: WatchHubOptions) {
@@ -155,8 +155,8 @@ export class WatchHub {
   }
 
   /**
-   * One response, encoded once per watch id, for all who have seen everything before it. Of a batch that is too large
-   * for one, the rest is read from the log.
+   * Sends one response, encoded once per watch id, to the watchers that have seen everything before it. If the batch is
+   * too large for one response, they read the rest from the log.
    */
   #deliver(audience: Audience<Watcher>, { events, revisions }: Gathered): void {
     const responses = new Map<number, Uint8Array>();

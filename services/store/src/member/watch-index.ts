@@ -1,9 +1,9 @@
-// An index from keys to the watchers that cover them: exact keys by hash, ranges one after the other. Watchers that
-// see the same events (same range, same filters, same form) are one audience, so that a thousand of them cost one
-// comparison and one encoding together.
+// An index from keys to the watchers that cover them: a hash map for exact keys and a linear scan for ranges. Watchers
+// with the same range, filters and options form one audience, so a thousand of them cost one comparison and one
+// encoding.
 import { inKeyRange, type KeyRange, type WatchSelection } from "@keelson/etcd";
 
-/** Members that see the same events. */
+/** Watchers that see the same events. */
 export interface Audience<Member> {
   readonly selection: WatchSelection;
   readonly members: Set<Member>;
@@ -11,7 +11,7 @@ export interface Audience<Member> {
 
 type Group<Member> = { readonly range: KeyRange; readonly audiences: Map<string, Audience<Member>> };
 
-/** Members by what they selected. */
+/** Watchers, indexed by their selection. */
 export class AudienceIndex<Member> {
   readonly #exact = new Map<string, Group<Member>>();
   readonly #ranges = new Map<string, Group<Member>>();

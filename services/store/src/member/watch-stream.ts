@@ -1,6 +1,6 @@
-// One Watch RPC: its watchers, its write side with back-pressure, and the pump that lets watchers catch up.
-// While the transport takes no more, nothing is buffered here: watchers with news fall back to their cursor.
-// Control responses (created, canceled, progress) are sent in the order of their causes. Owned by the hub.
+// One Watch RPC: its watchers, its output with backpressure, and the pump that lets watchers catch up. Nothing is
+// buffered while the transport is blocked: watchers with new events fall back to their cursor. Control responses
+// (created, canceled, progress) are sent in the order of their causes. The hub owns it.
 import { readWatchCreate, selectEvents, type WatchSelection } from "@keelson/etcd";
 import type { Timer } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -17,7 +17,7 @@ export interface WatchSink {
 type Response = Omit<Parameters<typeof etcdserverpb.WatchResponse.encode>[0], "header">;
 type CreateRequest = etcdserverpb.WatchCreateRequest;
 
-/** Not a watcher's id: what etcd puts into responses that belong to the stream, or to no watcher. */
+/** The watch id that etcd uses in responses that belong to no watcher. */
 const noWatchId = -1;
 
 const reasons = {
@@ -32,7 +32,7 @@ export class Watcher {
   readonly selectionName: string;
   readonly fragment: boolean;
   readonly progressNotify: boolean;
-  /** Smallest revision it has not seen; kept up only while it lags, at the head a lower bound. */
+  /** The lowest revision it has not seen. Exact only while it lags; at the head it is a lower bound. */
   next: number;
   lagging = false;
   /** Got events since the last progress tick. */
@@ -83,9 +83,9 @@ export class WatchStream {
     if (this.#blocked) await this.#sink.drained();
   }
 
-  /** `refusal`: why the caller may not create this watch. */
+  /** `refusal` is the reason why the caller is not authorized to create this watch. */
   handle(request: etcdserverpb.WatchRequest, refusal?: string): void {
-    if (this.#closed) return; // while it was found out who asks
+    if (this.#closed) return; // closed during authentication
     if (request.createRequest !== undefined) this.#create(request.createRequest, refusal);
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
     else if (request.progressRequest !== undefined) {
@@ -104,7 +104,7 @@ export class WatchStream {
     this.#send({ watchId: noWatchId });
   }
 
-  /** `shared`: this response as others with the same events got it, by watch id. */
+  /** `shared` caches the encoded response by watch id, for other watchers with the same events. */
   sendEvents(watcher: Watcher, events: readonly Uint8Array[], shared?: Map<number, Uint8Array>): void {
     watcher.active = true;
     this.#hub.countEvents(events.length);
@@ -248,7 +248,7 @@ export class WatchStream {
       this.#send({ watchId: watcher.id, canceled: true, compactRevision: compactedRevision });
       return false;
     }
-    // Revisions that never were (a restored cluster begins above the backup's), or a watch that waits for its start.
+    // The revisions do not exist (a restore bumped the revision), or the watch starts in the future.
     if (records.length === 0) watcher.next = Math.max(watcher.next, revision + 1);
     const events: Uint8Array[] = [];
     let bytes = 0;
@@ -271,7 +271,7 @@ export class WatchStream {
     return this.#stillLags(watcher);
   }
 
-  /** Takes a watcher that has seen everything back to the head. */
+  /** Returns a caught-up watcher to the head. True when it still lags. */
   #stillLags(watcher: Watcher): boolean {
     if (watcher.next <= this.#hub.revision) return true;
     watcher.lagging = false;
@@ -297,7 +297,7 @@ export class WatchStream {
   }
 
   #encode(response: Response): Uint8Array {
-    // As in etcd: the response that says how far history is compacted carries no revision.
+    // As in etcd, the response that reports the compacted revision has no header revision.
     const header = this.#hub.options.header(response.compactRevision === undefined ? undefined : 0);
     return etcdserverpb.WatchResponse.encode({ ...response, header });
   }

@@ -1,5 +1,5 @@
 // etcdserverpb.Auth: users, roles, permissions, and tokens for passwords. Changes go through the log with passwords
-// already hashed; who may call what stands in policy.ts.
+// already hashed; policy.ts says who may call what.
 import { decodeBase64, type Init } from "@keelson/base";
 import { etcdErrors, type Actor } from "@keelson/etcd";
 import { unary, type RpcCallContext, type RpcMethod, type RpcRegistration, type Secrets } from "@keelson/ports";
@@ -12,7 +12,7 @@ import { PasswordGate } from "./password-gate.ts";
 const { Auth } = etcdserverpb;
 const noBytes = new Uint8Array(0);
 
-/** Changes of users and roles during one login before it is given up. */
+/** How often a login is retried when users or roles change during it. */
 const loginAttemptsMax = 5;
 const tokenLetters = 16;
 
@@ -31,7 +31,7 @@ export function authService(node: StoreNode, secrets: Secrets): RpcRegistration[
       token: await login(node, { name, password, secrets, gate }),
       header: node.headers.at(),
     })),
-    // A hash sent along counts for a change of password only, as in etcd.
+    // As in etcd, a client-supplied hash is accepted only for a password change.
     changing(node, Auth.UserAdd, async ({ name, password, options }) => {
       if (name === "") throw toRpcError(etcdErrors.userEmpty);
       const noPassword = options?.noPassword ?? false;
@@ -85,7 +85,7 @@ function changing<Request>(
   });
 }
 
-/** A hash made by the client is taken as it is. Without either, no password matches the account, as in etcd. */
+/** A client-supplied hash is used as is. With neither hash nor password, no password matches, as in etcd. */
 async function hashOf(
   hash: (password: string) => Promise<Uint8Array>,
   password: string,
@@ -104,7 +104,7 @@ type Login = {
   readonly gate: PasswordGate;
 };
 
-/** A token for the right password. What changes while the password is checked makes it be checked again. */
+/** Issues a token for a correct password. Checks it again if users or roles changed meanwhile. */
 async function login(node: StoreNode, { name, password, secrets, gate }: Login): Promise<string> {
   for (let attempt = 0; ; attempt++) {
     await node.barrier.wait();
@@ -129,13 +129,13 @@ async function login(node: StoreNode, { name, password, secrets, gate }: Login):
   }
 }
 
-/** Letters nobody can guess, and where the log was: the form of etcd's. */
+/** A token in etcd's format: random letters and the applied index. */
 function simpleToken(node: StoreNode): string {
   const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
   let text = "";
   while (text.length < tokenLetters) {
     for (const byte of node.options.entropy.bytes(tokenLetters)) {
-      // Bytes beyond the last whole run of letters are left out, or some letters would come up more often.
+      // Rejection sampling avoids modulo bias.
       if (byte < 4 * letters.length && text.length < tokenLetters) text += letters.charAt(byte % letters.length);
     }
   }

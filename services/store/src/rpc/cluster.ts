@@ -1,5 +1,5 @@
-// etcdserverpb.Cluster: who the members are, and changing that. A change is one entry of the log; the leader checks
-// it against the members and against who answers right before it appends it.
+// etcdserverpb.Cluster: listing and changing members. A change is one log entry, which the leader validates against the
+// membership and the members' health just before it appends it.
 import { unary, type RpcRegistration, type RpcCallContext } from "@keelson/ports";
 import { loopErrors, raftFailure, toRpcError } from "../member/store-errors.ts";
 import { replacedMember } from "../member/replaces-metadata.ts";
@@ -12,8 +12,8 @@ const { Cluster } = etcdserverpb;
 
 export function clusterService(node: StoreNode): RpcRegistration[] {
   const { metrics } = node.options.telemetry;
-  const promoted = metrics.counter("etcd_server_learner_promote_successes", "Learners that became voters.");
-  const notPromoted = metrics.counter("etcd_server_learner_promote_failures", "Learners that did not, by reason.");
+  const promoted = metrics.counter("etcd_server_learner_promote_successes", "Successful learner promotions.");
+  const notPromoted = metrics.counter("etcd_server_learner_promote_failures", "Failed learner promotions, by reason.");
   // Cluster responses carry no revision.
   const answer = (members: readonly Member[]) => ({
     header: node.headers.at(0),
@@ -70,14 +70,14 @@ export function toWire(member: Member): etcdserverpb.Member {
   };
 }
 
-/** Without somebody to go, a promotion; one who votes already, perhaps of its own accord, leaves only the removal. */
-function promotion(promotes: bigint, by: Member | undefined, goes: bigint | undefined): MemberChange {
-  if (goes === undefined || by === undefined) return { kind: "promote", id: promotes };
-  if (!by.isLearner) return { kind: "remove", id: goes };
-  return { kind: "replace", id: goes, by: { ...by, isLearner: false } };
+/** A promotion, a replacement, or only the removal if the new member is already a voter (`--auto-promote`). */
+function promotion(promotes: bigint, by: Member | undefined, replaced: bigint | undefined): MemberChange {
+  if (replaced === undefined || by === undefined) return { kind: "promote", id: promotes };
+  if (!by.isLearner) return { kind: "remove", id: replaced };
+  return { kind: "replace", id: replaced, by: { ...by, isLearner: false } };
 }
 
-/** Who is to go in the same joint change, if anybody. */
+/** The member to remove in the same joint change, if any. */
 function replacedBy({ metadata }: RpcCallContext): bigint | undefined {
   const id = replacedMember(metadata);
   if (id === "malformed") throw toRpcError(loopErrors.memberNotFound);
@@ -101,7 +101,7 @@ function peerUrls(urls: readonly string[]): string[] {
   return [...urls].sort();
 }
 
-/** Random: an id is never given twice, so that a removed member never counts again. */
+/** Random, so that an id is never reused and a removed member never counts again. */
 function newMemberId(node: StoreNode): bigint {
   const id = (BigInt(node.random32()) << 32n) | BigInt(node.random32());
   return id === 0n ? 1n : id;

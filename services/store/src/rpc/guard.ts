@@ -1,5 +1,5 @@
-// What every RPC goes through before its handler: its turn, learners serve little, `hasleader` wants a leader; and
-// what every RPC is counted by.
+// The interceptor of every RPC: admission control, the restrictions on learners and corrupt clusters, `hasleader`,
+// authorization and metrics.
 import { messageOf } from "@keelson/base";
 import {
   RpcError,
@@ -15,8 +15,8 @@ import type { LaneTicket } from "../member/admission/fair-lane.ts";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, v3electionpb, v3lockpb } from "@keelson/wire";
 
-import { isDenial, isRead, judgedMessages, serveJudged } from "./judge.ts";
-import { RpcTallies } from "./rpc-tallies.ts";
+import { isDenial, isRead, authorizedMessages, serveAuthorized } from "./authorization.ts";
+import { RpcMetrics } from "./rpc-metrics.ts";
 import { SlowRequests } from "./slow-requests.ts";
 
 /** RPCs that a learner answers; everything else is refused on it. */
@@ -32,7 +32,7 @@ const { KV, Lease } = etcdserverpb;
 
 const { Campaign, Proclaim, Resign } = v3electionpb.Election;
 
-/** What is refused while members disagree about the data: what changes them. Reads are served, as etcd does. */
+/** The writes that are rejected during a CORRUPT alarm. Reads are served, as in etcd. */
 const corruptPaths: ReadonlySet<string> = new Set(
   [KV.Put, KV.DeleteRange, KV.Txn, KV.Compact, Lease.LeaseGrant, Lease.LeaseRevoke, Campaign, Proclaim, Resign]
     .map(({ path }) => path)
@@ -42,7 +42,7 @@ const corruptPaths: ReadonlySet<string> = new Set(
 export type GuardOptions = {
   /** A unary request that takes longer is logged. */
   readonly slowMs: number;
-  /** Whether how long each kind of RPC takes is a metric. */
+  /** Whether to record a latency histogram per RPC. */
   readonly timed: boolean;
 };
 
@@ -53,7 +53,7 @@ export function guarded(
   { slowMs, timed }: GuardOptions,
 ): RpcRegistration[] {
   const slow = new SlowRequests({ ...node.options.telemetry, clock: node.options.clock, slowMs });
-  const tallies = new RpcTallies({
+  const rpcMetrics = new RpcMetrics({
     metrics: node.options.telemetry.metrics,
     methods: registrations.map(({ method }) => method),
     timed,
@@ -62,21 +62,21 @@ export function guarded(
     const { path } = registration.method;
     const handler =
       registration.kind === "unary"
-        ? guardedUnary(node, path, { tallies, slow, inner: registration.handler as unknown as Unary })
-        : guardedStream(node, path, { tallies, slow, inner: registration.handler as unknown as Stream });
+        ? guardedUnary(node, path, { rpcMetrics, slow, inner: registration.handler as unknown as Unary })
+        : guardedStream(node, path, { rpcMetrics, slow, inner: registration.handler as unknown as Stream });
     return { ...registration, handler } as unknown as RpcRegistration;
   });
 }
 
 type Unary = UnaryHandler<unknown, unknown>;
 type Stream = StreamHandler<unknown, unknown>;
-type Guarded<Handler> = { readonly tallies: RpcTallies; readonly slow: SlowRequests; readonly inner: Handler };
+type Guarded<Handler> = { readonly rpcMetrics: RpcMetrics; readonly slow: SlowRequests; readonly inner: Handler };
 
-function guardedUnary(node: StoreNode, path: string, { tallies, slow, inner }: Guarded<Unary>): Unary {
+function guardedUnary(node: StoreNode, path: string, { rpcMetrics, slow, inner }: Guarded<Unary>): Unary {
   const gate = node.admission.gateOf(path);
-  // One async function for all of it: every further one would cost each request a promise.
+  // A single async function, because each additional one would cost every request a promise.
   return async (request, context) => {
-    tallies.started(path);
+    rpcMetrics.started(path);
     const sinceMs = slow.now();
     const entry: Entry = { cost: 0, ticket: undefined };
     let code: number = rpcStatus.ok;
@@ -94,7 +94,7 @@ function guardedUnary(node: StoreNode, path: string, { tallies, slow, inner }: G
         if (context.cancelled) throw toRpcError(loopErrors.callerGone);
       }
       if (!node.state.auth.enabled) {
-        // If users are turned on while the handler waits, the call begins again: what it read may be a secret by then.
+        // If auth is enabled while the handler waits, the call restarts, since what it read may now be protected.
         try {
           const answer = await inner(request, context);
           if (!node.state.auth.enabled || !isRead(path)) return answer;
@@ -102,7 +102,7 @@ function guardedUnary(node: StoreNode, path: string, { tallies, slow, inner }: G
           if (!node.state.auth.enabled || !isDenial(error)) throw error;
         }
       }
-      return await serveJudged(node, { path, request, context }, inner);
+      return await serveAuthorized(node, { path, request, context }, inner);
     } catch (error) {
       code = codeOf(error);
       failure = messageOf(error);
@@ -111,29 +111,29 @@ function guardedUnary(node: StoreNode, path: string, { tallies, slow, inner }: G
       if (entry.cost > 0) gate?.lane.leaveUnnamed(entry.cost);
       if (entry.ticket !== undefined) gate?.lane.leave(entry.ticket);
       slow.ended(path, sinceMs, context, failure);
-      tallies.handled(path, code, slow.now() - sinceMs);
+      rpcMetrics.handled(path, code, slow.now() - sinceMs);
     }
   };
 }
 
-/** How a call came in: at once at this cost, or with a ticket after waiting. */
+/** How a call was admitted: on the fast path at this cost, or with a ticket after queuing. */
 type Entry = { cost: number; ticket: LaneTicket | undefined };
 
-function guardedStream(node: StoreNode, path: string, { tallies, slow, inner }: Guarded<Stream>): Stream {
+function guardedStream(node: StoreNode, path: string, { rpcMetrics, slow, inner }: Guarded<Stream>): Stream {
   return async (requests, sink, context) => {
-    tallies.started(path);
+    rpcMetrics.started(path);
     const sinceMs = slow.now();
     let code: number = rpcStatus.ok;
     try {
       admit(node, path, undefined);
       await awaitedLeader(node, context);
       if (context.cancelled) throw toRpcError(loopErrors.callerGone);
-      await inner(await judgedMessages(node, { path, requests, context }), sink, context);
+      await inner(await authorizedMessages(node, { path, requests, context }), sink, context);
     } catch (error) {
       code = codeOf(error);
       throw error;
     } finally {
-      tallies.handled(path, code, slow.now() - sinceMs);
+      rpcMetrics.handled(path, code, slow.now() - sinceMs);
     }
   };
 }

@@ -1,4 +1,5 @@
-// keelson.store.v1.History: revisions with who caused them and what was there before, for tools that explain a cluster.
+// keelson.store.v1.History: revisions with their causes and previous values, for tools that explain a cluster's
+// history.
 import { RpcError, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { mvccpb, storepb } from "@keelson/wire";
@@ -10,7 +11,7 @@ export function historyService({ state, barrier }: StoreNode): RpcRegistration[]
   return [
     unary(storepb.History.Revisions, async ({ revisions }) => {
       if (revisions.length > revisionsMax)
-        throw new RpcError(rpcStatus.invalidArgument, `at most ${revisionsMax} revisions are answered at once`);
+        throw new RpcError(rpcStatus.invalidArgument, `at most ${revisionsMax} revisions can be requested at once`);
       await barrier.wait();
       return { revisions: revisions.flatMap((revision) => storedRevision(state, revision) ?? []) };
     }),

@@ -84,7 +84,7 @@ export function kvService(node: StoreNode): RpcRegistration[] {
   ];
 }
 
-/** What was read while users or roles changed is not told: it might have been forbidden. */
+/** Discards a read during which users or roles changed, because it may now be forbidden. */
 function refuseOutdated(node: StoreNode, context: RpcCallContext): void {
   const { auth } = node.state;
   if (auth.enabled && node.tokens.of(context).revision !== auth.revision) refuse(etcdErrors.authOldRevision);
@@ -119,7 +119,7 @@ async function inSpan<T>(
   }
 }
 
-/** Whether any branch puts: what only deletes is let through when space is short. */
+/** True when any branch puts. A transaction that only deletes is allowed when the quota is exceeded. */
 function txnGrows(txn: etcdserverpb.TxnRequest): boolean {
   return txn.success.some(grows) || txn.failure.some(grows);
 }

@@ -8,9 +8,9 @@ import type { StopSignal } from "./stop-signal.ts";
 
 const { Lease, LeaseGrantResponse, LeaseRevokeResponse, LeaseTimeToLiveResponse } = etcdserverpb;
 
-/** Keepalives of one stream under way; the next request is read when there are fewer. */
+/** Keepalives in flight per stream. The next request is read when there are fewer. */
 const keepAlivesInFlightMax = 1_000;
-/** etcd's floor: one and a half of its default election timeouts, rounded up. */
+/** etcd's minimum: 1.5 times its default election timeout, rounded up. */
 export const minTtlSeconds = 2;
 
 export function leaseService(node: StoreNode, stop: StopSignal): RpcRegistration[] {
@@ -52,7 +52,7 @@ type KeepAliveArguments = Parameters<
   Parameters<typeof streaming<etcdserverpb.LeaseKeepAliveRequest, etcdserverpb.LeaseKeepAliveResponse>>[1]
 >;
 
-/** Answers in the order of the requests, with several under way at once. */
+/** Responds in request order, with several renewals in flight. */
 async function keepAlive(
   node: StoreNode,
   stop: StopSignal,

@@ -1,5 +1,5 @@
-// v3lockpb.Lock: the mutual exclusion recipe, run by the server. It is no fence: a holder whose lease ran out does
-// not know; writers compare the key's creation revision.
+// v3lockpb.Lock: the lock recipe, run by the server. It does not fence: a holder does not notice that its lease has
+// expired, so writers must compare the key's create revision.
 import { RpcError, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { v3lockpb } from "@keelson/wire";

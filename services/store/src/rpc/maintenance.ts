@@ -70,7 +70,7 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
   ];
 }
 
-/** Alarms in force: those set, and NOSPACE for as long as the database exceeds the quota. */
+/** The active alarms: those that were raised, and NOSPACE while the database exceeds the quota. */
 export function alarms(node: StoreNode): etcdserverpb.AlarmMember[] {
   const set = [...node.state.alarms];
   const memberID = node.options.raft.memberId;
@@ -131,7 +131,7 @@ async function moveLeader(node: StoreNode, target: bigint): Promise<void> {
   }
 }
 
-/** Only to the minor version before; nothing stored here would have to change for it. */
+/** Only the previous minor version is a valid target. No stored data has to change for it. */
 async function downgrade(
   node: StoreNode,
   { action, version }: etcdserverpb.DowngradeRequest,

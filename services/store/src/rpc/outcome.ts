@@ -1,10 +1,10 @@
-// Between the state machine's answers and handlers: refusals become RpcErrors, results are narrowed to the
-// operation that was proposed.
+// Converts the state machine's outcomes for handlers: errors become RpcErrors, and results are narrowed to the proposed
+// operation.
 import { assert, unreachable } from "@keelson/base";
 import type { ApplyResponse, ApplyResult, EtcdError, Outcome } from "@keelson/etcd";
 import { toRpcError } from "../member/store-errors.ts";
 
-/** Throws the refusal, if there is one. */
+/** Throws the error, if there is one. */
 export function refuse(error: EtcdError | undefined): void {
   if (error !== undefined) throw toRpcError(error);
 }

@@ -1,4 +1,4 @@
-// Passwords are expensive to hash on purpose: only a few at a time, a bounded number waiting, the rest refused.
+// Limits concurrent password hashing, which is deliberately expensive. A bounded number wait and the rest are rejected.
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
 import { passwordChecksMax, passwordChecksWaitingMax } from "../member/limits.ts";
 
@@ -17,7 +17,7 @@ export class PasswordGate {
     } finally {
       const next = this.#waiting.shift();
       if (next === undefined) this.#running--;
-      else next(); // hands its place on
+      else next(); // the next one takes over the slot
     }
   }
 }

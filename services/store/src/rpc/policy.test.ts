@@ -1,4 +1,4 @@
-// Proves that every RPC of every service has a line in the policy table, and which of them need no user or only any.
+// Proves that every RPC has a policy, and which ones need no user or any authenticated user.
 import { etcdserverpb, healthpb, v3electionpb, v3lockpb } from "@keelson/wire";
 import { expect, test } from "vitest";
 import { policyOf } from "./policy.ts";

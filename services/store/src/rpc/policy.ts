@@ -1,9 +1,9 @@
-// Who may call what while auth is on: every RPC has one line here, and what has none is refused. `request` policies
-// look at each message; the Watch RPC answers a refusal in its own words and therefore asks `mayRead` itself.
+// The authorization policy of each RPC while auth is enabled. An RPC without one is denied. `request` policies check
+// every message. Watch reports a denial inside its own response, so it calls `mayRead` itself.
 import {
   type EtcdError,
   etcdErrors,
-  type Judgement,
+  type AuthContext,
   mayAdminister,
   mayAskAnything,
   mayDelete,
@@ -18,18 +18,18 @@ import { etcdserverpb, healthpb, storepb, v3electionpb, v3lockpb } from "@keelso
 import { claimRange } from "./recipe.ts";
 
 export type Policy =
-  /** Anybody. */
+  /** No authentication required. */
   | { readonly kind: "open" }
-  /** Anybody who says who he is. */
+  /** Any authenticated user. */
   | { readonly kind: "user" }
   | { readonly kind: "root" }
-  /** `reads`: the answer is void if users or roles changed while it was made. */
+  /** `reads`: discard the response if users or roles changed while it was computed. */
   | {
       readonly kind: "request";
       readonly reads: boolean;
-      readonly check: (judgement: Judgement, request: unknown) => EtcdError | undefined;
+      readonly check: (authContext: AuthContext, request: unknown) => EtcdError | undefined;
     }
-  /** The handler asks, per message. */
+  /** The handler authorizes each message. */
   | { readonly kind: "handler" };
 
 const { Auth, Cluster, KV, Lease, Maintenance, Watch } = etcdserverpb;
@@ -45,7 +45,7 @@ function fixed(policy: Policy, ...methods: readonly { readonly path: string }[])
   for (const { path } of methods) policies.set(path, policy);
 }
 
-type Check<Request> = (judgement: Judgement, request: Request) => EtcdError | undefined;
+type Check<Request> = (authContext: AuthContext, request: Request) => EtcdError | undefined;
 
 function checked<Request, Response>(
   method: RpcMethod<Request, Response>,
@@ -71,75 +71,75 @@ checked(KV.RangeStream, "read", mayRead);
 checked(KV.Put, "write", mayPut);
 checked(KV.DeleteRange, "write", mayDelete);
 checked(KV.Txn, "write", mayTransact);
-checked(Lease.LeaseRevoke, "write", (judgement, { ID }) => mayUseLease(judgement, ID));
-checked(Lease.LeaseKeepAlive, "write", (judgement, { ID }) => mayUseLease(judgement, ID));
-checked(Lease.LeaseTimeToLive, "read", (judgement, { ID, keys }) =>
-  keys ? mayReadLease(judgement, ID) : mayAskAnything(judgement),
+checked(Lease.LeaseRevoke, "write", (authContext, { ID }) => mayUseLease(authContext, ID));
+checked(Lease.LeaseKeepAlive, "write", (authContext, { ID }) => mayUseLease(authContext, ID));
+checked(Lease.LeaseTimeToLive, "read", (authContext, { ID, keys }) =>
+  keys ? mayReadLease(authContext, ID) : mayAskAnything(authContext),
 );
-checked(Lease.LeaseLeases, "read", (judgement) => {
-  for (const { id } of judgement.leases.list()) {
-    const problem = mayReadLease(judgement, id);
+checked(Lease.LeaseLeases, "read", (authContext) => {
+  for (const { id } of authContext.leases.list()) {
+    const problem = mayReadLease(authContext, id);
     if (problem !== undefined) return problem;
   }
-  return mayAskAnything(judgement);
+  return mayAskAnything(authContext);
 });
-checked(Maintenance.Alarm, "read", (judgement, { action }) =>
-  action === etcdserverpb.AlarmAction.GET ? mayAskAnything(judgement) : mayAdminister(judgement),
+checked(Maintenance.Alarm, "read", (authContext, { action }) =>
+  action === etcdserverpb.AlarmAction.GET ? mayAskAnything(authContext) : mayAdminister(authContext),
 );
-checked(Auth.UserGet, "read", (judgement, { name }) =>
-  name === judgement.actor.user && name !== "" ? mayAskAnything(judgement) : mayAdminister(judgement),
+checked(Auth.UserGet, "read", (authContext, { name }) =>
+  name === authContext.actor.user && name !== "" ? mayAskAnything(authContext) : mayAdminister(authContext),
 );
-checked(Auth.RoleGet, "read", (judgement, { role }) =>
-  judgement.auth.user(judgement.actor.user)?.roles.includes(role) === true
-    ? mayAskAnything(judgement)
-    : mayAdminister(judgement),
+checked(Auth.RoleGet, "read", (authContext, { role }) =>
+  authContext.auth.user(authContext.actor.user)?.roles.includes(role) === true
+    ? mayAskAnything(authContext)
+    : mayAdminister(authContext),
 );
 // The recipes read all claims on a name and write one of them.
-checked(Lock.Lock, "write", (judgement, { name, lease }) => mayClaim(judgement, name, lease));
-checked(Lock.Unlock, "write", (judgement, { key }) => mayDelete(judgement, { key, rangeEnd: none, prevKv: false }));
-checked(Election.Campaign, "write", (judgement, { name, lease }) => mayClaim(judgement, name, lease));
-checked(Election.Leader, "read", (judgement, { name }) => mayRead(judgement, claimRange(name)));
-checked(Election.Observe, "read", (judgement, { name }) => mayRead(judgement, claimRange(name)));
+checked(Lock.Lock, "write", (authContext, { name, lease }) => mayClaim(authContext, name, lease));
+checked(Lock.Unlock, "write", (authContext, { key }) => mayDelete(authContext, { key, rangeEnd: none, prevKv: false }));
+checked(Election.Campaign, "write", (authContext, { name, lease }) => mayClaim(authContext, name, lease));
+checked(Election.Leader, "read", (authContext, { name }) => mayRead(authContext, claimRange(name)));
+checked(Election.Observe, "read", (authContext, { name }) => mayRead(authContext, claimRange(name)));
 checked(
   Election.Proclaim,
   "write",
-  (judgement, { leader }) =>
-    mayHold(judgement, leader) ??
-    // The key is put anew with the lease that the caller names.
-    (leader === undefined || leader.lease === 0n ? undefined : mayUseLease(judgement, leader.lease)),
+  (authContext, { leader }) =>
+    mayHold(authContext, leader) ??
+    // The key is put again with the lease that the caller names.
+    (leader === undefined || leader.lease === 0n ? undefined : mayUseLease(authContext, leader.lease)),
 );
-checked(Election.Resign, "write", (judgement, { leader }) => mayHold(judgement, leader));
+checked(Election.Resign, "write", (authContext, { leader }) => mayHold(authContext, leader));
 
 const none = new Uint8Array(0);
 
-function mayClaim(judgement: Judgement, name: Uint8Array, lease: bigint): EtcdError | undefined {
+function mayClaim(authContext: AuthContext, name: Uint8Array, lease: bigint): EtcdError | undefined {
   const range = claimRange(name);
   return (
-    mayAskAnything(judgement) ??
-    mayRead(judgement, range) ??
-    mayDelete(judgement, { ...range, prevKv: false }) ??
-    (lease === 0n ? undefined : mayUseLease(judgement, lease))
+    mayAskAnything(authContext) ??
+    mayRead(authContext, range) ??
+    mayDelete(authContext, { ...range, prevKv: false }) ??
+    (lease === 0n ? undefined : mayUseLease(authContext, lease))
   );
 }
 
-function mayHold(judgement: Judgement, leader: v3electionpb.LeaderKey | undefined): EtcdError | undefined {
-  if (leader === undefined) return mayAskAnything(judgement);
+function mayHold(authContext: AuthContext, leader: v3electionpb.LeaderKey | undefined): EtcdError | undefined {
+  if (leader === undefined) return mayAskAnything(authContext);
   const range = { key: leader.key, rangeEnd: none };
-  return mayRead(judgement, range) ?? mayDelete(judgement, { ...range, prevKv: false });
+  return mayRead(authContext, range) ?? mayDelete(authContext, { ...range, prevKv: false });
 }
 
-/** Undefined for an RPC that nobody thought about: it is refused. */
+/** Undefined for an RPC without a policy, which is denied. */
 export function policyOf(path: string): Policy | undefined {
   return policies.get(path);
 }
 
-/** Whether the actor may make this call, as far as can be told before its messages. */
-export function mayCall(policy: Policy | undefined, judgement: Judgement): EtcdError | undefined {
+/** The part of the authorization that does not depend on the call's messages. */
+export function mayCall(policy: Policy | undefined, authContext: AuthContext): EtcdError | undefined {
   switch (policy?.kind) {
     case "user":
-      return mayAskAnything(judgement);
+      return mayAskAnything(authContext);
     case "root":
-      return mayAdminister(judgement);
+      return mayAdminister(authContext);
     case "open":
     case "request":
     case "handler":

@@ -1,10 +1,10 @@
-// Proves that nobody gets a lock or an office after he has left, unless his next call could go on with the claim.
+// Proves that a caller that has canceled gets no lock or leadership, unless its next call could continue the claim.
 import type { RpcCallContext } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { expect, test } from "vitest";
 import { waitForTurn } from "./recipe.ts";
 
-/** The turn of a caller whose deadline passes while it is confirmed: an election may take longer than he waits. */
+/** A caller whose deadline passes while its turn is being confirmed, since an election may outlast the deadline. */
 function turnOfOneWhoLeaves({ isOwnLease }: { readonly isOwnLease: boolean }): Promise<void> {
   const context = { cancelled: false, onCancel: () => undefined };
   const node = {
@@ -20,6 +20,6 @@ test("a claim under a lease of the call goes with its caller", async () => {
   await expect(turnOfOneWhoLeaves({ isOwnLease: true })).rejects.toThrow("context canceled");
 });
 
-test("a claim under the caller's lease stays: he may be asking again already", async () => {
+test("a claim under the caller's lease stays, because the caller may already be retrying", async () => {
   await expect(turnOfOneWhoLeaves({ isOwnLease: false })).resolves.toBeUndefined();
 });

@@ -1,5 +1,5 @@
-// What the lock and election recipes share: keys under a name that are owned through a lease, taking turns by
-// creation revision, and leases that live as long as a call.
+// What the lock and election recipes share: claims (leased keys under a name), queuing by create revision, and leases
+// that last as long as a call.
 import { AppError, concatBytes, prefixEnd, utf8 } from "@keelson/base";
 import { RpcError, rpcStatus, type RpcCallContext, type UnaryHandler } from "@keelson/ports";
 import { loopErrors, toRpcError } from "../member/store-errors.ts";
@@ -10,7 +10,7 @@ import { createLeaseId } from "./lease.ts";
 
 const { CompareResult, CompareTarget, SortOrder, SortTarget, TxnResponse } = etcdserverpb;
 
-/** A lease made for one call, and how often it is renewed. */
+/** The TTL of a lease granted for one call, and its renewal interval. */
 const callLeaseSeconds = 60;
 const callLeaseRenewMs = 20_000;
 
@@ -35,7 +35,7 @@ export function claimRange(name: Uint8Array): { readonly key: Uint8Array; readon
   return { key, rangeEnd: prefixEnd(key) };
 }
 
-/** Creates the caller's key under `name`, or finds it as it stands. */
+/** Creates the caller's key under `name`, or returns the existing one. */
 export async function claim(node: StoreNode, name: Uint8Array, lease: bigint, value: Uint8Array): Promise<Claim> {
   const key = concatBytes([claimPrefix(name), utf8(lease.toString(16))]);
   const result = await node.proposeGrowth({
@@ -53,7 +53,7 @@ export async function claim(node: StoreNode, name: Uint8Array, lease: bigint, va
 export type Turn = {
   /** Creation revision of the claim that waits. */
   readonly revision: number;
-  /** The claim's lease was made for this call: nobody else can go on with it. */
+  /** The lease was granted for this call, so no other call can continue the claim. */
   readonly isOwnLease: boolean;
 };
 
@@ -75,7 +75,7 @@ export async function waitForTurn(
       maxCreateRevision: revision - 1,
     });
     if (before === undefined) {
-      // A claim under the caller's own lease may be his next call's already.
+      // A claim under the caller's own lease may already belong to its next call.
       if (context.cancelled && isOwnLease) throw toRpcError(loopErrors.callerGone);
       return;
     }
@@ -100,7 +100,7 @@ export function watchUntil(
   onEvent: (event: mvccpb.Event) => boolean,
 ): Promise<void> {
   return new Promise<void>((resolve, reject) => {
-    // The call keeps what it is given until it ends, which may be months after this watch.
+    // The call holds its callbacks until it ends, maybe months later, so this reference must be cleared.
     let canceled: (() => void) | undefined = () =>
       finish(() => reject(new RpcError(rpcStatus.canceled, "context canceled")));
     const finish = (settle: () => void): void => {
@@ -138,8 +138,8 @@ export async function release(node: StoreNode, key: Uint8Array): Promise<number>
 }
 
 /**
- * A handler whose refusals come with code UNKNOWN: etcd runs these recipes through a client of its own, which keeps
- * the words of a refusal and loses its code. What says "ask again" or "you left" stays.
+ * Makes a handler's errors use code UNKNOWN: etcd runs these recipes through an internal client, which keeps an error's
+ * text but loses its code. CANCELED, UNAVAILABLE and DEADLINE_EXCEEDED are kept.
  */
 export function recipe<Request, Response>(handler: UnaryHandler<Request, Response>): UnaryHandler<Request, Response> {
   return async (request, context) => {

@@ -1,5 +1,5 @@
-// Proves that slow requests are told with method, time and caller, that a storm of them is a few lines and a number, and
-// that waiting for a lock is not slow.
+// Proves that slow requests are logged with method, duration and client, that the log is rate-limited, and that waiting
+// for a lock does not count.
 import { createMetrics } from "@keelson/adapters";
 import type { Clock, RpcCallContext } from "@keelson/ports";
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// Tells of requests that took long, so that people see it before their clients time out: what was asked, by whom and for
-// how long. A storm of them is told by a few lines and a number.
+// Logs slow requests with their method, client and duration, so that operators see them before clients time out. The
+// log is rate-limited and reports the number of suppressed lines.
 import type { Clock, Counter, Logger, Metrics, RpcCallContext } from "@keelson/ports";
 import { slowRequestLinesMax, slowRequestWindowMs } from "../limits.ts";
 
@@ -15,11 +15,14 @@ export class SlowRequests {
   readonly #total: Counter;
   #windowSinceMs = Number.NEGATIVE_INFINITY;
   #lines = 0;
-  #untold = 0;
+  #suppressed = 0;
 
   constructor(options: SlowRequestOptions) {
     this.#options = options;
-    this.#total = options.metrics.counter("keelson_store_slow_requests_total", "Unary requests that took long.");
+    this.#total = options.metrics.counter(
+      "keelson_store_slow_requests_total",
+      "Unary requests slower than --warning-unary-request-duration.",
+    );
   }
 
   /** When a request begins. */
@@ -27,7 +30,7 @@ export class SlowRequests {
     return this.#options.clock.monoMs();
   }
 
-  /** When it ends, with `failure` as the caller is told; `sinceMs` is what `now` said. */
+  /** Call it when a request ends. `sinceMs` is from `now`, and `failure` is the error that the client got. */
   ended(path: string, sinceMs: number, context: RpcCallContext, failure?: string): void {
     const now = this.#options.clock.monoMs();
     if (now - sinceMs <= this.#options.slowMs || mayTakeLong(path)) return;
@@ -37,19 +40,19 @@ export class SlowRequests {
       this.#lines = 0;
     }
     if (this.#lines >= slowRequestLinesMax) {
-      this.#untold++;
+      this.#suppressed++;
       return;
     }
     this.#lines++;
-    const untold = this.#untold > 0 ? { untoldBefore: this.#untold } : {};
-    this.#untold = 0;
+    const suppressed = this.#suppressed > 0 ? { untoldBefore: this.#suppressed } : {};
+    this.#suppressed = 0;
     this.#options.logger.log("warn", "slow request", {
       method: path,
       tookMs: Math.round(now - sinceMs),
       expectedMs: this.#options.slowMs,
       from: context.peer,
       ...(failure === undefined ? {} : { failure }),
-      ...untold,
+      ...suppressed,
     });
   }
 }

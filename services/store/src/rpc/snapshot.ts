@@ -1,5 +1,5 @@
-// Maintenance.Snapshot: the state as of the moment of the call, as the database that an etcd would have for it, streamed at
-// the caller's pace while writes go on.
+// Maintenance.Snapshot: streams the state at the time of the call as an etcd database, at the client's pace, while
+// writes continue.
 import type { RpcCallContext, RpcSink, Secrets } from "@keelson/ports";
 import { snapshotBlobBytes } from "../member/limits.ts";
 import type { StoreNode } from "../member/store-node.ts";
@@ -27,7 +27,7 @@ export async function sendSnapshot(
   };
   try {
     const database = node.state.database(databaseVersion);
-    // Leaving the loop early ends the reading, which lets go of the revisions it holds.
+    // Leaving the loop early ends the iterator, which releases the revisions it holds.
     for (const part of database.chunks) {
       sha.update(part);
       for (let at = 0; at < part.length && !context.cancelled; at += snapshotBlobBytes) {

@@ -9,7 +9,7 @@ export class StopSignal {
     return this.#stopped;
   }
 
-  /** Calls `end` with the error to end with, at once if it has stopped already. Returns the way to take it back. */
+  /** Calls `end` with the error to end with, immediately if already stopped. Returns a function that unsubscribes. */
   onStop(end: (error: unknown) => void): () => void {
     if (this.#stopped) end(toRpcError(loopErrors.stopped));
     else this.#listeners.add(end);

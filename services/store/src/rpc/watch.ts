@@ -3,9 +3,9 @@ import { mayRead } from "@keelson/etcd";
 import { streaming, type RpcCallContext, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb } from "@keelson/wire";
-import { byCurrentRoles, isDenial } from "./judge.ts";
+import { withCurrentAuth, isDenial } from "./authorization.ts";
 import { refuse, valueOf } from "./outcome.ts";
-import { codeName } from "./rpc-tallies.ts";
+import { codeName } from "./rpc-metrics.ts";
 import type { StopSignal } from "./stop-signal.ts";
 
 export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration[] {
@@ -21,7 +21,7 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
           stream.handle(request, await refusalOf(node, request, context));
           await stream.ready();
         }
-        // A client without further requests still wants its events: only going away ends the call.
+        // A client that has stopped sending still wants its events. Only cancellation ends the call.
         await new Promise<void>((resolve) => context.onCancel(resolve));
       };
       try {
@@ -34,7 +34,7 @@ export function watchService(node: StoreNode, stop: StopSignal): RpcRegistration
   ];
 }
 
-/** The reason that a watch is not created, in the words of a Go server's error. Who calls is found out for each watch. */
+/** The cancel reason of an unauthorized watch, formatted as a Go gRPC error. Each watch is authenticated separately. */
 async function refusalOf(
   node: StoreNode,
   { createRequest }: etcdserverpb.WatchRequest,
@@ -46,7 +46,7 @@ async function refusalOf(
     rangeEnd: createRequest.rangeEnd,
   };
   try {
-    await byCurrentRoles(node, async () => {
+    await withCurrentAuth(node, async () => {
       const actor = valueOf(await node.tokens.identify(context));
       const { auth, leases } = node.state;
       refuse(mayRead({ auth, leases, actor }, range));

@@ -1,4 +1,4 @@
-// Proves what a member sheds when it is flooded with writes: those of the flood, with etcd's words, and nobody's lease.
+// Proves that a member flooded with writes sheds only the flood, with etcd's error, and no lease request.
 import { type RpcCallContext, rpcStatus } from "@keelson/ports";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";

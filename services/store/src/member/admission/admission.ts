@@ -1,7 +1,7 @@
-// Who may begin what, so that one heavy client holds up neither leases nor the small requests of others nor the
-// member itself. Kinds of work have a lane each: writes, leases and short reads enter freely until the lane is
-// loaded; large answers and walks over all data always queue per client. Used by the guard before every handler
-// and by the handlers that read much.
+// Admission control, which keeps one heavy client from starving leases, other clients' small requests, or the member
+// itself. Each kind of work has a lane. Writes, leases and short reads enter freely until their lane is loaded. Large
+// responses and full scans always queue per client. Used by the guard before every handler, and by handlers that read a
+// lot.
 import type { Clock, Metrics, RpcCallContext } from "@keelson/ports";
 import { etcdserverpb, storepb } from "@keelson/wire";
 import { loopErrors, toRpcError } from "../store-errors.ts";
@@ -11,7 +11,7 @@ import { PassingBytes } from "./passing-bytes.ts";
 import { baseCost, putCost, txnCost } from "./request-cost.ts";
 import { Turns } from "./turns.ts";
 
-/** Where one RPC's calls enter. */
+/** The lane and the cost function of one RPC. */
 export interface Gate {
   readonly lane: FairLane;
   /** Estimate from the request alone. */
@@ -33,16 +33,16 @@ export class Admission {
   readonly writes = new FairLane(writeLane);
   readonly leases = new FairLane(leaseLane);
   readonly reads = new FairLane(readLane);
-  /** Large answers, until the transport has let go of them. */
+  /** Large responses, until the transport has released them. */
   readonly answers = new FairLane(answerLane);
-  /** Hashes and snapshots. */
+  /** Full scans: hashes and snapshots. */
   readonly walks = new FairLane(walkLane);
-  /** What writes, streams of large answers and snapshots read and let go. */
+  /** Counts the short-lived buffers of writes, large responses and snapshots. */
   readonly passing: PassingBytes;
   readonly #clock: Clock;
   readonly #gates: ReadonlyMap<string, Gate>;
 
-  /** `collect` frees short-lived memory (default: nothing is done about it). */
+  /** `collect` triggers a garbage collection. By default it does nothing. */
   constructor({ clock, metrics, collect = () => undefined }: AdmissionOptions) {
     this.#clock = clock;
     this.passing = new PassingBytes(collect);
@@ -65,7 +65,7 @@ export class Admission {
     this.#register(metrics);
   }
 
-  /** Undefined: calls of this RPC are not counted (streams that live long, questions about the member). */
+  /** Undefined for RPCs without admission control, such as long-lived streams and status requests. */
   gateOf(path: string): Gate | undefined {
     return this.#gates.get(path);
   }
@@ -84,8 +84,8 @@ export class Admission {
   }
 
   /**
-   * Keeps an answer's ticket until the call holds nothing any more. After a while it counts against its client only,
-   * so that who does not read holds up nobody else.
+   * Holds a response's ticket until the call closes. After a while it counts only against its own client, so a client
+   * that does not read cannot block others.
    */
   holdUntilClosed(ticket: LaneTicket, context: RpcCallContext, released?: () => void): void {
     const timer = this.#clock.after(answerOverdueMs, () => this.answers.markOverdue(ticket));
@@ -96,7 +96,7 @@ export class Admission {
     });
   }
 
-  /** A client whose answers pile up unread waits before its next read. */
+  /** Delays a read while the client has too many unread responses. */
   async beforeRead(context: RpcCallContext): Promise<void> {
     const { answers } = this;
     if (answers.heldBy(context.peer) <= answers.limits.clientCostMax) return;
@@ -111,11 +111,14 @@ export class Admission {
         for (const [lane, state] of Object.entries(lanes)) instrument.set(read(state), { lane });
       });
     };
-    gauge("in_flight", "Requests under way.", (lane) => lane.inFlight);
-    gauge("cost_bytes", "What they cost.", (lane) => lane.cost);
-    gauge("queued", "Requests that wait for their turn.", (lane) => lane.queued);
-    gauge("overdue", "Answers that their clients do not take.", (lane) => lane.overdue);
-    const refused = metrics.counter("keelson_store_admission_refused_total", "Requests refused: too many wait.");
+    gauge("in_flight", "Requests in flight.", (lane) => lane.inFlight);
+    gauge("cost_bytes", "Estimated cost of the requests in flight, in bytes.", (lane) => lane.cost);
+    gauge("queued", "Requests waiting in the queues.", (lane) => lane.queued);
+    gauge("overdue", "Responses that their clients have not read in time.", (lane) => lane.overdue);
+    const refused = metrics.counter(
+      "keelson_store_admission_refused_total",
+      "Requests rejected because the queues were full.",
+    );
     const seen = new Map<string, number>();
     metrics.onCollect(() => {
       for (const [lane, state] of Object.entries(lanes)) {

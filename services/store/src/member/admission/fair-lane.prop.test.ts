@@ -1,5 +1,5 @@
-// Proves of the fair lane, over random arrivals and departures: its bounds hold, nothing is lost or started twice, a
-// client's requests start in order, clients that all wait get equal cost, and who asks for little passes who asks for much.
+// Proves the fair lane under random arrivals and departures: its limits hold, nothing is lost or started twice, a
+// client's requests start in order, waiting clients get equal cost, and light clients overtake heavy ones.
 import { expect, it } from "vitest";
 import fc from "fast-check";
 import { assert } from "@keelson/base";

@@ -1,19 +1,19 @@
-// Shares a bounded amount of work among clients: deficit round robin over cost (Shreedhar and Varghese 1996), one
-// queue per client. While there is room and nobody waits, entering is two comparisons. Pure: the caller turns
-// `start` into whatever wakes the request. Invariants: a client that waits gets its share whatever the others ask
-// for; work of any size gets through; queues are bounded, and what exceeds them is refused at once, the longest first.
+// Fair queuing: shares a bounded amount of work among clients by deficit round robin over cost (Shreedhar and Varghese
+// 1996), with one queue per client. While there is capacity and no queue, entering costs two comparisons. It is pure:
+// the caller turns `start` into whatever wakes the request. Invariants: a waiting client gets its share whatever the
+// others request, work of any size eventually runs, and queues are bounded, with the longest rejected first.
 import { assert, Deque } from "@keelson/base";
 
 export interface LaneLimits {
-  /** Requests under way at a time. */
+  /** Requests in flight at a time. */
   readonly inFlightMax: number;
-  /** Their cost; a single request may cost more, then it runs alone. */
+  /** Their total cost. A single request that costs more runs alone. */
   readonly costMax: number;
-  /** Cost that one client may have under way. */
+  /** The cost that one client may have in flight. */
   readonly clientCostMax: number;
   readonly queuedPerClientMax: number;
   readonly queuedMax: number;
-  /** Once so many wait, only a client that has less than its share of them may add one. */
+  /** Once this many requests wait, only a client with less than its fair share may add one. */
   readonly queuedShared: number;
   /** Cost that a client may spend per round. */
   readonly quantum: number;
@@ -22,15 +22,15 @@ export interface LaneLimits {
 /** A request that waits. */
 export interface Waiter {
   readonly cost: number;
-  /** True when nobody wants the answer any more: it is dropped in its turn. */
+  /** True when the caller has canceled. The request is dropped when its turn comes. */
   readonly gone: () => boolean;
-  /** Its turn has come; the ticket is given back with `leave`. */
+  /** Called when the request may run. Return the ticket with `leave`. */
   readonly start: (ticket: LaneTicket) => void;
-  /** It was found gone in its turn. */
+  /** Called when the request is dropped because it was canceled. */
   readonly drop: () => void;
 }
 
-/** What a request holds while it is under way. */
+/** What a request holds while it is in flight. */
 export interface LaneTicket {
   readonly client: string;
   cost: number;
@@ -42,10 +42,10 @@ type Client = {
   readonly name: string;
   readonly queue: Deque<Waiter>;
   deficit: number;
-  /** Cost under way. */
+  /** Cost in flight. */
   held: number;
   tickets: number;
-  /** In the round; a client at its own limit waits outside until it gives something back. */
+  /** Whether it is in the round robin. A client at its own limit waits outside until it returns a ticket. */
   inRound: boolean;
 };
 
@@ -67,7 +67,7 @@ export class FairLane {
     return this.#inFlight;
   }
 
-  /** Cost under way, without what is overdue. */
+  /** Cost in flight, excluding overdue tickets. */
   get cost(): number {
     return this.#cost;
   }
@@ -85,14 +85,14 @@ export class FairLane {
     return this.#overdue;
   }
 
-  /** Cost that a client has under way, overdue or not. */
+  /** The cost that a client has in flight, including overdue tickets. */
   heldBy(client: string): number {
     return this.#clients.get(client)?.held ?? 0;
   }
 
-  /** The way in while the lane is not loaded: who it is for is not asked. Given back with `leaveUnnamed`. */
+  /** The fast path for an unloaded lane, without per-client accounting. Pair it with `leaveUnnamed`. */
   tryEnter(cost: number): boolean {
-    if (this.#queued > 0 || !this.#hasRoom(cost)) return false;
+    if (this.#queued > 0 || !this.#hasCapacity(cost)) return false;
     this.#inFlight++;
     this.#cost += cost;
     return true;
@@ -104,7 +104,7 @@ export class FairLane {
     if (this.#queued > 0) this.#pump();
   }
 
-  /** Starts the waiter now or later. False: refused, the queues are full. */
+  /** Starts the waiter now or later. Returns false when the queues are full. */
   enter(name: string, waiter: Waiter): boolean {
     const client = this.#client(name);
     if (!this.#mayWait(client)) {
@@ -119,12 +119,12 @@ export class FairLane {
     return true;
   }
 
-  /** Counts work that is under way already, beyond the limits if it must be. */
+  /** Accounts for work that has already started, even beyond the limits. */
   force(name: string, cost: number): LaneTicket {
     return this.#take(this.#client(name), cost);
   }
 
-  /** Corrects what a ticket was thought to cost. */
+  /** Replaces a ticket's estimated cost. */
   recost(ticket: LaneTicket, cost: number): void {
     const client = this.#client(ticket.client);
     client.held += cost - ticket.cost;
@@ -133,7 +133,7 @@ export class FairLane {
     this.#rejoin(client);
   }
 
-  /** From now on the ticket counts against its client only: others go on as if it had left. */
+  /** Makes the ticket count only against its own client. Others proceed as if it had left. */
   markOverdue(ticket: LaneTicket): void {
     if (ticket.overdue) return;
     ticket.overdue = true;
@@ -162,7 +162,7 @@ export class FairLane {
     return this.#queued < queuedShared || queue.size * this.#round.size < queuedShared;
   }
 
-  #hasRoom(cost: number): boolean {
+  #hasCapacity(cost: number): boolean {
     const { inFlightMax, costMax } = this.limits;
     return this.#inFlight < inFlightMax && (this.#cost + cost <= costMax || this.#inFlight === 0);
   }
@@ -191,7 +191,7 @@ export class FairLane {
     if (this.#queued > 0) this.#pump();
   }
 
-  /** Starts what there is room for. The one whose turn it is may wait for room, so that large work is not passed over. */
+  /** Starts queued requests while there is capacity. The next in turn waits for it, so large requests do not starve. */
   #pump(): void {
     for (let client = this.#round.peekFront(); client !== undefined; client = this.#round.peekFront()) {
       const waiter = client.queue.peekFront();
@@ -205,7 +205,7 @@ export class FairLane {
         waiter.drop();
         continue;
       }
-      if (!this.#hasRoom(waiter.cost)) return;
+      if (!this.#hasCapacity(waiter.cost)) return;
       const price = Math.min(waiter.cost, this.limits.costMax);
       if (client.deficit < price) {
         client.deficit += this.limits.quantum;

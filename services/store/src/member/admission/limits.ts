@@ -1,10 +1,10 @@
-// Bounds of admission: how much of each kind of work is under way at a time, and how much may wait for it. Beyond the
-// latter a request is refused with `etcdserver: too many requests`. Costs are bytes.
+// The limits of admission control: how much of each kind of work may be in flight, and how much may be queued. Further
+// requests are rejected with `etcdserver: too many requests`. Costs are in bytes.
 import type { LaneLimits } from "./fair-lane.ts";
 
-/** Writes on their way through the log. What is queued is shared out among clients by bytes. */
+/** Writes that are going through Raft. Queued writes are shared among clients by size. */
 export const writeLane: LaneLimits = {
-  // They end together, and the next begin together: for so long the member hears no peer.
+  // Writes complete and start in bursts, during which the member processes no peer messages.
   inFlightMax: 512,
   costMax: 16 * 1024 * 1024,
   clientCostMax: Number.POSITIVE_INFINITY,
@@ -15,13 +15,13 @@ export const writeLane: LaneLimits = {
   quantum: 16 * 1024,
 };
 
-/** Grants, revokes and questions about leases: never behind other writes. */
+/** Lease grants, revokes and queries. They never queue behind other writes. */
 export const leaseLane: LaneLimits = { ...writeLane, inFlightMax: 1_024 };
 
 /** Reads of single keys and short ranges; they wait for the read barrier only. */
 export const readLane: LaneLimits = { ...writeLane, inFlightMax: 8_192, costMax: 64 * 1024 * 1024 };
 
-/** Answers beyond one slice, from the moment they are read until the transport has let go of them. */
+/** Responses larger than one slice, from when they are read until the transport has released them. */
 export const answerLane: LaneLimits = {
   inFlightMax: 1_024,
   costMax: 64 * 1024 * 1024,
@@ -32,7 +32,7 @@ export const answerLane: LaneLimits = {
   quantum: 1024 * 1024,
 };
 
-/** Walks over all data: hashes and snapshots. */
+/** Full scans: hashes and snapshots. */
 export const walkLane: LaneLimits = {
   inFlightMax: 8,
   costMax: 8,
@@ -43,28 +43,28 @@ export const walkLane: LaneLimits = {
   quantum: 1,
 };
 
-/** What a request costs beside its bytes. */
+/** The fixed cost of a request, in addition to its bytes. */
 export const requestBaseBytes = 256;
 
-/** Keys and bytes read without letting other work in between. */
+/** Keys and bytes read without yielding to the event loop. */
 export const sliceKeysMax = 512;
 export const sliceBytesMax = 1024 * 1024;
 
-/** Answers that hold at least this much are counted until the transport has let go of them. */
+/** Responses of at least this size are accounted until the transport has released them. */
 export const heldAnswerBytesMin = 64 * 1024;
 
-/** Bytes written or streamed from storage between two requests to collect what is dead of them. */
+/** Bytes written or streamed from storage between two forced garbage collections. */
 export const passingBytesMax = 8 * 1024 * 1024;
 
-/** An answer that its client has not taken for this long counts against that client only. */
+/** A response that its client has not read for this long counts only against that client. */
 export const answerOverdueMs = 10_000;
 
-/** Ranges whose size is remembered, so that a question asked again waits before it is read, not after. */
+/** Ranges whose response size is remembered, so that a repeated request queues before it is read, not after. */
 export const rangeSizesMax = 256;
 
-/** Slices of background work per turn of the event loop, and the time after which no further one begins. */
+/** Slices of background work per turn of the event loop, and the time after which no further one starts. */
 export const turnTasksMax = 64;
 export const turnMs = 4;
 
-/** Longest pause after a turn while requests are under way. */
+/** The longest pause after a turn while requests are in flight. */
 export const pauseMsMax = 10;

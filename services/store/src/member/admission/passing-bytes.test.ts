@@ -1,4 +1,4 @@
-// How often a collection is asked for while much passes through.
+// Proves how often a garbage collection is triggered while data streams through.
 import { expect, it } from "vitest";
 import { passingBytesMax } from "./limits.ts";
 import { PassingBytes } from "./passing-bytes.ts";

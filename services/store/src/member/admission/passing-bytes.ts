@@ -1,5 +1,5 @@
-// Bytes that only pass through: what is read for a stream is copied into frames and dead at once. The engine does not
-// see how much that is (it lies outside its heap), so after a certain amount it is asked to collect.
+// Counts short-lived buffers: data read for a stream is copied into frames and is garbage at once. These buffers are
+// outside the heap, where V8 notices them late, so a collection is triggered after a fixed amount.
 import { passingBytesMax } from "./limits.ts";
 
 export class PassingBytes {
@@ -10,7 +10,7 @@ export class PassingBytes {
     this.#collect = collect;
   }
 
-  /** To be called when so many bytes have been handed to the transport. */
+  /** Call it after handing this many bytes to the transport. */
   add(bytes: number): void {
     this.#bytes += bytes;
     if (this.#bytes < passingBytesMax) return;

@@ -1,5 +1,4 @@
-// How large the answer to a range was when it was last asked for. Who asks again waits for room before anything is
-// read. Bounded; the question that was not asked for longest is forgotten.
+// An LRU cache of each range's last response size, so that a repeated request waits for capacity before it is read.
 import { byteString } from "@keelson/base";
 import type { etcdserverpb } from "@keelson/wire";
 import { rangeSizesMax } from "./limits.ts";
@@ -7,7 +6,7 @@ import { rangeSizesMax } from "./limits.ts";
 export class RangeSizes {
   readonly #bytes = new Map<string, number>();
 
-  /** Bytes of the last answer; undefined for a range that was small or never asked for. */
+  /** The size of the last response; undefined for a range that was small or never requested. */
   of(request: etcdserverpb.RangeRequest): number | undefined {
     return this.#bytes.size === 0 ? undefined : this.#bytes.get(nameOf(request));
   }

@@ -1,5 +1,5 @@
-// What a request is likely to cost, in bytes, from its own fields: cheap enough for every call, since it only adds
-// lengths. What reading a range costs is learned elsewhere (range-sizes.ts).
+// Estimates a request's cost in bytes from its own fields. It only adds lengths, so it is cheap enough for every call.
+// The cost of reading a range is learned separately (range-sizes.ts).
 import type { etcdserverpb } from "@keelson/wire";
 import { requestBaseBytes } from "./limits.ts";
 
@@ -20,7 +20,7 @@ function opCost(op: etcdserverpb.RequestOp): number {
   return op.requestTxn === undefined ? requestBaseBytes : txnCost(op.requestTxn);
 }
 
-/** Of a request that holds little. */
+/** The cost of a small request. */
 export function baseCost(): number {
   return requestBaseBytes;
 }

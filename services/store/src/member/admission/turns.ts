@@ -1,14 +1,14 @@
-// Turns for work that would hold the event loop up if it ran in one go: slices of large ranges, watchers that catch
-// up, parts of snapshots. All of them together get a few tasks and a few milliseconds per turn of the loop; the rest
-// waits for the next turn, first come first served, so that requests and heartbeats are never far behind. While
-// requests are under way, a turn is followed by a pause as long as itself: half of the time is theirs.
+// Time-slices background work that would otherwise block the event loop: large ranges, watchers that catch up,
+// snapshots. Together they get a few tasks and a few milliseconds per turn of the loop, first come first served, so
+// requests and heartbeats never wait long. While requests are in flight, each turn is followed by an equally long
+// pause.
 import { Deque } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { pauseMsMax, turnMs, turnTasksMax } from "./limits.ts";
 
 type Task = {
   readonly run: () => void;
-  /** What it starts runs after this turn's tasks: none follows it. */
+  /** The task resolves a promise, so its work runs after this turn and no other task may follow it. */
   readonly whole: boolean;
 };
 
@@ -19,7 +19,7 @@ export class Turns {
   #scheduled = false;
   #pauseUntil = 0;
 
-  /** `loaded`: whether requests are under way that should not wait. */
+  /** `loaded` tells whether foreground requests are in flight. */
   constructor(clock: Clock, loaded: () => boolean = () => false) {
     this.#clock = clock;
     this.#loaded = loaded;
@@ -57,7 +57,7 @@ export class Turns {
   #run(): void {
     this.#scheduled = false;
     const since = this.#clock.monoMs();
-    // What an awaited slice does follows this turn's end: seen from the next one it is done.
+    // An awaited slice runs after this turn ends, so its duration is measured from the next turn.
     this.#clock.soon(() => {
       const now = this.#clock.monoMs();
       this.#pauseUntil = now + (now - since);

@@ -1,5 +1,5 @@
-// Proves that a change of users or roles counts at once on a member that has not heard of it yet: what the next call
-// is answered does not depend on whom it asks.
+// Proves that a change of users or roles takes effect at once even on a lagging member, so the result of the next call
+// does not depend on the member.
 import { assert, type Init, messageOf, utf8 } from "@keelson/base";
 import type { RpcCallContext, RpcMetadata, StreamHandler, UnaryHandler } from "@keelson/ports";
 import { etcdserverpb, type storepb } from "@keelson/wire";

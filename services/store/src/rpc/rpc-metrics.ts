@@ -1,4 +1,4 @@
-// What every RPC is counted by, under the names that gRPC's own metrics have in Go.
+// Per-RPC metrics, under the names of Go's gRPC Prometheus interceptors.
 import { rpcStatus, type Counter, type Histogram, type Metrics, type RpcRegistration } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 
@@ -32,32 +32,32 @@ export function codeName(code: number): string {
   return codeNames[code] ?? "Unknown";
 }
 
-/** Buckets of Prometheus' libraries. */
+/** The default buckets of the Prometheus client libraries. */
 const handlingSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-export type TallyOptions = {
+export type RpcMetricsOptions = {
   readonly metrics: Metrics;
   readonly methods: readonly Method[];
-  /** Whether how long RPCs take is kept as well. */
+  /** Whether to record latencies too. */
   readonly timed: boolean;
 };
 
-/** Counts in plain maps; labels are made when somebody collects. */
-export class RpcTallies {
+/** Counts in plain maps. Labels are built when metrics are collected. */
+export class RpcMetrics {
   readonly #started: Tally;
   readonly #handled: Tally;
   readonly #ranges: Counter;
   readonly #labels: ReadonlyMap<string, Labels>;
   readonly #seconds: Histogram | undefined;
 
-  constructor({ metrics, methods, timed }: TallyOptions) {
+  constructor({ metrics, methods, timed }: RpcMetricsOptions) {
     const labels = (this.#labels = new Map(methods.map((method) => [method.path, labelsOf(method)])));
     const tally = (name: string, help: string): Tally => new Tally(metrics.counter(name, help), labels);
     this.#ranges = metrics.counter("etcd_mvcc_range_total", "Ranges answered.");
     const started = (this.#started = tally("grpc_server_started_total", "RPCs started."));
-    const handled = (this.#handled = tally("grpc_server_handled_total", "RPCs ended, by status."));
+    const handled = (this.#handled = tally("grpc_server_handled_total", "RPCs completed, by status."));
     this.#seconds = timed
-      ? metrics.histogram("grpc_server_handling_seconds", "How long RPCs took.", handlingSeconds)
+      ? metrics.histogram("grpc_server_handling_seconds", "Time to handle an RPC.", handlingSeconds)
       : undefined;
     metrics.onCollect(() => {
       this.#ranges.add(handled.sum(KV.Range.path, rpcStatus.ok) + handled.sum(KV.RangeStream.path, rpcStatus.ok));

@@ -1,5 +1,5 @@
-// etcd's flags that do nothing here. Those that ask for what is so anyway, or for what cannot matter, are accepted with
-// a warning, so that existing units and manifests start; those whose absence would surprise are refused with a sentence.
+// etcd's flags that have no effect here. Harmless ones are accepted with a warning, so that existing units and
+// manifests start. Those whose absence would surprise the operator are rejected with a reason.
 import type { FlagSpec } from "@keelson/process";
 
 type Ignored = {
@@ -29,10 +29,10 @@ const ignoredSwitch = (why: string): IgnoredSwitch => ({
 });
 
 const logs = "logs are JSON lines on stderr";
-const online = "space is given back and data are compacted online";
-const hashes = "members always compare the hashes of their states";
-const files = "the log is compacted by --snapshot-count alone";
-const pings = "pings have etcd's default times";
+const online = "compaction runs online and freed space is reused";
+const hashes = "members always compare their state hashes";
+const files = "only --snapshot-count controls log compaction";
+const pings = "keepalive pings use etcd's default intervals";
 const proxy = "there is no v2 proxy";
 const noDiscovery = "there is no discovery service";
 const tracing = "use --otlp-endpoint and the OTEL_ variables";
@@ -47,18 +47,18 @@ export const ignoredFlags = {
   "enable-log-rotation": ignoredSwitch(logs),
   "log-rotation-config-json": ignored(logs),
   debug: ignoredSwitch("use --log-level=debug"),
-  "enable-pprof": ignoredSwitch("there is no profiler to ask from outside"),
+  "enable-pprof": ignoredSwitch("there is no profiling endpoint"),
   "max-snapshots": ignored(files),
   "max-wals": ignored(files),
   "pre-vote": ignoredSwitch("it is always on"),
-  "initial-election-tick-advance": ignoredSwitch("a first election needs no waiting"),
+  "initial-election-tick-advance": ignoredSwitch("the first election is not delayed"),
   "enable-v2": ignoredSwitch("there is no v2 API"),
   "v2-deprecation": ignored("there is no v2 API"),
-  "max-concurrent-streams": ignored("a client may open as many streams as it can feed; heavy ones wait their turn"),
+  "max-concurrent-streams": ignored("streams are not limited per client; heavy clients are queued fairly"),
   "max-learners": ignored("one learner at a time"),
   "experimental-max-learners": ignored("one learner at a time"),
-  "backend-batch-interval": ignored("every batch of the log is one commit"),
-  "backend-batch-limit": ignored("every batch of the log is one commit"),
+  "backend-batch-interval": ignored("the database's commit interval is not configurable"),
+  "backend-batch-limit": ignored("the database's commit interval is not configurable"),
   "backend-bbolt-freelist-type": ignored(online),
   "experimental-backend-bbolt-freelist-type": ignored(online),
   "bootstrap-defrag-threshold-megabytes": ignored(online),
@@ -74,32 +74,30 @@ export const ignoredFlags = {
   "experimental-compact-hash-check-enabled": ignoredSwitch(hashes),
   "experimental-compact-hash-check-time": ignored(hashes),
   "compact-hash-check-time": ignored(hashes),
-  "experimental-enable-lease-checkpoint": ignoredSwitch("deadlines of leases are replicated"),
-  "experimental-enable-lease-checkpoint-persist": ignoredSwitch("deadlines of leases are replicated"),
+  "experimental-enable-lease-checkpoint": ignoredSwitch("lease deadlines are always replicated"),
+  "experimental-enable-lease-checkpoint-persist": ignoredSwitch("lease deadlines are always replicated"),
   "experimental-memory-mlock": ignoredSwitch("memory is not locked"),
   "memory-mlock": ignoredSwitch("memory is not locked"),
-  "experimental-txn-mode-write-with-shared-buffer": ignoredSwitch("transactions copy nothing"),
+  "experimental-txn-mode-write-with-shared-buffer": ignoredSwitch("transactions do not copy a read buffer"),
   "experimental-downgrade-check-time": ignored("a downgrade has no effect"),
   "downgrade-check-time": ignored("a downgrade has no effect"),
   "experimental-warning-apply-duration": ignored("use --warning-unary-request-duration"),
   "warning-apply-duration": ignored("use --warning-unary-request-duration"),
-  "experimental-peer-skip-client-san-verification": ignoredSwitch(
-    "addresses in certificates of peers are not compared",
-  ),
-  "peer-skip-client-san-verification": ignoredSwitch("addresses in certificates of peers are not compared"),
+  "experimental-peer-skip-client-san-verification": ignoredSwitch("addresses in peer certificates are not checked"),
+  "peer-skip-client-san-verification": ignoredSwitch("addresses in peer certificates are not checked"),
   "experimental-enable-distributed-tracing": ignoredSwitch("use --otlp-endpoint"),
   "enable-distributed-tracing": ignoredSwitch("use --otlp-endpoint"),
-  "experimental-wait-cluster-ready-timeout": ignored("clients are served as soon as the member has started"),
-  "raft-read-timeout": ignored("peers notice dead connections by themselves"),
-  "raft-write-timeout": ignored("peers notice dead connections by themselves"),
-  "socket-reuse-port": ignoredSwitch("a member has its port for itself"),
-  "socket-reuse-address": ignoredSwitch("ports are reused at once"),
+  "experimental-wait-cluster-ready-timeout": ignored("clients are served after at most 5s"),
+  "raft-read-timeout": ignored("peers detect dead connections themselves"),
+  "raft-write-timeout": ignored("peers detect dead connections themselves"),
+  "socket-reuse-port": ignoredSwitch("a member does not share its ports"),
+  "socket-reuse-address": ignoredSwitch("addresses are always reusable"),
   "feature-gates": ignored("there are no feature gates"),
   "grpc-keepalive-min-time": ignored(pings),
   "grpc-keepalive-interval": ignored(pings),
   "grpc-keepalive-timeout": ignored(pings),
-  "client-cert-file": ignored("a member asks itself without a connection"),
-  "client-key-file": ignored("a member asks itself without a connection"),
+  "client-cert-file": ignored("a member does not connect to itself"),
+  "client-key-file": ignored("a member does not connect to itself"),
   "distributed-tracing-address": ignored(tracing),
   "distributed-tracing-service-name": ignored(tracing),
   "distributed-tracing-instance-id": ignored(tracing),
@@ -128,10 +126,10 @@ type Refused = { readonly kind: "string" | "bool"; readonly harmless: readonly s
 const discovery: Refused = {
   kind: "string",
   harmless: [""],
-  why: "there is no discovery service: name the members by --initial-cluster or --discovery-srv",
+  why: "there is no discovery service: list the members with --initial-cluster or --discovery-srv",
 };
 
-/** What is not done, why, and the values that do not ask for it. */
+/** The rejected flags, each with its reason and its harmless values. */
 export const refusals: Readonly<Record<string, Refused>> = {
   discovery,
   "discovery-proxy": discovery,
@@ -139,10 +137,10 @@ export const refusals: Readonly<Record<string, Refused>> = {
   "discovery-endpoints": discovery,
   proxy: { kind: "string", harmless: ["off", ""], why: proxy },
   "experimental-enable-v2v3": { kind: "string", harmless: [""], why: "there is no v2 API" },
-  "unsafe-no-fsync": { kind: "bool", harmless: ["false"], why: "an acknowledged write is on disk, always" },
+  "unsafe-no-fsync": { kind: "bool", harmless: ["false"], why: "acknowledged writes are always synced to disk" },
 };
 
-/** So that the parser knows the names, and that a switch takes no value. */
+/** Declares the rejected flags to the parser, so that it knows their names and which ones take no value. */
 export const refusedFlags: FlagSpec = Object.fromEntries(
   Object.entries(refusals).map(([name, { kind, why }]) => [
     name,
@@ -150,7 +148,7 @@ export const refusedFlags: FlagSpec = Object.fromEntries(
   ]),
 );
 
-/** One problem for each flag that asks for what is not done. */
+/** One problem for each rejected flag that is set to a value other than a harmless one. */
 export function findRefusals(
   values: Readonly<Record<string, string | boolean | undefined>>,
   given: ReadonlySet<string>,
