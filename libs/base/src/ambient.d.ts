@@ -1,5 +1,5 @@
-// The few host globals that are pure functions of their input and exist in every JavaScript host. Pure
-// floors compile without the DOM and Node libraries, so they are declared here, and nothing else is.
+// The few host globals that are pure functions of their input and exist in every JavaScript host. Pure layers compile
+// without the DOM and Node libraries, so they are declared here, and nothing else is.
 
 declare class TextEncoder {
   encode(input?: string): Uint8Array<ArrayBuffer>;

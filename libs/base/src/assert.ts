@@ -1,6 +1,5 @@
-// Assertions that stay on in production. A failed assertion is a programmer error: the process should
-// stop rather than go on with a state nobody reasoned about. Callers state what must hold, and pass the
-// numbers that a reader of the crash needs.
+// Assertions that stay on in production. A failed assertion is a programmer error, and the process should stop instead
+// of continuing in an unknown state. Callers state what must hold, and pass the values needed to debug the crash.
 
 /** A condition the program relies on did not hold. Never caught except to end the process (or a simulated one). */
 export class AssertionFailure extends Error {

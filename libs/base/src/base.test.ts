@@ -1,4 +1,4 @@
-// Proves the ground floor: byte order, ranges, checksums, queues and reproducible chance.
+// Proves the base package: byte order, ranges, checksums, queues and reproducible randomness.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -85,7 +85,7 @@ test("the deque behaves like an array at both ends", () => {
   );
 });
 
-test("chance is reproducible by seed, and forks do not depend on earlier draws", () => {
+test("randomness is reproducible by seed, and forks do not depend on earlier values", () => {
   const draw = (seed: string): number[] => Array.from({ length: 5 }, createPrng(seed).u32);
   expect(draw("a")).toEqual(draw("a"));
   expect(draw("a")).not.toEqual(draw("b"));

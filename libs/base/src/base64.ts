@@ -1,6 +1,5 @@
-// Base64 (RFC 4648): pure floors have neither Buffer nor btoa. Written padded in the standard alphabet (§4) or
-// unpadded in the URL alphabet (§5); read strictly, where a client must be told what is wrong, or loosely, where
-// many writers are accepted.
+// Base64 (RFC 4648) for the pure layers, which have neither Buffer nor btoa. It encodes padded in the standard alphabet
+// (§4) or unpadded in the URL alphabet (§5). It decodes strictly, with the position of an error, or leniently.
 
 import { text, utf8 } from "./bytes.ts";
 
@@ -43,7 +42,7 @@ export function decodeBase64Loose(text: string): Uint8Array | undefined {
   return read.ok ? read.bytes : undefined;
 }
 
-/** Through bytes: a string grown letter by letter costs thirty times as much once it is read. */
+/** Builds bytes first: a string concatenated character by character costs thirty times as much once it is read. */
 function write(bytes: Uint8Array, letters: Uint8Array, length: number): string {
   const out = new Uint8Array(length).fill(equalsSign);
   let at = 0;

@@ -1,5 +1,5 @@
-// Branded safe integers: a revision is not an index is not a term. The brand exists only for the type
-// checker; constructors assert the range, so that a number beyond 2^53 - 1 is caught where it enters.
+// Branded safe integers, so that revisions, indexes and terms cannot be mixed up. The brand exists only for the type
+// checker. The constructors assert the range, which catches a number beyond 2^53 - 1 where it enters.
 import { assert } from "./assert.ts";
 
 declare const brand: unique symbol;

@@ -1,14 +1,14 @@
-// Small byte strings cut from shared slabs. Memory outside the heap costs an allocation, a finalizer and a sweep per
-// array, which a busy store pays several times per write; a slab spreads that over hundreds of byte strings. A slab
-// lives until the last part of it is gone: use it for bytes that die together, never for one that outlives its neighbours.
+// A slab allocator for small byte arrays. Each off-heap array costs an allocation, a finalizer and a sweep, which a
+// busy store pays several times per write. A slab spreads that over hundreds of arrays. It lives as long as any of its
+// arrays, so use one slab only for arrays with similar lifetimes.
 
 const slabBytes = 256 * 1024;
-/** Above this a byte string gets memory of its own. Objects of a cluster are nearly all smaller. */
+/** Larger arrays get their own allocation. Nearly all Kubernetes objects are smaller. */
 const sharedBytesMax = 16 * 1024;
-/** Up to this the engine keeps an array inside its heap, which is cheaper still. */
+/** Up to this size V8 keeps an array on its heap, which is cheaper still. */
 const heapBytesMax = 64;
 
-/** One for each kind of byte strings that live equally long. */
+/** Use one slab per group of arrays with similar lifetimes. */
 export class ByteSlab {
   #bytes = new Uint8Array(0);
   #used = 0;
@@ -28,7 +28,7 @@ export class ByteSlab {
 
 const shortLived = new ByteSlab();
 
-/** For what is done with before long. */
+/** Allocates a short-lived array. */
 export function allocateBytes(length: number): Uint8Array {
   return shortLived.allocate(length);
 }

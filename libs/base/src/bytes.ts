@@ -8,7 +8,7 @@ const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
-/** Up to this a loop is faster than the encoder, and the engine keeps the bytes inside its heap. */
+/** Up to this a loop is faster than the encoder, and V8 keeps the bytes on its heap. */
 const shortCharactersMax = 64;
 
 export function utf8(text: string): Uint8Array {

@@ -1,6 +1,6 @@
-// CRC-32C (Castagnoli, RFC 3720 appendix B.4), reflected, slicing-by-16. Used for WAL records, state hashes and etcd's HashKV:
-// every byte that is written passes here twice on each member. One table of signed numbers, because the engine keeps those
-// in registers.
+// CRC-32C (Castagnoli, RFC 3720 appendix B.4), reflected, slicing-by-16. Used for WAL records, state hashes and etcd's
+// HashKV: every byte that is written passes here twice on each member. One table of signed numbers, because V8 keeps
+// those in registers.
 
 /** Sixteen tables of 256: the k-th is what a byte does to the sum k bytes later. */
 const table = buildTable();

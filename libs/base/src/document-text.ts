@@ -1,4 +1,4 @@
-// Text that people wrote, as their editors save it.
+// Decodes a text file in the encodings that editors use.
 import { strictText } from "./bytes.ts";
 
 const littleEndian = new TextDecoder("utf-16le", { fatal: true });
@@ -13,6 +13,6 @@ export function documentText(bytes: Uint8Array): string | undefined {
   try {
     return decoder.decode(bytes);
   } catch {
-    return undefined; // half a character, or what is none
+    return undefined; // a truncated or invalid character
   }
 }

@@ -1,6 +1,6 @@
-// The third kind of error: the world failed (disk, network, a peer). Programmer errors assert, expected
-// outcomes are returned; only this kind is thrown and caught across modules. Each edge owns one table that
-// maps `code` to its wire.
+// AppError: an operational failure (disk, network, a peer). Programmer errors are assertions and expected outcomes are
+// return values, so only this kind is thrown and caught across modules. Each protocol edge has one table that maps
+// `code` to its wire format.
 
 export type AppErrorOptions = {
   /** True when the same call may succeed later without anything else changing. */
@@ -9,7 +9,7 @@ export type AppErrorOptions = {
   readonly details?: Readonly<Record<string, unknown>>;
 };
 
-/** A failure of the world, with a stable `code` such as `disk.full` or `raft.no-leader`. */
+/** An operational failure, with a stable `code` such as `disk.full` or `raft.no-leader`. */
 export class AppError extends Error {
   readonly code: string;
   readonly retryable: boolean;

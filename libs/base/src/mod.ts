@@ -1,4 +1,4 @@
-// The ground floor: what every other package may lean on. No clock, no chance, no I/O.
+// The bottom layer, which every other package may import. It has no clock, randomness or I/O.
 export { assert, AssertionFailure, must, unreachable } from "./assert.ts";
 export type { Base64Result } from "./base64.ts";
 export { decodeBase64, decodeBase64Loose, encodeBase64, encodeBase64Url } from "./base64.ts";

@@ -1,7 +1,7 @@
-// Ordered map over byte keys. Entries live in a list of sorted blocks, so that insertion moves few elements and
-// the rank of a key costs one pass over block sizes. Keys are compared as one-byte-per-character strings, which
-// the engine does natively and which order exactly as the bytes do. Iteration survives changes made meanwhile:
-// it goes on at the next greater (or smaller) key. Used by the in-memory storage and by write buffers.
+// Ordered map over byte keys. Entries live in a list of sorted blocks, so that insertion moves few elements and the
+// rank of a key costs one pass over block sizes. Keys are compared as one-byte-per-character strings, which V8 does
+// natively and which sort exactly like the bytes. Iteration survives changes made meanwhile: it goes on at the next
+// greater (or smaller) key. Used by the in-memory storage and by write buffers.
 import { must } from "./assert.ts";
 
 const blockEntriesMax = 256;
@@ -12,9 +12,9 @@ interface Block<V> {
   readonly values: V[];
 }
 
-type Place = { readonly block: number; readonly at: number; readonly found: boolean };
+type Position = { readonly block: number; readonly at: number; readonly found: boolean };
 
-/** The last answer of `byteString`: one key is often looked up in several maps in a row. */
+/** Caches the last result of `byteString`, because one key is often looked up in several maps in a row. */
 const lastNamed: { bytes: Uint8Array | undefined; name: string } = { bytes: undefined, name: "" };
 
 /** Bytes as a string of characters 0-255: equal order, usable as a key of maps and sets. */
@@ -39,8 +39,8 @@ export class OrderedMap<V> {
   #blocks: Block<V>[] = [emptyBlock()];
   #size = 0;
   #version = 0;
-  /** The last answer of `#find`: who looks a key up often sets it next. */
-  #last = { name: "", version: -1, place: { block: 0, at: 0, found: false } as Place };
+  /** Caches the last result of `#find`, because a lookup is often followed by a set of the same key. */
+  #last = { name: "", version: -1, position: { block: 0, at: 0, found: false } as Position };
 
   get size(): number {
     return this.#size;
@@ -59,7 +59,7 @@ export class OrderedMap<V> {
   set(key: Uint8Array, value: V): V | undefined {
     const name = byteString(key);
     const { block: index, at, found } = this.#find(name);
-    const block = must(this.#blocks[index], "a place lies in a block");
+    const block = must(this.#blocks[index], "a position is within a block");
     if (found) {
       const before = block.values[at];
       block.values[at] = value;
@@ -78,7 +78,7 @@ export class OrderedMap<V> {
   delete(key: Uint8Array): boolean {
     const { block: index, at, found } = this.#find(byteString(key));
     if (!found) return false;
-    const block = must(this.#blocks[index], "a place lies in a block");
+    const block = must(this.#blocks[index], "a position is within a block");
     block.names.splice(at, 1);
     block.keys.splice(at, 1);
     block.values.splice(at, 1);
@@ -112,25 +112,25 @@ export class OrderedMap<V> {
   /** Entries with from <= key < to, ascending (`to` undefined: no upper end). */
   *range(from: Uint8Array, to: Uint8Array | undefined): IterableIterator<[Uint8Array, V]> {
     const end = to === undefined ? undefined : byteString(to);
-    let place = this.#find(byteString(from));
+    let position = this.#find(byteString(from));
     let version = this.#version;
     let last: string | undefined;
     for (;;) {
       if (version !== this.#version) {
-        if (last !== undefined) place = after(this.#find(last));
+        if (last !== undefined) position = after(this.#find(last));
         version = this.#version;
       }
-      const block = this.#blocks[place.block];
+      const block = this.#blocks[position.block];
       if (block === undefined) return;
-      if (place.at >= block.names.length) {
-        place = { block: place.block + 1, at: 0, found: false };
+      if (position.at >= block.names.length) {
+        position = { block: position.block + 1, at: 0, found: false };
         continue;
       }
-      const name = block.names[place.at] as string;
+      const name = block.names[position.at] as string;
       if (end !== undefined && name >= end) return;
       last = name;
-      yield [block.keys[place.at] as Uint8Array, block.values[place.at] as V];
-      place = after({ ...place, found: true });
+      yield [block.keys[position.at] as Uint8Array, block.values[position.at] as V];
+      position = after({ ...position, found: true });
     }
   }
 
@@ -152,7 +152,7 @@ export class OrderedMap<V> {
         continue;
       }
       at--;
-      const current = must(this.#blocks[block], "a place lies in a block");
+      const current = must(this.#blocks[block], "a position is within a block");
       const name = current.names[at] as string;
       if (name < start) return;
       last = name;
@@ -161,16 +161,16 @@ export class OrderedMap<V> {
   }
 
   /** Where `name` is or would be inserted. */
-  #find(name: string): Place {
+  #find(name: string): Position {
     const last = this.#last;
-    if (last.version === this.#version && last.name === name) return last.place;
-    last.place = this.#search(name);
+    if (last.version === this.#version && last.name === name) return last.position;
+    last.position = this.#search(name);
     last.name = name;
     last.version = this.#version;
-    return last.place;
+    return last.position;
   }
 
-  #search(name: string): Place {
+  #search(name: string): Position {
     let low = 0;
     let high = this.#blocks.length - 1;
     while (low < high) {
@@ -199,8 +199,8 @@ export class OrderedMap<V> {
   }
 }
 
-function after(place: Place): Place {
-  return place.found ? { block: place.block, at: place.at + 1, found: false } : place;
+function after(position: Position): Position {
+  return position.found ? { block: position.block, at: position.at + 1, found: false } : position;
 }
 
 function emptyBlock<V>(): Block<V> {

@@ -1,8 +1,8 @@
-// Seeded randomness. A Prng is an argument wherever chance is needed, forked by label, so that taking one
-// consumer away does not shift the draws of the others (a seed stays comparable across code changes).
-// Generator: sfc32 by Chris Doty-Humphrey; seeding by a murmur3-style mix of (seed, label).
+// Seeded randomness. A Prng is passed wherever randomness is needed and is forked by label, so that removing one
+// consumer does not shift the values of the others, and a seed stays comparable across code changes. Generator: sfc32
+// by Chris Doty-Humphrey, seeded by a murmur3-style mix of (seed, label).
 
-/** A stream of reproducible draws. Not for secrets: those come from the Entropy port. */
+/** A reproducible random stream. Not for secrets, which come from the Entropy port. */
 export interface Prng {
   /** Uniform in [0, 2^32). */
   u32(): number;
@@ -14,7 +14,7 @@ export interface Prng {
   chance(p: number): boolean;
   /** One of `items`, which must not be empty. */
   pick<T>(items: readonly T[]): T;
-  /** A stream of its own that depends only on this stream's seed and `label`, not on draws made so far. */
+  /** An independent stream that depends only on this stream's seed and `label`, not on the values used so far. */
   fork(label: string): Prng;
 }
 

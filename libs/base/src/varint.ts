@@ -7,7 +7,7 @@ export function lengthOfVarint(value: number): number {
   return length;
 }
 
-/** Writes at `at`; returns the offset behind it. */
+/** Writes at `at`; returns the offset after it. */
 export function putVarint(out: Uint8Array, at: number, value: number): number {
   let next = at;
   let rest = value;
@@ -19,7 +19,9 @@ export function putVarint(out: Uint8Array, at: number, value: number): number {
   return next;
 }
 
-/** Reads the number at `at` into `out`, with the offset behind it. Trusted bytes only: the end is not looked for. */
+/**
+ * Reads the number at `at` and the offset after it into `out`. It has no bounds check, so use it only on trusted bytes.
+ */
 export function readVarint(bytes: Uint8Array, at: number, out: { value: number; next: number }): void {
   let next = at;
   let value = 0;

@@ -1,4 +1,4 @@
-// A watch as a loop: changes wait until the loop asks for them, so that a slow reader slows its own stream and nothing else.
+// A watch as an async iterator with backpressure, so that a slow reader slows only its own stream.
 import { AppError, text } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import { createScope } from "@keelson/process";

@@ -1,4 +1,4 @@
-// The store for programs: text in, text out, several endpoints, and watches that outlive the member they began at.
+// The store's client library: string keys and values, several endpoints, and watches that survive a member's failure.
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { createNodeClock, createNodeNames } from "@keelson/adapters/node";
@@ -12,13 +12,13 @@ const { KV } = etcdserverpb;
 
 export type StoreOptions = {
   /**
-   * `host:port` or URLs, a name with several addresses, or `srv://example.com` for the SRV records that etcd's clients read. Calls
-   * take turns over all members that serve.
+   * `host:port` or URLs, a name with several addresses, or `srv://example.com` for the SRV records that etcd's clients
+   * read. Calls are balanced over all healthy members.
    */
   readonly endpoints: readonly string[];
-  /** Files; a store without TLS needs none. */
+  /** Paths of PEM files. A store without TLS needs none. */
   readonly tls?: { readonly ca?: string; readonly certificate?: string; readonly key?: string };
-  /** Of a store with users. */
+  /** For a store with auth enabled. */
   readonly user?: string;
   readonly password?: string;
 };
@@ -26,24 +26,24 @@ export type StoreOptions = {
 export type Entry = {
   readonly key: string;
   readonly value: string;
-  /** Of the last change of this key: what `swap` compares with. */
+  /** The key's mod revision, which `swap` compares. */
   readonly revision: number;
 };
 
 export type PutOptions = { readonly lease?: bigint };
 
 export interface StoreClient {
-  /** At a revision of the past, if it is asked for one. */
+  /** Reads a key, optionally at a past revision. */
   get(key: string, options?: Pick<StoreRangeOptions, "revision">): Promise<Entry | undefined>;
-  /** What starts with `prefix`, in the order of the keys. */
+  /** The keys with this prefix, in key order. */
   list(prefix: string, options?: Pick<StoreRangeOptions, "revision" | "limit">): Promise<readonly Entry[]>;
-  /** The new revision. */
+  /** Returns the new revision. */
   put(key: string, value: string, options?: PutOptions): Promise<number>;
-  /** Writes only if the key still has this revision, or for 0 does not exist. False: somebody else was faster. */
+  /** Compare-and-swap: writes only if the key has this mod revision (0: does not exist). False on a conflict. */
   swap(key: string, value: string, revision: number, options?: PutOptions): Promise<boolean>;
-  /** Whether it was there. */
+  /** Returns whether the key existed. */
   delete(key: string): Promise<boolean>;
-  /** Every change of what starts with `prefix`, once and in order, until the loop ends; default: from now on. */
+  /** Every change under `prefix`, once and in order, until the loop ends. By default it starts now. */
   watch(prefix: string, options?: { readonly fromRevision?: number }): AsyncIterable<Change>;
   /** Any other method of the etcd v3 API; the services are in `api`. Sent again only if it cannot have had an effect. */
   call<Request, Response>(method: RpcMethod<Request, Response>, request: Init<Request>): Promise<Response>;
@@ -75,8 +75,8 @@ export function connect(options: StoreOptions): StoreClient {
   });
   const call = <Request, Response>(method: RpcMethod<Request, Response>, request: Init<Request>): Promise<Response> =>
     client.call((channel, { timeoutMs, ambiguous }) => {
-      // What the lost attempt wrote may have been overwritten since; repeating it would undo that.
-      if (ambiguous) throw new AppError("store.uncertain", `nobody can say whether ${method.path} took effect`);
+      // The lost write may have been overwritten since, and a retry would undo that.
+      if (ambiguous) throw new AppError("store.uncertain", `it is unknown whether ${method.path} took effect`);
       return channel.unary(method, request, { timeoutMs });
     });
   return {
@@ -119,5 +119,5 @@ function entryOf(entry: StoreEntry | undefined): Entry | undefined {
   return entry && { key: text(entry.key), value: text(entry.value), revision: entry.modRevision };
 }
 
-/** What matters to a program reaches it as an error. */
+/** The library does not log. Problems reach the caller as errors. */
 const silent: Logger = { log: () => undefined, with: () => silent };

@@ -1,15 +1,14 @@
-// What a follower believes about the bus: how far the log goes, whose log it is, and whether what it hears is
-// fresh. A beacon of an older term proves nothing; a store that is further than the beacons say means that a deposed
-// leader is still talking.
+// A follower's view of the bus: the head revision, the capture stream, and whether beacons are fresh. Beacons of an
+// older term are ignored. A store that is ahead of the beacons means that they come from a deposed leader.
 import type { Beacon, Envelope } from "@keelson/wire";
 import type { EventLogLimits } from "./limits.ts";
 
 export class BusHealth {
   readonly #limits: EventLogLimits;
   readonly #present: boolean;
-  /** Since when a beacon could have been heard. */
+  /** The time from which a beacon could have been received. */
   #since: number;
-  #cut = false;
+  #disconnected = false;
   #maxTerm = 0;
   #maxTermAt = 0;
   #compacted = 0;
@@ -21,7 +20,7 @@ export class BusHealth {
   #heads: ReadonlyMap<string, number> | undefined;
   #headsAt = 0;
   #turnAt: number;
-  #patientUntil = 0;
+  #graceUntil = 0;
 
   constructor(options: { readonly present: boolean; readonly now: number; readonly limits: EventLogLimits }) {
     this.#present = options.present;
@@ -30,7 +29,7 @@ export class BusHealth {
     this.#limits = options.limits;
   }
 
-  /** Highest revision known to exist, whoever said so. */
+  /** The highest revision known to exist, from any source. */
   get head(): number {
     return Math.max(this.#head, this.#storeRevision);
   }
@@ -50,14 +49,14 @@ export class BusHealth {
     return this.#heads;
   }
 
-  /** A record of this term exists, so its leader does, or did. */
+  /** Records that a leader of this term exists or existed. */
   sawTerm(term: number, now: number): void {
     if (term < this.#maxTerm) return;
     this.#maxTerm = term;
     this.#maxTermAt = now;
   }
 
-  /** Revisions up to this one have no history any more, as far as the last beacon told. */
+  /** The compacted revision, according to the last beacon. */
   get compacted(): number {
     return this.#compacted;
   }
@@ -78,7 +77,7 @@ export class BusHealth {
     return true;
   }
 
-  /** The heads as of exactly `head`; undefined when those known belong to another. */
+  /** The resource heads as of exactly `head`; undefined when the known ones are for another revision. */
   headsOf(head: number): ReadonlyMap<string, number> | undefined {
     return this.#headsAt === head ? this.#heads : undefined;
   }
@@ -90,48 +89,48 @@ export class BusHealth {
   }
 
   /**
-   * The connection to the bus ended, or is there again. Its end needs no waiting: nothing can be heard any more. What
-   * was fresh before proves nothing afterwards, because messages may have passed meanwhile.
+   * Records a disconnect or reconnect. A disconnect makes the bus down at once. After a reconnect earlier beacons no
+   * longer count as fresh, because messages may have been missed.
    */
   connection(open: boolean, now: number): void {
-    this.#cut = !open;
+    this.#disconnected = !open;
     this.#beaconAt = undefined;
     this.#since = now;
   }
 
-  /** To be called at every tick: a process that stood still must not take its own silence for the bus's. */
+  /** Call it at every tick, so that a stall of this process is not mistaken for silence on the bus. */
   turn(now: number): void {
-    if (now - this.#turnAt > this.#limits.ownStallMs) this.#patientUntil = now + this.#limits.ownStallGraceMs;
+    if (now - this.#turnAt > this.#limits.ownStallMs) this.#graceUntil = now + this.#limits.ownStallGraceMs;
     this.#turnAt = now;
   }
 
-  /** The next turn is to be at this time, and is late only after it. */
+  /** Announces a planned sleep, so that the next tick does not count as a stall. */
   rest(untilMs: number): void {
     this.#turnAt = untilMs;
   }
 
-  /** How long the bus will not be `down`, or stay so, if nothing is heard. */
+  /** How long `down` keeps its value if no message arrives. */
   quietMs(now: number): number {
-    if (!this.#present || this.#cut) return Number.POSITIVE_INFINITY;
+    if (!this.#present || this.#disconnected) return Number.POSITIVE_INFINITY;
     const freshMs = (this.#beaconAt ?? this.#since) + this.#limits.beaconStaleMs - now;
     if (freshMs > 0) return freshMs;
-    return now < this.#patientUntil ? 0 : Number.POSITIVE_INFINITY;
+    return now < this.#graceUntil ? 0 : Number.POSITIVE_INFINITY;
   }
 
   /** Beacons are fresh and not contradicted. */
   up(now: number): boolean {
-    if (!this.#present || this.#cut || this.#beaconAt === undefined) return false;
+    if (!this.#present || this.#disconnected || this.#beaconAt === undefined) return false;
     return now - this.#beaconAt < this.#limits.beaconStaleMs && !this.#suspect(now);
   }
 
-  /** Cut off, waited long enough for a beacon, or contradicted by the store. Between `up` and `down` lies "not known yet". */
+  /** Disconnected, without a beacon for too long, or contradicted by the store. Neither up nor down means unknown. */
   down(now: number): boolean {
-    if (!this.#present || this.#cut || this.#suspect(now)) return true;
-    if (now < this.#patientUntil) return false;
+    if (!this.#present || this.#disconnected || this.#suspect(now)) return true;
+    if (now < this.#graceUntil) return false;
     return now - (this.#beaconAt ?? this.#since) >= this.#limits.beaconStaleMs;
   }
 
-  /** Another cluster: nothing learned so far holds. */
+  /** Resets all state, because the cluster id changed. */
   forget(): void {
     this.#maxTerm = 0;
     this.#compacted = 0;

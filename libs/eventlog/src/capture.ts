@@ -1,8 +1,8 @@
-// The capture side of the publisher: which revisions the stream holds, and how it gets the ones it missed.
-// A resync reads the stream's end, judges whether it is still our stream, backfills what is missing in windows
-// and hands over to live in one synchronous turn. Doubt is never guessed about: error, silence and reconnect all
-// lead to the same resync. Invariants: only messages sent in this epoch count as answered; while resyncing, live
-// messages carry a fence that cannot match, so the backfill alone decides what comes next in the stream.
+// The capture side of the publisher: tracks which revisions the JetStream stream holds and backfills the missing ones.
+// A resync reads the stream's last message, checks that the stream is still ours, backfills in windows and switches to
+// live in one synchronous turn. Errors, timeouts and reconnects all lead to the same resync. Invariants: only
+// acknowledgements of the current epoch count, and during a resync live messages carry a fence that cannot match, so
+// only the backfill appends to the stream.
 import type { PublishAck, StreamState } from "@keelson/ports";
 import type { RevisionRecord } from "@keelson/wire";
 import { decodeEnvelope } from "@keelson/wire";
@@ -23,7 +23,7 @@ export type CaptureEffect =
   | { readonly kind: "purge"; readonly sequence: number };
 
 /** Why the stream cannot be continued. */
-type Verdict =
+type StreamProblem =
   | { readonly kind: "missing" | "foreign" | "content" }
   | { readonly kind: "ahead"; readonly last: number }
   | { readonly kind: "behind" };
@@ -39,7 +39,12 @@ type Mode =
       readonly identity: StreamIdentity;
       readonly last: number;
     }
-  | { readonly kind: "confirming"; readonly request: number; readonly deadline: number; readonly verdict: Verdict }
+  | {
+      readonly kind: "confirming";
+      readonly request: number;
+      readonly deadline: number;
+      readonly problem: StreamProblem;
+    }
   | { readonly kind: "replacing"; readonly request: number; readonly deadline: number }
   | { readonly kind: "filling"; next: number }
   | { readonly kind: "capturing" };
@@ -88,7 +93,7 @@ export class Capture {
     return this.#mode.kind === "capturing";
   }
 
-  /** No answer is awaited and nothing waits for its time. */
+  /** True when no response or timer is pending. */
   get isQuiet(): boolean {
     return this.#mode.kind === "off" || (this.capturing && this.#outstanding === 0);
   }
@@ -116,7 +121,7 @@ export class Capture {
     return taken;
   }
 
-  /** Expected last sequence for a revision at its own place. */
+  /** The expected last sequence that stores a revision at its own sequence. */
   fenceOf(revision: number): number {
     return this.#identity === undefined ? unmatchableFence : revision - this.#identity.base - 1;
   }
@@ -128,7 +133,7 @@ export class Capture {
     this.#mode = { kind: "off" };
   }
 
-  /** Begins again from what the stream says. */
+  /** Starts over from the stream's actual state. */
   resync(now: number): void {
     this.stop();
     if (!this.#enabled) return;
@@ -139,7 +144,7 @@ export class Capture {
 
   tick(now: number, leader: { readonly term: number }): void {
     this.#term = leader.term;
-    // After standing still, answers may be waiting in the socket: give them a turn before calling it silence.
+    // After a stall, acknowledgements may be waiting in the socket. Give them time before timing out.
     if (now - this.#turnAt > this.#limits.ownStallMs)
       this.#progressAt = Math.max(this.#progressAt, now - this.#limits.ackTimeoutMs + this.#limits.ownStallGraceMs);
     this.#turnAt = now;
@@ -219,13 +224,13 @@ export class Capture {
 
   streamAnswered(request: number, answer: StreamState | "missing" | "failed", now: number): void {
     if (this.#probe?.request === request) {
-      this.#judgeProbe(this.#probe.watermark, answer, now);
+      this.#checkProbe(this.#probe.watermark, answer, now);
       return;
     }
     if (this.#mode.kind !== "asking" || this.#mode.request !== request) return;
     if (answer === "failed") this.resync(now);
     else if (answer === "missing") this.#confirm({ kind: "missing" }, now);
-    else this.#judge(answer, now);
+    else this.#checkStream(answer, now);
   }
 
   /** Answer to `read-message`. */
@@ -254,7 +259,7 @@ export class Capture {
   confirmed(request: number, leader: boolean, now: number): void {
     const mode = this.#mode;
     if (mode.kind !== "confirming" || mode.request !== request) return;
-    const caughtUp = mode.verdict.kind === "ahead" && mode.verdict.last <= this.#source.appliedRevision();
+    const caughtUp = mode.problem.kind === "ahead" && mode.problem.last <= this.#source.appliedRevision();
     if (!leader || caughtUp) {
       this.resync(now);
       return;
@@ -268,10 +273,10 @@ export class Capture {
     });
     const replacing = this.#nextRequest++;
     this.#mode = { kind: "replacing", request: replacing, deadline: now + 2 * this.#limits.streamCreateMs };
-    this.#effects.push({ kind: "replace", request: replacing, remove: mode.verdict.kind !== "missing", description });
+    this.#effects.push({ kind: "replace", request: replacing, remove: mode.problem.kind !== "missing", description });
   }
 
-  /** The stream was created, or not; what is there now is read again either way. */
+  /** Handles the result of creating the stream. Its state is read again either way. */
   replaced(request: number, ok: boolean, now: number): void {
     if (this.#mode.kind !== "replacing" || this.#mode.request !== request) return;
     if (ok) this.#ask(now);
@@ -290,7 +295,7 @@ export class Capture {
     this.#effects.push({ kind: "ask-stream", request });
   }
 
-  #judge(state: StreamState, now: number): void {
+  #checkStream(state: StreamState, now: number): void {
     const identity = parseStreamDescription(state.description);
     if (identity === undefined || identity.clusterId !== this.#source.clusterId) {
       this.#confirm({ kind: "foreign" }, now);
@@ -307,9 +312,9 @@ export class Capture {
     }
   }
 
-  #confirm(verdict: Verdict, now: number): void {
+  #confirm(problem: StreamProblem, now: number): void {
     const request = this.#nextRequest++;
-    this.#mode = { kind: "confirming", request, deadline: now + this.#limits.streamCreateMs, verdict };
+    this.#mode = { kind: "confirming", request, deadline: now + this.#limits.streamCreateMs, problem };
     this.#effects.push({ kind: "confirm", request });
   }
 
@@ -320,7 +325,7 @@ export class Capture {
     this.#mode = { kind: "filling", next: last + 1 };
   }
 
-  /** The watermark is taken before the question: what is acknowledged meanwhile is no evidence of a rewind. */
+  /** The watermark is taken before the request, so that later acknowledgements do not look like a rewind. */
   #sendProbe(now: number): void {
     this.#probeDueAt = now + this.#limits.rewindProbeMs;
     const request = this.#nextRequest++;
@@ -328,7 +333,7 @@ export class Capture {
     this.#effects.push({ kind: "ask-stream", request });
   }
 
-  #judgeProbe(watermark: number, answer: StreamState | "missing" | "failed", now: number): void {
+  #checkProbe(watermark: number, answer: StreamState | "missing" | "failed", now: number): void {
     this.#probe = undefined;
     const identity = this.#identity;
     if (answer === "failed" || identity === undefined || !this.capturing) return;

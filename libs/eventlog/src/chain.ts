@@ -1,6 +1,6 @@
-// The rule that makes the log exact, for one chain (the whole log, or one resource): a change is applied only if
-// it follows the last one applied. Everything ahead of a gap is held; everything behind is a duplicate.
-// Invariants: `last` only rises; what `next` hands out is in order and each revision once.
+// The ordering rule for one chain (the whole log, or one resource): a change is applied only if it directly follows the
+// last one applied. Changes beyond a gap are held, and older ones are duplicates. Invariants: `last` only increases,
+// and `next` returns each revision once, in order.
 import { assert } from "@keelson/base";
 
 /** What became of an offered change. */
@@ -25,7 +25,7 @@ export class Chain<T> {
   #exact = false;
   #complete = 0;
   #heldBytes = 0;
-  /** By predecessor: in one chain a revision's predecessor names it uniquely. */
+  /** Keyed by predecessor, which is unique within a chain. */
   readonly #held = new Map<number, Held<T>>();
   #search = false;
   #heldUpTo = 0;
@@ -58,7 +58,7 @@ export class Chain<T> {
     return this.#heldUpTo;
   }
 
-  /** A snapshot at `revision` was taken; what is held and later follows it. */
+  /** Starts the chain after a snapshot at `revision`. */
   start(revision: number): void {
     this.#started = true;
     this.#last = revision;
@@ -88,7 +88,7 @@ export class Chain<T> {
     this.#heldFrom = Number.MAX_SAFE_INTEGER;
   }
 
-  /** Lets go of held changes that were passed by on another way. */
+  /** Drops held changes that another source has delivered meanwhile. */
   settle(): void {
     if (this.#started && this.#held.size > 0 && this.#heldFrom <= this.#last) this.#dropBehind();
   }
@@ -131,9 +131,9 @@ export class Chain<T> {
     return { item: held.item, revision: held.revision, previous };
   }
 
-  /** A change from a source that is ordered and gap-free by itself. False when it was a duplicate. */
+  /** Applies a change from an ordered, gap-free source. Returns false for a duplicate. */
   follow(revision: number): boolean {
-    assert(this.#started, "a repair runs only between a snapshot and what follows", { revision });
+    assert(this.#started, "a repair runs only after a snapshot", { revision });
     if (revision <= this.#last) return false;
     const same = this.#held.get(this.#last);
     if (same !== undefined && same.revision <= revision) {
@@ -144,7 +144,7 @@ export class Chain<T> {
     return true;
   }
 
-  /** A source that is gap-free by itself has delivered everything up to `revision`. */
+  /** Records that a gap-free source has delivered everything up to `revision`. */
   advance(revision: number): void {
     if (!this.#started || revision <= this.#last) return;
     this.#last = revision;
@@ -153,7 +153,7 @@ export class Chain<T> {
     this.#dropBehind();
   }
 
-  /** Nothing of this chain lies between `last` and `revision`, as far as an untrusted source knows: a mark, not a move. */
+  /** Raises `complete` on the word of an untrusted source. It never moves `last`. */
   mark(revision: number): void {
     if (this.#started) this.#complete = Math.max(this.#complete, revision);
   }

@@ -1,4 +1,4 @@
-// What a follower is given to begin with, and what it asks its loop to do.
+// A follower's options, its effects and its counters.
 import type { Prng } from "@keelson/base";
 import type { RevisionRecord } from "@keelson/wire";
 import type { EventLogLimits } from "./limits.ts";
@@ -17,7 +17,7 @@ export type FollowerEffect =
   | { readonly kind: "open-watch"; readonly id: number; readonly resource: string; readonly after: number }
   | { readonly kind: "open-replay"; readonly id: number; readonly sequence: number }
   | { readonly kind: "close"; readonly id: number }
-  /** The state has to be read again at one revision; `start` with it. */
+  /** The state must be read again at one revision, which is then passed to `start`. */
   | { readonly kind: "snapshot"; readonly resource: string; readonly reason: string }
   | { readonly kind: "ask-status" };
 

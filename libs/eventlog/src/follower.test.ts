@@ -1,4 +1,5 @@
-// Proves a follower's decisions one by one: whom it believes, when it repairs, from where, and when it stops.
+// Proves a follower's decisions one by one: which messages it trusts, when and from where it repairs, and when it
+// stops.
 import { createPrng, utf8 } from "@keelson/base";
 import { encodeBeacon, encodeEnvelope, type Beacon, type RevisionRecord } from "@keelson/wire";
 import { expect, test } from "vitest";

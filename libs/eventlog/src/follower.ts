@@ -64,12 +64,12 @@ export class EventFollower {
     return kinds.has("js") ? "js" : "live";
   }
 
-  /** Something is due before the time that `restMs` gave. */
+  /** True when a timer is due before the time that `restMs` returned. */
   get isPressed(): boolean {
     return this.#isPressed;
   }
 
-  /** Until `tick` is to be called again, unless a beacon comes first; to be asked right after it. */
+  /** The time until the next `tick`, unless a beacon comes first. Call it right after `tick`. */
   restMs(now: number): number {
     const { watchdogRestMaxMs, watchdogTickMs } = this.#limits;
     this.#isPressed = false;
@@ -132,7 +132,7 @@ export class EventFollower {
     else this.counts.staleBeacons++;
   }
 
-  /** The connection to the bus ended, or is there again. Readers of live messages go on from elsewhere at once. */
+  /** Records a disconnect or reconnect of the bus. On a disconnect, live chains switch to a watch at once. */
   connection(open: boolean, now: number): void {
     this.#bus.connection(open, now);
     for (const reader of this.#readers) this.#supervise(reader, now);
@@ -153,7 +153,7 @@ export class EventFollower {
     const reader = this.#fedBy(id);
     if (reader === undefined || reader.way.kind !== "watch") return;
     if (reader === this.#full && record.revision > reader.chain.last + 1) {
-      this.#pause(reader, now); // revisions are dense: a source that skips one is not the history
+      this.#pause(reader, now); // revisions are consecutive, so this source is faulty
       return;
     }
     reader.way.progressAt = now;
@@ -168,7 +168,7 @@ export class EventFollower {
   repairProgress(id: number, revision: number, now: number): void {
     const reader = this.#fedBy(id);
     if (reader === undefined || reader.way.kind !== "watch") return;
-    if (reader === this.#full && revision > reader.chain.last) return; // every revision has a record: where is it?
+    if (reader === this.#full && revision > reader.chain.last) return; // every revision has a record, so one is missing
     reader.way.progressAt = now;
     reader.failures = 0;
     if (reader !== this.#full) reader.chain.advance(revision);
@@ -214,7 +214,7 @@ export class EventFollower {
     this.#drain(reader);
   }
 
-  /** The replay `id` cannot go on; the store does. */
+  /** The replay `id` failed. The chain continues from the store. */
   replayFailed(id: number, now: number): void {
     const reader = this.#fedBy(id);
     if (reader === undefined) return;
@@ -292,12 +292,12 @@ export class EventFollower {
     if (reader.chain.heldCount === 0) reader.catchUpAt = undefined;
   }
 
-  /** Heads belong to one head: a mark is a promise only when compared with what was applied. */
+  /** Advances watermarks from a beacon's resource heads, for chains that have applied everything up to their head. */
   #mark(beacon: Beacon): void {
     const heads = this.#bus.headsOf(beacon.head);
     if (this.#full !== undefined || heads === undefined) return;
     for (const { chain, resource, wanted, way } of this.#readers) {
-      if (way.kind !== "live") continue; // what feeds it knows better, or finds out that its history is gone
+      if (way.kind !== "live") continue; // the repair source is authoritative and detects compaction
       const reached = chain.last >= (heads.get(resource) ?? 0) && chain.last >= wanted;
       if (reached && chain.heldCount === 0) chain.mark(beacon.head);
     }
@@ -313,16 +313,16 @@ export class EventFollower {
         else if (this.#gapIsDue(reader, now)) this.#catchUp(reader, now);
         return;
       case "pause":
-        if (this.#joined(reader, now)) reader.way = { kind: "live" };
+        if (this.#canGoLive(reader, now)) reader.way = { kind: "live" };
         else if (now >= way.untilMs) this.#catchUp(reader, now);
         return;
       case "js":
-        if (this.#joined(reader, now)) this.#toLive(reader);
+        if (this.#canGoLive(reader, now)) this.#toLive(reader);
         else if (now - way.progressAt > this.#limits.replayStallMs || this.#bus.down(now))
           this.replayFailed(way.id, now);
         return;
       case "watch":
-        if (this.#joined(reader, now)) this.#toLive(reader);
+        if (this.#canGoLive(reader, now)) this.#toLive(reader);
         else if (this.#target(reader) > chain.last && now - way.progressAt > this.#limits.repairStallMs) {
           this.#pause(reader, now);
         }
@@ -346,10 +346,10 @@ export class EventFollower {
     return Math.max(this.#bus.heads?.get(reader.resource) ?? 0, reader.wanted);
   }
 
-  /** Live alone is enough: the bus is alive and nothing known is missing. */
-  #joined(reader: Reader, now: number): boolean {
+  /** True when live messages alone suffice: the bus is up and no known revision is missing. */
+  #canGoLive(reader: Reader, now: number): boolean {
     if (!this.#bus.up(now) || reader.chain.heldCount > 0) return false;
-    // Where its history is gone only the watch can tell what is missing: a store that was restored begins anew.
+    // If its history is compacted, only the watch can tell what is missing. A restored store looks like this.
     if (reader.chain.complete + 1 < this.#bus.compacted) return false;
     if (reader !== this.#full && this.#bus.heads === undefined) return false;
     return this.#target(reader) <= reader.chain.last;
@@ -376,7 +376,7 @@ export class EventFollower {
     reader.catchUpAt = undefined;
     reader.behindSince = undefined;
     reader.way = { kind: "watch", id, progressAt: now, consumerSequence: 0 };
-    // A quiet resource's last change may be compacted long since; the mark beside it is not.
+    // An idle resource's last change may be long compacted, but its watermark is not.
     const after = reader === this.#full ? reader.chain.last : reader.chain.complete;
     this.#effects.push({ kind: "open-watch", id, resource: reader.resource, after });
   }
@@ -417,7 +417,7 @@ export class EventFollower {
     return this.#readers.find(({ way }) => (way.kind === "watch" || way.kind === "js") && way.id === id);
   }
 
-  /** Histories never mix: what belongs to another cluster is dropped, and the store is asked which one is ours. */
+  /** Drops messages of another cluster and asks the store for the current cluster id, so that histories never mix. */
   #ours(clusterId: string, now: number): boolean {
     if (this.#clusterId === undefined) this.#clusterId = clusterId;
     if (clusterId === this.#clusterId) return true;

@@ -1,70 +1,70 @@
-// Every bound and timer of the event log. Milliseconds on the monotonic clock, bytes, revisions.
+// The limits and timers of the event log. Times are milliseconds on the monotonic clock.
 
 export const eventLogLimits = {
-  /** Head beacon while leading and publishing, and while there is nothing new to tell. */
+  /** The beacon interval while there are new revisions, and while idle. */
   beaconIntervalMs: 100,
   beaconIdleMs: 250,
   /** Every n-th beacon carries the chain heads even when nothing changed. */
   beaconHeadsEvery: 4,
-  /** A lower term counts again when nothing was heard of a higher one for this long: the store was restored. */
+  /** A lower term is accepted again after this long without a higher one, as happens after a restore. */
   deposedMs: 10_000,
   /** Without a beacon for this long the bus counts as down. */
   beaconStaleMs: 500,
-  /** How often a follower looks at its timers while something is under way, and at the latest. */
+  /** A follower's tick interval while work is in progress, and its longest sleep. */
   watchdogTickMs: 20,
   watchdogRestMaxMs: 1_000,
-  /** A turn this late means that this process stood still: what it has not heard meanwhile may be waiting in its sockets. */
+  /** A tick this late means that this process stalled, so messages may be waiting in its sockets. */
   ownStallMs: 200,
-  /** After standing still, silence counts again only after this long. */
+  /** The grace period after such a stall. */
   ownStallGraceMs: 100,
-  /** How often a publisher looks at its timers while something is under way, and one that does not lead. */
+  /** A publisher's tick interval while work is in progress, and its interval while it does not lead. */
   publisherTickMs: 20,
   publisherRestMaxMs: 250,
-  /** Head ahead of what was applied for this long: the tail was lost. */
+  /** When the head stays ahead of the applied revision for this long, the last messages count as lost. */
   tailLagMs: 150,
   /** Gaps up to this many revisions are repaired from the store first. */
   smallGapRevisions: 500,
   /** A replay without progress for this long is given up. */
   replayStallMs: 300,
-  /** Opening a replay. */
+  /** Timeout for opening a replay. */
   replayCreateMs: 400,
   /** A watch that is behind and silent for this long is opened again. */
   repairStallMs: 3_000,
   repairBackoffMinMs: 50,
   repairBackoffMaxMs: 2_000,
-  /** Upper end of the random wait before a catch-up, against repair storms. */
+  /** Maximum jitter before a catch-up, to avoid repair storms. */
   catchUpJitterMs: 10,
-  /** Store revision against head. */
+  /** How often the store's revision is compared with the beacons' head. */
   crossCheckMs: 3_000,
   /** Messages held ahead of a gap, over all chains; at the limit the held set is dropped and catch-up fetches it. */
   heldMessagesMax: 20_000,
   /** As above, in payload bytes. */
   heldBytesMax: 64 * 1024 * 1024,
-  /** Captured messages without an answer; beyond that capture resyncs and live goes on. */
+  /** Unacknowledged captured messages. Beyond this, capture resyncs while live publishing continues. */
   captureWindow: 512,
-  /** Backfilled messages without an answer. */
+  /** Unacknowledged backfill messages. */
   backfillWindow: 256,
   /** Revisions that a new leader, or a reconnected one, sends again. */
   liveOverlap: 300,
-  /** Revisions that the stream keeps for replay; who is further behind goes on from the store. */
+  /** Revisions that the stream keeps for replay. A follower that is further behind continues from the store. */
   streamRevisionsMax: 50_000,
-  /** So many more before the oldest are removed: removing them one by one would cost more than they do. */
+  /** Extra revisions allowed before a purge, so that old ones are removed in batches. */
   streamRevisionsSlack: 5_000,
   /** Live messages sent in one turn before yielding. */
   publishBatch: 512,
   /** Bytes queued on the connection beyond which nothing more is handed to it. */
   outboundBytesMax: 8 * 1024 * 1024,
-  /** Silence while answers are due. */
+  /** Timeout for acknowledgements. */
   ackTimeoutMs: 700,
-  /** Any request about the stream. */
+  /** Timeout for requests about the stream. */
   streamTimeoutMs: 600,
-  /** Creating a replicated stream right after a cold start takes long. */
+  /** Timeout for creating the stream, which is slow for a replicated one after a cold start. */
   streamCreateMs: 10_000,
   streamRetryMinMs: 150,
   streamRetryMaxMs: 2_000,
   /** How often the stream is compared with what it acknowledged. */
   rewindProbeMs: 2_000,
-  /** Room left in a message for headers and subject. */
+  /** Space reserved in a message for headers and subject. */
   messageOverheadBytes: 8_192,
   /** Subjects beyond this are shortened; the protocol line ends at 4,096 bytes. */
   subjectBytesMax: 2_048,

@@ -1,5 +1,5 @@
-// The event log's pure machines: the publisher that projects applied revisions to the bus, the follower that
-// makes an exact sequence of what the bus delivers, and the words both speak.
+// The event log's pure state machines: the publisher, which sends applied revisions to the bus, and the follower, which
+// restores their exact sequence. Also the subjects and the stream identity that both use.
 export type { Offer } from "./chain.ts";
 export { Chain } from "./chain.ts";
 export { EventFollower } from "./follower.ts";

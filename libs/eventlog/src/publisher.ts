@@ -29,7 +29,7 @@ export type PublisherEffect =
       /** Expected last sequence of the stream. */
       readonly fence: number;
       readonly revision: number;
-      /** With an epoch an answer is wanted, and handed back with it. */
+      /** When set, an acknowledgement is requested and passed back with this epoch. */
       readonly epoch: number | undefined;
     }
   | { readonly kind: "beacon"; readonly payload: Uint8Array }
@@ -126,14 +126,14 @@ export class EventPublisher {
     if (this.#leading) this.capture.replaced(request, ok, now);
   }
 
-  /** Until `step` is to be called again if nothing happens. */
+  /** The time until the next `step` if nothing happens. */
   restMs(now: number): number {
     const { publisherRestMaxMs, publisherTickMs } = this.#limits;
     if (!this.#leading || !this.#connected) return publisherRestMaxMs;
     return this.capture.isQuiet ? Math.max(1, this.#beaconDueAt - now) : publisherTickMs;
   }
 
-  /** Does all that is due. True when there is more to send at once, after a yield. */
+  /** Does everything that is due. Returns true when there is more to send after yielding. */
   step(connection: Connection, now: number): boolean {
     if (!this.#leading) return false;
     if (!connection.connected) {
@@ -152,7 +152,7 @@ export class EventPublisher {
       left--;
     }
     const applied = this.#source.appliedRevision();
-    // Whoever lost the news itself learns of it by the next beacon.
+    // A follower that misses these revisions learns of them from the next beacon.
     if (this.#liveNext <= applied)
       this.#beaconDueAt = Math.min(this.#beaconDueAt, this.#beaconAt + this.#limits.beaconIntervalMs);
     while (this.#liveNext <= applied && budget > 0 && left > 0) {
@@ -185,7 +185,7 @@ export class EventPublisher {
     if (record === undefined) {
       const next = Math.max(revision + 1, this.#firstReadable());
       this.counts.skipped += next - revision;
-      this.#liveNext = next; // compacted under us: followers find the gap, the store says what becomes of it
+      this.#liveNext = next; // compacted meanwhile: followers detect the gap and ask the store
       this.#reloadHeads();
       this.capture.resync(now);
       return 0;

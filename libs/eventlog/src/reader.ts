@@ -1,14 +1,14 @@
-// One chain of a follower and the way it is fed at the moment. The follower owns several of these (one per
-// resource) or exactly one (the whole log) and decides when to change the way.
+// One chain of a follower and its current source. A follower has one per resource, or one for the whole log, and
+// decides when to switch the source.
 import type { RevisionRecord } from "@keelson/wire";
 import { Chain } from "./chain.ts";
 
 /** Where a chain's changes come from. */
-export type Way =
+export type Source =
   /** Waiting for a snapshot. */
   | { readonly kind: "none" }
   | { readonly kind: "live" }
-  /** A second source beside live, until both overlap. `id` names the opened source. */
+  /** A second source alongside live messages, until the two overlap. `id` identifies it. */
   | { readonly kind: "watch" | "js"; readonly id: number; progressAt: number; consumerSequence: number }
   /** Between two attempts of a repair. */
   | { readonly kind: "pause"; readonly untilMs: number };
@@ -16,7 +16,7 @@ export type Way =
 export class Reader {
   readonly resource: string;
   readonly chain = new Chain<RevisionRecord>();
-  way: Way = { kind: "none" };
+  way: Source = { kind: "none" };
   /** A snapshot was taken at least once. */
   everStarted = false;
   /** Since when the head has been ahead of what was applied; undefined while it is not. */
@@ -27,14 +27,14 @@ export class Reader {
   wanted = 0;
   /** Failed attempts since the last progress, for the back-off. */
   failures = 0;
-  /** Replay disappointed: this catch-up goes to the store. */
+  /** A replay failed, so this catch-up uses the store. */
   avoidReplay = false;
 
   constructor(resource: string) {
     this.resource = resource;
   }
 
-  /** Only what arrives, or the silence of the bus, can change anything here; `target` is known to exist. */
+  /** True when only a message or a bus timeout can change the state. `target` is the highest known revision. */
   isQuiet(target: number): boolean {
     const { kind } = this.way;
     if (kind === "none") return true;

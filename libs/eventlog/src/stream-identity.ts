@@ -1,5 +1,5 @@
-// What the capture stream says about itself: whose log it holds, in which generation, and where it begins.
-// Written into the stream's description, since servers before 2.10 keep no other metadata.
+// The capture stream's identity: its cluster, generation and base revision. It is stored in the stream's description,
+// because NATS servers before 2.10 keep no other metadata.
 
 export interface StreamIdentity {
   /** 16 lower-case hex digits. */

@@ -1,4 +1,4 @@
-// Why a write happened, as it travels to the store in gRPC metadata and stays with the revision for ever.
+// The cause of a write: who made it and why. It is sent to the store as gRPC metadata and stored with the revision.
 import { strictText, utf8 } from "@keelson/base";
 import type { TraceParent } from "@keelson/ports";
 
@@ -23,7 +23,7 @@ export type WriteCause = {
 /** The metadata entry that carries a cause. */
 export const causeMetadata = "keelson-cause";
 
-/** Longest cause (JSON in UTF-8) that the store keeps: it refuses longer ones, and who sends one shortens it before. */
+/** The longest cause (UTF-8 JSON) that the store accepts. Senders shorten longer ones. */
 export const causeBytesMax = 8 * 1024;
 
 /** Percent-encoded JSON: gRPC metadata is ASCII. A cause that is too long goes without agent, trace and reason. */
@@ -37,7 +37,7 @@ export function encodeCause(cause: WriteCause): string {
   );
 }
 
-/** `trace` of a stored cause; undefined where it has none: causes come from outside. */
+/** The `trace` of a stored cause; undefined when it is missing or invalid, since causes are untrusted input. */
 export function traceOfCause(cause: Uint8Array | undefined): TraceParent | undefined {
   const json = cause === undefined ? undefined : strictText(cause);
   if (json === undefined) return undefined;
@@ -45,6 +45,6 @@ export function traceOfCause(cause: Uint8Array | undefined): TraceParent | undef
     const { trace } = (JSON.parse(json) ?? {}) as { readonly trace?: unknown };
     return typeof trace === "string" ? trace : undefined;
   } catch {
-    return undefined; // a SyntaxError is the only thing it throws
+    return undefined; // JSON.parse throws only SyntaxError
   }
 }

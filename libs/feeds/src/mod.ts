@@ -1,4 +1,4 @@
-// How changes reach their readers: the event log from publisher to follower, and the store as a client sees it.
+// How changes reach their readers: the event log's publisher and follower loops, and the store's client.
 export type {
   EventSource,
   Follower,

@@ -1,7 +1,7 @@
-// What becomes of an error that a handler threw while a change was delivered to it.
+// Makes an error that a handler threw during the delivery of a change fatal.
 import { AssertionFailure } from "@keelson/base";
 
-/** The view may have missed the change, and nobody would ever know: the process has to start anew. */
+/** The view may have silently missed the change, so the process must restart. */
 export function undelivered(error: unknown): AssertionFailure {
   if (error instanceof AssertionFailure) return error;
   return new AssertionFailure("a change can be delivered", { error: error instanceof Error ? error.stack : error });

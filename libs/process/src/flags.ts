@@ -1,6 +1,6 @@
-// Command lines of every binary: a table of flags in, typed values out, all problems at once. Forms are those
-// of Go programs, whose manuals our users know: `--name value`, `--name=value`, `-name`, `--bool`, durations
-// such as `1m30s`. A flag may also come from the environment as PREFIX_NAME; the command line wins.
+// The flag parser of every binary: a table of flags in, typed values or all problems out. It accepts Go's forms:
+// `--name value`, `--name=value`, `-name`, `--bool`, and durations such as `1m30s`. A flag may also come from the
+// environment as PREFIX_NAME. The command line takes precedence.
 import { parseDuration } from "@keelson/base";
 
 type Common = { readonly help: string; readonly env?: string; readonly deprecated?: string };
@@ -43,7 +43,7 @@ export type FlagSources = {
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** `ETCD` makes `--data-dir` readable as ETCD_DATA_DIR. */
   readonly envPrefix?: string;
-  /** Values from a configuration file, by flag name; weaker than both others. */
+  /** Values from a configuration file, by flag name. They have the lowest precedence. */
   readonly file?: Readonly<Record<string, string>>;
 };
 

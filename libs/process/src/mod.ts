@@ -1,4 +1,4 @@
-// What every main.ts needs: flags, lifetimes, certificates that change, and the shape of a service.
+// What every main.ts needs: flags, scopes, certificate reloading, and the service interface.
 export type { Flag, FlagSources, FlagSpec, FlagValues, FlagsResult } from "./flags.ts";
 export { flagsHelp, parseFlags } from "./flags.ts";
 export type { ScopeOptions } from "./scope.ts";

@@ -1,5 +1,5 @@
-// Structured lifetime over the clock port: a scope owns tasks and child scopes, stops them newest first and
-// waits for them. A task that throws is reported once and stops nothing by itself: the owner decides.
+// Structured concurrency: a scope owns tasks and child scopes, stops them newest first and waits for them. A task that
+// throws is reported once and does not stop the scope. The owner decides what to do.
 import type { Clock, OwnedScope, Scope } from "@keelson/ports";
 
 export type ScopeOptions = {

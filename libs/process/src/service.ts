@@ -1,4 +1,4 @@
-// What every service looks like from outside: something that starts, says whether it can serve, and stops.
+// The interface of every service: start, readiness and stop.
 
 /** A running part of the system. `stop` ends streams with the right status, flushes and resolves within 5 s. */
 export interface Service {

@@ -1,7 +1,7 @@
-// Limits for work that may never end.
+// Timeouts and cancellation for promises that may never settle.
 import type { Clock, Scope } from "@keelson/ports";
 
-/** What `work` gives; rejects with `late()` when it takes longer. The work itself is not stopped. */
+/** The result of `work`, or a rejection with `late()` after the timeout. The work itself is not stopped. */
 export async function within<T>(work: Promise<T>, clock: Clock, limitMs: number, late: () => Error): Promise<T> {
   const limit = Promise.withResolvers<never>();
   const timer = clock.after(limitMs, () => limit.reject(late()));

@@ -1,8 +1,7 @@
-// What the rest of the house sees of the event log: the publisher's source (implemented by the store), the
-// follower (used by the API server's watch cache), the resource feed (used by informers in scheduler and
-// controllers) and the repair source that both kinds of reader are given. Invariants for every reader: each
-// revision is delivered exactly once, in order, without a gap, from wherever it came; what cannot be repaired
-// is announced as a snapshot that has to be taken again.
+// The event log's public interface: the publisher's source (implemented by the store), the follower (used by the API
+// server's watch cache), the resource feed (used by informers in scheduler and controllers) and the repair source that
+// both kinds of reader are given. Invariants for every reader: each revision is delivered exactly once, in order,
+// without a gap, whatever its source; when a gap cannot be repaired, the reader is told to take a new snapshot.
 //
 // How an informer uses a feed:
 //   1. `createResourceFeed({ resources, repair, onEvent, onRelist, … })`; it subscribes and holds what arrives.

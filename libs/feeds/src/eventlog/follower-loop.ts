@@ -105,7 +105,7 @@ export class FollowerLoop {
     bus.onStatus((connected) => this.#tick((now) => this.machine.connection(connected, now)));
   }
 
-  /** Beacons are the beat: the timer only notices when they stay away, or when something is under way. */
+  /** Beacons drive the ticks. The timer only matters when they stop or when work is in progress. */
   #tick(news: (now: number) => void = () => undefined): void {
     if (this.#stopped) return;
     this.#step((now) => {
@@ -128,7 +128,7 @@ export class FollowerLoop {
   #step(input: (now: number) => void): void {
     if (this.#stopped) return;
     if (this.#running) {
-      input(this.#options.clock.monoMs()); // called back from an effect: the turn below goes on with what was decided
+      input(this.#options.clock.monoMs()); // re-entered from an effect: the running loop executes the new effects
       return;
     }
     this.#running = true;
@@ -138,8 +138,8 @@ export class FollowerLoop {
         for (const effect of effects) this.#execute(effect);
       }
     } catch (error) {
-      // A transport must not swallow it, and nothing may be delivered after a revision whose delivery failed: who
-      // went on with a view that stands still would never know.
+      // The transport must not swallow the error, and nothing may follow a failed delivery, or the consumer would
+      // silently continue with a stale view.
       this.stop();
       this.#options.scope.run("eventlog.follower", () => Promise.reject(undelivered(error)));
     } finally {
@@ -166,7 +166,7 @@ export class FollowerLoop {
         this.#open.delete(effect.id);
         return;
       case "snapshot":
-        this.#options.telemetry.logger.log("warn", "event log: state has to be read again", {
+        this.#options.telemetry.logger.log("warn", "event log: the state must be read again", {
           resource: effect.resource,
           reason: effect.reason,
         });
@@ -248,9 +248,9 @@ export function measureFollower(telemetry: Telemetry, loop: FollowerLoop, revisi
   const { metrics } = telemetry;
   const position = metrics.gauge(
     "keelson_eventlog_follower_revision",
-    "Revision this process has followed the event log to.",
+    "Last revision of the event log that this process has applied.",
   );
-  const lag = metrics.gauge("keelson_eventlog_follower_lag", "Known head minus that revision.");
+  const lag = metrics.gauge("keelson_eventlog_follower_lag", "Revisions by which this process lags the known head.");
   const source = metrics.gauge("keelson_eventlog_follower_source", "1 for the source in use.");
   const events = metrics.gauge(
     "keelson_eventlog_follower_events",

@@ -67,7 +67,7 @@ class FullFollower implements Follower {
     this.#loop.stop();
   }
 
-  /** One at a time; asked for meanwhile, it is taken again before anything else. */
+  /** Takes one snapshot at a time. A request during a snapshot makes it start again. */
   #snapshot(reason: string): Promise<void> {
     this.#wanted = reason;
     this.#snapshotting ??= this.#takeSnapshots();
@@ -82,7 +82,7 @@ class FullFollower implements Follower {
       this.#wanted = undefined;
       try {
         const revision = await snapshot(reason);
-        if (this.#wanted !== undefined || scope.stopped) continue; // the store changed under it
+        if (this.#wanted !== undefined || scope.stopped) continue; // invalidated while it was taken
         wait = eventLogLimits.repairBackoffMinMs;
         this.startAfter(revision);
       } catch (error) {

@@ -12,7 +12,7 @@ export interface EventPublisherConfig {
   readonly replay: "jetstream" | "store";
   /** Copies of the stream; 1 with a single server, else 3. */
   readonly replicas: number;
-  /** Upper end of the stream's size; compaction trims it before that. */
+  /** The stream's size limit. Compaction normally trims it earlier. */
   readonly maxBytes: number;
 }
 
@@ -44,7 +44,10 @@ export function createEventPublisher(options: EventPublisherOptions): { status()
   return new PublisherLoop(options);
 }
 
-/** Of the stream, whatever the server would take: a larger record goes as a reference, and followers ask the store for it. */
+/**
+ * The message size limit, whatever the server allows. A larger record is sent as a reference, and followers fetch it
+ * from the store.
+ */
 const maxMessageBytes = 4 * 1024 * 1024;
 
 class PublisherLoop {
@@ -131,7 +134,7 @@ class PublisherLoop {
     }
   }
 
-  /** Marks in the writer's trace when its revision left for the bus. */
+  /** Adds a span for the publication to the writer's trace. */
   #trace(revision: number, subject: string): void {
     const parent = traceOfCause(this.#options.source.readRevision(revision)?.cause);
     if (parent === undefined) return;
@@ -187,7 +190,7 @@ class PublisherLoop {
     return true;
   }
 
-  /** Undefined when it failed: everything here is retried from what the stream says. */
+  /** Returns undefined on failure. The caller then resyncs from the stream's state. */
   async #attempt<T>(request: () => Promise<T>, level: LogLevel = "debug"): Promise<T | undefined> {
     try {
       return await request();

@@ -10,7 +10,7 @@ import type { ChannelRotation } from "../etcd-client/endpoints.ts";
 import type { RepairSink, RepairSource } from "./contract.ts";
 
 export interface StoreRepairOptions {
-  /** Begins a turn through the members: one for watches, one for questions, so that each moves on after a failure. */
+  /** Creates a rotation over the members. Watches and status requests each have one, which advances after a failure. */
   readonly rotation: () => ChannelRotation;
 }
 
@@ -23,7 +23,7 @@ export function createStoreRepairSource({ rotation }: StoreRepairOptions): Repai
     status: async () => {
       const request = { key: everyKey, limit: 1, keysOnly: true, countOnly: false };
       const { header } = await toAsk().unary(etcdserverpb.KV.Range, request, { timeoutMs: statusTimeoutMs });
-      if (header === undefined) throw new AppError("store.bad-answer", "the store's answer has no header");
+      if (header === undefined) throw new AppError("store.bad-answer", "the store's response has no header");
       return { clusterId: header.clusterId.toString(16).padStart(16, "0"), revision: header.revision };
     },
   };

@@ -1,5 +1,5 @@
-// Proves how calls are spread over the members of a store: in turns; away from one that is dead, without a leader or silent, at
-// once; back to it when it serves again; and with the token of a user, which is renewed when it has ended.
+// Proves the load balancing over a store's members: round robin, immediate failover from a dead, leaderless or
+// unresponsive member, the return to it, and token renewal.
 import { utf8 } from "@keelson/base";
 import { type RpcCallOptions, type RpcChannel, RpcError, rpcStatus } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
@@ -21,7 +21,7 @@ const leaderless = (): never => {
 };
 const silent = (): Promise<never> => new Promise(() => undefined);
 
-/** Members a, b, c, …, whose answers can be changed; `asked` has who was asked, trials left out. */
+/** Members a, b, c, …, whose answers can be changed; `asked` has who was asked, without health probes. */
 function start(answers: Answer[], credentials?: Credentials) {
   const clock = createVirtualClock(() => new Promise((resolve) => setImmediate(resolve)));
   const asked: string[] = [];

@@ -1,5 +1,6 @@
-// All members of a store as one channel. Calls take turns over the members that serve; one that is dead, cut off or silent is
-// left at once and tried again in the background, at first soon and then ever more seldom. Nothing runs while nobody calls.
+// A client-side load balancer over all members of a store. Calls go round robin to the healthy members. A dead,
+// partitioned or unresponsive member is skipped at once and probed in the background with exponential backoff. Nothing
+// runs while there are no calls.
 import { AppError, type Init } from "@keelson/base";
 import {
   type Clock,
@@ -13,23 +14,23 @@ import {
 } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { mayHaveEffect } from "../etcd-client/endpoints.ts";
-import { namesKeptMs, namesRetryMs, secondAskMs } from "./limits.ts";
+import { namesKeptMs, namesRetryMs, hedgeDelayMs } from "./limits.ts";
 import { type Credentials, Login } from "./login.ts";
 import { MemberHealth } from "./member-health.ts";
-import { findPlaces, type Place, type PlacesOptions } from "./places.ts";
+import { resolveTargets, type Target, type TargetsOptions } from "./targets.ts";
 import { canServe, serves } from "./serves.ts";
 
-export type BalancedOptions = PlacesOptions & {
+export type BalancedOptions = TargetsOptions & {
   readonly rpcClient: RpcClient;
   readonly clock: Clock;
   readonly credentials?: Credentials | undefined;
 };
 
 type Member = {
-  readonly place: Place;
+  readonly target: Target;
   readonly channel: RpcChannel;
   readonly health: MemberHealth;
-  /** Ends the streams that are open there. */
+  /** Cancels the streams that are open on this member. */
   readonly streams: Set<() => void>;
 };
 
@@ -40,7 +41,7 @@ type Call<Request, Response> = {
 };
 
 const { Cluster, KV, Lease } = etcdserverpb;
-/** What may be asked of two members. */
+/** The reads that may be hedged: sent to a second member as well. */
 const reads: ReadonlySet<string> = new Set(
   [KV.Range, Cluster.MemberList, Lease.LeaseLeases, Lease.LeaseTimeToLive].map(({ path }) => path),
 );
@@ -59,10 +60,10 @@ export class BalancedChannel implements RpcChannel {
     this.#login = options.credentials === undefined ? undefined : new Login(options.credentials);
   }
 
-  /** Resolves when a stream can be opened: the members are known, and so is the user. */
+  /** Resolves when a stream can be opened: the members are resolved and the user is authenticated. */
   async ready(): Promise<void> {
     if (this.#members.length === 0) await this.#find();
-    await this.#login?.ready(this.#bare);
+    await this.#login?.ready(this.#unauthenticated);
   }
 
   async unary<Request, Response>(
@@ -76,7 +77,7 @@ export class BalancedChannel implements RpcChannel {
     const first = this.#ask(call, tried, this.#login);
     if (!reads.has(method.path) || this.#members.length < 2 || (await this.#settles(first))) return first;
     const asked = [...tried].at(-1);
-    // It may only be a long answer: a short question tells.
+    // The response may just be large, so check the member's health first.
     if (asked === undefined || (await this.#serves(asked))) return first;
     for (const end of asked.streams) end();
     try {
@@ -86,15 +87,15 @@ export class BalancedChannel implements RpcChannel {
     }
   }
 
-  /** Before `ready` has resolved once it ends at once, as if nobody was there. */
+  /** Before `ready` has resolved, the stream fails at once with UNAVAILABLE. */
   stream<Request, Response>(
     method: RpcMethod<Request, Response>,
     options: RpcCallOptions = {},
   ): RpcStream<Request, Response> {
     const member = this.#members.length === 0 ? undefined : this.#pick(new Set());
     if (member === undefined) {
-      this.ready().catch(() => undefined); // who asks again hears why
-      return nobody();
+      this.ready().catch(() => undefined); // the next attempt reports the error
+      return failedStream();
     }
     const login = this.#login;
     const token = login?.current ?? "";
@@ -113,7 +114,7 @@ export class BalancedChannel implements RpcChannel {
         member.streams.delete(end);
         stream.cancel();
       },
-      responses: judged(stream.responses, failed, () => member.streams.delete(end)),
+      responses: observed(stream.responses, failed, () => member.streams.delete(end)),
     };
   }
 
@@ -122,8 +123,8 @@ export class BalancedChannel implements RpcChannel {
     for (const { channel } of this.#members) channel.close();
   }
 
-  /** For what is asked before there is a token. */
-  readonly #bare: RpcChannel = {
+  /** A channel without a token, for authenticating. */
+  readonly #unauthenticated: RpcChannel = {
     unary: (method, request, options = {}) => this.#ask({ method, request, options }, new Set(), undefined),
     stream: () => {
       throw new AppError("store.failed", "no streams without a token");
@@ -131,7 +132,7 @@ export class BalancedChannel implements RpcChannel {
     close: () => undefined,
   };
 
-  /** Asks one member, and the next for as long as it is certain that the last one did nothing. */
+  /** Calls one member, and fails over to the next as long as the call certainly had no effect. */
   async #ask<Request, Response>(
     { method, request, options }: Call<Request, Response>,
     tried: Set<Member>,
@@ -153,7 +154,7 @@ export class BalancedChannel implements RpcChannel {
         const serves = canServe(error);
         health.ended(this.#now(), serves);
         if (!hasNewToken && login?.isStale(error, token) === true) {
-          await login.ready(this.#bare);
+          await login.ready(this.#unauthenticated);
           hasNewToken = true;
           continue;
         }
@@ -163,30 +164,30 @@ export class BalancedChannel implements RpcChannel {
     }
   }
 
-  /** One that serves, each in its turn; else one that may, and not one that was tried. */
+  /** Picks an untried member round robin, preferring healthy and responsive ones. */
   #pick(tried: ReadonlySet<Member>): Member {
     const now = this.#now();
-    this.#lookAround(now);
+    this.#refresh(now);
     const others = this.#members.filter((member) => !tried.has(member));
     const all = others.length > 0 ? others : this.#members;
-    const well = all.filter(({ health }) => !health.isOut);
-    const awake = well.filter(({ health }) => !health.isSilent(now));
-    const group = awake.length > 0 ? awake : well.length > 0 ? well : all;
+    const healthy = all.filter(({ health }) => !health.isOut);
+    const responsive = healthy.filter(({ health }) => !health.isSilent(now));
+    const group = responsive.length > 0 ? responsive : healthy.length > 0 ? healthy : all;
     const member = group[this.#turn++ % group.length];
     if (member === undefined) throw new RpcError(rpcStatus.unavailable, "no member is known yet", { unsent: true });
     return member;
   }
 
-  /** Looks after members that have failed, and for new ones. */
-  #lookAround(nowMs: number): void {
+  /** Probes failed members and resolves the endpoints again when that is due. */
+  #refresh(nowMs: number): void {
     if (this.#closed) return;
-    for (const member of this.#members) if (member.health.wantsTrial(nowMs)) void this.#try(member);
+    for (const member of this.#members) if (member.health.wantsTrial(nowMs)) void this.#probe(member);
     const hasTrouble = this.#members.some(({ health }) => health.isOut);
     if (nowMs >= this.#foundUntilMs - (hasTrouble ? namesKeptMs - namesRetryMs : 0))
-      this.#find().catch(() => undefined); // those that are known stay
+      this.#find().catch(() => undefined); // keep the known members
   }
 
-  async #try(member: Member): Promise<void> {
+  async #probe(member: Member): Promise<void> {
     const serves = await this.#serves(member);
     member.health.tried(this.#now(), serves);
   }
@@ -197,10 +198,10 @@ export class BalancedChannel implements RpcChannel {
     return serves(channel, (options) => login?.options(options) ?? options);
   }
 
-  /** Whether the call is over after a short time. */
+  /** Whether the call settles within the hedging delay. */
   #settles(call: Promise<unknown>): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = this.#options.clock.after(secondAskMs, () => resolve(false));
+      const timer = this.#options.clock.after(hedgeDelayMs, () => resolve(false));
       const settled = (): void => {
         timer.cancel();
         resolve(true);
@@ -217,14 +218,14 @@ export class BalancedChannel implements RpcChannel {
   async #findNow(): Promise<void> {
     const { rpcClient, tls } = this.#options;
     this.#foundUntilMs = this.#now() + namesKeptMs;
-    const places = await findPlaces(this.#options);
-    const known = new Map(this.#members.map((member) => [member.place.address, member]));
-    this.#members = places.map((place) => {
-      const member = known.get(place.address);
-      known.delete(place.address);
+    const targets = await resolveTargets(this.#options);
+    const known = new Map(this.#members.map((member) => [member.target.address, member]));
+    this.#members = targets.map((target) => {
+      const member = known.get(target.address);
+      known.delete(target.address);
       if (member !== undefined) return member;
-      const channel = rpcClient.connect(place.address, place.isSecure ? (tls ?? {}) : undefined, place.serverName);
-      return { place, channel, health: new MemberHealth(), streams: new Set<() => void>() };
+      const channel = rpcClient.connect(target.address, target.isSecure ? (tls ?? {}) : undefined, target.serverName);
+      return { target, channel, health: new MemberHealth(), streams: new Set<() => void>() };
     });
     for (const { channel, streams } of known.values()) {
       for (const end of streams) end();
@@ -238,8 +239,8 @@ export class BalancedChannel implements RpcChannel {
   }
 }
 
-function nobody<Request, Response>(): RpcStream<Request, Response> {
-  const error = new RpcError(rpcStatus.unavailable, "the members of the store are looked up", { unsent: true });
+function failedStream<Request, Response>(): RpcStream<Request, Response> {
+  const error = new RpcError(rpcStatus.unavailable, "the store's members are still being resolved", { unsent: true });
   return {
     send: () => true,
     drained: () => Promise.resolve(),
@@ -249,7 +250,7 @@ function nobody<Request, Response>(): RpcStream<Request, Response> {
   };
 }
 
-async function* judged<T>(
+async function* observed<T>(
   responses: AsyncIterable<T>,
   failed: (error: unknown) => void,
   ended: () => void,

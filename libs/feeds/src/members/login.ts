@@ -1,12 +1,12 @@
-// User and password of a store's client: one token for all members, got when it is first needed and again when it has ended.
+// Password authentication of a store client: one token for all members, fetched on first use and when it expires.
 import { messageOf } from "@keelson/base";
 import type { RpcCallOptions, RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
-import { trialMs } from "./limits.ts";
+import { probeTimeoutMs } from "./limits.ts";
 
 export type Credentials = { readonly user: string; readonly password: string };
 
-/** etcd's words for a token that is of no use any more, or missing; the call had no effect. */
+/** etcd's errors for an invalid or missing token. The call had no effect. */
 const stale: ReadonlySet<string> = new Set([
   "etcdserver: invalid auth token",
   "etcdserver: revision of auth store is old",
@@ -16,14 +16,14 @@ const stale: ReadonlySet<string> = new Set([
 export class Login {
   readonly #credentials: Credentials;
   #token: Promise<string> | undefined;
-  /** What the token is, once it is there. */
+  /** The current token; empty before there is one. */
   #current = "";
 
   constructor(credentials: Credentials) {
     this.#credentials = credentials;
   }
 
-  /** Resolves when `options` can be made; rejects as the call for a token does. */
+  /** Resolves when there is a token. Rejects when authentication fails. */
   async ready(channel: RpcChannel): Promise<void> {
     this.#token ??= this.#ask(channel);
     const asked = this.#token;
@@ -40,12 +40,12 @@ export class Login {
     return this.#current === "" ? options : { ...options, metadata: { ...options.metadata, token: this.#current } };
   }
 
-  /** Whether a call failed for its token alone: then it can be made again, with a new one. */
+  /** True when a call failed only because of its token, so that it can be retried with a new one. */
   isStale(error: unknown, used: string): boolean {
     if (!stale.has(messageOf(error))) return false;
     if (this.#current === used) {
       this.#token = undefined;
-      this.#current = ""; // the next to fail with the old one does not ask for another
+      this.#current = ""; // other calls that fail with the old token do not fetch another
     }
     return true;
   }
@@ -60,11 +60,11 @@ export class Login {
       const answer = await channel.unary(
         etcdserverpb.Auth.Authenticate,
         { name, password },
-        { timeoutMs: trialMs * 5 },
+        { timeoutMs: probeTimeoutMs * 5 },
       );
       return answer.token;
     } catch (error) {
-      // Without users everybody may do everything.
+      // With auth disabled no token is needed.
       if (messageOf(error) === "etcdserver: authentication is not enabled") return "";
       throw error;
     }

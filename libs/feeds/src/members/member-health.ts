@@ -1,20 +1,20 @@
-// What a client knows of one member by its answers: whether it is to be asked, and when it is to be tried again. Pure.
+// Tracks one member's health from its responses: whether to use it, and when to probe it again. Pure.
 import { retryMaxMs, retryMinMs, silentMs } from "./limits.ts";
 
 export class MemberHealth {
   #failures = 0;
   #retryAtMs = 0;
   #waiting = 0;
-  /** Since then it was asked and has answered nothing. */
+  /** Since when it has had pending calls without any response. */
   #silentSinceMs = 0;
-  #isTried = false;
+  #isProbing = false;
 
   /** It failed, and has not answered since. */
   get isOut(): boolean {
     return this.#failures > 0;
   }
 
-  /** Calls under way. */
+  /** Calls in flight. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -31,7 +31,7 @@ export class MemberHealth {
     if (this.#waiting++ === 0) this.#silentSinceMs = nowMs;
   }
 
-  /** A call has ended: with any answer of the member, or because it cannot serve. */
+  /** Records the end of a call. `serves` is false when the member could not serve it. */
   ended(nowMs: number, serves: boolean): void {
     this.#waiting--;
     if (serves) {
@@ -45,15 +45,15 @@ export class MemberHealth {
     this.#failures++;
   }
 
-  /** Whether it should be tried now; true once per trial. */
+  /** True once each time a probe is due. */
   wantsTrial(nowMs: number): boolean {
-    if (!this.isOut || this.#isTried || nowMs < this.#retryAtMs) return false;
-    this.#isTried = true;
+    if (!this.isOut || this.#isProbing || nowMs < this.#retryAtMs) return false;
+    this.#isProbing = true;
     return true;
   }
 
   tried(nowMs: number, serves: boolean): void {
-    this.#isTried = false;
+    this.#isProbing = false;
     if (serves) this.#failures = 0;
     else this.failed(nowMs);
   }

@@ -1,5 +1,5 @@
-// An RpcClient for which a name with several addresses, or a domain with SRV records, is all the members behind it. Addresses are
-// connected to as they are.
+// An RpcClient that balances over all members behind a name with several addresses or a domain with SRV records. IP
+// addresses are connected to directly.
 import { ipFamily } from "@keelson/base";
 import type { Clock, Names, RpcClient } from "@keelson/ports";
 import { BalancedChannel } from "./balanced-channel.ts";
@@ -11,8 +11,8 @@ export function createNamedClient(
   return {
     connect: (address, tls, serverName) => {
       const host = address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "");
-      const isPlace = address.startsWith("unix:") || host === "localhost" || ipFamily(host) !== undefined;
-      if (isPlace || serverName !== undefined) return rpcClient.connect(address, tls, serverName);
+      const isDirect = address.startsWith("unix:") || host === "localhost" || ipFamily(host) !== undefined;
+      if (isDirect || serverName !== undefined) return rpcClient.connect(address, tls, serverName);
       const scheme = tls === undefined ? "http" : "https";
       const endpoints = [address.startsWith("srv:") ? address : `${scheme}://${address}`];
       return new BalancedChannel({ rpcClient, names, clock, endpoints, tls });

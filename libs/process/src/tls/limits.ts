@@ -1,8 +1,8 @@
-// Rhythms of certificates that change while a process runs.
+// The intervals of certificate reloading and of expiry warnings.
 
-/** Between two looks at the TLS files; changed ones are used by connections made afterwards. */
+/** How often the TLS files are checked. New connections use the changed files. */
 export const tlsReloadMs = 2_000;
 
-/** A certificate that ends within this time is warned of, once in each of the intervals. */
+/** A certificate that expires within this time causes a warning, once per interval. */
 export const certificateWarningMs = 14 * 24 * 3_600_000;
 export const certificateWarningIntervalMs = 12 * 3_600_000;

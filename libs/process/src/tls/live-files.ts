@@ -1,6 +1,5 @@
-// Texts from files that are replaced while the process runs: certificates, keys, authorities, tokens. A value is read at
-// each use, so what connects anew has the newest; listeners are told, and what they cannot use is given up for what was
-// there before.
+// Reloads files that change while the process runs: certificates, keys, CAs and tokens. New connections always read the
+// current content. Listeners are notified of a change, and if one rejects it the previous content is restored.
 
 type Texts = Readonly<Record<string, string | undefined>>;
 
@@ -8,7 +7,7 @@ export class LiveFiles<Content extends Texts> {
   readonly #read: () => Content;
   readonly #listeners = new Set<() => void>();
   #current: Content;
-  /** Looked at last; differs from the current content when that was of no use. */
+  /** The content last read. It differs from the current content when it was rejected. */
   #seen: Content;
 
   /** Throws what `read` throws. */
@@ -18,21 +17,21 @@ export class LiveFiles<Content extends Texts> {
     this.#seen = this.#current;
   }
 
-  /** What the files held at the last look that was of use. */
+  /** The last content that was accepted. */
   get current(): Content {
     return this.#current;
   }
 
-  /** Calls back after a change; the callback throws when the new content is of no use. Returns the way out. */
+  /** Subscribes to changes. The callback throws to reject the new content. Returns a function that unsubscribes. */
   onChange(callback: () => void): () => void {
     this.#listeners.add(callback);
     return () => void this.#listeners.delete(callback);
   }
 
-  /** Looks at the files; true when they have changed. Throws, and keeps what it has, when they are of no use. */
+  /** Reads the files and returns true when they changed. Throws, and keeps the old content, when they are rejected. */
   reload(): boolean {
     const fresh = this.#read();
-    if (same(fresh, this.#seen)) return false; // also what was refused: it is not tried again
+    if (same(fresh, this.#seen)) return false; // rejected content is not tried again
     this.#seen = fresh;
     const before = this.#current;
     this.#current = fresh;
@@ -40,7 +39,7 @@ export class LiveFiles<Content extends Texts> {
       for (const listener of this.#listeners) listener();
     } catch (error) {
       this.#current = before;
-      // Some listeners may have taken the new files already; the old ones they are known to take.
+      // Some listeners may already have the new content, so give all of them the old one again.
       for (const listener of this.#listeners) listener();
       throw error;
     }

@@ -1,5 +1,5 @@
-// Proves that changed TLS files are taken without a restart, that files of no use are not, and that the end of a
-// certificate is told in time and not all the time.
+// Proves that changed TLS files are reloaded without a restart, that invalid ones are rejected, and that expiry
+// warnings are timely and rate-limited.
 import type { Telemetry } from "@keelson/ports";
 import { createMetrics } from "@keelson/adapters";
 import { createScope } from "../scope.ts";

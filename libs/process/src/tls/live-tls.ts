@@ -1,5 +1,5 @@
-// Certificates, keys, authorities and revocation lists that are replaced while the process runs; services make them of
-// their flags. Also warns before a certificate ends.
+// Reloads certificates, keys, CAs and revocation lists while the process runs, and warns before a certificate expires.
+// Services build them from their flags.
 import { messageOf } from "@keelson/base";
 import type { Clock, Gauge, Scope, Secrets, ServerTls, Telemetry, TlsMaterial } from "@keelson/ports";
 import { certificateWarningIntervalMs, certificateWarningMs, tlsReloadMs } from "./limits.ts";
@@ -10,16 +10,16 @@ export type TlsFiles = {
   readonly keyFile: string;
   readonly caFile: string | undefined;
   readonly requireClientCertificate: boolean;
-  /** Certificates that are refused although the CA signed them. */
+  /** The certificate revocation list. */
   readonly revocationFile: string | undefined;
-  /** What a client's certificate must be named, or be for. */
+  /** The common name that a client certificate must have, or the host name it must be valid for. */
   readonly allowedCommonName: string | undefined;
   readonly allowedHostname: string | undefined;
   /** OpenSSL's names of cipher suites of TLS 1.2, joined by colons; undefined: the platform's. */
   readonly ciphers: string | undefined;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
-  /** Certificate and key are made when they are missing; nobody verifies them. */
+  /** Generate a self-signed certificate and key when they are missing. They are not verified. */
   readonly selfSigned?: SelfSigned | undefined;
 };
 
@@ -27,7 +27,7 @@ export type SelfSigned = { readonly hosts: readonly string[]; readonly validMs: 
 
 export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
-/** A listener that takes clients without a certificate, too, and knows nothing of their names. */
+/** The defaults of a listener: client certificates are optional and their names are not checked. */
 export const usualTls: Omit<TlsFiles, "certFile" | "keyFile" | "caFile"> = {
   requireClientCertificate: false,
   revocationFile: undefined,
@@ -45,7 +45,7 @@ type Material = {
   readonly revoked?: string | undefined;
 };
 
-/** A certificate with its key and authority. */
+/** A certificate with its key and CA. */
 export class LivePair extends LiveFiles<Material> implements TlsMaterial {
   get certificate(): string {
     return this.current.certificate;
@@ -60,7 +60,7 @@ export class LivePair extends LiveFiles<Material> implements TlsMaterial {
   }
 }
 
-/** What a listener shows, and asks for. */
+/** A listener's certificate and its requirements for client certificates. */
 export class LiveTls extends LivePair implements ServerTls {
   readonly requireClientCertificate: boolean;
   readonly allowedCommonName: string | undefined;
@@ -73,8 +73,8 @@ export class LiveTls extends LivePair implements ServerTls {
   #revoked: { readonly text: string; readonly serials: ReadonlySet<string> } | undefined;
 
   /**
-   * `readRevoked` gives the serial numbers of a revocation list, undefined when it cannot be read: what was revoked before
-   * stays so. Throws AppError `file.unreadable`.
+   * `readRevoked` returns the serial numbers in a revocation list, or undefined when it is unreadable, in which case
+   * the previous list stays in force. Throws AppError `file.unreadable`.
    */
   constructor(
     files: TlsFiles,
@@ -115,50 +115,51 @@ export type TlsWatchOptions = {
   readonly clock: Clock;
   readonly telemetry: Telemetry;
   readonly secrets: Pick<Secrets, "certificateEndsMs">;
-  /** By what they are for: `client`, `peer`, `serving`, `store`, `api`, `kubelet`. */
-  readonly certificates: readonly { readonly port: string; readonly tls: Certified }[];
+  /** Labelled by purpose: `client`, `peer`, `serving`, `store`, `api`, `kubelet`. */
+  readonly certificates: readonly { readonly port: string; readonly tls: Credentials }[];
 };
 
-/** Who shows a certificate, or could: a token may do. */
-type Certified = { readonly certificate: string | undefined; reload(): boolean };
+/** Reloadable credentials. There is no certificate when a token is used. */
+type Credentials = { readonly certificate: string | undefined; reload(): boolean };
 
-/** Reloads files that change and tells when certificates end, until the scope stops. */
+/** Reloads changed files and reports certificate expiry, until the scope stops. */
 export function watchCertificates({ scope, clock, telemetry, secrets, certificates }: TlsWatchOptions): void {
   if (certificates.length === 0) return;
   const { logger, metrics } = telemetry;
   const reloads = metrics.counter("keelson_tls_reloads_total", "Changes of TLS files, by result.");
   const ends = metrics.gauge(
     "keelson_certificate_ends_timestamp_seconds",
-    "When the certificate shown ends, since the Unix epoch.",
+    "Expiry time of the certificate in use, in seconds since the Unix epoch.",
   );
-  const endOf = endReader(secrets);
+  const expiryOf = expiryReader(secrets);
   const warnedMs = new Map<string, number>();
-  const troubles = new Map<string, string>();
+  const lastErrors = new Map<string, string>();
   scope.run("tls-files", async () => {
-    for (const { port, tls } of certificates) noteEnd(port, endOf(tls), ends);
+    for (const { port, tls } of certificates) recordExpiry(port, expiryOf(tls), ends);
     while (!scope.stopped) {
       for (const { port, tls } of certificates) {
         try {
           const changed = tls.reload();
-          troubles.delete(port);
+          lastErrors.delete(port);
           if (changed) {
             reloads.add(1, { port, result: "taken" });
-            logger.log("info", "took new TLS files", { port });
-            noteEnd(port, endOf(tls), ends);
+            logger.log("info", "reloaded the TLS files", { port });
+            recordExpiry(port, expiryOf(tls), ends);
           }
         } catch (error) {
-          // Files that are missing are missing each time: one line is enough.
-          if (troubles.get(port) === messageOf(error)) continue;
-          troubles.set(port, messageOf(error));
+          // The same error recurs at every check, so log it only once.
+          if (lastErrors.get(port) === messageOf(error)) continue;
+          lastErrors.set(port, messageOf(error));
           reloads.add(1, { port, result: "refused" });
           logger.log("warn", "kept the old TLS files: the new ones cannot be used", { port, error: messageOf(error) });
         }
-        const endsMs = endOf(tls);
+        const endsMs = expiryOf(tls);
         const now = clock.wallMs();
         const due = now - (warnedMs.get(port) ?? Number.NEGATIVE_INFINITY) >= certificateWarningIntervalMs;
         if (endsMs === undefined || endsMs - now > certificateWarningMs || !due) continue;
         warnedMs.set(port, now);
-        const message = endsMs <= now ? "the certificate has ended: it is refused" : "the certificate ends soon";
+        const message =
+          endsMs <= now ? "the certificate has expired and will be rejected" : "the certificate expires soon";
         logger.log(endsMs <= now ? "error" : "warn", message, { port, ends: new Date(endsMs).toISOString() });
       }
       await scope.sleep(tlsReloadMs);
@@ -166,13 +167,13 @@ export function watchCertificates({ scope, clock, telemetry, secrets, certificat
   });
 }
 
-function noteEnd(port: string, endsMs: number | undefined, ends: Gauge): void {
+function recordExpiry(port: string, endsMs: number | undefined, ends: Gauge): void {
   if (endsMs !== undefined) ends.set(endsMs / 1000, { port });
 }
 
-/** When a certificate ends. Each text is read once: it is asked for every few seconds. */
-function endReader(secrets: TlsWatchOptions["secrets"]): (tls: Certified) => number | undefined {
-  const known = new WeakMap<Certified, { readonly certificate: string; readonly endsMs: number | undefined }>();
+/** Returns a certificate's expiry time. It is cached, because it is needed every few seconds. */
+function expiryReader(secrets: TlsWatchOptions["secrets"]): (tls: Credentials) => number | undefined {
+  const known = new WeakMap<Credentials, { readonly certificate: string; readonly endsMs: number | undefined }>();
   return (tls) => {
     const { certificate } = tls;
     if (certificate === undefined) return undefined;

@@ -1,9 +1,9 @@
-// YAML of people's configuration files as a plain value. The document is theirs: alias bombs are bounded.
+// Parses YAML configuration files into plain values, with a limit on aliases against alias bombs.
 import { parse } from "yaml";
 
 const aliasesMax = 100;
 
-/** Throws an Error that names the place when the text is not YAML. */
+/** Throws an Error with the position when the text is not valid YAML. */
 export function parseYaml(text: string): unknown {
   return parse(text, { maxAliasCount: aliasesMax }) as unknown;
 }

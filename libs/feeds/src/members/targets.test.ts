@@ -1,8 +1,8 @@
-// Proves which places the endpoints of a store stand for: as given, every address of a name, and what SRV records list.
+// Proves how endpoints resolve to targets: literally, to every address of a name, and through SRV records.
 import { AppError } from "@keelson/base";
 import type { Names } from "@keelson/ports";
 import { expect, test } from "vitest";
-import { findPlaces, type Place } from "./places.ts";
+import { resolveTargets, type Target } from "./targets.ts";
 
 const unknown = (name: string): never => {
   throw new AppError("net.unknown-name", `${name} is not known`);
@@ -21,10 +21,10 @@ const names: Names = {
       return { host, port: Number(port), priority: 0 };
     }),
 };
-const tell = ({ address, isSecure, serverName = "" }: Place): string =>
+const tell = ({ address, isSecure, serverName = "" }: Target): string =>
   `${isSecure ? "tls " : ""}${address} ${serverName}`.trim();
-const placesOf = async (endpoints: readonly string[], tls?: object): Promise<string[]> =>
-  (await findPlaces({ endpoints, tls, names })).map(tell);
+const targetsOf = async (endpoints: readonly string[], tls?: object): Promise<string[]> =>
+  (await resolveTargets({ endpoints, tls, names })).map(tell);
 
 test.each<[string, readonly string[], readonly string[]]>([
   [
@@ -42,13 +42,13 @@ test.each<[string, readonly string[], readonly string[]]>([
     ["tls one:1", "tls 10.0.0.1:2 three", "tls [fd00::2]:2 three"],
   ],
   ["records of one of several stores", ["srv://example.com/a"], ["one:4"]],
-])("%s", async (_what, endpoints, places) => expect(await placesOf(endpoints)).toEqual(places));
+])("%s", async (_what, endpoints, targets) => expect(await targetsOf(endpoints)).toEqual(targets));
 
 test("certificates make endpoints without a scheme secure", async () => {
-  expect(await placesOf(["10.0.0.1:1", "http://10.0.0.2:2"], {})).toEqual(["tls 10.0.0.1:1", "10.0.0.2:2"]);
+  expect(await targetsOf(["10.0.0.1:1", "http://10.0.0.2:2"], {})).toEqual(["tls 10.0.0.1:1", "10.0.0.2:2"]);
 });
 
 test("what is no endpoint is refused, and what has no records is tried again", async () => {
-  await expect(placesOf(["ftp://one:1"])).rejects.toMatchObject({ code: "store.bad-endpoint", retryable: false });
-  await expect(placesOf(["srv://empty.example"])).rejects.toMatchObject({ code: "net.unknown-name", retryable: true });
+  await expect(targetsOf(["ftp://one:1"])).rejects.toMatchObject({ code: "store.bad-endpoint", retryable: false });
+  await expect(targetsOf(["srv://empty.example"])).rejects.toMatchObject({ code: "net.unknown-name", retryable: true });
 });

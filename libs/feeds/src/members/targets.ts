@@ -1,20 +1,20 @@
-// Where the members of a store can be reached: from what people name (addresses, URLs, names with several addresses, domains
-// with SRV records) to places that can be dialled.
+// Resolves the configured endpoints (addresses, URLs, names with several addresses, domains with SRV records) to
+// targets that can be dialled.
 import { AppError, ipFamily, messageOf } from "@keelson/base";
 import type { Names, ServiceRecord, TlsMaterial } from "@keelson/ports";
 
-export type Place = {
+export type Target = {
   /** `host:port`, or `unix:/path`. */
   readonly address: string;
   readonly isSecure: boolean;
-  /** What its certificate has to be for, where that is not the host dialled. */
+  /** The TLS server name, when it differs from the dialled host. */
   readonly serverName: string | undefined;
 };
 
-export type PlacesOptions = {
+export type TargetsOptions = {
   /**
-   * `host:port`, `http(s)://host:port`, `unix:/path`, or `srv://domain` and `srv://domain/name` for the records that `etcdctl
-   * --discovery-srv` and `--discovery-srv-name` read.
+   * `host:port`, `http(s)://host:port`, `unix:/path`, or `srv://domain` and `srv://domain/name` for the records that
+   * etcdctl's `--discovery-srv` and `--discovery-srv-name` read.
    */
   readonly endpoints: readonly string[];
   readonly tls: Partial<TlsMaterial> | undefined;
@@ -23,19 +23,22 @@ export type PlacesOptions = {
 
 const defaultPort = 2379;
 
-/** Every place once. Rejects with AppError `net.unknown-name` when a domain has no records, `store.bad-endpoint` for no endpoint. */
-export async function findPlaces({ endpoints, tls, names }: PlacesOptions): Promise<readonly Place[]> {
+/**
+ * The targets, without duplicates. Rejects with AppError `net.unknown-name` when a domain has no records, and with
+ * `store.bad-endpoint` for a malformed endpoint.
+ */
+export async function resolveTargets({ endpoints, tls, names }: TargetsOptions): Promise<readonly Target[]> {
   const all = await Promise.all(
     endpoints.map(async (endpoint) => {
       const domain = /^srv:\/\/([^/]+)\/?([^/]*)$/.exec(endpoint);
       const urls = domain === null ? [endpoint] : await recordedUrls(names, domain[1] ?? "", domain[2] ?? "");
-      return (await Promise.all(urls.map((url) => placesOf(url, tls !== undefined, names)))).flat();
+      return (await Promise.all(urls.map((url) => targetsOf(url, tls !== undefined, names)))).flat();
     }),
   );
-  return [...new Map(all.flat().map((place) => [place.address, place])).values()];
+  return [...new Map(all.flat().map((target) => [target.address, target])).values()];
 }
 
-/** Endpoints without TLS count only where there are no others. */
+/** Records without TLS are used only when there are none with TLS. */
 async function recordedUrls(names: Names, domain: string, name: string): Promise<string[]> {
   const suffix = name === "" ? "" : `-${name}`;
   const problems: string[] = [];
@@ -57,7 +60,7 @@ export function authorityOf({ host, port }: Pick<ServiceRecord, "host" | "port">
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-async function placesOf(endpoint: string, isSecureByDefault: boolean, names: Names): Promise<readonly Place[]> {
+async function targetsOf(endpoint: string, isSecureByDefault: boolean, names: Names): Promise<readonly Target[]> {
   if (/^unixs?:/.test(endpoint))
     return [
       { address: endpoint.replace(/^unixs?/, "unix"), isSecure: endpoint.startsWith("unixs"), serverName: undefined },
@@ -67,10 +70,10 @@ async function placesOf(endpoint: string, isSecureByDefault: boolean, names: Nam
     throw new AppError("store.bad-endpoint", `"${endpoint}" is not host:port, a URL of a store, or srv://domain`);
   const [, scheme, host = "", port = defaultPort] = parts;
   const isSecure = scheme === undefined ? isSecureByDefault : scheme === "https";
-  const whole: Place = { address: `${host}:${port}`, isSecure, serverName: undefined };
+  const whole: Target = { address: `${host}:${port}`, isSecure, serverName: undefined };
   if (host.startsWith("[") || ipFamily(host) !== undefined || host === "localhost") return [whole];
   const addresses = await addressesOf(host, names);
-  // The one address of a name is looked up again for each connection.
+  // A name with a single address is resolved again for each connection.
   if (addresses.length < 2) return [whole];
   return addresses.map((address) => ({
     address: authorityOf({ host: address, port: Number(port) }),
@@ -79,7 +82,7 @@ async function placesOf(endpoint: string, isSecureByDefault: boolean, names: Nam
   }));
 }
 
-/** None when the name is not known now: dialling it says why. */
+/** Empty when the name does not resolve. Dialling it then reports the error. */
 async function addressesOf(host: string, names: Names): Promise<readonly string[]> {
   try {
     return await names.addresses(host);
