@@ -131,7 +131,7 @@ describe("nodes", () => {
       metadata: { name: "n1", namespace: "kube-node-lease" },
       spec: {},
     });
-    // Another node stays alive: were all silent, no pod would be evicted.
+    // Another node stays ready. If all were unreachable, no pod would be evicted.
     await world.api.create(resources.nodes, readyNode("n2"));
     await world.api.create(resources.leases, {
       apiVersion: "coordination.k8s.io/v1",
@@ -178,7 +178,7 @@ describe("nodes", () => {
         ({ status }) => status?.conditions?.find(({ type }) => type === "Ready")?.status === "False",
       ),
     ).toBe(true);
-    // A word of its kubelet, which may be about to be heard again: it counts for a moment.
+    // A status update from its kubelet, which may be about to recover, counts briefly.
     const spoken = { status: { conditions: ready.conditions } };
     await world.api.patch(resources.pods, "default/long", spoken, { type: "merge", subresource: "status" });
     const isLongReady = async (): Promise<boolean> =>

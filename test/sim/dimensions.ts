@@ -1,5 +1,5 @@
-// What a batch of seeds must have produced. A generator that stopped generating shows here: a dimension at zero fails
-// the batch.
+// Coverage: what a batch of seeds must have produced. A dimension at zero fails the batch, which reveals a broken
+// generator.
 import { clusterFaultKinds, laterFaultKinds } from "./cluster/options.ts";
 import { faultKinds } from "./store/options.ts";
 

@@ -1,5 +1,5 @@
-// Proves when pods may be taken away: never because all nodes fell silent at once, after their toleration by hand-set
-// taints, and by eviction as many as a budget allows.
+// Tests when pods may be evicted: never because all nodes became unreachable at once, after their toleration of a
+// manual taint expires, and through the Eviction API only within the disruption budget.
 import { formatTime, resources, type Deployment, type ObjectLike, type PodSpec, type ResourceType } from "@keelson/api";
 import {
   deploymentController,

@@ -1,5 +1,5 @@
-// Proves that whole nodes without kubelets look to the API like others: they register, renew their Leases, run what is bound to
-// them and let go of what is deleted. The real API server, in virtual time.
+// Tests that hollow nodes look like real ones to the API: they register, renew their Leases, run the pods bound to them
+// and release deleted ones. Uses the real API server in virtual time.
 import type { Lease, Node, Pod } from "@keelson/api";
 import { createScope } from "@keelson/process";
 import { createFleet } from "@keelson/service-hollow";

@@ -1,5 +1,5 @@
-// Proves that garbage goes soon though nothing happens any more among the kinds that could own it: their watches are
-// silent, and only a server that is asked says how far they are; and that what is no garbage stays.
+// Tests that garbage is collected promptly even when the watches of all possible owners are idle, so that only a
+// request reveals their revision, and that other objects stay.
 import { type Pod, resources } from "@keelson/api";
 import { garbageCollector } from "@keelson/controllers";
 import { expect, it } from "vitest";

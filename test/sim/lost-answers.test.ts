@@ -1,5 +1,5 @@
-// Proves that a controller makes nothing twice when nobody tells it what became of a creation: neither when that took
-// effect and the view is behind, nor when it takes effect beside the next attempt.
+// Tests that a controller creates nothing twice when the response to a create is lost: neither when the create took
+// effect and the cache is stale, nor when it takes effect during the retry.
 import { resources, type ReplicationController } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { replicationController } from "@keelson/controllers";
@@ -17,7 +17,10 @@ const two: ReplicationController = {
   },
 };
 
-/** What the controller did when its first creation was not answered, took effect `lateMs` later, and its view stood still for `blindMs`. */
+/**
+ * What the controller did when its first create got no response, took effect `lateMs` later, and its cache was frozen
+ * for `blindMs`.
+ */
 async function eventsAfter({ lateMs, blindMs }: { lateMs: number; blindMs: number }): Promise<readonly string[]> {
   const { api, clock, events, failures, pods } = await createWorld([replicationController]);
   api.lost = (verb, type) => {
@@ -38,7 +41,7 @@ async function eventsAfter({ lateMs, blindMs }: { lateMs: number; blindMs: numbe
 }
 
 it("a creation that took effect unseen is found under its name, and waited for", async () => {
-  // Of the first pod nobody told it; the second is made once the view shows the first.
+  // It got no response for the first pod, and creates the second once its cache shows the first.
   expect(await eventsAfter({ lateMs: 0, blindMs: 1_000 })).toEqual(["SuccessfulCreate"]);
 });
 

@@ -1,5 +1,5 @@
-// `npm run sim`: runs seeds of the simulator and tells their story. Exit code 1 on a violation, when a seed gave two
-// different traces, or when a large batch left a dimension out.
+// `npm run sim`: runs simulator seeds and prints their logs. Exits with 1 on a violation, when a seed gave two
+// different traces, or when a large batch missed a coverage dimension.
 import { parseArgs } from "node:util";
 import type { LogLevel } from "@keelson/ports";
 import { runWorkers, type SeedReport, Totals } from "./batch.ts";
@@ -25,16 +25,16 @@ const { values } = parseArgs({
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 if (values.help) {
-  say(
-    "npm run sim -- [--seed N]                    one seed: its story and what it produced, twice, with equal traces",
-  );
+  say("npm run sim -- [--seed N]                    one seed: its log and counters; runs twice and compares traces");
   say("  --seeds K, --minutes M, --workers W         many seeds from N on, in W processes");
   say("  --world store|cluster                       the store alone (default), or the whole cluster");
-  say("  --options JSON                              replaces what the seed draws: to look at one corner");
-  say("  --once, --first, --quiet                    no second run; stop at a violation; say only what is wrong");
-  say("  --log debug|info|warn                       of the cluster: what the services say becomes part of the story");
-  say("  --history TEXT                              of the cluster: so does every change of objects named like that");
-  say("npm run sim -- planted [NAME...] [--world W]  hunts planted bugs");
+  say("  --options JSON                              override the options that the seed generates");
+  say("  --once, --first, --quiet                    no second run; stop at a violation; print only failures");
+  say("  --log debug|info|warn                       cluster only: include the services' logs");
+  say(
+    "  --history TEXT                              cluster only: include every change of objects whose key contains TEXT",
+  );
+  say("npm run sim -- planted [NAME...] [--world W]  search for the planted bugs");
   process.exit(0);
 }
 

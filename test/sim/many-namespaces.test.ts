@@ -1,5 +1,6 @@
-// Proves that a burst of work ends no term: forty namespaces with a Deployment each come and go at once, while every write of
-// the leader waits for seconds behind its others. Two real controller managers and the real API server, in virtual time.
+// Tests that a burst of work does not cost the leader its lease: forty namespaces with a Deployment each are created
+// and deleted at once, while each of the leader's writes queues for seconds. Uses two real controller managers and the
+// real API server in virtual time.
 import { resources, type Lease } from "@keelson/api";
 import { createScope } from "@keelson/process";
 import {

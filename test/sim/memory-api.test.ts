@@ -1,5 +1,5 @@
-// Proves that the API server in memory, which the tests of loops use, decides as the real one does: the same calls in
-// the same order, drawn from a seed, end alike and leave the same objects.
+// Tests that the in-memory API server behaves like the real one: the same random sequence of calls gives the same
+// results and leaves the same objects.
 import { expect, test } from "vitest";
 import { type ObjectLike, resources, type ResourceType } from "@keelson/api";
 import { createPrng, type Prng, text, utf8 } from "@keelson/base";

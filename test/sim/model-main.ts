@@ -1,8 +1,8 @@
-// The command line of a model: runs its seeds, tells what was wrong with which options, and sums up what was done.
+// The command line of a model: runs its seeds, reports violations with their options, and prints the totals.
 import { parseArgs } from "node:util";
 
 export type Model<Options> = {
-  readonly draw: (seed: number) => Options;
+  readonly generate: (seed: number) => Options;
   readonly run: (seed: number, options: Options) => ModelOutcome | Promise<ModelOutcome>;
 };
 
@@ -25,7 +25,7 @@ export async function runModelSeeds<Options extends object>(model: Model<Options
   const totals = new Map<string, number>();
   let failures = 0;
   for (let seed = from; seed < from + Number(values.seeds); seed++) {
-    const options = { ...model.draw(seed), ...narrowed };
+    const options = { ...model.generate(seed), ...narrowed };
     const { violation, counts } = await model.run(seed, options);
     for (const [name, value] of counts) totals.set(name, (totals.get(name) ?? 0) + value);
     if (violation !== undefined) {

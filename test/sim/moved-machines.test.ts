@@ -1,5 +1,5 @@
-// Proves that a store whose machines come back from power cuts with new addresses, also with each other's, finds itself again:
-// everything that every seed holds, and in the end each member is listed where it is.
+// Tests that a store recovers when its machines return from power losses with new or swapped addresses: all the usual
+// invariants hold, and in the end each member is listed at its current address.
 import { expect, test } from "vitest";
 import { crashes } from "./store/corners.ts";
 import { runSeed } from "./store/run-seed.ts";

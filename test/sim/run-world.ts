@@ -1,6 +1,6 @@
-// What one seed is in either world: a scheduler, a context, what lives in it, and what came of it.
+// Runs one seed of either world: sets up the scheduler and the context, and collects the result.
 import { createPrng, type Prng } from "@keelson/base";
-import { Scheduler, withoutHostTimeAndChance } from "@keelson/sim";
+import { Scheduler, withoutHostTimeAndRandomness } from "@keelson/sim";
 import type { SimContext } from "./store/context.ts";
 import { drainMicrotasks } from "./store/drain.ts";
 import type { SimOptions } from "./store/options.ts";
@@ -15,7 +15,7 @@ export type WorldResult<Options> = {
 };
 
 type World<Options extends SimOptions, Context> = {
-  /** Seed of everything that is drawn. */
+  /** The seed of all randomness. */
   readonly seed: string;
   readonly options: Options;
   readonly contextOf: (parts: { readonly scheduler: Scheduler; readonly prng: Prng }) => Context;
@@ -23,7 +23,7 @@ type World<Options extends SimOptions, Context> = {
 };
 
 const eventsMax = 3_000_000;
-/** Events between two looks of the host's event loop, which reports promises that nobody caught. */
+/** Events between two turns of the host's event loop, which reports unhandled rejections. */
 const eventsPerTurn = 5_000;
 
 /** Whatever is thrown or not caught is a violation. */
@@ -35,11 +35,11 @@ export async function runWorld<Options extends SimOptions, Context extends SimCo
     prng: prng.fork("scheduler"),
     drain: drainMicrotasks,
     eventsMax,
-    guard: withoutHostTimeAndChance,
+    guard: withoutHostTimeAndRandomness,
   });
   const context = world.contextOf({ scheduler, prng });
   const uncaught = (error: unknown): void =>
-    context.violation(`a promise nobody caught: ${error instanceof Error ? (error.stack ?? "") : String(error)}`);
+    context.violation(`unhandled rejection: ${error instanceof Error ? (error.stack ?? "") : String(error)}`);
   process.on("unhandledRejection", uncaught);
   try {
     await world.live(context);

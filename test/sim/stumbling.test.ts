@@ -1,5 +1,5 @@
-// Proves that one object which a controller cannot digest keeps it from no other, and that a CronJob makes up for a whole
-// day with one Job.
+// Tests that an object that a controller cannot process does not block the others, and that a CronJob catches up on a
+// whole missed day with one Job.
 import {
   idlePlan,
   keyOf,

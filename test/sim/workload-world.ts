@@ -53,7 +53,7 @@ export async function createWorld(
   await clock.until(() => informers.unsynced().length === 0, 10_000);
   const loops = { clock, prng, telemetry: silentTelemetry, client: api, informers, recorder, decisions };
   for (const spec of specs) runController(loops, scope, spec);
-  // Further managers that believe they lead too, each with its own view and its own chance.
+  // Further managers that also believe they lead, each with its own cache and randomness.
   for (let i = 1; i < (options.managers ?? 1); i++) {
     const other = createInformers({
       client: api,

@@ -5,13 +5,13 @@ import type { WorldResult } from "./run-world.ts";
 
 /** How one seed is run. */
 export type SeedHow = {
-  /** Replaces what the seed would have drawn, e.g. `{"members":3}`: to look at one corner. */
+  /** Overrides the options that the seed would generate, e.g. `{"members":3}`. */
   readonly narrowed: object;
-  /** Receives the story, line by line. */
+  /** Receives the run's log, line by line. */
   readonly tell?: (line: string) => void;
-  /** Of the whole cluster: what its services say at this level or above becomes part of the story. */
+  /** Cluster only: include the services' logs at this level or above. */
   readonly logLevel?: LogLevel | undefined;
-  /** Of the whole cluster: so does every change of the objects whose keys contain this. */
+  /** Cluster only: include every change of the objects whose keys contain this. */
   readonly historyOf?: string | undefined;
 };
 

@@ -1,5 +1,5 @@
-// An API server in memory, as far as loops can tell. It decides by the verbs and pages of the real one, and validates
-// nothing: control loops run whole on it, in virtual time.
+// An in-memory API server for running control loops in virtual time. It uses the real server's verbs and strategies,
+// but does no validation.
 import {
   apiVersionOf,
   builtinKinds,
@@ -42,11 +42,13 @@ export interface MemoryApi extends ApiClient {
   readonly revision: number;
   /** Requests that were served, by verb and resource, e.g. "create pods". */
   readonly served: ReadonlyMap<string, number>;
-  /** While set, every request is refused or thrown as it says. */
+  /** While set, it can make any request fail or throw. */
   fault: ((verb: string, type: ResourceType) => ApiFailure | Error | undefined) | undefined;
-  /** Milliseconds after which a request takes effect whose sender is told nothing; undefined: it is answered. */
+  /**
+   * Drops a request's response and returns the delay in ms until it takes effect anyway. Undefined: respond normally.
+   */
   lost: ((verb: string, type: ResourceType) => number | undefined) | undefined;
-  /** Whether watches begin with a bookmark, as servers of other versions do not. */
+  /** Whether watches begin with a bookmark, which servers of other versions do not send. */
   beginsWithBookmark: boolean;
   /** Cuts every watch. */
   cutWatches(): void;
@@ -304,7 +306,7 @@ class MemoryApiServer implements MemoryApi {
   }
 }
 
-/** The real server's rules, short of validation: tests say only what matters to them, status included. */
+/** The real server's rules without validation, so tests set only the fields they care about, including status. */
 function strategyOf(type: ResourceType): Strategy {
   const page = pageOf(kindOf(type));
   return {
@@ -315,7 +317,7 @@ function strategyOf(type: ResourceType): Strategy {
   };
 }
 
-/** What is not built in is a custom resource, as if its definition were there. */
+/** Any other type is treated as a custom resource whose definition exists. */
 function kindOf(type: ResourceType): Kind {
   const { group, version, resource, kind } = type;
   const custom: Omit<Kind, keyof ResourceType> = {

@@ -1,6 +1,6 @@
-// The Disk port in memory, with what a real one does at a crash: written but unsynced sectors survive or not,
-// each by chance, and names that were not synced with their directory are gone. Also fails or holds syncs on
-// demand. Used by tests of the log and by the simulator; one instance is one machine's disk.
+// The Disk port in memory, with realistic crashes: each unsynced sector survives or not at random, and names whose
+// directory was not synced are lost. Syncs can be made to fail or block. The WAL tests and the simulator use it, with
+// one instance per machine.
 import { AppError, type Prng } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 
@@ -21,19 +21,19 @@ export interface MemoryDisk extends Disk {
   failSyncs(code: string | undefined): void;
   /** Syncs wait until the returned function is called. */
   holdSyncs(): () => void;
-  /** What a failed sync may do: written pages count as clean, but a crash will show that they never got there. */
+  /** Simulates a failed sync: written pages count as clean, but a crash shows that they never reached the disk. */
   forgetUnsynced(): void;
-  /** Changes one byte of a file as rot would. */
+  /** Corrupts one byte of a file. */
   rot(path: string, offset: number): void;
   /**
-   * The next sync of a file under `directory` lies: the device drops what was written, or puts it somewhere else in the
-   * file. Nobody sees it before a crash empties the page cache; and only what other writes followed is really gone, since
-   * nobody could tell the loss of the very last write from one that never was.
+   * Makes the next sync of a file under `directory` a lost or misdirected write: it reports success, but the data is
+   * dropped or lands elsewhere in the file. That stays hidden until a crash empties the page cache. It takes effect
+   * only if other writes follow, since losing the very last write is indistinguishable from never making it.
    */
   lieOnce(directory: string, how: "lost" | "misdirected", prng: Prng): void;
-  /** Whether it was told to lie, and no crash has come since. */
+  /** True from `lieOnce` until the next crash. */
   readonly lying: boolean;
-  /** Whether that has come true: a crash from now on shows it. */
+  /** True once the faulty write has taken effect, so that a crash will reveal it. */
   readonly lied: boolean;
   /** Paths of all files. */
   paths(): string[];
@@ -45,9 +45,9 @@ interface Lie {
   readonly directory: string;
   readonly how: "lost" | "misdirected";
   readonly prng: Prng;
-  /** What the device did not do; undefined before the sync that lies. */
+  /** The sectors that the device did not write; undefined before the faulty sync. */
   omitted: { readonly content: Content; readonly sectors: readonly Sector[] } | undefined;
-  /** Others were written after it. */
+  /** Other writes followed it. */
   followed: boolean;
 }
 
@@ -235,7 +235,7 @@ class InMemoryDisk implements MemoryDisk {
     return file;
   }
 
-  /** What of a sync the device really does, and where. */
+  /** The sectors that a sync actually writes, and where. */
   #kept(content: Content, written: readonly Sector[]): readonly Sector[] {
     const lie = this.#lie;
     const sectors = Math.floor(content.durable.length / sector);

@@ -1,5 +1,5 @@
-// A machine's files in memory, with the programs that mount them: what a kubelet needs to set up volumes in a simulation.
-// It knows directories, files, links, tmpfs and bind mounts; owners and modes are kept, not enforced.
+// An in-memory file system with `mount` and `umount`, which a simulated kubelet needs to set up volumes. It supports
+// directories, files, symlinks, tmpfs and bind mounts. Owners and modes are stored but not enforced.
 import { AppError, utf8 } from "@keelson/base";
 import type { FileFacts, FileTree, Ownership, Programs } from "@keelson/ports";
 
@@ -144,7 +144,7 @@ class Machine implements MemoryMachine {
     action();
   }
 
-  /** Follows links in the middle of the path, as every system does; not one at its end. */
+  /** Follows symlinks in the middle of the path, but not one at its end. */
   #find(path: string): Inode | undefined {
     const parent = parentOf(path);
     if (parent === path) return this.#root;

@@ -1,5 +1,5 @@
-// The program nft over tables in memory, as far as the proxy's commands go: a transaction happens as a whole or not at
-// all, and is refused for the reasons for which the kernel refuses one. It shows what a table holds; packets it knows not.
+// An in-memory `nft` that supports the proxy's commands. A transaction is atomic and is rejected for the same reasons
+// as by the kernel. It models the contents of tables, not packets.
 import { AppError } from "@keelson/base";
 import type { ProgramResult, Programs } from "@keelson/ports";
 

@@ -1,12 +1,12 @@
-// Peer transports of one group in one process: frames take a fixed time, keep their order per link, and are lost
-// when a link is cut or an end is down. A process that ends is noticed by the others as on a real host: their
-// connections break and its port refuses.
+// In-memory peer transports for one Raft group. Frames have a fixed delay, stay in order per link, and are lost when a
+// link is cut or an end is down. Peers notice a process's exit as on a real host: connections break and its port
+// refuses them.
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { MemberId, PeerHandler, PeerIdentity, PeerMessage, PeerTransport } from "@keelson/replication";
 
 export interface MemoryPeerNetwork {
-  /** A transport for one life of a member. */
+  /** A transport for one run of a member's process. */
   transport(id: MemberId): PeerTransport;
   /** The process of `id` ends; with `evidence` the others learn of it after one link delay. */
   kill(id: MemberId, evidence: boolean): void;
@@ -19,7 +19,7 @@ export interface MemoryPeerNetwork {
 interface End {
   readonly identity: PeerIdentity;
   readonly handler: PeerHandler;
-  /** It was told of its peers, and talks to them. */
+  /** It has been given its peers and connects to them. */
   dials: boolean;
 }
 
@@ -53,10 +53,10 @@ class Network implements MemoryPeerNetwork {
         for (const other of this.#ends.keys()) if (other !== id) this.#introduce(id, other);
       },
       send: (to, messages) => this.#send(id, to, end, messages),
-      sendSnapshot: async (to, image, chunks) => {
+      sendSnapshot: async (to, header, chunks) => {
         const target = this.#ends.get(to);
         if (target === undefined || this.#isCut(id, to)) throw new AppError("raft.unreachable", "no connection");
-        await target.handler.onSnapshot(id, image, chunks);
+        await target.handler.onSnapshot(id, header, chunks);
       },
       describe: async (peer) => {
         await Promise.resolve();
@@ -92,7 +92,7 @@ class Network implements MemoryPeerNetwork {
     }
   }
 
-  /** Both dial and greet; one that is not known with its data hears so, and nothing else. */
+  /** Runs the handshake in both directions. A member with the wrong incarnation is only told that it was rejected. */
   #introduce(id: MemberId, other: MemberId): void {
     const [mine, theirs] = [this.#ends.get(id), this.#ends.get(other)];
     if (mine === undefined || theirs === undefined || !theirs.dials) return;

@@ -1,7 +1,6 @@
-// OrderedStorage in memory, for tests and the simulator. A write that throws is undone. `crash` puts the tables
-// back to what the last finished `flush` made durable, which is the oldest state that a real machine may come
-// back with; keys are held to the port's size limit, so that code which passes here passes on lmdb. A commit, after
-// which deferred changes are rows, happens every few writes.
+// OrderedStorage in memory, for tests and the simulator. A write that throws is undone. `crash` reverts the tables to
+// the last completed `flush`, the oldest state that a real machine can restart with. The port's key size limit is
+// enforced, so code that passes here also passes on LMDB. Every few writes it commits, which stores the deferred rows.
 import { assert, emptyBytes, must, OrderedMap } from "@keelson/base";
 import type { DeferredChanges, OrderedStorage, OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
 
@@ -17,7 +16,7 @@ export class MemoryStorage implements OrderedStorage {
   readonly #tables = new Map<string, MemoryTable>();
   #undo: Undo[] | undefined;
   #deferred: DeferredChanges | undefined;
-  /** How to take back what was written since the last commit. */
+  /** The undo log since the last commit. */
   #uncommitted: Undo[] = [];
   #writes = 0;
 
@@ -42,7 +41,7 @@ export class MemoryStorage implements OrderedStorage {
     try {
       this.#commit();
     } catch {
-      // Whoever refuses to settle has lost track of its rows: they go back to the last commit.
+      // A failed `settle` leaves the rows inconsistent, so revert to the last commit.
       while (this.#uncommitted.length > 0) this.#uncommitted.pop()?.();
     }
     this.#deferred = changes;
@@ -75,7 +74,7 @@ export class MemoryStorage implements OrderedStorage {
     this.beginFlush()();
   }
 
-  /** What is there now becomes durable when the returned function is called, and nothing that is written meanwhile. */
+  /** Captures the current state, which becomes durable when the returned function is called. Later writes do not. */
   beginFlush(): () => void {
     this.#commit();
     const copies = [...this.#tables.values()].map((table) => [table, table.entries()] as const);

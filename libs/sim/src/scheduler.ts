@@ -1,9 +1,9 @@
-// The kernel of a simulation: one heap of events in virtual time. Ties are broken by chance, so that orders of
-// simultaneous events are explored; after every event all promise continuations run before the next one begins, so
-// that an event is atomic. Everything that happens is folded into one hash: equal seeds must give equal hashes.
+// The simulation kernel: one heap of events in virtual time. Ties are broken randomly, to explore the orders of
+// simultaneous events. All promise continuations of an event run before the next one, so events are atomic. Everything
+// that happens goes into one trace hash, which must be the same for the same seed.
 import { AppError, assert, MinHeap, type Prng } from "@keelson/base";
 
-/** One thing that will happen unless it is cancelled. */
+/** A scheduled event that can be cancelled. */
 export interface Scheduled {
   readonly atMs: number;
   cancel(): void;
@@ -22,7 +22,7 @@ export type SchedulerOptions = {
   readonly drain: () => void;
   /** More events than this in one run of a seed is a livelock. */
   readonly eventsMax: number;
-  /** Runs around events with their continuations: the place to forbid stray clocks and chance. */
+  /** Wraps events and their continuations, to forbid the host's clocks and randomness. */
   readonly guard?: (body: () => void) => void;
 };
 
@@ -47,14 +47,14 @@ export class Scheduler {
   get events(): number {
     return this.#events;
   }
-  /** Of everything that happened so far. */
+  /** The hash of everything that happened so far. */
   get traceHash(): number {
     return this.#hash >>> 0;
   }
 
   /** `label` tells kinds and owners of events apart in the trace. */
   schedule(delayMs: number, label: number, run: () => void): Scheduled {
-    assert(delayMs >= 0 && Number.isFinite(delayMs), "an event lies ahead", { delayMs });
+    assert(delayMs >= 0 && Number.isFinite(delayMs), "an event is not scheduled in the past", { delayMs });
     const event: Event = {
       atMs: this.#now + delayMs,
       tie: this.#options.prng.u32(),

@@ -1,5 +1,5 @@
-// While a simulated event runs, the host's clocks, timers and chance are out of reach: whoever asks for them gets
-// an error that names the leak. The real ones are back between events, for the test runner around the simulation.
+// Detects nondeterminism: while a simulated event runs, the host's clocks, timers and randomness throw an error that
+// names the leak. They are restored between events, for the test runner.
 
 const leaks: readonly (readonly [object: object, name: string])[] = [
   [Date, "now"],
@@ -16,7 +16,7 @@ const leaks: readonly (readonly [object: object, name: string])[] = [
 
 const RealDate = Date;
 
-/** A Date that needs to be told which: asking for now is a leak. */
+/** A Date that throws when it is asked for the current time. */
 const NoNowDate = new Proxy(RealDate, {
   construct: (target, args, newTarget) => {
     if (args.length === 0) leak("new Date()");
@@ -25,8 +25,8 @@ const NoNowDate = new Proxy(RealDate, {
   apply: () => leak("Date()"),
 });
 
-/** Runs `body` with every source of real time and chance replaced by one that throws. Not reentrant. */
-export function withoutHostTimeAndChance(body: () => void): void {
+/** Runs `body` with every source of real time and randomness replaced by one that throws. Not reentrant. */
+export function withoutHostTimeAndRandomness(body: () => void): void {
   for (const [index, [object, name]] of leaks.entries())
     Object.defineProperty(object, name, forbidden[index] as object);
   globalThis.Date = NoNowDate;

@@ -1,5 +1,5 @@
-// A stand-in for the event log's servers: subjects, one kind of stream that captures them, and every liberty the real
-// ones may take: messages lost, doubled or late, servers away, a stream that lost its end or is gone altogether.
+// A simulated NATS cluster for the event log: subjects, one capture stream, and the faults of the real one: lost,
+// duplicated or delayed messages, outages, and a stream that loses its tail or disappears.
 import { AppError, assert, type Prng, utf8, text } from "@keelson/base";
 import type {
   BusMessage,
@@ -13,8 +13,8 @@ import type {
 } from "@keelson/ports";
 import type { SimProcess } from "./sim-process.ts";
 
-/** Shares of messages, and their delay in milliseconds. May change at any time. */
-export interface BusWeather {
+/** Fault rates of messages, and their delay in milliseconds. May change at any time. */
+export interface BusConditions {
   lossShare: number;
   duplicateShare: number;
   lateShare: number;
@@ -34,7 +34,7 @@ interface Stream {
 }
 
 export class SimBusServers {
-  readonly weather: BusWeather;
+  readonly weather: BusConditions;
   readonly prng: Prng;
   readonly counts: BusCounts = {
     published: 0,
@@ -50,7 +50,7 @@ export class SimBusServers {
   readonly streams = new Map<string, Stream>();
   #up = true;
 
-  constructor(prng: Prng, weather: BusWeather) {
+  constructor(prng: Prng, weather: BusConditions) {
     this.prng = prng;
     this.weather = weather;
   }

@@ -1,5 +1,5 @@
-// A process's view of its machine's disk: every operation takes time and reaches only the living process; syncs
-// may be slow, stall, or fail with the written pages dropped; the volume may be full.
+// A process's view of its machine's disk. Every operation takes time and completes only while the process lives. Syncs
+// may be slow, stall, or fail and drop the written pages. The volume may be full.
 import { AppError, type Prng } from "@keelson/base";
 import type { Disk, DiskFile, OrderedStorage } from "@keelson/ports";
 import type { MemoryDisk } from "./memory-disk.ts";
@@ -7,7 +7,7 @@ import type { MemoryStorage } from "./memory-storage.ts";
 import type { SimProcess } from "./sim-process.ts";
 
 /** May change at any time; times in milliseconds. */
-export interface DiskWeather {
+export interface DiskConditions {
   syncMs: number;
   /** Syncs that begin before this time end after it. */
   stalledUntilMs: number;
@@ -20,7 +20,7 @@ export type DiskCounts = Record<"syncs" | "failedSyncs" | "stalledSyncs" | "full
 export type SimDiskOptions = {
   readonly disk: MemoryDisk;
   readonly process: SimProcess;
-  readonly weather: DiskWeather;
+  readonly weather: DiskConditions;
   readonly prng: Prng;
   readonly counts: DiskCounts;
 };

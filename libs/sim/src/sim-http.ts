@@ -1,6 +1,6 @@
-// The HTTP ports over the simulated network: one request at a time on a connection, connections kept and used again,
-// bodies as bytes, a window per answer. A connection that breaks ends its request on both sides: the client cannot
-// tell whether the server acted.
+// The HTTP ports over the simulated network: keep-alive connections with one request at a time, bodies as bytes, and
+// flow control per response. A broken connection ends its request on both sides, and the client cannot tell whether the
+// server acted.
 import { AppError, assert } from "@keelson/base";
 import type {
   HttpClient,
@@ -25,9 +25,9 @@ export type SimHttpOptions = {
   readonly onRequest?: (request: HttpClientRequest, host: string) => void;
 };
 
-/** Bytes of an answer that may be under way before its writer is told to wait. */
+/** Response bytes in flight before the writer gets backpressure. */
 const windowBytes = 65_536;
-/** A client's wait for the head of an answer unless the request says otherwise. */
+/** The default timeout for the response headers. */
 const headTimeoutMs = 30_000;
 
 export function createSimHttpServer({ network, process }: SimHttpOptions): HttpServer {
@@ -185,7 +185,7 @@ class ClientExchange {
     if (this.#connection !== undefined) this.#answering.release(this.#connection);
   }
 
-  /** The server hears of what was read now and then, not for every piece. */
+  /** Reports read progress to the server in batches, not for every piece. */
   #read(bytes: number): void {
     this.#unreported += bytes;
     if (this.#done || this.#unreported < windowBytes / 4) return;
@@ -254,7 +254,7 @@ class ServerExchange implements HttpResponse {
     return this.#waiting.promise;
   }
 
-  /** The client has read so much. */
+  /** The client has read this many bytes. */
   released(bytes: number): void {
     this.#underWay = Math.max(0, this.#underWay - bytes);
     if (this.#underWay < windowBytes) this.#wake();
@@ -267,7 +267,7 @@ class ServerExchange implements HttpResponse {
     const head = this.#headSent ? undefined : this.#head;
     const copy = bytes?.slice();
     this.#headSent = true;
-    // One message: what a small answer is on a real wire.
+    // One message, as a small response is on a real network.
     this.#connection.send("down", () => {
       if (head !== undefined) this.#client.head(head.status, head.headers);
       if (copy !== undefined && copy.length > 0) this.#client.take(copy);

@@ -1,24 +1,24 @@
-// The network between simulated hosts: who can reach whom, how long it takes, and which connections exist. A
-// connection is ordered in each direction until it ends. A cut link holds what is sent, as TCP does, until it heals
-// or the keepalive gives up; a reset ends a connection at one side at once and at the other after what was in
-// flight, if that still arrives. Messages here are closures; libs above give them meaning (sim-rpc.ts).
+// The network between simulated hosts: reachability, latency and connections. A connection is ordered in each
+// direction. A cut link buffers what is sent, as TCP does, until it heals or the keepalive times out. A reset ends a
+// connection at once on one side, and on the other after any data in flight. Messages are closures here; sim-rpc.ts
+// gives them meaning.
 import type { Prng } from "@keelson/base";
 import type { HttpHandler, RpcListenOptions, RpcRegistration } from "@keelson/ports";
 import type { SimProcess } from "./sim-process.ts";
 import type { Scheduler } from "./scheduler.ts";
 
-/** Times in milliseconds, shares of messages. May change at any time. */
-export interface LinkWeather {
+/** Times in milliseconds, and fault rates of messages. May change at any time. */
+export interface LinkConditions {
   /** Typical delay of a message. */
   delayMs: number;
-  /** Share of messages that take much longer, and how long. */
+  /** The fraction of messages with a latency spike, and its length. */
   spikeShare: number;
   spikeMs: number;
-  /** Of frames that may be lost, doubled or overtaken (see `unreliable` below). */
+  /** These apply to frames that may be lost, duplicated or reordered (see `unreliable` below). */
   lossShare: number;
   duplicateShare: number;
   reorderShare: number;
-  /** After this long without a way through, both ends of a connection give it up; the kernel may take an hour. */
+  /** Both ends close a connection that is blocked for this long. A real kernel may take an hour. */
   keepaliveMs: number;
 }
 
@@ -45,18 +45,18 @@ export type NetworkCounts = Record<
   number
 >;
 
-/** How long it takes to find out that a host is silent. */
+/** The connect timeout for an unreachable host. */
 export const connectTimeoutMs = 1_000;
 
 export class SimNetwork {
   readonly scheduler: Scheduler;
   readonly prng: Prng;
-  readonly weather: LinkWeather;
+  readonly weather: LinkConditions;
   readonly #listeners = new Map<string, Listener>();
   readonly #cuts = new Set<string>();
   readonly #down = new Set<string>();
   readonly #connections = new Set<Connection>();
-  readonly #hostWeather = new Map<string, number>();
+  readonly #hostSlowdown = new Map<string, number>();
   readonly counts: NetworkCounts = {
     messages: 0,
     connections: 0,
@@ -71,7 +71,7 @@ export class SimNetwork {
     staleDelivered: 0,
   };
 
-  constructor(scheduler: Scheduler, prng: Prng, weather: LinkWeather) {
+  constructor(scheduler: Scheduler, prng: Prng, weather: LinkConditions) {
     this.scheduler = scheduler;
     this.prng = prng;
     this.weather = weather;
@@ -91,7 +91,7 @@ export class SimNetwork {
     return this.#listeners.get(address);
   }
 
-  /** Nothing leaves or reaches a host that is down, and nobody answers for it. */
+  /** A host that is down sends and receives nothing, not even a reset. */
   setDown(host: string, isDown: boolean): void {
     if (isDown) this.#down.add(host);
     else this.#down.delete(host);
@@ -118,19 +118,19 @@ export class SimNetwork {
 
   healAll(): void {
     this.#cuts.clear();
-    this.#hostWeather.clear();
+    this.#hostSlowdown.clear();
     for (const connection of [...this.#connections]) connection.linkChanged();
   }
 
   /** Everything from and to a host takes `factor` times as long. */
   slowHost(host: string, factor: number): void {
-    if (factor === 1) this.#hostWeather.delete(host);
-    else this.#hostWeather.set(host, factor);
+    if (factor === 1) this.#hostSlowdown.delete(host);
+    else this.#hostSlowdown.set(host, factor);
   }
 
   delay(from: string, to: string): number {
     const { delayMs, spikeShare, spikeMs } = this.weather;
-    const slow = Math.max(this.#hostWeather.get(from) ?? 1, this.#hostWeather.get(to) ?? 1);
+    const slow = Math.max(this.#hostSlowdown.get(from) ?? 1, this.#hostSlowdown.get(to) ?? 1);
     const usual = delayMs * (0.3 + this.prng.float() + (this.prng.chance(0.1) ? 3 * this.prng.float() : 0));
     return slow * usual + (this.prng.chance(spikeShare) ? spikeMs * this.prng.float() : 0);
   }
@@ -191,7 +191,7 @@ export class Connection {
     this.#leave = () => forget.forEach((stop) => stop());
   }
 
-  /** Whether the client still believes in it. */
+  /** Whether the client still considers it open. */
   get open(): boolean {
     return !this.#ended.down;
   }
@@ -206,7 +206,9 @@ export class Connection {
     return () => this.#listeners[direction].delete(callback);
   }
 
-  /** `up`: from client to server. `unreliable`: a frame that the protocol allows to be lost, doubled or overtaken. */
+  /**
+   * `up`: from client to server. `unreliable`: a frame that the protocol allows to be lost, duplicated or reordered.
+   */
   send(direction: Direction, run: () => void, unreliable = false): void {
     const source = direction === "up" ? this.client : this.server;
     const sendersSide = direction === "up" ? "down" : "up";
@@ -221,7 +223,10 @@ export class Connection {
     this.#transmit(direction, { run, unreliable });
   }
 
-  /** The sender of `direction` closes: it hears nothing more, the other end learns of it after what is in flight. */
+  /**
+   * The sender of `direction` closes. It receives nothing more, and the other end sees the close after the data in
+   * flight.
+   */
   close(direction: Direction): void {
     if (this.#closed[direction]) return;
     this.#closed[direction] = true;
@@ -294,7 +299,7 @@ export class Connection {
     return this.#network.passes(from.host, to.host);
   }
 
-  /** The other end's process is gone: its kernel says so, if its host is up and the way is free. */
+  /** The other end's process exited. Its kernel closes the connection, if the host is up and reachable. */
   #processEnded(direction: Direction): void {
     this.#held[direction] = [];
     this.#end(direction === "up" ? "down" : "up");

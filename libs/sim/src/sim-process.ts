@@ -1,6 +1,6 @@
-// One life of a process: its clock, its chance, and the gate through which everything reaches it. A dead process
-// hears nothing; a paused one hears everything later, in an order that a stopped and continued process may see: what
-// came in over one connection stays in order; connections, timers and disk come in any order between each other.
+// One run of a simulated process: its clock, its randomness, and the gate through which all its events pass. A dead
+// process gets no events. A paused one gets them after it resumes, as after SIGSTOP and SIGCONT: each connection stays
+// in order, while connections, timers and disk interleave arbitrarily.
 import { must, type Prng } from "@keelson/base";
 import type { Clock, Entropy, Timer } from "@keelson/ports";
 import type { Scheduler } from "./scheduler.ts";
@@ -19,7 +19,7 @@ export type SimProcessOptions = {
   readonly number: number;
   /** Milliseconds that the host's wall clock is off; may change at any time. */
   readonly wallOffsetMs: () => number;
-  /** An exception that nobody caught: in a real process the end of it. */
+  /** An uncaught exception, which would end a real process. */
   readonly onUncaught: (process: SimProcess, error: unknown) => void;
 };
 
@@ -37,7 +37,7 @@ export class SimProcess {
   #alive = true;
   #paused = false;
   #held: Held[] = [];
-  /** When the last of what was held comes, by source: what arrives meanwhile comes after it. */
+  /** By source, when its last held event is delivered. Newer events come after that. */
   readonly #catchingUp = new Map<unknown, number>();
   #lastSoonMs = 0;
   readonly clock: Clock;
@@ -72,8 +72,8 @@ export class SimProcess {
   }
 
   /**
-   * Runs `callback` in this process after `delayMs`, or when it goes on after a pause; never once it is dead. What
-   * has the same source (a connection) keeps its order over a pause.
+   * Runs `callback` in this process after `delayMs`, or after it resumes, but never once it is dead. Events of one
+   * source (a connection) keep their order across a pause.
    */
   wake(kind: WakeKind, delayMs: number, callback: () => void, source: unknown = kind): Timer {
     let cancelled = false;
@@ -110,7 +110,7 @@ export class SimProcess {
     this.#at(dueMs - this.scheduler.nowMs, item, () => this.#run(item.run));
   }
 
-  /** Calls back once when the process ends. Returns the way to take it back. */
+  /** Calls back once when the process ends. Returns a function that unsubscribes. */
   onEnd(callback: () => void): () => void {
     if (this.#alive) this.#endings.add(callback);
     else callback();
@@ -129,7 +129,7 @@ export class SimProcess {
     this.#paused = true;
   }
 
-  /** Goes on: what was held comes now, one source after the other in any order, or all mixed. */
+  /** Resumes the process and delivers the held events, source by source in random order or interleaved. */
   resume(): void {
     if (!this.#paused) return;
     this.#paused = false;

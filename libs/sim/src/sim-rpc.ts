@@ -1,5 +1,5 @@
-// The Rpc ports and the probe over the simulated network. Messages are encoded and decoded as on a real wire, so
-// that nothing is shared between processes; each call has a window, so that a slow reader holds its writer up.
+// The Rpc ports and the probe over the simulated network. Messages are encoded and decoded, so processes share nothing.
+// Each call has a flow control window, so a slow reader blocks its writer.
 import { AppError, concatBytes, type Init } from "@keelson/base";
 import {
   type NetProbe,
@@ -24,9 +24,9 @@ import { Inbox, Window, windowBytes } from "./sim-stream.ts";
 export type SimRpcOptions = {
   readonly network: SimNetwork;
   readonly process: SimProcess;
-  /** Whether an encoded message may be lost, doubled or overtaken. Default: none may. */
+  /** Whether an encoded message may be lost, duplicated or reordered. Default: none may. */
   readonly mayMisbehave?: (path: string, bytes: Uint8Array) => boolean;
-  /** Bytes of one call that may be under way in each direction before its writer is told to wait. */
+  /** The flow control window of one call in each direction, in bytes. */
   readonly windowBytes?: number;
 };
 
@@ -201,7 +201,7 @@ class Call implements RpcStream<unknown, unknown> {
     const bytes = method.encodeRequest(message);
     const unreliable = this.#options.mayMisbehave?.(method.path, bytes) ?? false;
     this.#toServer((server) => server.receive(bytes), unreliable);
-    // A frame that may vanish must not keep its place in the window.
+    // A frame that may be lost must not use up the window.
     return unreliable ? true : this.#window.take(bytes.length);
   }
 

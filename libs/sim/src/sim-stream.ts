@@ -1,7 +1,6 @@
-// The two ends of a message stream in one process: what was received and not read yet, and how much may be sent
-// before the reader has read.
+// The two ends of a message stream: the queue of unread messages, and the writer's flow control window.
 
-/** Bytes a writer may have under way before it is told to wait. */
+/** Bytes that a writer may have in flight before it gets backpressure. */
 export const windowBytes = 65_536;
 
 /** Messages that arrived, read in order. */
@@ -70,7 +69,7 @@ export class Window {
     if (this.#used < this.#size) this.#wake();
   }
 
-  /** The stream is over: nobody waits any more. */
+  /** Releases all waiting writers, because the stream has ended. */
   open(): void {
     this.#always = true;
     this.#wake();

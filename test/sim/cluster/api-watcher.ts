@@ -1,5 +1,5 @@
-// A client that watches one resource through the API servers for ever, resuming where it was. Every event must be the next
-// change that the truth has; a bookmark may promise only what has been delivered.
+// A client that keeps watching one resource through the API servers and resumes where it left off. Every event must be
+// the next change in the ground truth, and a bookmark must not be ahead of the delivered events.
 import { keyOf, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, type Prng, text } from "@keelson/base";
 import { type ApiClient, storageKey, type WatchEvent } from "@keelson/control";
@@ -27,7 +27,7 @@ export class ApiWatcher {
     this.#process.wake("work", 3_000, () => void this.#run());
   }
 
-  /** What it has not been told yet; undefined when it is up to date. */
+  /** A change that it has not received yet; undefined when it is up to date. */
   get behind(): string | undefined {
     const next = this.#parts.truth.nextAfter(this.#prefix, this.#revision);
     return next === undefined ? undefined : `${this.name} has not seen ${next.key} of ${next.next.revision}`;

@@ -1,5 +1,5 @@
-// What owners and namespaces promise at every revision: nothing is made beyond what was asked for, and a namespace ends
-// when there is nothing left in it.
+// Invariants of owners and namespaces at every revision: no more pods exist than were requested, and a namespace is
+// deleted only when it is empty.
 import { controllerOf, type KubeObject } from "@keelson/api";
 import { isAlive } from "./check-pods.ts";
 import type { ClusterContext } from "./cluster-context.ts";
@@ -8,9 +8,9 @@ import type { Truth, TruthChange } from "./truth.ts";
 export class OwnerCheck {
   readonly #context: ClusterContext;
   readonly #truth: Truth;
-  /** The most pods that were ever asked for at a time, by uid of ReplicaSet or Job. */
+  /** The highest number of pods ever requested at once, by uid of the ReplicaSet or Job. */
   readonly #asked = new Map<string, number>();
-  /** Uids of pods that are neither over nor on their way out, by uid of their controller. */
+  /** Uids of pods that are neither finished nor terminating, by uid of their controller. */
   readonly #alive = new Map<string, Set<string>>();
 
   constructor(context: ClusterContext, truth: Truth) {
@@ -59,7 +59,7 @@ export class OwnerCheck {
     const name = key.slice("/registry/namespaces/".length);
     this.#context.count("namespaces ended");
     for (const prefix of this.#truth.resources()) {
-      // Notes for people may come late.
+      // Events may arrive late.
       if (prefix === "/registry/events/") continue;
       for (const left of this.#truth.state(`${prefix}${name}/`, next.revision).keys())
         return this.#context.violation(`namespace ${name} ended in revision ${next.revision} with ${left} in it`);

@@ -1,5 +1,5 @@
-// What no moment of a run may show in the store: a pod that moves to another node, a pod bound while it is bound, an object
-// that lives on when it should have ended, more pods of a Job that succeeded than it asked for.
+// Invariants of pods at every revision: a pod never moves to another node or is bound twice, a deleted object never
+// returns, and no more pods of a Job succeed than it requested.
 import { controllerOf, type KubeObject } from "@keelson/api";
 import type { ClusterContext } from "./cluster-context.ts";
 import type { Truth, TruthChange } from "./truth.ts";
@@ -19,7 +19,7 @@ export class PodCheck {
   readonly succeeded = new Map<string, Set<string>>();
   /** Those of them that succeeded though they were being deleted: each had been replaced by then. */
   readonly replaced = new Map<string, Set<string>>();
-  /** Uids of all that is gone. */
+  /** Uids of all deleted objects. */
   readonly #ended = new Set<string>();
 
   /** `podOf`: uid of the pod that a container belonged to. */
@@ -58,7 +58,7 @@ export class PodCheck {
     if (isNew && deletionTimestamp !== undefined) addTo(this.replaced, owner.uid, uid);
   }
 
-  /** Identity and birth of an object never change while it lives; a terminating object stays so; none lives twice. */
+  /** An object's uid and creation time never change, a terminating object stays terminating, and none returns. */
   #identity({ key, previous, next }: TruthChange): void {
     const before = previous?.object?.metadata;
     const after = next.object?.metadata;
@@ -79,7 +79,7 @@ export function nodeOf(pod: KubeObject | undefined): string {
   return (pod as PodFields | undefined)?.spec?.nodeName ?? "";
 }
 
-/** Neither over nor on its way out. */
+/** Neither finished nor terminating. */
 export function isAlive(pod: KubeObject): boolean {
   return !endPhases.has(phaseOf(pod)) && typeof pod.metadata.deletionTimestamp !== "string";
 }

@@ -1,5 +1,5 @@
-// Every copy of the cluster's state that some process holds is compared with the truth at the revision that the copy
-// says it has: watch caches of API servers, informers of all clients.
+// Compares every cached copy of the cluster's state (watch caches and informers) with the ground truth at the revision
+// that the copy claims.
 import { keyOf, type ObjectLike } from "@keelson/api";
 import { text } from "@keelson/base";
 import { type Informer, type Informers, storageKey } from "@keelson/control";
@@ -7,7 +7,7 @@ import type { WatchCache } from "@keelson/service-apiserver";
 import type { ClusterContext } from "./cluster-context.ts";
 import type { Truth, Version } from "./truth.ts";
 
-/** In calm weather a view may be this far behind the store. */
+/** Without faults a view may be this far behind the store. */
 const lagMs = 1_000;
 
 export class ViewCheck {
@@ -47,7 +47,7 @@ export class ViewCheck {
       const { type, revision, synced } = informer;
       if (!synced) return `${type.resource} not in sync`;
       const next = this.#truth.nextAfter(text(storageKey(type, "" as never)), revision);
-      // One with a selector is not told of what does not concern it.
+      // An informer with a selector does not get unrelated changes.
       if (next === undefined || next.next.atMs > due || informer.options.fieldSelector !== undefined) continue;
       return `${type.resource} is behind: at ${revision}, without ${next.key} of ${next.next.revision}`;
     }

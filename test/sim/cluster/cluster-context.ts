@@ -1,11 +1,11 @@
-// The context of a run of the whole cluster: that of a run of the store, and logs for those who debug a seed.
+// The context of a whole-cluster run: that of a store run, plus logs for debugging a seed.
 import type { LogLevel } from "@keelson/ports";
 import { SimContext } from "../store/context.ts";
 import type { ClusterOptions } from "./options.ts";
 
-/** What a run tells beside its story, for those who debug a seed. */
-export type Telling = {
-  /** What the services say at this level or above. */
+/** Extra output for debugging a seed. */
+export type DebugOutput = {
+  /** Service logs at this level or above. */
   readonly logLevel?: LogLevel | undefined;
   /** Every change of the objects whose keys contain this. */
   readonly historyOf?: string | undefined;
@@ -20,13 +20,13 @@ export class ClusterContext extends SimContext<ClusterOptions> {
 
   readonly historyOf: string | undefined;
 
-  constructor(options: ClusterOptions, parts: Parts, { logLevel, historyOf }: Telling) {
+  constructor(options: ClusterOptions, parts: Parts, { logLevel, historyOf }: DebugOutput) {
     super(options, parts);
     this.historyOf = historyOf;
     this.#level = logLevel === undefined ? levels.length : levels.indexOf(logLevel);
   }
 
-  /** That an operation has one effect does not hold here: one request may well delete many objects. */
+  /** The one-effect-per-operation check does not apply here, because one request may delete many objects. */
   override violation(what: string): void {
     if (!/^operation \S+ took effect twice/.test(what)) super.violation(what);
   }

@@ -1,5 +1,5 @@
-// The whole cluster on simulated hosts: store members, API servers, schedulers, controller managers, nodes, users, and
-// everybody who looks at them.
+// The whole cluster on simulated hosts: store members, API servers, schedulers, controller managers, nodes, users and
+// the checkers.
 import { resources } from "@keelson/api";
 import type { Informers } from "@keelson/control";
 import type { ApiserverService } from "@keelson/service-apiserver";
@@ -27,8 +27,8 @@ import { bootApiserver, bootKubelet, bootManager, bootScheduler, type Wiring } f
 import { Truth } from "./truth.ts";
 import { User, type UserParts } from "./user.ts";
 
-/** Between two looks at everybody's view of the world. */
-const lookEveryMs = 1_000;
+/** The interval of view checks. */
+const checkEveryMs = 1_000;
 
 export class Cluster {
   readonly #context: ClusterContext;
@@ -130,10 +130,10 @@ export class Cluster {
       afterNextWrite: (callback) => leaders.afterNextWrite(callback),
       startNode: (node) => this.#startNode(node),
     });
-    this.#lookNowAndThen();
+    this.#checkPeriodically();
   }
 
-  /** No more faults; everything is there again. */
+  /** Ends all faults and restarts everything. */
   heal(): void {
     this.#faults.heal();
     this.#context.story("healed");
@@ -144,7 +144,7 @@ export class Cluster {
     this.#compactions.stop();
   }
 
-  /** What is not yet as it has to be; undefined when everything has converged. */
+  /** The first thing that has not converged, or undefined. */
   unsettled(): string | undefined {
     const busy = this.#users.find(({ idle }) => !idle);
     if (busy !== undefined) return `${busy.name} waits for an answer`;
@@ -237,10 +237,10 @@ export class Cluster {
     );
   }
 
-  #lookNowAndThen(): void {
-    this.#context.scheduler.schedule(lookEveryMs, 3, () => {
+  #checkPeriodically(): void {
+    this.#context.scheduler.schedule(checkEveryMs, 3, () => {
       this.checkViews();
-      this.#lookNowAndThen();
+      this.#checkPeriodically();
     });
   }
 }

@@ -1,5 +1,5 @@
-// What the cluster must come to once it is left alone: everything that was asked for is there and ready, nothing else is,
-// and what runs on the nodes is what the API says.
+// The state that the cluster must converge to: everything requested exists and is ready, nothing else exists, and the
+// nodes run what the API says.
 import {
   controllerOf,
   type Deployment,
@@ -38,7 +38,7 @@ export function unconverged(parts: ConvergedParts): string | undefined {
   );
 }
 
-/** A server that could not say for a while that it is there is named again when it can. */
+/** A server that could not renew its endpoint for a while is listed again once it can. */
 function serversProblem({ truth, apiservers }: ConvergedParts): string | undefined {
   const slices = truth.now("/registry/endpointslices/default/kubernetes") as readonly EndpointSlice[];
   const named = slices.reduce((sum, { endpoints }) => sum + (endpoints?.length ?? 0), 0);

@@ -1,5 +1,5 @@
-// Corners of the options in which certain bugs of the control plane live: planted ones are hunted there, and every seed has
-// a chance to be drawn into one of them.
+// Presets of the options that expose particular control plane bugs. The search for planted bugs uses them, and any seed
+// may pick one at random.
 import type { ClusterOptions } from "./options.ts";
 
 export type ClusterCorner = Partial<ClusterOptions>;
@@ -12,7 +12,7 @@ export const broken: ClusterCorner = {
   busFaultEveryMs: 0,
   thinkMs: 150,
 };
-/** Servers and connections go so often that answers are lost while views are behind. */
+/** Servers and connections fail so often that responses are lost while views are stale. */
 export const shredded: ClusterCorner = {
   ...broken,
   clusterFaults: ["reset", "kill"],
@@ -22,7 +22,7 @@ export const shredded: ClusterCorner = {
   users: 4,
   apiservers: 3,
 };
-/** Leaders lose their leases while they believe to have them. */
+/** Leaders lose their leases without noticing. */
 export const deposed: ClusterCorner = {
   clusterFaults: ["pause-leader", "isolate", "kill-leader", "clock-jump"],
   faultEveryMs: 700,
@@ -31,7 +31,7 @@ export const deposed: ClusterCorner = {
   retryMs: 200,
   thinkMs: 150,
 };
-/** An API server holds a leader's write while that leader is deposed, and carries it out later. */
+/** An API server delays a leader's write until that leader is deposed, and then executes it. */
 export const held: ClusterCorner = {
   ...deposed,
   clusterFaults: ["freeze-mid-write"],
@@ -48,7 +48,7 @@ export const stale: ClusterCorner = {
   busChaos: 0.2,
   thinkMs: 150,
 };
-/** What is asked of the store is done, or is not, and the one who asked never learns of it. */
+/** Responses from the store are lost, so callers never learn whether a request took effect. */
 export const lostAnswers: ClusterCorner = {
   clusterFaults: ["deaf-to-store", "cut-from-store"],
   faultEveryMs: 1_000,
@@ -75,7 +75,7 @@ export const long: ClusterCorner = {
   thinkMs: 200,
 };
 
-/** Those that any seed may be drawn into. */
+/** The presets that any seed may pick. */
 export const clusterCorners: readonly ClusterCorner[] = [
   broken,
   shredded,

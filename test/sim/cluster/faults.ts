@@ -1,5 +1,5 @@
-// Faults in the safety phase of a cluster run: at random times one of the kinds that the seed has, with random victims
-// and lengths. Every fault ends by itself; `heal` ends all of them at once.
+// Injects faults during the safety phase of a cluster run: one of the seed's kinds at random times, with a random
+// target and duration. Every fault ends by itself, and `heal` ends all at once.
 import type { Prng } from "@keelson/base";
 import type { SimBusServers, SimNetwork } from "@keelson/sim";
 import type { Member } from "../store/members.ts";
@@ -18,7 +18,7 @@ export type ClusterFaultParts = {
   readonly managers: readonly Host[];
   readonly kubelets: readonly Host[];
   readonly runtimes: Runtimes;
-  /** Of schedulers and managers those that lead. */
+  /** The schedulers and controller managers that currently lead. */
   readonly leading: () => readonly Host[];
   /** Calls back once, when a leader has sent its next write. */
   readonly afterNextWrite: (callback: (writer: Host, server: string) => void) => void;
@@ -81,14 +81,14 @@ export class ClusterFaults {
 
   #inject(kind: ClusterFaultKind): void {
     const lengthMs = this.#prng.pick(this.#parts.context.options.faultMs) * (0.5 + this.#prng.float());
-    const victim = this.#carryOut(kind, lengthMs);
+    const victim = this.#execute(kind, lengthMs);
     const { context } = this.#parts;
     context.count(victim === undefined ? "faults without a victim" : `fault ${kind}`);
     if (victim !== undefined) context.story(`${kind} ${victim} ${lengthMs.toFixed(0)} ms`);
   }
 
-  /** Whom it hit. */
-  #carryOut(kind: ClusterFaultKind, lengthMs: number): string | undefined {
+  /** Returns the name of the target. */
+  #execute(kind: ClusterFaultKind, lengthMs: number): string | undefined {
     switch (kind) {
       case "store-kill":
       case "store-power-loss":
@@ -151,7 +151,7 @@ export class ClusterFaults {
     }
   }
 
-  /** Between two writes of a plan, with the first on its way, done, or answered. */
+  /** Crashes between two writes of a plan, while the first is in flight, applied or acknowledged. */
   #crashAfterWrite(lengthMs: number): void {
     const { context, afterNextWrite } = this.#parts;
     const pauses = this.#prng.chance(0.5);
@@ -167,8 +167,8 @@ export class ClusterFaults {
   }
 
   /**
-   * One machine stands still, with the writer and the API server on it: the write has arrived and nobody has read it. It is
-   * carried out when the machine goes on, and others may have led meanwhile.
+   * Pauses a machine with both the writer and its API server after the write has arrived but before it is read. It is
+   * executed when the machine resumes, possibly under another leader.
    */
   #freezeMidWrite(lengthMs: number): void {
     const { context, afterNextWrite, apiservers } = this.#parts;
@@ -186,7 +186,7 @@ export class ClusterFaults {
     const { kubelets, apiservers, runtimes, startNode } = this.#parts;
     const victim = this.#one(kubelets.filter(({ isUp }) => isUp));
     if (victim === undefined) return undefined;
-    // Longer than the others: a node has to be missed.
+    // Longer than the others, so that the node is marked unreachable.
     const ms = lengthMs * 2;
     if (kind === "kubelet-kill") {
       victim.kill();
@@ -213,7 +213,7 @@ export class ClusterFaults {
     const stores = members.map(({ name }) => name);
     if (kind === "isolate") this.#cut(both(victim.name, everybody), lengthMs);
     else if (kind === "cut-from-store") this.#cut(both(victim.name, stores), lengthMs);
-    // What it asks for is done, and it never learns of it.
+    // Its requests take effect, but the responses are lost.
     else if (kind === "deaf-to-store") this.#cut(towards(victim.name, stores), lengthMs);
     else if (kind === "pair") this.#cut(both(victim.name, [other]), lengthMs);
     else if (kind === "one-way") {

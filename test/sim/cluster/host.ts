@@ -1,19 +1,19 @@
-// One host of the simulated cluster and the service on it: its lives, and the ways they end. What a host keeps over
-// its lives belongs to whoever boots it; a process that ends loses everything else.
+// One simulated host and its service: starts, crashes, pauses and stops. The caller owns whatever survives a restart. A
+// process that ends loses everything else.
 import { messageOf, type Prng } from "@keelson/base";
 import type { Logger, OwnedScope, Telemetry } from "@keelson/ports";
 import { createScope, type Service } from "@keelson/process";
 import { type SimNetwork, SimProcess, silentTelemetry } from "@keelson/sim";
 import type { ClusterContext } from "./cluster-context.ts";
 
-/** What a boot has to work with. */
+/** The resources of one run of the process. */
 export type Life = {
   readonly process: SimProcess;
   readonly prng: Prng;
   readonly scope: OwnedScope;
   readonly telemetry: Telemetry;
   readonly network: SimNetwork;
-  /** Unique per life. */
+  /** Unique per run. */
   readonly identity: string;
 };
 
@@ -29,7 +29,7 @@ export class Host<S extends Service = Service> {
   readonly #boot: (life: Life) => S;
   readonly #prng: Prng;
   wallOffsetMs = 0;
-  /** The service of the present life, started or starting. */
+  /** The service of the current run, started or starting. */
   service: S | undefined;
   process: SimProcess | undefined;
   #lives = 0;
@@ -80,7 +80,7 @@ export class Host<S extends Service = Service> {
     this.#stopping = false;
   }
 
-  /** Whatever it was going through: from now on it runs. */
+  /** Ends any fault, so that it runs from now on. */
   recover(): void {
     this.wallOffsetMs = 0;
     this.process?.resume();
@@ -88,7 +88,7 @@ export class Host<S extends Service = Service> {
     this.start();
   }
 
-  /** The machine goes: nobody answers for it any more. */
+  /** The machine loses power and stops responding. */
   powerLoss(): void {
     this.kill();
     this.#powered = false;
@@ -136,7 +136,7 @@ export class Host<S extends Service = Service> {
   }
 }
 
-/** Errors in the log are bugs; everything else is only told when somebody asks for it. */
+/** A logged error is a violation. Other levels are printed only on request. */
 function loggerOf(context: ClusterContext, name: string): Logger {
   const logger: Logger = {
     with: () => logger,

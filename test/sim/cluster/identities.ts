@@ -1,5 +1,4 @@
-// Who is who: every client has a token of its own in place of a certificate, with the groups that its certificate
-// would name.
+// Client identities. Each client has a token instead of a certificate, with the groups that its certificate would have.
 import type { UserInfo } from "@keelson/rest";
 
 export const apiserverPort = 6443;

@@ -1,4 +1,4 @@
-// Who leads: never two of a kind at once, and nobody writes as a leader without being one.
+// Checks leader election: never two leaders of one kind at once, and no write by a non-leader.
 import type { HttpClientRequest } from "@keelson/ports";
 import type { Leadership } from "@keelson/control";
 import type { Service } from "@keelson/process";
@@ -7,11 +7,11 @@ import type { Host } from "./host.ts";
 
 type Candidate = Host<Service & { readonly leadership: Leadership }>;
 
-/** Hears who wrote, and the name of the API server that is to get it. */
+/** Receives the writer and the name of the API server that the write goes to. */
 type AfterWrite = (writer: Candidate, server: string) => void;
 
-/** Between two looks at who leads. */
-const lookEveryMs = 20;
+/** The interval of leader checks. */
+const checkEveryMs = 20;
 
 export class LeaderCheck {
   readonly #context: ClusterContext;
@@ -22,7 +22,7 @@ export class LeaderCheck {
   constructor(context: ClusterContext, candidates: () => readonly Candidate[]) {
     this.#context = context;
     this.#candidates = candidates;
-    this.#lookNowAndThen();
+    this.#checkPeriodically();
   }
 
   leading(): readonly Candidate[] {
@@ -38,7 +38,7 @@ export class LeaderCheck {
   sent({ method, target }: HttpClientRequest, from: string, to: string): void {
     const candidate = this.#candidates().find(({ name }) => name === from);
     if (candidate === undefined || method === "GET") return;
-    // The election itself, and notes for people, are everybody's.
+    // Any candidate may write Leases and Events.
     if (/\/(leases|events)(\/|\?|$)/.test(target)) return;
     this.#look();
     const callback = this.#afterNextWrite;
@@ -62,10 +62,10 @@ export class LeaderCheck {
     }
   }
 
-  #lookNowAndThen(): void {
-    this.#context.scheduler.schedule(lookEveryMs, 2, () => {
+  #checkPeriodically(): void {
+    this.#context.scheduler.schedule(checkEveryMs, 2, () => {
       this.#look();
-      this.#lookNowAndThen();
+      this.#checkPeriodically();
     });
   }
 }

@@ -1,8 +1,8 @@
-// What happened to one object, for whoever debugs a seed: each revision of it as a line of what it changed.
+// The history of one object, for debugging a seed: one line per revision with the changed fields.
 import type { KubeObject } from "@keelson/api";
 import type { TruthChange } from "./truth.ts";
 
-/** Says nothing about the course of things, and much of it. */
+/** Fields that change often and explain nothing. */
 const noise = ["metadata.managedFields", "metadata.resourceVersion"];
 
 export function describeChange({ key, previous, next }: TruthChange): string {

@@ -1,7 +1,7 @@
-// What one seed of the whole cluster stands for: how many of each service, their terms, the load, and which faults. The
-// store's own options are part of it.
+// The options that a seed generates for the whole cluster: replica counts, timeouts, load and faults. They include the
+// store's options.
 import { createPrng, type Prng } from "@keelson/base";
-import { drawOptions, type SimOptions } from "../store/options.ts";
+import { generateOptions, type SimOptions } from "../store/options.ts";
 import { clusterCorners } from "./corners.ts";
 
 /** What can happen to a process of the control plane or of a node, and to what is between them. */
@@ -28,7 +28,7 @@ export const clusterFaultKinds = [
   "pause-leader",
   "kill-leader",
 ] as const;
-/** Drawn on their own, so that older seeds stay what they were. */
+/** Generated separately, so that existing seeds keep their meaning. */
 export const laterFaultKinds = ["crash-between-writes", "deaf-to-store", "freeze-mid-write"] as const;
 export type ClusterFaultKind = (typeof clusterFaultKinds)[number] | (typeof laterFaultKinds)[number];
 
@@ -47,18 +47,18 @@ export type ClusterOptions = Omit<SimOptions, "faults"> & {
   readonly nodeGraceMs: number;
   /** Seconds that pods stay on a node that went silent. */
   readonly tolerationSeconds: number;
-  /** Whether scheduler and managers hear of changes from the event log, or only from the API servers. */
+  /** Whether scheduler and managers get changes from the event log, or only from the API servers. */
   readonly fedByLog: boolean;
-  /** Mean lengths of faults, one of which is drawn for each. */
+  /** Mean fault durations. Each fault picks one at random. */
   readonly faultMs: readonly number[];
   /** Mean time between two faults of the event log's servers; 0: none. */
   readonly busFaultEveryMs: number;
 };
 
-export function drawClusterOptions(seed: number): ClusterOptions {
+export function generateClusterOptions(seed: number): ClusterOptions {
   const prng = createPrng(`cluster-options-${seed}`);
   const later = createPrng(`cluster-options-${seed}-later`);
-  const store = drawOptions(seed);
+  const store = generateOptions(seed);
   const calm = prng.chance(0.05);
   const [leaseMs, renewMs, retryMs] = prng.pick([
     [800, 720, 200],

@@ -1,5 +1,5 @@
-// What users were told against what was true: an acknowledged write is in the store with that content; a consistent read
-// shows a state that is no older than anything that had been acknowledged or read before it began.
+// Checks responses against the ground truth: an acknowledged write is in the store with that content, and a consistent
+// read is no older than anything acknowledged or read before it began.
 import { jsonEqual, type ObjectLike, type ResourceType } from "@keelson/api";
 import { keyOf } from "@keelson/api";
 import { text } from "@keelson/base";
@@ -10,7 +10,7 @@ import type { Truth } from "./truth.ts";
 export class ReadCheck {
   readonly #context: ClusterContext;
   readonly #truth: Truth;
-  /** The newest revision that anybody was told of. */
+  /** The newest revision that any client has seen. */
   #told = 0;
 
   constructor(context: ClusterContext, truth: Truth) {

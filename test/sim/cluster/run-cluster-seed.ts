@@ -1,13 +1,13 @@
-// One seed of the whole cluster from beginning to end: it comes up, lives under load and faults, is healed, must converge
-// and then be still.
+// Runs one seed of the whole cluster: it starts, runs under load and faults, is healed, and must then converge and stay
+// quiescent.
 import { pass, runWorld, type WorldResult } from "../run-world.ts";
 import { Cluster } from "./cluster.ts";
-import { ClusterContext, type Telling } from "./cluster-context.ts";
-import { type ClusterOptions, drawClusterOptions } from "./options.ts";
+import { ClusterContext, type DebugOutput } from "./cluster-context.ts";
+import { type ClusterOptions, generateClusterOptions } from "./options.ts";
 
 export type ClusterResult = WorldResult<ClusterOptions>;
 
-export type ClusterRunOptions = Telling & {
+export type ClusterRunOptions = DebugOutput & {
   readonly tell?: (line: string) => void;
   readonly change?: (options: ClusterOptions) => ClusterOptions;
 };
@@ -17,12 +17,12 @@ const calmMs = 2_000;
 /** How long the cluster may take until everything is as it should be. */
 const livenessMs = 60_000;
 /** How long nothing may be written after that, and how often that is asked. */
-const stillMs = 3_000;
+const quiescentMs = 3_000;
 const askEveryMs = 250;
 
 export function runClusterSeed(seed: number, how: ClusterRunOptions = {}): Promise<ClusterResult> {
-  const drawn = drawClusterOptions(seed);
-  const options = how.change?.(drawn) ?? drawn;
+  const generated = generateClusterOptions(seed);
+  const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
   return runWorld({
     seed: `cluster-${seed}`,
@@ -51,16 +51,16 @@ async function live(context: ClusterContext, cluster: Cluster): Promise<void> {
   if (problem !== undefined && context.violations.length === 0)
     context.violation(`${livenessMs} ms after the faults ended: ${problem}`);
   context.story(`everything is as it should be ${((scheduler.nowMs - healedMs) / 1000).toFixed(1)} s later`);
-  if (context.violations.length === 0) await beStill(context, cluster);
+  if (context.violations.length === 0) await checkQuiescent(context, cluster);
   cluster.count();
 }
 
-/** Who has converged does not go on writing. */
-async function beStill(context: ClusterContext, cluster: Cluster): Promise<void> {
+/** A converged cluster must stop writing. */
+async function checkQuiescent(context: ClusterContext, cluster: Cluster): Promise<void> {
   const { scheduler } = context;
   await pass(context, scheduler.nowMs + 1_000);
   const { head } = cluster;
-  await pass(context, scheduler.nowMs + stillMs);
+  await pass(context, scheduler.nowMs + quiescentMs);
   cluster.checkViews();
   const changes = cluster.changesAfter(head);
   const problem = changes.length > 0 ? `still written: ${changes.slice(0, 3).join(", ")}` : cluster.unsettled();

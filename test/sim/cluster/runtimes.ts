@@ -1,5 +1,5 @@
-// The container runtimes of the nodes. They outlive kubelets and die with machines. What really runs is known here, so
-// that here is checked that no pod runs on two nodes and no identity of a StatefulSet runs twice.
+// The nodes' container runtimes, which outlive kubelets but not machines. They know what really runs, so they check
+// that no pod runs on two nodes and no StatefulSet identity runs twice.
 import { toHex } from "@keelson/base";
 import { podNameLabel, podNamespaceLabel, podUidLabel } from "@keelson/pods";
 import { createScope } from "@keelson/process";
@@ -12,7 +12,7 @@ import { describe } from "./host.ts";
 export type RunningPod = {
   readonly uid: string;
   readonly key: string;
-  /** Of a StatefulSet: there may be one of this name. */
+  /** True for a StatefulSet's pod: at most one with this name may run. */
   readonly identity: boolean;
 };
 
@@ -77,7 +77,7 @@ export class Runtimes {
     });
   }
 
-  /** The machine goes, and all its containers with it. */
+  /** The machine loses power, with all its containers. */
   powerLoss(node: string): void {
     this.#nodes.get(node)?.process.kill();
   }

@@ -199,7 +199,7 @@ function parsed<C>(result: Parsed<C>): C {
   return result.config;
 }
 
-/** Tokens that everybody could forge: cryptography is not part of these runs. */
+/** Unsigned tokens. These runs do not cover cryptography. */
 const plainTokens: TokenKeys = {
   sign: async (claims) => `plain.${toHex(utf8(JSON.stringify(claims)))}`,
   verify: async (token) => {

@@ -1,5 +1,5 @@
-// What is true: every object the store ever held, by revision, from the ledger of what its members agreed on. Everything
-// that anybody is told is compared with this.
+// The ground truth: every object that the store ever held, by revision, built from the ledger. Everything that a client
+// sees is compared with it.
 import { isJsonObject, type KubeObject } from "@keelson/api";
 import { must, text } from "@keelson/base";
 import type { Ledger } from "../store/ledger.ts";
@@ -39,7 +39,7 @@ export class Truth {
   }
 
   catchUp(): void {
-    // A listener that asks is told of the change that it is told of, and of none after it.
+    // A listener that queries the truth sees the state as of its current change, and no later one.
     if (this.#takes) return;
     this.#takes = true;
     for (let entry = this.#ledger.entries.get(this.#head + 1); entry !== undefined;) {

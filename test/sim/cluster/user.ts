@@ -1,5 +1,5 @@
-// A user of the API with kubectl in hand: creates, scales, updates and deletes at random, in conflict with the others.
-// Every answer is compared with the truth at once: what was acknowledged is there, what was read was so.
+// A simulated API user that creates, scales, updates and deletes at random, in conflict with the others. Every response
+// is checked against the ground truth at once.
 import {
   type ConfigMap,
   type Deployment,
@@ -169,7 +169,7 @@ export class User {
     await this.#written(resources.configmaps, call, Number(found.object.metadata?.resourceVersion));
   }
 
-  /** Creates something and takes it away again at once, whatever became of it. */
+  /** Creates an object and deletes it at once, whatever the outcome of the create. */
   async #try(name: string): Promise<void> {
     try {
       const tried = await this.#client.create(resources.configmaps, configMap(name), { timeoutMs: 500 });

@@ -37,7 +37,7 @@ export function statefulSet(look: Look): StatefulSet {
       serviceName: name,
       podManagementPolicy: prng.pick(["OrderedReady", "Parallel"]),
       selector: { matchLabels: { app: name } },
-      // Without a grace period pods would go without the word of their node: no identity would be safe.
+      // Without a grace period pods would be deleted without their node's confirmation, and identities could run twice.
       template: template(look, name, "db:1", 1),
     },
   };

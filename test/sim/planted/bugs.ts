@@ -1,8 +1,7 @@
-// Bugs that other systems really had, each as one change of our own text. They are in no file of the product: the
-// loader beside this file changes the text while a test process loads it. A place that is no longer found fails
-// the test, so the list stays true.
+// Real bugs of other systems, each as a patch of our source. They are not in the product: `loader.ts` applies the patch
+// while a test process loads the file. A patch that no longer applies fails the test, which keeps the list current.
 
-import { crashes, deposed, disorder, images, leases, slowReaders, torn } from "../store/corners.ts";
+import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 
@@ -208,7 +207,7 @@ const storeBugs: readonly PlantedBug[] = [
   },
   {
     name: "unfinished-batch-renumbered",
-    what: "what follows an unfinished write is taken for proof of rot after a second crash",
+    what: "what follows an unfinished write is taken for proof of corruption after a second crash",
     file: "libs/wal/src/recover.ts",
     find: "const batch = scan.last.remaining > 0 ?",
     replace: "const batch = torn && scan.last.remaining > 0 ?",
@@ -290,7 +289,7 @@ const storeBugs: readonly PlantedBug[] = [
     file: `${store}/watch-stream.ts`,
     find: "if (start > 0 && start < compactedRevision) {",
     replace: "if (start > 0 && start < compactedRevision && compactedRevision < 0) {",
-    narrow: { ...images, compactEveryMs: 50 },
+    narrow: { ...snapshots, compactEveryMs: 50 },
     also: [
       {
         file: `${store}/watch-stream.ts`,
@@ -303,19 +302,19 @@ const storeBugs: readonly PlantedBug[] = [
   },
   {
     name: "events-lost-at-install",
-    what: "a watcher misses what an installed image skipped",
+    what: "a watcher misses what an installed snapshot skipped",
     file: `${store}/watch-hub.ts`,
     find: "const next = this.#published + 1;",
     replace: "const next = this.revision + 1;",
-    narrow: images,
+    narrow: snapshots,
   },
   {
     name: "back-in-time-after-install",
-    what: "after an image a watcher is sent again what it has seen",
+    what: "after a snapshot a watcher is sent again what it has seen",
     file: `${store}/watch-stream.ts`,
     find: "watcher.next = Math.max(watcher.next, next);",
     replace: "watcher.next = Math.max(this.#hub.compactedRevision, 2, next - 3);",
-    narrow: images,
+    narrow: snapshots,
   },
   {
     name: "progress-ahead-of-events",
@@ -332,7 +331,7 @@ const storeBugs: readonly PlantedBug[] = [
     file: `${store}/watch-hub.ts`,
     find: "const unseen = firstAtLeast(revisions, watcher.next);",
     replace: "const unseen = 0;",
-    narrow: images,
+    narrow: snapshots,
   },
   {
     name: "revision-split",
@@ -370,11 +369,11 @@ const storeBugs: readonly PlantedBug[] = [
   },
   {
     name: "lease-never-ends-after-install",
-    what: "a leader that installed an image looks at the leases of the state before",
+    what: "a leader that installed a snapshot looks at the leases of the state before",
     file: `${store}/store-node.ts`,
     find: "    get leases() {\n      return state.leases;\n    },",
     replace: "    leases: state.leases,",
-    narrow: { ...images, leases: 4 },
+    narrow: { ...snapshots, leases: 4 },
   },
   {
     name: "partial-transaction",

@@ -1,6 +1,6 @@
-// Preloaded into a test process: changes the text of files of the product as the named planted bug says. With
-// SIM_PLANTED_CONTROL only its setting is made, which must not be a bug. A change that finds no place, or a file that
-// is never loaded, ends the process.
+// Preloaded into a test process to patch the product's source with the named planted bug. With SIM_PLANTED_CONTROL it
+// applies only the bug's `setting`, which must be harmless. The process fails if a patch does not apply or its file is
+// never loaded.
 import { registerHooks } from "node:module";
 import { plantedBugs } from "./bugs.ts";
 import { editsOf, type Edit } from "./planted-bug.ts";

@@ -1,4 +1,4 @@
-// What a planted bug is: changes of our own text, where to look for it, and with what.
+// A planted bug: patches of our source, and the simulator and options that should find it.
 import type { ClusterCorner } from "../cluster/corners.ts";
 import type { ModelOptions } from "../raft/run-model.ts";
 import type { LogModelOptions } from "../wal/run-model.ts";
@@ -13,11 +13,11 @@ export type Edit = {
 
 export type PlantedBug = Edit & {
   readonly name: string;
-  /** What goes wrong, in words of the field. */
+  /** What goes wrong. */
   readonly what: string;
   /** More changes that belong to the bug. */
   readonly also?: readonly Edit[];
-  /** Changes that are no bug but bring it within reach, e.g. a small limit. The control run has them too. */
+  /** Harmless patches that make the bug reachable, such as a small limit. The control run has them too. */
   readonly setting?: readonly Edit[];
   /** A seed that found it, tried first. */
   readonly seed?: number;

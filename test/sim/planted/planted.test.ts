@@ -1,5 +1,5 @@
-// Proves that every planted bug still has its place in the product's text. `npm run sim -- planted` proves that each is
-// found; `npm test` runs it.
+// Proves that every planted bug still applies to the product's source. `npm run sim -- planted`, which `npm test` runs,
+// proves that each is found.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

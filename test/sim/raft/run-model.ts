@@ -1,6 +1,6 @@
-// One seed of the Raft model: a whole group on one desk (libs/raft/testing), moved by chance at the level of single
-// messages and single disk writes, thousands of moves per second. Finds what needs rare orders within the core; the
-// store simulation around it finds what needs the rest of the house.
+// One seed of the Raft model: an in-memory group (libs/raft/testing), driven randomly at the level of single messages
+// and disk writes, at thousands of steps per second. It finds bugs that need rare orderings within the core. The store
+// simulation finds those that involve the other layers.
 import { createPrng, must, type Prng } from "@keelson/base";
 import { applyConfChange, type ConfChange, confOf, type MemberId, type Raft } from "@keelson/raft";
 import { Cluster, type InFlight } from "../../../libs/raft/testing/cluster.ts";
@@ -9,14 +9,14 @@ export type ModelOptions = {
   readonly voters: 3 | 5;
   /** Moves in the part with faults. */
   readonly moves: number;
-  /** Chances per move. */
+  /** Probabilities per step. */
   readonly loss: number;
   readonly twice: number;
   readonly overtake: number;
   readonly crash: number;
   readonly restart: number;
   readonly split: number;
-  /** A member stands still: what is sent to it waits. */
+  /** A member is paused, and messages to it wait. */
   readonly pause: number;
   /** Messages delivered per move, at most; and how many may be on their way. */
   readonly deliver: number;
@@ -38,7 +38,7 @@ export type ModelResult = {
   readonly counts: ReadonlyMap<string, number>;
 };
 
-export function drawModelOptions(seed: number): ModelOptions {
+export function generateModelOptions(seed: number): ModelOptions {
   const prng = createPrng(`model-options-${seed}`);
   const some = (p: number, max: number): number => (prng.chance(p) ? prng.float() * max : 0);
   return {
@@ -167,10 +167,10 @@ class ModelRun {
 
   #lose(item: InFlight): void {
     const [from, to] = ends(item);
-    if (item.kind === "image") this.#cluster.call(from, (raft) => raft.snapshotSent(to, false));
+    if (item.kind === "snapshot") this.#cluster.call(from, (raft) => raft.snapshotSent(to, false));
   }
 
-  /** Groups of one or two voters can lose their last majority by shrinking, so none gets that small. */
+  /** A group of one or two voters can lose quorum while it shrinks, so no group gets that small. */
   #proposeChange(raft: Raft): void {
     const prng = this.#prng;
     const step = { kind: prng.pick(["add-voter", "add-learner", "remove"] as const), id: prng.pick(this.#everyone) };
@@ -182,7 +182,7 @@ class ModelRun {
     raft.propose({ kind: "membership", data: new Uint8Array(0), change });
   }
 
-  /** Nothing, some links, one member's way out, or its way in and out. */
+  /** Cuts nothing, some links, one member's outbound links, or all of its links. */
   #cuts(): Set<string> {
     const prng = this.#prng;
     const cut = new Set<string>();

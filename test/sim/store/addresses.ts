@@ -1,5 +1,5 @@
-// Addresses that machines get anew whenever their power comes back, as from a router that has forgotten everybody: there are
-// few, so that one often gets what was another's. Somebody keeps the file up to date that tells the members.
+// Assigns a machine a new address after each power loss, like a DHCP server that lost its leases. The pool is small, so
+// machines often get each other's old addresses. The peer addresses file is kept up to date.
 import { must, type Prng } from "@keelson/base";
 import type { SimNetwork } from "@keelson/sim";
 

@@ -20,14 +20,14 @@ export function channelsOf(
   return plain.map((channel) => new LoggedIn(channel, how.user ?? "worker"));
 }
 
-/** Channels without a name. */
+/** Channels without authentication. */
 export function plainChannels(parts: ClientParts, process: SimProcess, windowBytes?: number): readonly RpcChannel[] {
   const { network, addresses } = parts;
   const client = createSimRpcClient({ network, process, ...(windowBytes === undefined ? {} : { windowBytes }) });
   return addresses.map((address) => client.connect(address, undefined));
 }
 
-/** Makes the users and turns permissions on; tried until it holds. */
+/** Creates the users and enables auth, retrying until it succeeds. */
 export async function turnAuthOn(channel: () => RpcChannel, rest: () => Promise<void>): Promise<void> {
   const { Auth, Permission } = { Auth: etcdserverpb.Auth, Permission: { READWRITE: 2 } };
   const everything = { permType: Permission.READWRITE, key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
@@ -57,8 +57,8 @@ export async function turnAuthOn(channel: () => RpcChannel, rest: () => Promise<
 const callOptions = { timeoutMs: 1_000 };
 const alreadyThere = ["already exists", "already granted", "user name is empty", "invalid auth token"];
 
-/** What the store says to somebody it does not know (any more). */
-const strangers = [
+/** The store's errors for a missing or expired token. */
+const tokenErrors = [
   "etcdserver: invalid auth token",
   "etcdserver: user name is empty",
   "etcdserver: revision of auth store is old",
@@ -84,7 +84,7 @@ class LoggedIn implements RpcChannel {
     try {
       return await this.#channel.unary(method, request, this.#with(options));
     } catch (error) {
-      if (error instanceof RpcError && strangers.includes(error.message)) this.#token = undefined;
+      if (error instanceof RpcError && tokenErrors.includes(error.message)) this.#token = undefined;
       throw error;
     }
   }
@@ -107,7 +107,7 @@ class LoggedIn implements RpcChannel {
     return { ...options, metadata: { ...options.metadata, token: this.#token } };
   }
 
-  /** Never rejects: who has no token is told so by what he calls. */
+  /** Never rejects. Without a token the next call fails and triggers another login. */
   #login(): Promise<void> {
     this.#asking ??= this.#channel
       .unary(etcdserverpb.Auth.Authenticate, { name: this.#user, password }, callOptions)

@@ -1,12 +1,12 @@
-// Linearizability as a stranger sees it: only what clients asked and were told, no look at the members' logs. Each key
-// is searched by itself (a linearizable store is linearizable key by key): the search of Wing and Gong with Lowe's
-// memory of visited states, as porcupine does it. An answer may refine what was not known (the revision of a write
-// that was never acknowledged). Running out of budget is a failure: "unknown" never passes.
+// A black-box linearizability check that uses only the clients' requests and responses, not the members' logs.
+// Linearizability is compositional, so each key is checked separately, with the Wing and Gong search and Lowe's
+// memoization, as in Porcupine. A response may reveal the revision of a write that was never acknowledged. Running out
+// of budget is a failure.
 import { text } from "@keelson/base";
 import { itemOf } from "./check-history.ts";
 import type { Answer, Operation, Question } from "./clients.ts";
 
-/** What a key holds; `mod` is 0 when nobody has told yet. Absent: nothing. */
+/** A key's state; undefined when it does not exist. `mod` is 0 while it is unknown. */
 type Held = { readonly value: string; readonly mod: number } | undefined;
 
 /** One operation as far as it concerns one key. */
@@ -146,7 +146,7 @@ function linearizable(steps: readonly Step[]): true | string {
       const step = order[i] as Step;
       if (done[i] === 1 || step.call > earliestBack) continue;
       if (step.maybe !== undefined && step.maybe.value === undefined) {
-        // Deletions without an answer are all alike: the first stands for all.
+        // Deletes without a response are equivalent, so only the first is tried.
         if (deletion) continue;
         deletion = true;
       }

@@ -1,5 +1,5 @@
-// Linearizability by revisions: every change has a place in one order that the members agreed on, so each answer can
-// be held against a replay, and real time against places. Linear in the length of the history.
+// A linearizability check by revisions. The members agreed on one order of changes, so each response is checked against
+// a replay of it, and real time against that order. It is linear in the length of the history.
 import { text } from "@keelson/base";
 import type { mvccpb } from "@keelson/wire";
 import type { Answer, Operation, Question } from "./clients.ts";
@@ -90,7 +90,7 @@ export function checkHistory(history: readonly Operation[], ledger: Ledger, repl
   return problems;
 }
 
-/** Places in the order must respect who had finished before who began. */
+/** The order of revisions must respect the real-time order of operations. */
 function checkRealTime(history: readonly Operation[], ledger: Ledger): string[] {
   const problems: string[] = [];
   const moments: { readonly ticket: number; readonly operation: Operation; readonly begins: boolean }[] = [];
@@ -119,7 +119,7 @@ function checkRealTime(history: readonly Operation[], ledger: Ledger): string[] 
     }
     finished = Math.max(finished, revision);
   }
-  // A write whose answer was lost still has its place: it cannot lie before what was finished when it began.
+  // A write whose response was lost must still come after everything that finished before it began.
   for (const [operation, before] of atStart) {
     const revision = ledger.byOperation.get(operation.id)?.[0];
     if (revision !== undefined && revision <= before) {

@@ -1,9 +1,9 @@
-// The promises of watches, held against the one order of revisions: ordered, unique, atomic, without gaps, resumable,
-// bookmarks true, filters and previous values right, nothing before "created".
+// Checks the watch guarantees against the order of revisions: ordered, unique, atomic, gap-free and resumable, with
+// correct progress notifications, filters and previous values, and nothing before "created".
 import { text } from "@keelson/base";
 import { show, type Replay } from "./check-history.ts";
 import type { Ledger } from "./ledger.ts";
-import type { SeenEvent, Sighting, WatchClient } from "./watchers.ts";
+import type { SeenEvent, WatchRecord, WatchClient } from "./watchers.ts";
 
 /** What a watcher must be sent, in order. */
 function expectedEvents(watcher: WatchClient, ledger: Ledger, replay: Replay): SeenEvent[] {
@@ -38,7 +38,7 @@ export function checkWatch(watcher: WatchClient, ledger: Ledger, replay: Replay,
     at = expected.findIndex(({ item }) => item.modRevision >= revision);
     if (at < 0) at = expected.length;
   };
-  const take = (sighting: Extract<Sighting, { kind: "events" }>): void => {
+  const take = (sighting: Extract<WatchRecord, { kind: "events" }>): void => {
     for (const event of sighting.events) {
       const wanted = expected[at];
       if (wanted === undefined || line(event) !== line(wanted)) {
@@ -58,7 +58,7 @@ export function checkWatch(watcher: WatchClient, ledger: Ledger, replay: Replay,
       case "created":
         if (sighting.start === 0) skipTo(sighting.revision + 1);
         else {
-          // Resumed behind what it saw: nothing that it should have seen may lie between.
+          // After a resume, no expected event may lie between the last one seen and the new start.
           while (at > 0 && revisionAt(at - 1) >= sighting.start) at--;
           if (revisionAt(at) < sighting.start)
             problem(`resumed at ${sighting.start} without having been sent revision ${revisionAt(at)}`);
@@ -83,8 +83,8 @@ export function checkWatch(watcher: WatchClient, ledger: Ledger, replay: Replay,
   return problems;
 }
 
-/** The last few things that a watcher was sent, for the story of a violation. */
-function recently(sightings: readonly Sighting[]): string {
+/** The last few responses that a watcher got, for the report of a violation. */
+function recently(sightings: readonly WatchRecord[]): string {
   return sightings
     .slice(-6)
     .map((sighting) => {

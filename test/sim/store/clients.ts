@@ -1,5 +1,5 @@
-// Clients under load: each does one operation at a time against some member and notes what it asked, when, and what
-// it was told. Every write carries an id that the store keeps with the revision, so that its effect can be found.
+// The load clients. Each runs one operation at a time against some member and records the request, the times and the
+// response. Every write carries an id that is stored with the revision, so that its effect can be found.
 import { prefixEnd, text, utf8, type Init, type Prng } from "@keelson/base";
 import { RpcError, type RpcChannel } from "@keelson/ports";
 import { type SimNetwork, SimProcess } from "@keelson/sim";
@@ -61,7 +61,7 @@ export type Operation = {
   readonly id: string;
   readonly question: Question;
   readonly asked: { readonly ticket: number; readonly ms: number };
-  /** "refused": certainly without effect. "unknown": nobody can say. */
+  /** "refused": certainly without effect. "unknown": it may have taken effect. */
   result?:
     | { readonly ticket: number; readonly outcome: "answered"; readonly answer: Answer }
     | { readonly ticket: number; readonly outcome: "refused" | "unknown"; readonly why: string };
@@ -236,7 +236,7 @@ function revisionOf(answer: { readonly header: { readonly revision: number } | u
   return answer.header?.revision ?? 0;
 }
 
-/** Words by which the store says that the operation is in no log and never will be. */
+/** The errors that guarantee that the operation is in no log and never will be. */
 const refusals = [
   "etcdserver: no leader",
   "etcdserver: too many requests",

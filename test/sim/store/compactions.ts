@@ -1,4 +1,4 @@
-// A client that compacts history at random points, so that watches, reads and images meet compactions.
+// A client that compacts at random revisions, so that watches, reads and snapshots race with compactions.
 import { etcdserverpb } from "@keelson/wire";
 import { channelsOf } from "./channels.ts";
 import { clientProcess, sleep, type ClientParts } from "./clients.ts";

@@ -1,5 +1,4 @@
-// What every part of one run shares: the kernel, the options, the counters of what was produced, the story, and the
-// place where violations are reported.
+// What all parts of one run share: the kernel, the options, the coverage counters, the log and the violations.
 import type { Prng } from "@keelson/base";
 import type { Scheduler } from "@keelson/sim";
 import type { SimOptions } from "./options.ts";
@@ -23,7 +22,7 @@ export class SimContext<Options extends SimOptions = SimOptions> {
     this.#tell = parts.tell;
   }
 
-  /** A place in the order of everything that clients saw. */
+  /** The next position in the real-time order of client events. */
   ticket(): number {
     return ++this.#tickets;
   }

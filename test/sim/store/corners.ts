@@ -1,5 +1,5 @@
-// Corners of the options in which certain bugs live: planted ones are hunted there, and every seed of the simulator
-// has a chance to be drawn into one of them.
+// Presets of the options that expose particular bugs. The search for planted bugs uses them, and any seed may pick one
+// at random.
 import type { SimOptions } from "./options.ts";
 
 export type Corner = Partial<SimOptions>;
@@ -37,7 +37,7 @@ export const crashes: Corner = {
   faults: ["power-loss", "all-power-loss", "kill"],
   faultEveryMs: 400,
 };
-/** Leaders that are cut off or asleep and do not know it. */
+/** Leaders that are partitioned or paused without noticing. */
 export const deposed: Corner = {
   ...three,
   heartbeatMs: 25,
@@ -48,7 +48,7 @@ export const deposed: Corner = {
   faults: ["pause", "stall", "isolate"],
   faultEveryMs: 400,
 };
-/** Frames that are lost, doubled and overtaken while leaders change. */
+/** Frames that are lost, duplicated and reordered while leaders change. */
 export const disorder: Corner = {
   ...three,
   faults: ["isolate", "one-way", "bridge", "reset", "stall", "move-leader"],
@@ -57,8 +57,8 @@ export const disorder: Corner = {
   duplicateShare: 0.1,
   reorderShare: 0.3,
 };
-/** Images meet watches and compactions. */
-export const images: Corner = {
+/** Snapshots race with watches and compactions. */
+export const snapshots: Corner = {
   ...three,
   watchers: 5,
   snapshotCount: 10,
@@ -100,5 +100,5 @@ export const leases: Corner = {
   faultEveryMs: 400,
 };
 
-/** Those that any seed may be drawn into. */
-export const corners: readonly Corner[] = [elections, crashes, deposed, disorder, images, torn, slowReaders, leases];
+/** The presets that any seed may pick. */
+export const corners: readonly Corner[] = [elections, crashes, deposed, disorder, snapshots, torn, slowReaders, leases];

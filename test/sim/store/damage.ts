@@ -1,5 +1,5 @@
-// What a machine does to its data for good: bits rot, the disk lies about a write, all is gone. At most one member at a
-// time, while all others are well and the operator has nothing to do: beyond that no protocol can promise anything.
+// Permanent data damage: corruption, lost or misdirected writes, and a wiped disk. It hits at most one member at a
+// time, while all others are healthy and the operator is idle. No protocol guarantees anything beyond that.
 import type { Prng } from "@keelson/base";
 import type { SimContext } from "./context.ts";
 import type { Member } from "./members.ts";
@@ -25,20 +25,20 @@ export function damage(kind: DamageKind, victim: Member, parts: DamageParts): bo
   const again = (): void => later(20 + prng.float() * 300, () => victim.start());
   switch (kind) {
     case "data-lost":
-      // Somebody may start it as if nothing had happened: it must find out that it no longer counts.
+      // It may be restarted as if nothing had happened, and must detect that it lost its data.
       if (prng.chance(0.5)) victim.comeBackEmpty();
       else operator.replace(victim);
       return true;
     case "log-rot":
       victim.kill();
-      victim.suspect = rot(victim, prng);
+      victim.suspect = corruptWal(victim, prng);
       again();
       return true;
     case "lost-write":
     case "misdirected-write":
       victim.suspect = true;
       victim.disk.lieOnce(victim.logDirectory, kind === "lost-write" ? "lost" : "misdirected", prng);
-      // Found out when the machine comes back without what its memory held.
+      // The damage shows after a restart, when the page cache is gone.
       context.scheduler.schedule(100 + prng.float() * 500, 5, () => {
         if (!victim.disk.lied) context.count("lie without consequence");
         victim.powerLoss();
@@ -48,8 +48,8 @@ export function damage(kind: DamageKind, victim: Member, parts: DamageParts): bo
   }
 }
 
-/** Changes one byte of the log that was written once. */
-function rot(victim: Member, prng: Prng): boolean {
+/** Corrupts one written byte of the WAL. */
+function corruptWal(victim: Member, prng: Prng): boolean {
   const files = victim.disk.paths().filter((path) => path.startsWith(`${victim.logDirectory}/`));
   for (let tries = 0; tries < 50 && files.length > 0; tries++) {
     const path = prng.pick(files);

@@ -1,5 +1,5 @@
-// Faults in the safety phase: at random times one of the kinds that this seed has, with random victims and lengths.
-// Every fault ends by itself; `heal` ends all of them at once.
+// Injects faults during the safety phase: one of the seed's kinds at random times, with a random target and duration.
+// Every fault ends by itself, and `heal` ends all at once.
 import type { Prng } from "@keelson/base";
 import type { SimBusServers, SimNetwork } from "@keelson/sim";
 import type { SimContext } from "./context.ts";
@@ -86,11 +86,11 @@ export class Faults {
     }
     if (kind === "add-member") return operator.idle && operator.add();
     if (kind === "remove-member") return operator.idle && operator.remove();
-    this.#carryOut(kind, victim, lengthMs);
+    this.#execute(kind, victim, lengthMs);
     return true;
   }
 
-  #carryOut(kind: FaultKind, victim: Member, lengthMs: number): void {
+  #execute(kind: FaultKind, victim: Member, lengthMs: number): void {
     const { network, members } = this.#parts;
     const others = members.filter((member) => member !== victim).map(({ name }) => name);
     const clients = this.#parts.context.options.clients;
@@ -162,7 +162,7 @@ export class Faults {
         weather.syncMs = context.options.syncMs * (5 + this.#prng.below(30));
         return this.#later(lengthMs, () => (weather.syncMs = context.options.syncMs));
       case "stalled-disk":
-        // What waits when the faults end has been told how long: it would go on waiting.
+        // A stalled sync keeps its scheduled time after the faults end, so bound the stall.
         weather.stalledUntilMs = Math.min(context.scheduler.nowMs + lengthMs, context.options.safetyMs);
         return;
       case "fsync-error":
@@ -175,7 +175,7 @@ export class Faults {
         victim.wallOffsetMs += this.#prng.pick([-86_400_000, -3_600_000, 1_000, 3_600_000, 86_400_000]);
         return;
       case "move-leader":
-        // The wish of an operator; it may be refused.
+        // An operator's request, which may be rejected.
         victim.process?.wake(
           "work",
           0,

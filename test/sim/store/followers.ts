@@ -19,7 +19,7 @@ export class FollowingClient {
     const process = clientProcess(parts, this.name, 400 + number);
     const prng = context.prng.fork(`follower-${number}`);
     const channels = channelsOf(parts, process);
-    // In turn, as store clients go on from a member that does not answer: a random one may be a dead one for long.
+    // Round robin, as real store clients do. A random choice could keep hitting a dead member.
     const rotation = (): ChannelRotation => {
       let turn = prng.below(channels.length);
       return () => must(channels[turn++ % channels.length], "the turn is within the channels");

@@ -1,5 +1,5 @@
-// Clients with leases: they hang a key on a lease, keep it alive for a while, then let it run out or revoke it. No key
-// may go before its lease's time, whatever happened to leaders; and all must go in the end.
+// Lease clients: each attaches a key to a lease, keeps it alive for a while, then lets it expire or revokes it. No key
+// may be deleted before its lease expires, whatever happens to leaders, and all must be deleted in the end.
 import { text, utf8, type Prng } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import type { SimProcess } from "@keelson/sim";
@@ -8,7 +8,7 @@ import { channelsOf } from "./channels.ts";
 import { clientProcess, type ClientParts, sleep } from "./clients.ts";
 import type { Ledger } from "./ledger.ts";
 
-export type LeaseStory = {
+export type LeaseHistory = {
   readonly key: string;
   readonly ttlSeconds: number;
   /** When the last confirmed grant or renewal was asked for, and when its confirmation came. */
@@ -21,7 +21,7 @@ export type LeaseStory = {
 };
 
 export class LeaseClient {
-  readonly stories: LeaseStory[] = [];
+  readonly stories: LeaseHistory[] = [];
   readonly #parts: ClientParts;
   readonly #process: SimProcess;
   readonly #prng: Prng;
@@ -58,7 +58,7 @@ export class LeaseClient {
     const key = `/registry/leased/${this.#name}-${round}`;
     const askedMs = now();
     const { ID, TTL } = await channel().unary(etcdserverpb.Lease.LeaseGrant, { TTL: 2 + this.#prng.below(2) }, options);
-    const story: LeaseStory = {
+    const story: LeaseHistory = {
       key,
       ttlSeconds: TTL,
       confirmed: [{ askedMs, answeredMs: now() }],
@@ -87,14 +87,14 @@ export class LeaseClient {
   }
 
   /** In good time, or at the last moment: what was asked before the deadline may be answered after it. */
-  #pauseBeforeRenewal({ ttlSeconds, confirmed }: LeaseStory): number {
+  #pauseBeforeRenewal({ ttlSeconds, confirmed }: LeaseHistory): number {
     const { nowMs } = this.#parts.context.scheduler;
     if (this.#prng.chance(0.5)) return ttlSeconds * 1_000 * (0.2 + this.#prng.float() * 0.6);
     const due = (confirmed.at(-1)?.answeredMs ?? nowMs) + ttlSeconds * 1_000;
     return Math.max(0, due - nowMs - this.#prng.float() * 200);
   }
 
-  async #renew(channel: RpcChannel, ID: bigint, story: LeaseStory): Promise<boolean> {
+  async #renew(channel: RpcChannel, ID: bigint, story: LeaseHistory): Promise<boolean> {
     const { context } = this.#parts;
     const askedMs = context.scheduler.nowMs;
     story.uncertainUntilMs = Number.POSITIVE_INFINITY;
@@ -117,7 +117,7 @@ export class LeaseClient {
     }
   }
 
-  async #revoke(channel: RpcChannel, ID: bigint, story: LeaseStory): Promise<void> {
+  async #revoke(channel: RpcChannel, ID: bigint, story: LeaseHistory): Promise<void> {
     story.revokeAskedMs = this.#parts.context.scheduler.nowMs;
     await channel.unary(etcdserverpb.Lease.LeaseRevoke, { ID }, { timeoutMs: 1_500 });
     story.revoked = true;
@@ -132,7 +132,7 @@ const requestLivesMs = 8_000;
 const latenessMaxMs = 2_000;
 
 /** Keys that stayed longer than stated although nothing was broken since `calmMs`. */
-export function checkLateLeases(stories: readonly LeaseStory[], ledger: Ledger, calmMs: number): string[] {
+export function checkLateLeases(stories: readonly LeaseHistory[], ledger: Ledger, calmMs: number): string[] {
   const gone = new Map<string, number>();
   for (const { record, appliedAtMs } of ledger.entries.values())
     for (const { type, key } of record.events) if (type === "delete") gone.set(text(key), appliedAtMs);
@@ -149,8 +149,8 @@ export function checkLateLeases(stories: readonly LeaseStory[], ledger: Ledger, 
   return problems;
 }
 
-/** Keys that went before their time. */
-export function checkLeases(stories: readonly LeaseStory[], ledger: Ledger): string[] {
+/** Keys that were deleted before their lease expired. */
+export function checkLeases(stories: readonly LeaseHistory[], ledger: Ledger): string[] {
   const problems: string[] = [];
   const byKey = new Map(stories.map((story) => [story.key, story]));
   for (const [revision, { record, operation, appliedAtMs }] of ledger.entries) {

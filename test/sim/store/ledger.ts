@@ -1,5 +1,5 @@
-// The truth of a run as seen from outside the members: every revision that any of them applied, in order, with its
-// hash and the moment it was first applied; who led which term. Disagreement between members is found here, at once.
+// The ground truth of a run: every revision that any member applied, with its hash and the time it was first applied,
+// and the leader of each term. It detects disagreement between members immediately.
 import { text } from "@keelson/base";
 import type { SimContext } from "./context.ts";
 import type { StoreNode } from "@keelson/service-store/member";
@@ -10,7 +10,7 @@ export type LedgerRecord = NonNullable<Parameters<Hub["publish"]>[0][number]["re
 export type Entry = {
   readonly record: LedgerRecord;
   readonly appliedAtMs: number;
-  /** Of the operation that made it; empty for what the store does by itself. */
+  /** The id of the operation that created it; empty for the store's own changes. */
   readonly operation: string;
 };
 
@@ -54,7 +54,7 @@ export class Ledger {
       this.compacted = Math.max(this.compacted, state.compactedRevision);
       this.#compareState(name, state);
       const { commitIndex } = group.status();
-      // An image may be ahead of what the core has been told for one moment; entries never.
+      // A snapshot may briefly be ahead of the core's commit index. Entries never are.
       if (applied > commitIndex && state.appliedTerm <= group.status().term)
         this.#context.reached("applied ahead of commit");
     };

@@ -13,7 +13,7 @@ import {
   createSimRpcServer,
   createSimStorage,
   type DiskCounts,
-  type DiskWeather,
+  type DiskConditions,
   type MemoryDisk,
   MemoryStorage,
   type SimNetwork,
@@ -37,7 +37,7 @@ export type MemberParts = {
 
 export type MemberState = "up" | "starting" | "down" | "stopping";
 
-/** Words in which a member refuses data that it can tell are not what it wrote. */
+/** The error codes with which a member rejects data that it knows to be damaged. */
 const refusalsOfDamage = ["wal.damaged", "raft.peers-damaged", "raft.data-lost", "store.cannot-join"];
 const clientPort = 2379;
 const peerPort = 2380;
@@ -49,7 +49,7 @@ export class Member {
   readonly #prng: Prng;
   #disk = createMemoryDisk();
   #storage = new MemoryStorage();
-  readonly weather: DiskWeather;
+  readonly weather: DiskConditions;
   wallOffsetMs = 0;
   state: MemberState = "down";
   node: StoreNode | undefined;
@@ -59,11 +59,11 @@ export class Member {
   /** It has served once, and has lost its power since: its machine gets another address. */
   #hasServed = false;
   #moves = false;
-  /** Belongs to the cluster, or should. Spare machines do not, until an operator takes them in. */
+  /** True when it is or should be a member. A spare machine is not, until the operator adds it. */
   belongs: boolean;
   /** Joins a cluster that exists; undefined: is one of the first members. */
   joins: readonly Member[] | undefined;
-  /** Its data are gone or damaged: an operator has to replace it, nobody starts it as it is. */
+  /** Its data is lost or damaged. It is not restarted until the operator replaces it. */
   lost = false;
   /** Its disk may hold damage: then its log may be refused. */
   suspect = false;
@@ -157,7 +157,7 @@ export class Member {
     this.forgot = false;
   }
 
-  /** Its data are gone, and it is started as it was. */
+  /** Restarts it with its old flags and an empty data directory. */
   comeBackEmpty(): void {
     this.wipe();
     this.forgot = true;
@@ -192,7 +192,7 @@ export class Member {
       {
         clock: process.clock,
         entropy: process.entropy,
-        secrets: openSecrets,
+        secrets: plainSecrets,
         scope,
         telemetry: silentTelemetry,
         disk: createSimDisk(disk),
@@ -227,14 +227,14 @@ export class Member {
         this.#service = service;
         this.state = "up";
         this.#hasServed = true;
-        // A start of the process alone shows nothing of what the disk still withholds.
+        // Restarting only the process keeps the page cache, which still hides a lost write.
         this.suspect &&= this.#disk.lying;
       },
       (error: unknown) => this.#fatal(process, error),
     );
   }
 
-  /** The cluster goes on without it, as it was told. */
+  /** The member has learned that it was removed. */
   #removed(process: SimProcess): void {
     if (process !== this.#process || !process.alive) return;
     const { context } = this.#parts;
@@ -255,15 +255,15 @@ export class Member {
     context.story(`${this.name} ends itself: ${messageOf(error)}`);
     context.count(`ended itself: ${code}`);
     if (damaged) this.lost = true;
-    // Not from inside: the rest of this turn must not see a half-dead process.
+    // Deferred, so that the rest of this turn does not see a half-dead process.
     context.scheduler.schedule(0, 7, () => process === this.#process && this.kill());
     // Its supervisor starts it again.
     context.scheduler.schedule(500, 7, () => process === this.#process && this.start());
   }
 }
 
-/** Passwords that everybody may see; backups are not part of these runs. */
-const openSecrets: StoreWorld["secrets"] = {
+/** Plain-text passwords. These runs do not cover backups. */
+const plainSecrets: StoreWorld["secrets"] = {
   sha256: unused,
   hashPassword: (password) => Promise.resolve(utf8(`hash of ${password}`)),
   passwordMatches: (password, hash) => Promise.resolve(text(hash) === `hash of ${password}`),

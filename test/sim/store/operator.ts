@@ -1,6 +1,6 @@
-// The people who run the cluster: they replace a member whose data are gone, take spare machines in and let machines
-// go, one step at a time, by what the cluster says about itself. They look, do one thing, and look again, so that an
-// answer that was lost costs nothing. Damage is done (damage.ts) only while they have nothing to do.
+// The simulated operator: replaces members that lost their data, adds spare machines and removes members. It reads the
+// member list, takes one step and reads again, so a lost response is harmless. Damage (damage.ts) is injected only
+// while it is idle.
 import { must } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -23,7 +23,7 @@ export class Operator {
   /** Machines that were emptied and are not listed yet. */
   readonly #blank = new Set<Member>();
   #idle = true;
-  /** Nothing more is taken in or let go; what was begun is finished. */
+  /** While false, no new change starts, but those in progress are finished. */
   #active = false;
 
   constructor(parts: ClientParts, members: readonly Member[]) {
@@ -39,18 +39,18 @@ export class Operator {
     return this.#idle;
   }
 
-  /** Somebody's data are gone or damaged. */
+  /** Schedules the replacement of a member whose data is lost or damaged. */
   replace(member: Member): void {
     member.lost = true;
     this.#begin();
   }
 
-  /** Notices a member that refused its own data. */
+  /** Detects a member that rejected its own data. */
   look(): void {
     if (this.#members.some(({ belongs, lost }) => belongs && lost)) this.#begin();
   }
 
-  /** Takes a spare machine in. False when there is none. */
+  /** Adds a spare machine. False when there is none. */
   add(): boolean {
     const spare = this.#members.find(({ belongs }) => !belongs);
     if (spare === undefined) return false;
@@ -61,8 +61,8 @@ export class Operator {
   }
 
   /**
-   * Lets a member go. False when too few would stay, or while a machine may have lost its data: nobody starts again
-   * who was let go, and the others must be enough to remove it.
+   * Removes a member. False when too few would remain, or while a machine may have lost its data: a removed member is
+   * never restarted, and the rest must have a quorum to remove the damaged one.
    */
   remove(): boolean {
     const all = this.#members.filter(({ belongs }) => belongs);
@@ -100,7 +100,7 @@ export class Operator {
   async #step(channel: RpcChannel): Promise<boolean> {
     const { members: listed } = await channel.unary(Cluster.MemberList, { linearizable: true }, callOptions);
     const entryOf = (member: Member) => listed.find(({ peerURLs }) => peerURLs.includes(member.peerUrl));
-    // Who is a learner is made a voter before the next is taken in: there may be one at a time.
+    // Promote a learner before adding the next, because only one is allowed at a time.
     const learnersFirst = [...this.#members].sort((a, b) => learns(entryOf(b)) - learns(entryOf(a)));
     for (const member of learnersFirst) {
       const entry = entryOf(member);
@@ -110,7 +110,7 @@ export class Operator {
         if (member.belongs || member.state !== "down") this.#empty(member);
         if (!member.belongs) continue;
       }
-      if (member.lost) return this.#takeIn(member, entry, channel);
+      if (member.lost) return this.#addMember(member, entry, channel);
       if (entry?.isLearner === true) {
         if (member.state === "down") member.start();
         return this.#call("promoted", channel.unary(Cluster.MemberPromote, { ID: entry.ID }, callOptions));
@@ -120,14 +120,14 @@ export class Operator {
     return false;
   }
 
-  /** Nobody lists the machine any more: it starts from nothing. */
+  /** The machine is no longer a member, so wipe it. */
   #empty(member: Member): void {
     member.wipe();
     this.#blank.delete(member);
     if (member.belongs) this.#blank.add(member);
   }
 
-  #takeIn(member: Member, entry: etcdserverpb.Member | undefined, channel: RpcChannel): Promise<true> | true {
+  #addMember(member: Member, entry: etcdserverpb.Member | undefined, channel: RpcChannel): Promise<true> | true {
     if (entry === undefined) {
       const request = { peerURLs: [member.peerUrl], isLearner: true };
       return this.#call("added", channel.unary(Cluster.MemberAdd, request, callOptions));

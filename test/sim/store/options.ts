@@ -1,9 +1,9 @@
-// What one seed stands for: size of the cluster, its thresholds, the load, and which faults with which strength. A
-// random subset of the faults, not all of them always: some bugs only show when nothing else goes wrong.
+// The options that a seed generates: cluster size, thresholds, load, and the kinds and rates of faults. Each seed gets
+// a random subset of the faults (swarm testing), because some bugs show only when nothing else goes wrong.
 import { createPrng, type Prng } from "@keelson/base";
 import { corners } from "./corners.ts";
 
-/** A member loses something for good, or its disk lies: at most one at a time, and an operator replaces it. */
+/** Permanent damage or faulty writes. At most one member is hit at a time, and the operator replaces it. */
 export const damageKinds = ["log-rot", "lost-write", "misdirected-write", "data-lost"] as const;
 export const membershipKinds = ["add-member", "remove-member"] as const;
 
@@ -51,7 +51,7 @@ export type SimOptions = {
   readonly auth: boolean;
   readonly clients: number;
   readonly watchers: number;
-  /** Share of watchers that read slowly, and what may be under way to them. */
+  /** The fraction of watchers that read slowly, and their flow control window. */
   readonly slowShare: number;
   readonly windowBytes: number;
   readonly leases: number;
@@ -70,17 +70,17 @@ export type SimOptions = {
   readonly duplicateShare: number;
   readonly reorderShare: number;
   readonly syncMs: number;
-  /** Machines come back from a power loss with other addresses. Never drawn: a test asks for it. */
+  /** Machines return from a power loss with new addresses. Never generated; a test sets it. */
   readonly moves?: boolean;
-  /** Share of bus messages that are lost, doubled, late. */
+  /** The fraction of bus messages that are lost, duplicated or delayed. */
   readonly busChaos: number;
   /** A minority that stays broken in the liveness phase. */
   readonly leaveMinorityDown: boolean;
-  /** How long connections without a way through are kept. */
+  /** How long a blocked connection stays open. */
   readonly keepaliveMs: number;
 };
 
-export function drawOptions(seed: number): SimOptions {
+export function generateOptions(seed: number): SimOptions {
   const prng = createPrng(`options-${seed}`);
   const calm = prng.chance(0.05);
   const heartbeatMs = prng.pick([25, 50, 50, 100]);

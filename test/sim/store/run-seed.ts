@@ -16,13 +16,13 @@ import { checkLateLeases, checkLeases, LeaseClient } from "./leases.ts";
 import { Ledger } from "./ledger.ts";
 import { Member } from "./members.ts";
 import { Operator } from "./operator.ts";
-import { drawOptions, type SimOptions } from "./options.ts";
+import { generateOptions, type SimOptions } from "./options.ts";
 import { WatchClient } from "./watchers.ts";
 
 export type SeedResult = WorldResult<SimOptions>;
 
 export type RunOptions = {
-  /** Receives the story, line by line. */
+  /** Receives the run's log, line by line. */
   readonly tell?: (line: string) => void;
   readonly change?: (options: SimOptions) => SimOptions;
 };
@@ -31,15 +31,15 @@ export type RunOptions = {
 const writingMs = 3_000;
 const progressMs = 7_000;
 /** Fewer writes than this after the faults say nothing about whether they are answered. */
-const writesToJudge = 3;
+const writesCheckedMin = 3;
 /** How long healed members may take until they all agree and everybody has seen everything. */
 const livenessMs = 15_000;
-/** Events between two looks whether everything has settled. */
-const eventsPerLook = 200;
+/** Events between two convergence checks. */
+const eventsPerCheck = 200;
 
 export function runSeed(seed: number, how: RunOptions = {}): Promise<SeedResult> {
-  const drawn = drawOptions(seed);
-  const options = how.change?.(drawn) ?? drawn;
+  const generated = generateOptions(seed);
+  const options = how.change?.(generated) ?? generated;
   const tell = how.tell ?? (() => undefined);
   return runWorld({
     seed: `run-${seed}`,
@@ -70,10 +70,10 @@ async function live(context: SimContext): Promise<void> {
   world.count();
 }
 
-/** A look at the whole world is too much for every event. */
+/** Checking the whole cluster after every event would be too slow. */
 function everyFewEvents(look: () => boolean): () => boolean {
   let looks = 0;
-  return () => looks++ % eventsPerLook === 0 && looks > 1 && look();
+  return () => looks++ % eventsPerCheck === 0 && looks > 1 && look();
 }
 
 class StoreWorldUnderTest {
@@ -236,7 +236,7 @@ class StoreWorldUnderTest {
   /** With a quorum and no faults, writes go through. */
   #checkProgress(): string[] {
     const asked = this.#writesSinceHealed().length;
-    return asked < writesToJudge || this.isServing()
+    return asked < writesCheckedMin || this.isServing()
       ? []
       : [`none of ${asked} writes was answered after the faults had ended`];
   }

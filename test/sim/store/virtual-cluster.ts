@@ -29,7 +29,7 @@ export class Cluster {
   async start(id: bigint, snapshotCount = 10_000): Promise<StoreNode> {
     const life = { over: false };
     this.#lives.set(id, life);
-    const clock = mortal(this.clock, life);
+    const clock = processClock(this.clock, life);
     const node = await this.done(
       startStoreNode({
         clock,
@@ -127,8 +127,8 @@ function memberOf(id: bigint): Member {
   };
 }
 
-/** A clock whose callbacks die with the process. */
-function mortal(clock: Clock, life: { readonly over: boolean }): Clock {
+/** A clock whose callbacks are dropped when the process ends. */
+function processClock(clock: Clock, life: { readonly over: boolean }): Clock {
   const alive = (callback: () => void) => () => (life.over ? undefined : callback());
   return {
     monoMs: () => clock.monoMs(),

@@ -1,5 +1,5 @@
-// Clients that watch: they note everything they are sent, and when their stream breaks go on behind what they saw,
-// at another member. What they noted is checked at the end (check-watches.ts).
+// Watch clients. They record every response and, when their stream breaks, resume at another member after the last
+// revision they saw. check-watches.ts checks the records at the end.
 import { utf8, text, type Prng } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
 import type { SimProcess } from "@keelson/sim";
@@ -15,7 +15,7 @@ export type SeenEvent = {
   readonly prev: Item | undefined;
 };
 
-export type Sighting =
+export type WatchRecord =
   /** A watch was created; `start` 0 means from now on, and `revision` is now. */
   | { readonly kind: "created"; readonly start: number; readonly revision: number }
   | {
@@ -40,7 +40,7 @@ const prefixes = ["/registry/pods/ns/", "/registry/secrets/ns/", "/registry/"];
 export class WatchClient {
   readonly name: string;
   readonly options: WatchOptions;
-  readonly sightings: Sighting[] = [];
+  readonly sightings: WatchRecord[] = [];
   readonly #parts: ClientParts;
   readonly #process: SimProcess;
   readonly #prng: Prng;

@@ -1,5 +1,5 @@
 // Runs seeds of the log model: `node test/sim/wal/main.ts --seed N --seeds K`. Exit code 1 on a violation.
 import { runModelSeeds } from "../model-main.ts";
-import { drawLogOptions, runLogModel } from "./run-model.ts";
+import { generateLogOptions, runLogModel } from "./run-model.ts";
 
-await runModelSeeds({ draw: drawLogOptions, run: runLogModel });
+await runModelSeeds({ generate: generateLogOptions, run: runLogModel });

@@ -1,6 +1,6 @@
-// One seed of the log model: the real log writer and reader over a disk that loses power in the middle of writes, life
-// after life, hundreds of crashes per second. After each crash: everything confirmed is there, nothing else but the
-// beginning of what was being written, and the log is never refused.
+// One seed of the WAL model: the real writer and reader on a disk that loses power in the middle of writes, at hundreds
+// of crashes per second. After each crash, every confirmed entry is there, anything else is a prefix of what was being
+// written, and the WAL is never rejected.
 import { AppError, createPrng, messageOf, must, type Prng } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import { createMemoryDisk, createVirtualClock, silentTelemetry } from "@keelson/sim";
@@ -9,17 +9,17 @@ import { openWal, type WalWriter } from "@keelson/replication";
 
 export type LogModelOptions = {
   readonly lives: number;
-  /** Batches per life, at most. */
+  /** The maximum number of batches between two crashes. */
   readonly batches: number;
   readonly entryBytesMax: number;
   readonly segmentBytes: number;
-  /** Share of lives that end by a loss of power. */
+  /** The fraction of crashes that are power losses. */
   readonly powerShare: number;
 };
 
 export type LogModelResult = { readonly violation: string | undefined; readonly counts: ReadonlyMap<string, number> };
 
-export function drawLogOptions(seed: number): LogModelOptions {
+export function generateLogOptions(seed: number): LogModelOptions {
   const prng = createPrng(`wal-options-${seed}`);
   return {
     lives: 40,
@@ -74,7 +74,7 @@ class LogModel {
     }
   }
 
-  /** The last write of a life is met by the end of it: by power, of the process only, or by a sync that fails. */
+  /** The last write is interrupted by a power loss, a process crash or a failed sync. */
   async #end(wal: WalWriter, life: number): Promise<void> {
     const { powerShare } = this.#options;
     const kind = this.#prng.chance(powerShare) ? "power" : this.#prng.pick(["kill", "failed sync"] as const);
@@ -146,7 +146,7 @@ class LogModel {
   }
 }
 
-/** The disk as one life of a process sees it: afterwards nothing more of it reaches the disk. */
+/** The disk as one run of a process sees it. Nothing that it does after its end reaches the disk. */
 function diskOf(disk: Disk, life: { readonly ended: boolean }): Disk {
   const alive = <T>(body: () => Promise<T>): Promise<T> =>
     life.ended ? Promise.reject(new AppError("disk.gone", "the process has ended")) : body();
