@@ -1,18 +1,18 @@
-// Waiting for something that a real cluster does in its own time.
+// Polls a real cluster until a condition holds.
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";
 
 const pollMs = 200;
 
-/** False when it did not within the limit. */
-export async function becomes(isSo: () => Promise<boolean>, limitMs: number): Promise<boolean> {
+/** Returns false on timeout. */
+export async function becomes(condition: () => Promise<boolean>, limitMs: number): Promise<boolean> {
   const deadlineMs = performance.now() + limitMs;
-  // Where a command fails the answer is "not yet": the fault may still keep it from working.
+  // A failing command counts as "not yet", since the fault may still affect it.
   const notYet = (error: unknown): boolean => {
     if (error instanceof AppError && error.code === "chaos.command") return false;
     throw error;
   };
-  while (!(await isSo().catch(notYet))) {
+  while (!(await condition().catch(notYet))) {
     if (performance.now() > deadlineMs) return false;
     await sleep(pollMs);
   }

@@ -1,5 +1,6 @@
-// Runs scenarios one after another, round by round, and judges each run: a run that missed an objective while other
-// programs used the machine is repeated once, and held against nobody if that was no better. Violations always count.
+// Runs scenarios one after another, round by round, and gives each run a verdict. A run that missed an objective while
+// other programs used the machine is repeated once, and does not count as a failure if that happens again. Violations
+// always count.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { join } from "node:path";
@@ -9,7 +10,7 @@ import type { Scenario } from "./contract.ts";
 import { htmlReport, jsonReport, type RunContext, textReport } from "./report.ts";
 import { runMachinesScenario } from "./machines-run.ts";
 import { missedObjectives, type RunOptions, type RunResult } from "./result.ts";
-import { measureStarvation, starved, tellStarvation, type Starvation } from "./starvation.ts";
+import { measureStarvation, starved, describeStarvation, type Starvation } from "./starvation.ts";
 import { runNodesScenario } from "./nodes-run.ts";
 import { runStoreScenario } from "./store-run.ts";
 
@@ -36,7 +37,7 @@ export type Job = { readonly scenario: Scenario; readonly seconds: number; reado
 export type CampaignOptions = {
   readonly jobs: readonly Job[];
   readonly rounds: number;
-  /** Of the first round; later rounds add one each. */
+  /** The seed of the first round. Each later round adds one. */
   readonly seed: number;
   readonly portBase: number;
   readonly reportDir: string | undefined;
@@ -49,7 +50,7 @@ export type CampaignOptions = {
   readonly onStart: (stop: () => Promise<void>) => void;
 };
 
-/** Whether a verdict makes the whole fail. */
+/** Whether a verdict fails the campaign. */
 export function fails(verdict: Verdict): boolean {
   return verdict === "violation" || verdict === "missed" || verdict === "broken";
 }
@@ -72,7 +73,7 @@ export async function runCampaign(options: CampaignOptions): Promise<Run[]> {
       }
       const first = await attempt(options, job, { round, repeated: false });
       const again = options.repeatStarved && first.verdict === "starved";
-      if (again) options.say(`          again: ${tellStarvation(first.starvation)}`);
+      if (again) options.say(`          again: ${describeStarvation(first.starvation)}`);
       const run = again ? await attempt(options, job, { round, repeated: true }) : first;
       known.set(job.scenario.name, run.tookMs);
       runs.push(run);
@@ -131,7 +132,7 @@ function runScenario(scenario: Scenario, options: RunOptions): Promise<RunResult
 
 function judge(result: RunResult | undefined, problem: Error | undefined, starvation: Starvation): Verdict {
   if (problem instanceof AppError && problem.code === "chaos.tool-missing") return "skipped";
-  if (result === undefined) return "broken"; // a busy machine delays; it does not keep a cluster from coming back
+  if (result === undefined) return "broken"; // a busy machine causes delay, but does not prevent recovery
   if (result.violations.length > 0) return "violation";
   if (missedObjectives(result).length === 0) return "passed";
   return starved(starvation) ? "starved" : "missed";
@@ -152,7 +153,7 @@ function publish(options: CampaignOptions, run: Run, context: RunContext): void 
     starvation,
     tookMs: Math.round(run.tookMs),
   };
-  options.print(run, `${textReport(result, verdict)}      ${tellStarvation(starvation)}\n`, json);
+  options.print(run, `${textReport(result, verdict)}      ${describeStarvation(starvation)}\n`, json);
   if (options.reportDir === undefined || run.page === undefined) return;
   mkdirSync(options.reportDir, { recursive: true });
   writeFileSync(join(options.reportDir, run.page), htmlReport(result, context));
@@ -163,7 +164,7 @@ function pageOf(scenario: Scenario, round: number): string {
   return round === 1 ? `${scenario.name}.html` : `${scenario.name}.round-${round}.html`;
 }
 
-/** What starting and checking cost on a quiet machine. */
+/** The overhead of startup and checking on an idle machine. */
 const aroundMs = { store: 6_000, cluster: 16_000, nodes: 40_000, machines: 60_000 } as const;
 
 /** Before a scenario has run once. */

@@ -1,5 +1,5 @@
-// One run of a scenario that needs the whole cluster: everything up, objects and probes on the API servers, the
-// scenario's faults, everything healed; then, with the traffic ended, the checkers.
+// Runs one whole-cluster scenario: starts everything, runs API traffic and probes, injects the faults, heals, stops the
+// traffic and runs the checkers.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createPrng } from "@keelson/base";
 import { LeaderObserver } from "./checkers/leaders.ts";

@@ -19,7 +19,7 @@ export type Mark = {
 
 export type Violation = { readonly checker: string; readonly text: string };
 
-/** How long the system was not useful after a fault, or after what makes it possible again. */
+/** How long the system was unavailable after a fault, or after the repair that it needed. */
 export type Recovery = { readonly label: string; readonly ms: number };
 
 /** What every scenario can do. All times are monotonic milliseconds. */
@@ -31,7 +31,7 @@ export type Stage = {
   note(label: string): void;
   /** Marks a fault and runs it. What the scenario is to recover from is measured from here when `measured`. */
   fault(label: string, act: () => unknown, measured?: "gap" | "first" | "not"): Promise<void>;
-  /** Marks the end of a fault. `first`: recovery counts from here to the first answer after it. */
+  /** Marks the end of a fault. `first`: recovery counts from here to the first response after it. */
   heal(label: string, act: () => unknown, measured?: "gap" | "first" | "not"): Promise<void>;
   /** A recovery that the scenario measured itself. */
   recovered(label: string, ms: number): void;
@@ -49,14 +49,14 @@ export type ClusterStage = Stage & {
 
 export type NodesStage = Stage & {
   readonly cluster: NodesCluster;
-  /** Waits until it is so and counts that as a recovery; a violation when it does not come. */
-  soon(what: string, isSo: () => Promise<boolean>, limitMs?: number): Promise<void>;
+  /** Waits for the condition and counts the wait as a recovery. A timeout is a violation. */
+  soon(what: string, condition: () => Promise<boolean>, limitMs?: number): Promise<void>;
 };
 
 export type MachinesStage = Stage & {
   readonly cluster: MachinesCluster;
-  /** Waits until it is so; a violation when it does not come. */
-  soon(what: string, isSo: () => Promise<boolean>, limitMs?: number): Promise<void>;
+  /** Waits for the condition. A timeout is a violation. */
+  soon(what: string, condition: () => Promise<boolean>, limitMs?: number): Promise<void>;
 };
 
 type Described = {
@@ -65,7 +65,9 @@ type Described = {
   readonly fault: string;
   /** What holds besides the invariants of every scenario, one line. */
   readonly invariant: string;
-  /** Longest allowed recovery; the worst of a run is held against it. Undefined: nothing is to recover. */
+  /**
+   * The longest allowed recovery, compared with the worst of a run. Undefined when there is nothing to recover from.
+   */
   readonly objectiveMs: number | undefined;
   /** Median allowed, where that is promised too. */
   readonly medianObjectiveMs?: number;
@@ -77,7 +79,7 @@ type Described = {
 
 export type StoreScenario = Described & {
   readonly starts: "store";
-  /** Stands between the run and the store, to prove that checkers find what it does. Never in a real scenario. */
+  /** Wraps the store to inject a violation that the checkers must find. Never set in a real scenario. */
   readonly lie?: (truth: StoreAccess) => StoreAccess;
   readonly store?: Partial<StoreClusterOptions>;
   readonly traffic?: Partial<StoreTrafficOptions>;
@@ -90,7 +92,7 @@ export type ClusterScenario = Described & {
   readonly measures: "objects" | "replica sets" | "bindings";
   /** Undefined: the usual load on the API servers. */
   readonly load?: ObjectLoad;
-  /** The fault is none of the store's business: no API write may fail, or wait longer than this. */
+  /** The fault must not affect the store: no API write may fail or wait longer than this. */
   readonly writesUnharmedMs?: number;
   readonly run: (stage: ClusterStage) => Promise<void>;
 };
@@ -106,9 +108,9 @@ export type MachinesScenario = Described & {
   readonly starts: "machines";
   /** `writes`: the longest time without one; `recovery`: how long each thing that is waited for takes. */
   readonly measures: "writes" | "recovery";
-  /** Machine on which somebody writes all the time; it is spared. */
+  /** The machine that writes continuously. No fault hits it. */
   readonly writer?: string;
-  /** The way from there leads over machines that go: a request that is under way may fail, and its client asks again. */
+  /** Its requests go through machines that fail, so one in flight may fail and be retried. */
   readonly mayFail?: boolean;
   readonly run: (stage: MachinesStage) => Promise<void>;
 };

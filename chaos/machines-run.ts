@@ -1,5 +1,5 @@
-// One run of a scenario with several machines: somebody writes all the time on a machine that lives, the scenario's faults, and at
-// the end every machine is a ready node again and nothing that was acknowledged is missing.
+// Runs one multi-machine scenario: a client writes continuously from a surviving machine while the faults are injected.
+// In the end every machine must be a ready node, and no acknowledged write may be missing.
 import { MachinesCluster, settleMs } from "./cluster/machines-cluster.ts";
 import type { MachinesScenario, MachinesStage, Violation } from "./contract.ts";
 import type { RunOptions, RunResult } from "./result.ts";

@@ -1,5 +1,5 @@
-// One run of a scenario with real containers: a cluster of two nodes with a pod on each that must not notice anything, the
-// scenario's faults, its pods deleted; then the nodes must hold no more than before.
+// Runs one scenario with real containers: two nodes, each with a pod that must not be disturbed. After the faults the
+// scenario's pods are deleted, and the nodes must have leaked nothing.
 import { setTimeout as sleep } from "node:timers/promises";
 import { becomes } from "./becomes.ts";
 import { disturbed, runningOf } from "./checkers/containers.ts";
@@ -54,7 +54,9 @@ export async function runOn(
   };
 }
 
-/** One pod on each node; and another that has come and gone, since the first one leaves what all others share. */
+/**
+ * Starts one pod on each node, and creates and deletes another, since the first pod sets up resources that all share.
+ */
 async function steadyPods(cluster: NodesCluster): Promise<readonly string[]> {
   const steady = cluster.nodes.map((node) => `steady-${node}`);
   for (const node of cluster.nodes) {
@@ -67,7 +69,7 @@ async function steadyPods(cluster: NodesCluster): Promise<readonly string[]> {
   return steady;
 }
 
-/** Deletes the scenario's pods; what the nodes hold too much once they had time to tidy up. */
+/** Deletes the scenario's pods and returns what the nodes have leaked after time to clean up. */
 async function leftAfter(
   cluster: NodesCluster,
   { steady, before }: { readonly steady: readonly string[]; readonly before: Census },

@@ -15,7 +15,7 @@ export function passed(result: RunResult): boolean {
   return result.violations.length === 0 && missedObjectives(result).length === 0;
 }
 
-/** `verdict` as the campaign judged it: says whether a miss counts. */
+/** `verdict` is the campaign's, and says whether a missed objective counts. */
 export function textReport(result: RunResult, verdict: string): string {
   const times = timesOf(result.recoveries);
   const word = passed(result) ? "PASS" : verdict === "starved" ? "STARVED" : "FAIL";

@@ -1,15 +1,15 @@
-// What one run of a scenario was asked for and what came out of it.
+// The options and the result of one scenario run.
 import type { Mark, Recovery, Scenario, Violation } from "./contract.ts";
 
 export type RunOptions = {
   readonly seed: number;
   readonly seconds: number;
-  /** So many rounds of the fault instead of as many as fit into the seconds. */
+  /** Run this many rounds of the fault instead of a fixed time. */
   readonly faults?: number | undefined;
   readonly portBase: number;
   /** One line of progress. */
   readonly say: (line: string) => void;
-  /** What ends everything the run started, for a run that is interrupted. */
+  /** Receives the function that cleans up an interrupted run. */
   readonly onStart: (stop: () => Promise<void>) => void;
 };
 
@@ -26,7 +26,7 @@ export type RunResult = {
   readonly counts: Readonly<Record<string, number>>;
 };
 
-/** Fewer recoveries than this have no median worth holding against anything. */
+/** The minimum number of recoveries for checking the median. */
 const medianOfMin = 5;
 
 export type Times = { readonly median: number; readonly worst: number; readonly count: number };

@@ -1,6 +1,6 @@
-// `keelson chaos` and `npm run chaos`: lists the scenarios, runs one, all, those that prove the promised recovery times,
-// or the proofs of the checkers; prints and writes the reports. Exit code 1 when an invariant was violated, or an
-// objective missed on a machine that was free to meet it.
+// `keelson chaos` and `npm run chaos`: lists or runs scenarios, measures the recovery objectives, or tests the
+// checkers, and writes the reports. Exits with 1 when an invariant was violated, or an objective was missed on a
+// machine that was not overloaded.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
@@ -19,17 +19,23 @@ const flags = {
     default: 1,
     min: 0,
     max: 0xffff_ffff,
-    help: "decides what is drawn: clients' calls, victims, durations",
+    help: "seed of the random choices: client calls, fault targets, durations",
   },
   seconds: { kind: "int", default: 0, min: 0, max: 86_400, help: "length of the fault phase; 0: the scenario's own" },
-  faults: { kind: "int", default: 0, min: 0, max: 10_000, help: "so many rounds of the fault instead of --seconds" },
-  rounds: { kind: "int", default: 1, min: 1, max: 1_000, help: "run what is named so many times, seeds N, N+1, …" },
+  faults: { kind: "int", default: 0, min: 0, max: 10_000, help: "number of rounds of the fault, instead of --seconds" },
+  rounds: {
+    kind: "int",
+    default: 1,
+    min: 1,
+    max: 1_000,
+    help: "repeat the selected scenarios this many times, with seeds N, N+1, …",
+  },
   "fail-fast": { kind: "bool", default: false, help: "stop at the first failure" },
-  "port-base": { kind: "int", default: 30_400, min: 1_024, max: 65_000, help: "every port lies in N … N+199" },
+  "port-base": { kind: "int", default: 30_400, min: 1_024, max: 65_000, help: "use only ports N … N+199" },
   "report-dir": {
     kind: "string",
     default: undefined,
-    help: "write pages and JSON of every run, and index.html, there",
+    help: "directory for the HTML and JSON report of every run, and index.html",
   },
   minutes: { kind: "int", default: 60, min: 1, max: 10_000, help: "length of the soak" },
   json: { kind: "bool", default: false, help: "print one JSON object per run, and one at the end, instead of text" },
@@ -41,7 +47,7 @@ keelson chaos store|cluster|nodes|machines   all scenarios of the store alone, o
                                of clusters on several machines
 keelson chaos objectives       measures every promised recovery time and prints the table
 keelson chaos soak             pods come and go on real nodes; counts what the nodes hold at the start and at the end
-keelson chaos planted [NAME…]  proves the checkers: nothing found without a fault, every planted lie found
+keelson chaos planted [NAME…]  tests the checkers: no finding without a fault, and every planted violation is found
 
 ${flagsHelp(flags)}`;
 
@@ -141,14 +147,14 @@ function fail(problem: string): number {
   return 1;
 }
 
-// The gRPC library names an IP address as TLS server name; a warning per run tells nobody anything.
+// The gRPC library uses an IP address as the TLS server name, which would warn in every run.
 process.noDeprecation = true;
 
 let abandoned = false;
 /** Ends what the run in progress has started. */
 let stopCurrent: () => Promise<void> = () => Promise.resolve();
 
-/** Ends with code 1 once everything the run has started is gone. What fails meanwhile fails because of that. */
+/** Cleans up and exits with code 1. Errors during the cleanup are caused by it. */
 function abandon(why: string): void {
   if (abandoned) return;
   abandoned = true;

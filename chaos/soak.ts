@@ -1,5 +1,5 @@
-// Pods that come and go on real nodes, for as long as one likes, a Service with each lot of them. What the nodes hold is
-// counted at the start, every minute and at the end: what grows by one per pod shows here and nowhere else.
+// A soak test on real nodes: batches of pods, each with a Service, are created and deleted for as long as requested.
+// The nodes' resources are counted at the start, every minute and at the end, which reveals per-pod leaks.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createPrng } from "@keelson/base";
 import { type Census, leftovers, takeCensus } from "./checkers/leftovers.ts";
@@ -15,12 +15,12 @@ export type SoakOptions = {
   readonly onStart: (stop: () => Promise<void>) => void;
 };
 
-/** Lots of pods that are there at the same time. */
-const lotsAtOnce = 3;
+/** Batches of pods that exist at the same time. */
+const batchesAtOnce = 3;
 const lineEveryMs = 60_000;
 const readyLimit = "--timeout=120s";
 
-/** Resolves with what the nodes hold too much in the end: nothing, if all is well. */
+/** Resolves with the resources that the nodes have leaked; empty on success. */
 export async function soak({ minutes, seed, say, onStart }: SoakOptions): Promise<readonly string[]> {
   const cluster = await NodesCluster.start(onStart);
   try {
@@ -35,22 +35,22 @@ export async function soak({ minutes, seed, say, onStart }: SoakOptions): Promis
     let made = 0;
     let lineMs = startedMs;
     while (performance.now() - startedMs < minutes * 60_000) {
-      const lot = `lot-${++made}`;
-      lots.push(lot);
-      await add(cluster, lot);
-      while (lots.length >= lotsAtOnce) await remove(cluster, lots.splice(prng.below(lots.length), 1)[0] ?? lot);
+      const batch = `lot-${++made}`;
+      lots.push(batch);
+      await add(cluster, batch);
+      while (lots.length >= batchesAtOnce) await remove(cluster, lots.splice(prng.below(lots.length), 1)[0] ?? batch);
       if (performance.now() - lineMs < lineEveryMs) continue;
       lineMs = performance.now();
       const took = Math.round((lineMs - startedMs) / 60_000);
-      say(`${took} min, ${made * podsPerLot} pods so far; ${summary(await takeCensus(cluster))}`);
+      say(`${took} min, ${made * podsPerBatch} pods so far; ${summary(await takeCensus(cluster))}`);
     }
-    for (const lot of lots) await remove(cluster, lot);
+    for (const batch of lots) await remove(cluster, batch);
     let after = before;
     await becomes(async () => {
       after = await takeCensus(cluster);
       return leftovers(before, after).length === 0;
     }, settleLimitMs);
-    say(`${made * podsPerLot} pods in ${Math.round((performance.now() - startedMs) / 60_000)} min`);
+    say(`${made * podsPerBatch} pods in ${Math.round((performance.now() - startedMs) / 60_000)} min`);
     say(table(before, after));
     return leftovers(before, after);
   } finally {
@@ -59,8 +59,8 @@ export async function soak({ minutes, seed, say, onStart }: SoakOptions): Promis
 }
 
 /** A web server on each node, one with volumes, one that ends by itself, one that fails and starts again; and a Service. */
-function lotOf({ image, nodes }: NodesCluster, lot: string): readonly object[] {
-  const metadata = (name: string) => ({ name: `${lot}-${name}`, labels: { lot } });
+function batchOf({ image, nodes }: NodesCluster, batch: string): readonly object[] {
+  const metadata = (name: string) => ({ name: `${batch}-${name}`, labels: { batch } });
   const pod = (name: string, spec: object, container: object = {}): object => ({
     apiVersion: "v1",
     kind: "Pod",
@@ -84,20 +84,20 @@ function lotOf({ image, nodes }: NodesCluster, lot: string): readonly object[] {
       apiVersion: "v1",
       kind: "Service",
       metadata: metadata("web"),
-      spec: { selector: { lot }, ports: [{ port: 80 }] },
+      spec: { selector: { batch }, ports: [{ port: 80 }] },
     },
   ];
 }
-const podsPerLot = 5;
+const podsPerBatch = 5;
 
-async function add(cluster: NodesCluster, lot: string): Promise<void> {
-  await cluster.apply({ apiVersion: "v1", kind: "List", items: lotOf(cluster, lot) });
-  const web = cluster.nodes.map((_, i) => `pod/${lot}-web-${i}`);
+async function add(cluster: NodesCluster, batch: string): Promise<void> {
+  await cluster.apply({ apiVersion: "v1", kind: "List", items: batchOf(cluster, batch) });
+  const web = cluster.nodes.map((_, i) => `pod/${batch}-web-${i}`);
   await cluster.kubectl("wait", "--for=condition=Ready", ...web, readyLimit);
 }
 
-async function remove(cluster: NodesCluster, lot: string): Promise<void> {
-  await cluster.kubectl("delete", "pod,service", "-l", `lot=${lot}`, readyLimit);
+async function remove(cluster: NodesCluster, batch: string): Promise<void> {
+  await cluster.kubectl("delete", "pod,service", "-l", `lot=${batch}`, readyLimit);
 }
 
 /** All nodes together. */

@@ -1,5 +1,5 @@
-// The stage a scenario acts on: keeps the marks of the timeline and measures, from the times at which work was done,
-// how long the system was not useful after each fault.
+// The interface that a scenario acts through. It records the timeline and, from the times at which work completed,
+// measures how long the system was unavailable after each fault.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Prng } from "@keelson/base";
 import type { Mark, Recovery, Stage, Violation } from "./contract.ts";
@@ -20,7 +20,7 @@ export type StageRecord = {
 export function createStage(options: {
   readonly prng: Prng;
   readonly seconds: number;
-  /** So many rounds of the fault instead of as many as fit. */
+  /** Run this many rounds of the fault instead of a fixed time. */
   readonly faults?: number | undefined;
   readonly say: (line: string) => void;
 }): StageRecord {

@@ -1,6 +1,5 @@
-// How much of the machine a run was denied: what other programs used of the processors, what the hypervisor took, and
-// how long this process, ready to run, waited for a processor. Recovery times of a starved run say nothing about the
-// product; its safety violations do all the same.
+// Measures how much CPU a run was denied: use by other programs, hypervisor steal time, and this process's run queue
+// wait. The recovery times of a starved run are meaningless, but its safety violations still count.
 import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 
@@ -16,7 +15,7 @@ export type Starvation = {
   readonly waitedShare: number;
 };
 
-/** Above any of these a missed objective is not held against the product. */
+/** Above any of these a missed objective does not count as a failure. */
 const othersShareMax = 0.12;
 const stolenShareMax = 0.05;
 
@@ -42,7 +41,7 @@ export function starved({ othersShare = 0, stolenShare }: Starvation): boolean {
   return othersShare > othersShareMax || stolenShare > stolenShareMax;
 }
 
-export function tellStarvation({ othersShare, stolenShare, waitedShare }: Starvation): string {
+export function describeStarvation({ othersShare, stolenShare, waitedShare }: Starvation): string {
   const percent = (share: number): string => `${Math.round(share * 100)} %`;
   const others = othersShare === undefined ? "" : ` and others used ${percent(othersShare)}`;
   return `of the processors ${percent(stolenShare)} were stolen${others}; the harness waited ${percent(waitedShare)} of the time`;

@@ -1,5 +1,5 @@
-// One run of a scenario that needs only the store: cluster, traffic, watchers and observer up; the scenario's faults;
-// everything healed; then, with the traffic ended, the checkers.
+// Runs one store-only scenario: starts the cluster, traffic, watchers and leader observer, injects the faults, heals,
+// stops the traffic and runs the checkers.
 import { setTimeout as sleep } from "node:timers/promises";
 import { createPrng, messageOf, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
@@ -22,7 +22,7 @@ const warmUpMs = 1_000;
 const warmUpMaxMs = 8_000;
 const coolDownMs = 700;
 const answerLimitMs = 15_000;
-/** What hung on a forgotten lease must be gone by then; its time is 2 s, and a new leader grants it anew. */
+/** The keys of an abandoned lease (TTL 2 s) must be gone by then, allowing for leader changes. */
 const leaseEndLimitMs = 12_000;
 /** Fewer acknowledged calls before the first fault than this, and the run proves nothing. */
 const acknowledgedBeforeMin = 20;
@@ -37,7 +37,7 @@ export async function runStoreScenario(scenario: StoreScenario, options: RunOpti
       namespaces: false,
       tlsMs: undefined,
       disks: undefined,
-      bentClock: false,
+      skewedClock: false,
       fromOther: false,
       flags: [],
       ...scenario.store,
@@ -142,7 +142,7 @@ export async function runStoreScenario(scenario: StoreScenario, options: RunOpti
   }
 }
 
-/** Clients leave a member that fails them: whether each takes writes again has to be asked. */
+/** Clients avoid a failing member, so check explicitly that each accepts writes again. */
 async function membersWithoutWrites(access: StoreAccess): Promise<Violation[]> {
   const asked = access.names.map(async (name): Promise<Violation[]> => {
     const write = { key: utf8(`healed/${name}`), value: utf8("yes") };
@@ -163,7 +163,7 @@ async function membersWithoutWrites(access: StoreAccess): Promise<Violation[]> {
   return (await Promise.all(asked)).flat();
 }
 
-/** Whatever a scenario left broken is made whole: nobody paused, nobody dead, every link open. */
+/** Undoes whatever a scenario left broken: resumes and restarts all members, and opens all links. */
 async function heal(store: StoreCluster): Promise<void> {
   await store.syncs.stop();
   store.proxies?.heal();

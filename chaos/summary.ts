@@ -1,5 +1,5 @@
-// What many runs say together: one line per scenario with its invariant, objective, median and worst recovery and the
-// verdict over all rounds, as text, as a page with links to the single runs, and as JSON.
+// Summarizes many runs as text, HTML and JSON: one line per scenario with its invariant, objective, median and worst
+// recovery, and overall verdict.
 import { fails, machine, minutes, type Run, type Verdict } from "./campaign.ts";
 import type { Scenario } from "./contract.ts";
 import { timesOf, type Times } from "./result.ts";
@@ -12,8 +12,8 @@ export type Line = {
   readonly repeated: number;
 };
 
-/** The gravest verdict of several first. */
-const gravity: readonly Verdict[] = ["violation", "broken", "missed", "starved", "skipped", "passed"];
+/** Verdicts, most severe first. */
+const severity: readonly Verdict[] = ["violation", "broken", "missed", "starved", "skipped", "passed"];
 
 export function linesOf(runs: readonly Run[]): Line[] {
   const scenarios = [...new Set(runs.map(({ scenario }) => scenario))];
@@ -23,7 +23,7 @@ export function linesOf(runs: readonly Run[]): Line[] {
       scenario,
       runs: own,
       times: timesOf(own.flatMap(({ result }) => result?.recoveries ?? [])),
-      verdict: gravity.find((verdict) => own.some((run) => run.verdict === verdict)) ?? "passed",
+      verdict: severity.find((verdict) => own.some((run) => run.verdict === verdict)) ?? "passed",
       repeated: own.filter(({ repeated }) => repeated).length,
     };
   });
@@ -133,7 +133,7 @@ function verdictOf({ verdict, repeated, runs }: Line): string {
 }
 
 function countsOf(runs: readonly Run[]): string {
-  const counts = gravity
+  const counts = severity
     .toReversed()
     .map((verdict) => [verdict, runs.filter((run) => run.verdict === verdict).length] as const)
     .filter(([, count]) => count > 0);

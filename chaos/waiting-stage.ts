@@ -1,4 +1,4 @@
-// The stage of scenarios that wait for what comes back: nothing else is measured.
+// The stage of scenarios that only measure how long conditions take to hold again.
 import { createPrng } from "@keelson/base";
 import { becomes } from "./becomes.ts";
 import type { Stage } from "./contract.ts";
@@ -12,7 +12,7 @@ export type WaitingStage = {
   readonly record: StageRecord;
   readonly fault: Stage["fault"];
   /** Waits until it is so; a violation when it does not come. */
-  readonly soon: (what: string, isSo: () => Promise<boolean>, limitMs?: number) => Promise<void>;
+  readonly soon: (what: string, condition: () => Promise<boolean>, limitMs?: number) => Promise<void>;
 };
 
 /** `isMeasured`: what `soon` waits for counts as a recovery. */
@@ -26,9 +26,9 @@ export function createWaitingStage(
   return {
     record,
     fault: (label, act) => stage.fault(label, act, "not"),
-    soon: async (what, isSo, limitMs = soonLimitMs) => {
+    soon: async (what, condition, limitMs = soonLimitMs) => {
       const fromMs = performance.now();
-      if (!(await becomes(isSo, limitMs))) stage.violation("recovery", `${what}: not within ${limitMs / 1_000} s`);
+      if (!(await becomes(condition, limitMs))) stage.violation("recovery", `${what}: not within ${limitMs / 1_000} s`);
       else if (isMeasured) stage.recovered(what, performance.now() - fromMs);
     },
   };

@@ -1,4 +1,5 @@
-// Errors of the store that no client should see: a handler threw. What it refuses begins with etcd's own word.
+// Detects internal errors of the store (a handler threw), which no client should see. Expected errors have etcd's
+// prefix.
 import { RpcError, rpcStatus } from "@keelson/ports";
 
 export function isBrokenAnswer(error: unknown): boolean {

@@ -1,4 +1,4 @@
-// Containers that a fault is not about must not notice it: the same ones run afterwards as before, none was restarted.
+// Checks that a fault does not disturb unrelated containers: the same ones run before and after, without restarts.
 import type { Pod } from "@keelson/api";
 
 /** Container ids and restarts by pod. */

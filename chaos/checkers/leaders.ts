@@ -1,5 +1,5 @@
-// At most one leader per term, as the members themselves say it, and the story of leader changes for the report. Asks
-// every member a few times a second; a member that does not answer says nothing.
+// Checks that members report at most one leader per term, and records leader changes for the report. It polls every
+// member a few times per second and ignores those that do not respond.
 import { setTimeout as sleep } from "node:timers/promises";
 import { etcdserverpb } from "@keelson/wire";
 import type { Violation } from "../contract.ts";
@@ -47,7 +47,7 @@ export class LeaderObserver {
         if (answer.header !== undefined) this.#names.set(answer.header.memberId, name);
         this.#take(answer.raftTerm, answer.leader);
       } catch {
-        // dead, paused or cut off: it says nothing
+        // dead, paused or partitioned
       }
       await sleep(everyMs);
     }

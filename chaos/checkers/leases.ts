@@ -1,5 +1,5 @@
-// What a lease promises: it does not end before its time, counted from before the last acknowledged renewal was asked
-// for; and what hangs on it goes with it. When it ended is what a watcher saw first, or what a renewal was told.
+// Checks leases: none expires before its TTL, counted from when its last acknowledged renewal was sent, and its keys
+// are deleted with it. The expiry time is when a watcher or a renewal first observed it.
 import type { Violation } from "../contract.ts";
 import type { WatchHistory } from "../traffic/history.ts";
 import type { LeaseRecord } from "../traffic/leases.ts";

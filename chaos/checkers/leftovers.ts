@@ -1,14 +1,15 @@
-// What a node holds for its pods, counted by the programs that administrators use for it. After the pods have gone every count
-// must be back where it was: a sandbox, mount or rule too many per pod ends a node that lives for months.
+// Counts the resources that a node holds for its pods, with the usual admin tools. After the pods are deleted every
+// count must return to its old value, since leaking one sandbox, mount or rule per pod eventually breaks a long-lived
+// node.
 import type { NodesCluster } from "../cluster/nodes-cluster.ts";
 
 /** `node-1 mounts` and so on. */
 export type Census = ReadonlyMap<string, number>;
 
 /**
- * Each line names what the command after it prints one of per line. $1: what the node's cgroups are called after; the groups of
- * the classes of service stay once they are there, and so do the proxy's chains that all Services with N endpoints share: they
- * name the pods' network, and no address of one.
+ * Each line has a name and a command that prints one line per resource. $1 is the name of the node's cgroups. The QoS
+ * class cgroups persist, and so do the proxy's chains shared by all Services with N endpoints, which refer to the pod
+ * network and not to any one address.
  */
 const census = `
 count() { echo "$(wc -l) $1"; }
@@ -38,7 +39,7 @@ export async function takeCensus(cluster: NodesCluster): Promise<Census> {
   return counts;
 }
 
-/** What there is more of than before. */
+/** The resources whose count has grown. */
 export function leftovers(before: Census, after: Census): readonly string[] {
   return [...after]
     .filter(([what, count]) => count > (before.get(what) ?? 0))

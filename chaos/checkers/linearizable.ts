@@ -1,6 +1,6 @@
-// Linearizability of a history against the log that decided it. Every change has a revision, so no search is needed:
-// what a call answered must equal the replay of the log at the revision it names, and a call that began after another
-// had returned must not stand before it. Linear in the history but for one sort.
+// Checks a history for linearizability against the store's log. Every change has a revision, so no search is needed:
+// each response must equal the replay of the log at its revision, and a call that began after another returned must not
+// be ordered before it. It is linear in the history, apart from one sort.
 import type { Violation } from "../contract.ts";
 import type { LogEvent, Operation } from "../traffic/history.ts";
 
@@ -10,10 +10,10 @@ export function checkLinearizable(operations: readonly Operation[], log: readonl
   const found: string[] = [];
   const model = replay(log);
   for (const operation of operations) {
-    const problem = operation.outcome === "ok" ? judgeAnswer(operation, model) : judgeUnknown(operation, model);
+    const problem = operation.outcome === "ok" ? checkResponse(operation, model) : checkUnknown(operation, model);
     if (problem !== undefined) found.push(problem);
   }
-  found.push(...judgeOrder(operations));
+  found.push(...checkOrder(operations));
   const shown = found.slice(0, reportedMax).map((text) => ({ checker: "linearizability", text }));
   if (found.length > reportedMax) {
     shown.push({ checker: "linearizability", text: `and ${found.length - reportedMax} more` });
@@ -57,7 +57,7 @@ function at(model: Model, key: string, revision: number): Version | undefined {
   return versions[low - 1];
 }
 
-function judgeAnswer(operation: Operation, model: Model): string | undefined {
+function checkResponse(operation: Operation, model: Model): string | undefined {
   const { key, revision, value } = operation;
   const version = at(model, key, revision);
   if (operation.changed) {
@@ -80,15 +80,15 @@ function judgeAnswer(operation: Operation, model: Model): string | undefined {
   return undefined;
 }
 
-/** Without an answer: once or not at all. */
-function judgeUnknown(operation: Operation, model: Model): string | undefined {
+/** A call without a response must have taken effect at most once. */
+function checkUnknown(operation: Operation, model: Model): string | undefined {
   if (operation.value === undefined) return undefined;
   const times = model.written.get(operation.value)?.length ?? 0;
   return times > 1 ? `${tell(operation)} had no answer and took effect ${times} times` : undefined;
 }
 
-/** Real time: sweep the calls and returns; what has returned pushes every later call past it. */
-function judgeOrder(operations: readonly Operation[]): string[] {
+/** Real-time order: every call must come after all calls that returned before it began. */
+function checkOrder(operations: readonly Operation[]): string[] {
   const answered = operations.filter(({ outcome }) => outcome === "ok");
   const byCall = answered.toSorted((a, b) => a.callMs - b.callMs);
   const byReturn = answered.toSorted((a, b) => a.returnMs - b.returnMs);

@@ -1,5 +1,4 @@
-// What must hold for pods whoever scheduled and made them: a pod is bound once and for ever, and a ReplicaSet that asks
-// for one pod ends with one.
+// Invariants of pods: a pod is bound exactly once, and a ReplicaSet that requests one pod ends with one.
 import type { Violation } from "../contract.ts";
 import type { LogEvent } from "../traffic/history.ts";
 import { probeNamespace } from "../traffic/pod-probe.ts";

@@ -1,4 +1,4 @@
-// After healing every member tells the same story: the same log event by event, and the same hash at the same revision.
+// Checks that after healing all members have the same log, event by event, and the same hash at the same revision.
 import { messageOf } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { Violation } from "../contract.ts";

@@ -1,10 +1,10 @@
-// What a watch promises, held against the log: ordered, unique, atomic, reliable (no gap), resumable (a broken stream
-// goes on without gap or repetition), bookmarkable (nothing at or below a progress mark follows it).
+// Checks the watch guarantees against the log: ordered, unique, atomic, reliable (no gaps), resumable (no gap or
+// duplicate after a reconnect) and bookmarkable (no event at or below an earlier progress notification).
 import type { Violation } from "../contract.ts";
 import type { LogEvent, WatchHistory } from "../traffic/history.ts";
 
 /**
- * `log` from the watch's first revision on; what the watch saw after the log's end is not judged. Reports the first
+ * `log` from the watch's first revision on; what the watch saw after the log's end is not checked. Reports the first
  * violation of each kind.
  */
 export function checkWatch(history: WatchHistory, log: readonly LogEvent[]): Violation[] {

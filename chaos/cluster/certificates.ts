@@ -1,5 +1,5 @@
-// Certificates of a store that is run with TLS: one authority, and leaves that can be issued anew for any time, in
-// place, as a tool that renews certificates does it.
+// The certificates of a store with TLS: one CA, and leaf certificates that can be reissued in place with any lifetime,
+// as a renewal tool would.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createAuthority, issueCertificate, type KeyPair } from "@keelson/pki";
@@ -10,19 +10,19 @@ type CertificateFile = `${(typeof leaves)[number]}.${"crt" | "key"}` | "ca.crt";
 
 export class StoreCertificates {
   readonly #directory: string;
-  #authority: KeyPair | undefined;
+  #ca: KeyPair | undefined;
 
   constructor(directory: string) {
     this.#directory = directory;
   }
 
-  /** New leaves for so long; the authority is made once. */
+  /** Issues new leaf certificates with this lifetime. The CA is created once. */
   async issue(validMs: number): Promise<void> {
     mkdirSync(this.#directory, { recursive: true });
-    this.#authority ??= await createAuthority("chaos-ca");
-    this.#write("ca.crt", this.#authority.certificate);
+    this.#ca ??= await createAuthority("chaos-ca");
+    this.#write("ca.crt", this.#ca.certificate);
     for (const leaf of leaves) {
-      const pair = await issueCertificate(this.#authority, {
+      const pair = await issueCertificate(this.#ca, {
         commonName: `chaos-${leaf}`,
         usage: ["server", "client"],
         dnsNames: ["localhost"],
@@ -47,7 +47,7 @@ export class StoreCertificates {
     };
   }
 
-  /** What a client shows now. */
+  /** The current client certificate. */
   client(): Partial<TlsMaterial> {
     const read = (name: CertificateFile): string => readFileSync(this.#path(name), "utf8");
     return { ca: read("ca.crt"), certificate: read("client.crt"), key: read("client.key") };

@@ -1,4 +1,4 @@
-// Kubeconfig files whose certificates are renewed in place, as a tool that renews certificates does it.
+// Renews the certificates in kubeconfig files in place, as a renewal tool would.
 import { X509Certificate } from "node:crypto";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { must } from "@keelson/base";
@@ -6,7 +6,7 @@ import { issueCertificate, type KeyPair } from "@keelson/pki";
 
 const embedded = /(client-(certificate|key)-data: )(\S+)/g;
 
-/** Gives the user of the file a new certificate of the authority, valid for so long from now. */
+/** Gives the file's user a new certificate from the CA, valid for this long from now. */
 export async function renewKubeconfig(path: string, authority: KeyPair, validMs: number): Promise<void> {
   const text = readFileSync(path, "utf8");
   const old = must(/client-certificate-data: (\S+)/.exec(text)?.[1], "the certificate is embedded");

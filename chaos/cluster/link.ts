@@ -1,12 +1,13 @@
-// The way of one process to what it talks to, led through proxies so that it can be cut while everybody else's stays.
+// Routes one process's outbound connections through proxies, so that it can be partitioned without affecting the
+// others.
 import { PeerProxies } from "../faults/peer-proxy.ts";
 import type { WholeCluster } from "./whole-cluster.ts";
 
-/** Where the way leads: which ports it has, and how the process learns of others. */
+/** A destination's ports, and how to point the process at other ones. */
 type Destination = {
   readonly urls: (cluster: WholeCluster) => readonly string[];
   readonly reroute: (cluster: WholeCluster, name: string, ports: ReadonlyMap<number, number>) => void;
-  /** From its ports to those of the proxies; nobody of a cluster listens there. */
+  /** The offset from its ports to the proxies' ports, which no cluster process uses. */
   readonly proxyOffset: number;
 };
 
@@ -51,7 +52,7 @@ export class Link {
     return link;
   }
 
-  /** Nothing passes either way; connections stay open, as behind a dead switch. */
+  /** Drops traffic in both directions. Connections stay open, as behind a dead switch. */
   cut(): void {
     this.#proxies.block(this.#name, this.#to);
     this.#proxies.block(this.#to, this.#name);
@@ -61,7 +62,7 @@ export class Link {
     this.#proxies.heal();
   }
 
-  /** The process goes the straight way again. */
+  /** Reconnects the process directly. */
   async end(): Promise<void> {
     destinations[this.#to].reroute(this.#cluster, this.#name, new Map());
     this.#proxies.close();

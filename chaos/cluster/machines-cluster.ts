@@ -1,5 +1,5 @@
-// Three control-plane machines and a worker, as `npm run machines` plays them: with networks and addresses of their own, and
-// simulated containers. All scenarios of a campaign use the same ones, so each leaves them whole.
+// Three control-plane machines and a worker from `npm run machines`, with their own networks and addresses and
+// simulated containers. All scenarios of a campaign share them, so each must leave them healthy.
 import { spawn, spawnSync } from "node:child_process";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ const program = join(import.meta.dirname, "../../test/machines/main.ts");
 const writer = join(import.meta.dirname, "../../test/e2e/steady-writer-program.ts");
 const kubeconfig = ["--kubeconfig", "/etc/kubernetes/admin.conf"];
 
-/** Machines have started everything by then. All share the processors here, and those that start make the others slow. */
+/** Time for the machines to finish starting. They share the CPUs, so a starting one slows the others. */
 export const settleMs = 10_000;
 
 export type Writing = { readonly stop: () => Promise<Written> };
@@ -21,7 +21,7 @@ export class MachinesCluster {
   static #standing: Promise<MachinesCluster> | undefined;
   readonly #env = { KEELSON_MACHINES: temporaryDirectory("chaos-machines"), KEELSON_RUNTIME: "hollow" };
 
-  /** Throws AppError `chaos.tool-missing` where no machines can be played. */
+  /** Throws AppError `chaos.tool-missing` where machines cannot be emulated. */
   static start(onStart: (stop: () => Promise<void>) => void): Promise<MachinesCluster> {
     const problem = whyNoMachine();
     if (problem !== undefined) throw new AppError("chaos.tool-missing", `machines: ${problem}`);
@@ -34,7 +34,7 @@ export class MachinesCluster {
     const cluster = new MachinesCluster();
     process.once("exit", () => cluster.remove());
     await cluster.act("up", "3", "1");
-    // As docs/machines.md says for people's own computers: somebody works from a worker, too.
+    // An administrator also works from a worker, as docs/machines.md describes for workstations.
     const credentials = (name: string): string =>
       join(cluster.#env.KEELSON_MACHINES, name, "etc/kubernetes/admin.conf");
     copyFileSync(credentials("cp-1"), credentials("worker-1"));
@@ -70,7 +70,7 @@ export class MachinesCluster {
     return out.split("\n").flatMap((line) => (/^\S+ +Ready /.test(line) ? (line.split(" ")[0] ?? "") : []));
   }
 
-  /** Begins to write on that machine, by its own way to the API. */
+  /** Starts writing from that machine, through its own route to the API. */
   write(by: string): Writing {
     const command = [program, "run", by, process.execPath, writer];
     const child = spawn(process.execPath, command, { env: { ...process.env, ...this.#env }, detached: true });

@@ -1,5 +1,5 @@
-// A small cluster whose nodes run real containers, on a machine of its own without the world: a network namespace. Driven as
-// a user drives it, by the keelson command and kubectl.
+// A small cluster with real containers, in a network namespace without outside access. It is driven as a user would,
+// with the keelson command and kubectl.
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Pod } from "@keelson/api";
@@ -16,7 +16,7 @@ import { createOfflineMachine, type OfflineMachine, whyNoMachine } from "../../t
 
 const flags = [
   ...["--store-members=1", "--nats-servers=1", "--apiservers=1", "--schedulers=1", "--controller-managers=1"],
-  // No image is fetched from anywhere: where the mirror would be nobody listens.
+  // No image is pulled: nothing listens at the mirror's address.
   ...["--nodes=2", "--runtime=containerd", "--registry-mirror=http://127.0.0.1:9"],
 ];
 
@@ -39,7 +39,10 @@ export class NodesCluster {
     this.#machine = createOfflineMachine(`keelson-chaos-${process.pid}`);
   }
 
-  /** Throws AppError `chaos.tool-missing` where no real containers can run. `onStart` is told how to end it before that. */
+  /**
+   * Throws AppError `chaos.tool-missing` where no real containers can run. `onStart` receives the cleanup function
+   * first.
+   */
   static async start(onStart: (stop: () => Promise<void>) => void): Promise<NodesCluster> {
     const problem = whyNoMachine();
     if (problem !== undefined) throw new AppError("chaos.tool-missing", `real containers: ${problem}`);
@@ -60,7 +63,7 @@ export class NodesCluster {
     return must(this.#running.report.sample, "nodes with real containers have an image").image;
   }
 
-  /** What its cgroups and mounts are called after. */
+  /** The token in the names of its cgroups and mounts. */
   get token(): string {
     const identity = JSON.parse(readFileSync(join(this.#dataDir, "cluster.json"), "utf8")) as {
       readonly token: string;
@@ -68,7 +71,7 @@ export class NodesCluster {
     return identity.token;
   }
 
-  /** Asked again where a busy machine kept the API server from taking the call. */
+  /** Retries when a busy machine kept the API server from accepting the call. */
   async kubectl(...args: string[]): Promise<string> {
     for (let attempt = 1; ; attempt++) {
       const ran = await this.#running.kubectl(...args);

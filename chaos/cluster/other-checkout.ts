@@ -1,5 +1,5 @@
-// A second checkout of the product to restart processes from: what KEELSON_CHAOS_OTHER names (another version), or a
-// copy of this one, which still proves that no process minds where its successor comes from.
+// A second checkout to restart processes from: the version that KEELSON_CHAOS_OTHER names, or else a copy of this one,
+// which still tests that no process depends on its installation path.
 import { cpSync, existsSync, mkdirSync, readdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";

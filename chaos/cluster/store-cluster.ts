@@ -1,6 +1,6 @@
-// Three members of the store as plain processes of this run, without a supervisor: what is killed stays dead until a
-// scenario starts it again. Peers can be joined through proxies or live in network namespaces, data can lie on file
-// systems of its own, clocks can be bent. Everything started or made here is ended and removed in `stop`.
+// Three store members as plain processes without a supervisor, so a killed one stays down until a scenario starts it.
+// Peers can be connected through proxies or network namespaces, data can be on separate file systems, and clocks can be
+// skewed. `stop` ends and removes everything.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -27,7 +27,7 @@ import {
   storeMain,
 } from "./store-launch.ts";
 
-/** As the supervisor starts members: compiled once. */
+/** The compile cache that the supervisor also uses. */
 const compileCache = join(checkoutHere, "node_modules", ".cache", "node");
 /** Generous: on a machine full of other work a start takes half a minute. */
 const readyLimitMs = 60_000;
@@ -35,7 +35,7 @@ const faketimeLibraries = [
   "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1",
   "/usr/lib/aarch64-linux-gnu/faketime/libfaketime.so.1",
 ];
-/** Of members whose certificates no scenario is about. */
+/** The certificate lifetime in scenarios that do not test expiry. */
 const certificatesLastMs = 24 * 60 * 60 * 1000;
 
 export type StoreClusterOptions = {
@@ -50,7 +50,7 @@ export type StoreClusterOptions = {
   /** File systems of their own for the data of the first member or of all; undefined: the common disk. */
   readonly disks: { readonly bytes: number; readonly of: "first" | "all" } | undefined;
   /** The wall clock of every member can be moved (needs libfaketime). */
-  readonly bentClock: boolean;
+  readonly skewedClock: boolean;
   /** Members start from the other checkout, until a scenario sets them another launch. */
   readonly fromOther: boolean;
   readonly flags: readonly string[];
@@ -82,7 +82,7 @@ export class StoreCluster {
     if (options.tlsMs !== undefined) this.certificates = new StoreCertificates(join(this.directory, "pki"));
   }
 
-  /** `onStart` is told how to end it before anything runs: an interruption may come at any moment. */
+  /** `onStart` receives the cleanup function before anything runs, since an interrupt can come at any time. */
   static async start(
     options: StoreClusterOptions,
     onStart: (stop: () => Promise<void>) => void,
@@ -126,7 +126,7 @@ export class StoreCluster {
     return channel;
   }
 
-  /** Clients connect anew, with the certificates that there are now. */
+  /** Reconnects the clients with the current certificates. */
   renewChannels(): void {
     for (const channel of this.#channels.values()) channel.close();
     this.#channels.clear();
@@ -137,7 +137,7 @@ export class StoreCluster {
     this.#launches.set(name, launch);
   }
 
-  /** Where a member is told to the others. */
+  /** A member's advertised peer URL. */
   peerUrl(name: string): string {
     return peerUrlOf(this.#plan(name), name);
   }
@@ -193,7 +193,7 @@ export class StoreCluster {
     return first;
   }
 
-  /** What becomes of a member that was started: it ends by itself, or serves. Rejects when neither happens in time. */
+  /** Waits until a started member either exits or serves. Rejects when neither happens in time. */
   async endsOrServes(name: string, limitMs = readyLimitMs): Promise<{ readonly code: number | null } | "serves"> {
     const deadline = performance.now() + limitMs;
     while (performance.now() < deadline) {
@@ -204,7 +204,7 @@ export class StoreCluster {
     throw new AppError("chaos.not-ready", `${name} neither serves nor ends: ${this.#lastLog(name)}`);
   }
 
-  /** Only a member that runs: a fault that meets nobody would prove nothing. */
+  /** The member must be running, or the fault would test nothing. */
   pause(name: string): void {
     must(this.#processes.get(name), `${name} runs`).kill("SIGSTOP");
     this.#paused.add(name);
@@ -215,7 +215,7 @@ export class StoreCluster {
     this.#processes.get(name)?.kill("SIGCONT");
   }
 
-  /** Moves the wall clock of a member by seconds; only with `bentClock`. */
+  /** Moves the wall clock of a member by seconds; only with `skewedClock`. */
   setClockOffset(name: string, seconds: number): void {
     writeFileSync(this.#clockFile(name), `${seconds >= 0 ? "+" : ""}${seconds}\n`);
   }
@@ -242,8 +242,8 @@ export class StoreCluster {
     return leaders.length === 1 ? leaders[0]?.[0] : undefined;
   }
 
-  /** How often others sent the member their state since its start, because their logs began too late for it. */
-  async statesTaken(name: string): Promise<number> {
+  /** The number of snapshots that the member has received since it started. */
+  async snapshotsReceived(name: string): Promise<number> {
     const metrics = (await this.#get(name, "/metrics")) ?? "";
     const counts = metrics.matchAll(/^etcd_network_snapshot_receive_success\{[^}]*\} (\d+)$/gm);
     return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
@@ -285,7 +285,7 @@ export class StoreCluster {
     await this.certificates?.issue(tlsMs ?? certificatesLastMs);
     for (const name of this.names) {
       if (this.#options.fromOther) this.setLaunch(name, { checkout: otherCheckout(this.directory) });
-      if (this.#options.bentClock) this.setClockOffset(name, 0);
+      if (this.#options.skewedClock) this.setClockOffset(name, 0);
       await this.proxies?.listen(name, this.#port(name, "advertised"), this.#port(name, "peer"));
     }
     if (disks === undefined) return;
@@ -321,7 +321,7 @@ export class StoreCluster {
   }
 
   #clockEnvironment(name: string): Record<string, string> {
-    if (!this.#options.bentClock) return {};
+    if (!this.#options.skewedClock) return {};
     return {
       LD_PRELOAD: findFaketime(),
       FAKETIME_TIMESTAMP_FILE: this.#clockFile(name),

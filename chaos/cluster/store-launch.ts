@@ -1,5 +1,4 @@
-// The command line of one member: where it listens, whom it knows, which checkout it runs from. Pure arithmetic over
-// the options and what a scenario changed for that member.
+// Builds one member's command line (listen URLs, peers, checkout) from the options and the scenario's overrides. Pure.
 import { join } from "node:path";
 
 export const checkoutHere = join(import.meta.dirname, "..", "..");
@@ -36,7 +35,7 @@ export function storeMain(launch: Launch): string {
   return join(launch.checkout ?? checkoutHere, "services", "store", "src", "main.ts");
 }
 
-/** Where a member is told to the others. */
+/** A member's advertised peer URL. */
 export function peerUrlOf(plan: Omit<MemberPlan, "name" | "dataDir" | "launch">, name: string): string {
   const scheme = plan.secure ? "https" : "http";
   return `${scheme}://${plan.host(name)}:${plan.port(name, plan.proxied ? "advertised" : "peer")}`;

@@ -1,5 +1,5 @@
-// A whole cluster of its own, run by the supervisor that `keelson up` uses, inside this process: every part a process
-// of its own that can be killed, paused and stopped by name. The supervisor restarts what dies by itself.
+// A whole cluster under the supervisor of `keelson up`, which runs inside this process. Each component is a separate
+// process that can be killed, paused and stopped by name. The supervisor restarts any that dies.
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ export class WholeCluster implements StoreAccess {
     this.directory = mkdtempSync(join(tmpdir(), "keelson-chaos-"));
   }
 
-  /** `onStart` is told how to end it before anything runs: an interruption may come at any moment. */
+  /** `onStart` receives the cleanup function before anything runs, since an interrupt can come at any time. */
   static async start(portBase: number, onStart: (stop: () => Promise<void>) => void): Promise<WholeCluster> {
     const cluster = new WholeCluster();
     onStart(() => cluster.stop());
@@ -79,14 +79,14 @@ export class WholeCluster implements StoreAccess {
     return this.#states().map(({ name }) => name);
   }
 
-  /** New certificates for these leaves, in place, from the same authorities. */
+  /** Reissues these leaf certificates in place, from the same CAs. */
   async renewCertificates(leaves: readonly string[]): Promise<void> {
     const { layout } = must(this.#running, "the cluster runs");
     for (const leaf of leaves) for (const part of ["crt", "key"]) rmSync(layout.pki(`${leaf}.${part}`));
     await ensureClusterPki(layout.pki, []);
   }
 
-  /** New certificates, valid for so long, for everybody who is a client of the API servers all the time. */
+  /** Reissues the certificates of all long-running API clients with this lifetime. */
   async renewClients(validMs: number): Promise<void> {
     const { layout } = must(this.#running, "the cluster runs");
     const read = (name: string): string => readFileSync(layout.pki(name), "utf8");
@@ -95,7 +95,7 @@ export class WholeCluster implements StoreAccess {
       await renewKubeconfig(layout.run(`${user}.kubeconfig`), authority, validMs);
   }
 
-  /** Serial number of the certificate that an API server shows to who connects now. */
+  /** The serial number of the certificate that an API server currently presents. */
   async certificateOf(apiserver: string): Promise<string> {
     const url = new URL(must(this.apiservers[this.of("apiserver").indexOf(apiserver)], "the server exists"));
     const socket = connect({ host: url.hostname, port: Number(url.port), rejectUnauthorized: false });
@@ -185,7 +185,7 @@ export class WholeCluster implements StoreAccess {
     rmSync(this.dataDir(name), { recursive: true, force: true });
   }
 
-  /** Nobody paused, nobody dead, everybody ready. */
+  /** Resumes and restarts every process, and waits until all are ready. */
   async heal(): Promise<void> {
     for (const { name, paused, stopped } of this.#states()) {
       if (paused) await this.resume(name);

@@ -1,13 +1,13 @@
-// A network of packets between members: each in a network namespace of its own, joined by a bridge, with a packet
-// filter inside. Packets are dropped one way or both, lost at random, answered with resets, or held back so that they
-// arrive out of order. Clients on the host reach every member whatever happens between members. Needs root, ip, nft, tc.
+// Packet-level faults between members. Each member has its own network namespace with a packet filter, and a bridge
+// joins them. Packets can be dropped in one or both directions, lost at random, answered with resets, or reordered.
+// Clients on the host always reach every member. Needs root, ip, nft and tc.
 import { execFileSync } from "node:child_process";
 import { AppError, messageOf } from "@keelson/base";
 
 const deviceInside = "eth0";
-/** Packets of this class take the slow way. */
+/** The traffic class of delayed packets. */
 const slowClass = "1:2";
-/** Little, with a short queue: what waits here is late by some hundredths of a second, or lost. */
+/** A low rate with a short queue, so that packets are delayed by tens of milliseconds or dropped. */
 const slowRate = "250kbit";
 const slowPackets = "20";
 
@@ -29,7 +29,7 @@ export class PacketNetwork {
     return `${this.#subnet}.${10 + this.#names.indexOf(name)}`;
   }
 
-  /** What a command line begins with to run there; it becomes the process, so its id stays the same. */
+  /** The command prefix that runs a program in the namespace. It execs, so the pid stays the same. */
   within(name: string): readonly string[] {
     return ["ip", "netns", "exec", this.#namespace(name)];
   }
@@ -53,13 +53,13 @@ export class PacketNetwork {
     this.#rule(to, "in", `ip saddr ${this.host(from)} meta l4proto tcp reject with tcp reset`);
   }
 
-  /** So many of a hundred packets between members are lost. */
+  /** Drops this percentage of the packets between members. */
   lose(percent: number): void {
     for (const name of this.#names)
       this.#rule(name, "in", `ip saddr ${this.#peersOf(name)} numgen random mod 100 < ${percent} drop`);
   }
 
-  /** So many of a hundred packets between members are held back, others overtake them. */
+  /** Delays this percentage of the packets between members, so that others overtake them. */
   reorder(percent: number): void {
     for (const name of this.#names) {
       this.#rule(

@@ -1,6 +1,6 @@
-// TCP proxies in front of the peer ports, one per member. Who dials is found through the kernel's socket table, so
-// each direction between two members can be held back, slowed down or reset on its own. Bytes held back are kept and
-// delivered in order when the direction opens again, as TCP would; a connection that is reset loses them.
+// TCP proxies in front of the peer ports, one per member. The kernel's socket table identifies the dialling member, so
+// each direction between two members can be blocked, slowed or reset separately. Blocked bytes are buffered and
+// delivered in order when the direction reopens, as with TCP. A reset discards them.
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer, connect, type Server, type Socket } from "node:net";
 import type { Prng } from "@keelson/base";
@@ -99,7 +99,7 @@ export class PeerProxies {
     this.#open(connection);
   }
 
-  /** Dials on, unless a handshake could not pass now; then `heal` does. */
+  /** Connects to the target, unless the link is blocked. `heal` then connects it. */
   #open(connection: Connection): void {
     const { from, to, near } = connection;
     const out = this.#direction(from, to);
@@ -111,8 +111,8 @@ export class PeerProxies {
     near.setNoDelay(true);
     far.on("error", () => this.#drop(connection));
     far.once("close", () => this.#drop(connection));
-    const chance = (): number => this.#prng?.float() ?? 0;
-    connection.pumps.push(new Pump(near, far, out, chance), new Pump(far, near, back, chance));
+    const random = (): number => this.#prng?.float() ?? 0;
+    connection.pumps.push(new Pump(near, far, out, random), new Pump(far, near, back, random));
     near.resume();
   }
 
@@ -160,16 +160,16 @@ class Pump {
   readonly #source: Socket;
   readonly #sink: Socket;
   readonly #direction: Direction;
-  readonly #chance: () => number;
+  readonly #random: () => number;
   readonly #held: { readonly chunk: Buffer; readonly dueMs: number }[] = [];
   #heldBytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(source: Socket, sink: Socket, direction: Direction, chance: () => number) {
+  constructor(source: Socket, sink: Socket, direction: Direction, random: () => number) {
     this.#source = source;
     this.#sink = sink;
     this.#direction = direction;
-    this.#chance = chance;
+    this.#random = random;
     source.on("data", (chunk: Buffer) => this.#take(chunk));
     sink.on("drain", () => this.#resume());
   }
@@ -194,7 +194,7 @@ class Pump {
 
   #take(chunk: Buffer): void {
     const { delayMs, jitterMs } = this.#direction;
-    this.#held.push({ chunk, dueMs: performance.now() + delayMs + jitterMs * this.#chance() });
+    this.#held.push({ chunk, dueMs: performance.now() + delayMs + jitterMs * this.#random() });
     this.#heldBytes += chunk.length;
     if (this.#heldBytes > heldBytesMax) this.#source.pause();
     if (this.#timer === undefined) this.flush();

@@ -1,4 +1,4 @@
-// Processor starvation without control groups: a process is stopped for most of every period.
+// CPU starvation without cgroups: a process is stopped for most of every period.
 import { setTimeout as sleep } from "node:timers/promises";
 
 /** Starves what `pids` names until `stop`, which resolves with the processes running. */

@@ -1,5 +1,5 @@
-// What a disk does to a running process, by strace: durable writes that fail with EIO or take long. The store's log is
-// written through (O_DSYNC), so that its writes are its syncs. Ends with `stop`; the process goes on as if nothing had been.
+// Injects disk faults into a running process with strace: durable writes fail with EIO or are slow. The store's WAL
+// uses O_DSYNC, so its writes are its syncs. After `stop` the process continues normally.
 import { type ChildProcess, spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "@keelson/base";

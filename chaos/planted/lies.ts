@@ -1,4 +1,5 @@
-// The planted violations: what each is, who must find it, and how it is told. Each lies once or twice in a run.
+// The planted violations: what each does, how it is injected, and which checker must find it. Each happens once or
+// twice per run.
 import { text } from "@keelson/base";
 import type { etcdserverpb, mvccpb } from "@keelson/wire";
 import type { Lie } from "./lying-store.ts";
@@ -8,9 +9,9 @@ export type Planted = {
   /** The checker that must report it, and a part of what it says. */
   readonly checker: string;
   readonly says: RegExp;
-  /** Makes the lie of one run; `now` is true once, after some truths. */
+  /** Creates the violation for one run. `now` returns true once, after some correct responses. */
   readonly lie: (now: () => boolean) => Lie;
-  /** Not one moment: it is told all the time, and `now` is not asked. */
+  /** The violation is continuous, and `now` is not used. */
   readonly always?: true;
 };
 
@@ -59,7 +60,7 @@ export const plantedLies: readonly Planted[] = [
           // A serializable read may be old; it is the read before a swap, and not in the history.
           if (request.serializable === true) return await truth(request);
           const old = first.get(key);
-          // Only where an earlier read has seen a newer value is the first one a lie.
+          // The old value is stale only if an earlier read has seen a newer one.
           if (old !== undefined && overtaken.has(key) && now()) return old;
           const answer = await truth(request);
           if (old === undefined) first.set(key, answer);

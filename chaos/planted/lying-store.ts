@@ -1,5 +1,5 @@
-// Stands between a run and its store and tells one lie: the proof that a checker finds what it is there to find. A lie
-// is a change to the answers of one method; everything else passes through.
+// Wraps the store and falsifies the responses of one method, to show that a checker finds the violation. Everything
+// else passes through.
 import {
   type RpcCallOptions,
   type RpcChannel,

@@ -1,5 +1,5 @@
-// `keelson chaos planted`: the proof of the checkers in the same harness that judges the product. Without a fault they
-// say nothing; of every planted lie the checker that is there for it tells.
+// `keelson chaos planted`: tests the checkers in the real harness. Without a fault they must report nothing, and each
+// planted violation must be reported by its checker.
 import { AppError, messageOf } from "@keelson/base";
 import { runClusterScenario } from "../cluster-run.ts";
 import type { StoreScenario, Violation } from "../contract.ts";
@@ -31,11 +31,11 @@ const honest: StoreScenario = {
   },
 };
 
-/** Calls or responses that pass before a lie. */
+/** Correct calls or responses before the violation. */
 const truthsFirst = 30;
 const toldLimitMs = 30_000;
 
-/** Runs until the lie was told, however slow the machine is. */
+/** Runs until the violation was injected, however slow the machine is. */
 function untilTold({ lie, always }: Planted): StoreScenario {
   let count = 0;
   const now = (): boolean => ++count === truthsFirst;

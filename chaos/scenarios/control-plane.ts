@@ -1,4 +1,4 @@
-// API servers, schedulers, controller managers and nodes that die or stand still in a whole cluster.
+// Scenarios in which API servers, schedulers, controller managers and nodes crash or pause in a whole cluster.
 import type { ProcessKind } from "@keelson/supervisor";
 import { Link } from "../cluster/link.ts";
 import { otherCheckout } from "../cluster/other-checkout.ts";
@@ -65,7 +65,7 @@ async function cutOff(stage: ClusterStage, kind: "node" | "apiserver", from: "ap
       await stage.fault(`${victim} cut off`, () => link.cut());
       await stage.sleep(6_000);
       if (kind === "apiserver" && stage.cluster.isReady(victim))
-        stage.violation("readiness", `${victim} calls itself ready without a store`);
+        stage.violation("readiness", `${victim} reports ready without a store`);
       await stage.heal(`${victim} connected`, () => link.restore());
       await stage.sleep(2_000);
     });
@@ -83,22 +83,22 @@ async function renewCertificates({ cluster, ...stage }: ClusterStage): Promise<v
   const after = await shown();
   for (const [i, name] of servers.entries())
     if (before[i] === after[i]) stage.violation("certificates", `${name} shows the old certificate`);
-  // The servers have to connect to the others anew.
+  // The servers must reconnect to the other members.
   const leader = await cluster.leader("store");
   await stage.fault(`kill -9 ${leader} (leader)`, () => cluster.kill(leader));
   await stage.sleep(1_500);
   await cluster.ready();
 }
 
-/** Nobody is restarted: who did not take the second certificates is a stranger to the next server it connects to. */
+/** Nothing is restarted, so a client that did not reload its certificate is rejected at its next connection. */
 async function outliveCertificates({ cluster, ...stage }: ClusterStage): Promise<void> {
   const shortMs = 9_000;
-  await stage.fault("clients get certificates that end in 9 s", () => cluster.renewClients(shortMs));
+  await stage.fault("clients get certificates that expire in 9 s", () => cluster.renewClients(shortMs));
   await stage.sleep(4_000);
-  await stage.heal("they get others", () => cluster.renewClients(3_600_000));
+  await stage.heal("they get new ones", () => cluster.renewClients(3_600_000));
   await stage.sleep(shortMs - 3_000);
   for (const server of cluster.of("apiserver")) {
-    await stage.fault(`kill -9 ${server}: all its clients connect anew`, () => cluster.kill(server));
+    await stage.fault(`kill -9 ${server}: all its clients reconnect`, () => cluster.kill(server));
     await stage.sleep(1_500);
     await cluster.ready();
   }
@@ -109,7 +109,7 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     name: "calm-cluster",
     starts: "cluster",
     measures: "replica sets",
-    fault: "none: what the machine itself costs, for comparison",
+    fault: "none: a baseline of the machine itself",
     invariant: "those of every scenario",
     objectiveMs: undefined,
     objective: untilPod,
@@ -152,7 +152,7 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     starts: "cluster",
     measures: "objects",
     fault: "an API server is cut off from every member of the store for 6 s, its connections stay open",
-    invariant: "it says that it is not ready and answers no consistent read from its cache; clients go on at the other",
+    invariant: "it reports not ready and serves no consistent read from its cache; clients fail over to the other",
     objectiveMs: 2_500,
     objective: gapOfWrites,
     seconds: 8,
@@ -162,8 +162,8 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     name: "apiserver-certificates",
     starts: "cluster",
     measures: "objects",
-    fault: "the certificates that API servers show, and show the store, are replaced in place; then a member is killed",
-    invariant: "they are taken without a restart; clients notice nothing",
+    fault: "the API servers' serving and store client certificates are replaced in place; then a member is killed",
+    invariant: "they are reloaded without a restart; clients notice nothing",
     objectiveMs: 1_500,
     objective: gapOfWrites,
     seconds: 8,
@@ -174,8 +174,8 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     starts: "cluster",
     measures: "replica sets",
     fault:
-      "scheduler, controllers and nodes get certificates that end soon, then others; then the API servers are killed",
-    invariant: "they are taken without a restart: nobody is a stranger to the API servers afterwards",
+      "scheduler, controllers and nodes get short-lived certificates, then new ones; then the API servers are killed",
+    invariant: "they are reloaded without a restart: every client still authenticates afterwards",
     objectiveMs: 2_500,
     objective: untilPod,
     seconds: 8,
@@ -249,7 +249,7 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     name: "scheduler-pause",
     starts: "cluster",
     measures: "bindings",
-    fault: "SIGSTOP of the active scheduler past its lease, then SIGCONT: two believe that they act",
+    fault: "SIGSTOP of the active scheduler past its lease, then SIGCONT: two consider themselves leader",
     invariant: "every pod is bound, none twice",
     objectiveMs: 4_000,
     objective: `${untilBound} (lease + 1 s)`,
@@ -271,7 +271,7 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     name: "controller-manager-pause",
     starts: "cluster",
     measures: "replica sets",
-    fault: "SIGSTOP of the active controller manager past its lease, then SIGCONT: two believe that they act",
+    fault: "SIGSTOP of the active controller manager past its lease, then SIGCONT: two consider themselves leader",
     invariant: "every ReplicaSet has exactly the pods it asks for",
     objectiveMs: 4_000,
     objective: `${untilPod} (lease + 1 s)`,
@@ -311,7 +311,7 @@ export const controlPlaneScenarios: readonly ClusterScenario[] = [
     starts: "cluster",
     measures: "bindings",
     fault: "a node's kubelet is cut off from every API server for 6 s, its connections stay open",
-    invariant: "new pods go on being bound; no pod is bound twice; the node finds its way back by itself",
+    invariant: "new pods go on being bound; no pod is bound twice; the node reconnects by itself",
     objectiveMs: 1_000,
     objective: untilBound,
     seconds: 8,

@@ -1,4 +1,4 @@
-// The disks below the members of the store: full, slow, stalled, failing, and without power.
+// Disk faults of store members: full, slow, stalled, failing, and power loss.
 import { closeSync, openSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync, writeSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { join } from "node:path";
@@ -41,7 +41,7 @@ export const diskScenarios: readonly StoreScenario[] = [
     name: "fsync-error",
     starts: "store",
     fault: "every sync of the leader's files fails with EIO",
-    invariant: "it ends at once with an exit code, without trying again; after its restart it has all it acknowledged",
+    invariant: "it exits at once with an error, without retrying; after its restart it has all it acknowledged",
     objectiveMs: 1_500,
     objective: gapOfWrites,
     seconds: 8,
@@ -54,7 +54,7 @@ export const diskScenarios: readonly StoreScenario[] = [
     name: "disk-slow",
     starts: "store",
     fault: "every sync of the leader takes 300 ms",
-    invariant: "no election without end; writes go on, with this leader or another",
+    invariant: "no endless elections; writes continue under this leader or another",
     objectiveMs: 3_000,
     objective: gapOfWrites,
     seconds: 5,
@@ -70,7 +70,7 @@ export const diskScenarios: readonly StoreScenario[] = [
     name: "disk-stall",
     starts: "store",
     fault: "no sync of the leader returns for 5 s",
-    invariant: "a leader that cannot write gives leadership up; it acknowledges nothing meanwhile",
+    invariant: "a leader that cannot write steps down and acknowledges nothing meanwhile",
     objectiveMs: 2_000,
     objective: gapOfWrites,
     seconds: 6,
@@ -87,14 +87,13 @@ export const diskScenarios: readonly StoreScenario[] = [
   {
     name: "log-bit-rot",
     starts: "store",
-    fault:
-      "one bit in the middle of a follower's log is another when it starts again; later the copy without it is back",
-    invariant: "the member does not take part with a log that it cannot trust, and says so; the others go on",
+    fault: "one bit in the middle of a follower's WAL is flipped before it restarts; later the intact copy is put back",
+    invariant: "the member reports the corrupt WAL and does not participate; the others continue",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 4,
     traffic: { mix: "writes", padding: 200 },
-    run: rotBit,
+    run: corruptBit,
   },
   {
     name: "power-loss",
@@ -130,7 +129,7 @@ async function failSyncs(stage: StoreStage): Promise<void> {
   await stage.sleep(500);
 }
 
-async function rotBit(stage: StoreStage): Promise<void> {
+async function corruptBit(stage: StoreStage): Promise<void> {
   const { store } = stage;
   const victim = store.others(await store.leader())[0] ?? "";
   const copy = `${store.dataDir(victim)}.copy`;
@@ -141,7 +140,7 @@ async function rotBit(stage: StoreStage): Promise<void> {
   });
   store.start(victim);
   const outcome = await store.endsOrServes(victim);
-  if (outcome === "serves") stage.violation("bit rot", `${victim} serves with a log that is not what it wrote`);
+  if (outcome === "serves") stage.violation("bit rot", `${victim} serves with a corrupt WAL`);
   else if (outcome.code === 0) stage.violation("bit rot", `${victim} ended with code 0`);
   else stage.note(`${victim} ended: ${lastLine(store.logFile(victim))}`);
   await stage.heal("the copy is put back", async () => {

@@ -1,4 +1,4 @@
-// What surrounds the members of the store: processor and clock; and several faults at once.
+// CPU starvation and clock faults of store members, and several faults at once.
 import { must } from "@keelson/base";
 import type { StoreScenario, StoreStage } from "../contract.ts";
 import { starve } from "../faults/starve.ts";
@@ -10,7 +10,7 @@ export const environmentScenarios: readonly StoreScenario[] = [
   {
     name: "calm-store",
     starts: "store",
-    fault: "none: what the machine itself costs, for comparison",
+    fault: "none: a baseline of the machine itself",
     invariant: "those of every scenario",
     objectiveMs: undefined,
     objective: gapOfWrites,
@@ -24,7 +24,7 @@ export const environmentScenarios: readonly StoreScenario[] = [
     name: "cpu-starvation-leader",
     starts: "store",
     fault: "the leader gets a tenth of its time: stopped 90 ms of every 100",
-    invariant: "writes go on, with this leader or another",
+    invariant: "writes continue, with this leader or another",
     objectiveMs: 2_000,
     objective: gapOfWrites,
     seconds: 6,
@@ -40,7 +40,7 @@ export const environmentScenarios: readonly StoreScenario[] = [
     name: "cpu-starvation-all",
     starts: "store",
     fault: "every member is stopped 60 ms of every 100, out of step",
-    invariant: "no election without end: writes go on",
+    invariant: "no endless elections: writes continue",
     objectiveMs: 3_000,
     objective: gapOfWrites,
     seconds: 6,
@@ -56,9 +56,9 @@ export const environmentScenarios: readonly StoreScenario[] = [
   {
     name: "clock-jump",
     starts: "store",
-    store: { bentClock: true },
+    store: { skewedClock: true },
     fault: "the wall clock of the leader jumps an hour ahead, then of all, then two hours back",
-    invariant: "elections and leases use the monotonic clock: writes go on",
+    invariant: "elections and leases use the monotonic clock: writes continue",
     objectiveMs: 1_000,
     objective: gapOfWrites,
     seconds: 6,
@@ -77,9 +77,9 @@ export const environmentScenarios: readonly StoreScenario[] = [
   {
     name: "clocks-apart",
     starts: "store",
-    store: { bentClock: true },
+    store: { skewedClock: true },
     fault: "one wall clock is an hour ahead, one an hour behind, and the leader dies again and again",
-    invariant: "leases last as long as they were granted for, whoever leads: writes go on",
+    invariant: "leases last as long as they were granted for, whoever leads: writes continue",
     objectiveMs: 1_000,
     objective: gapOfWrites,
     seconds: 12,
@@ -104,7 +104,7 @@ export const environmentScenarios: readonly StoreScenario[] = [
     name: "random-soup",
     starts: "store",
     store: { proxied: true },
-    fault: "drawn from the seed: kills, pauses, cuts, slow links and resets, up to two at once",
+    fault: "a random mix of kills, pauses, partitions, slow links and resets, up to two at once",
     invariant: "those of every scenario",
     objectiveMs: 5_000,
     objective: gapOfWrites,

@@ -1,5 +1,5 @@
-// The event log's servers gone, frozen, or without their memory: the store does not notice, its followers go on from
-// other sources and come back without gap or repetition.
+// Scenarios in which the event log's servers are down, paused or lose their data. The store must be unaffected, and
+// followers must switch to other sources and back without gaps or duplicates.
 import { cpSync, renameSync } from "node:fs";
 import type { ClusterScenario, ClusterStage } from "../contract.ts";
 

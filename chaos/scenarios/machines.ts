@@ -1,4 +1,4 @@
-// What goes wrong with whole machines of a cluster on several: one is lost, several are, or all come back changed.
+// Faults of whole machines in a multi-machine cluster: one or several are lost, or all return with new addresses.
 import { settleMs } from "../cluster/machines-cluster.ts";
 import type { MachinesScenario, MachinesStage } from "../contract.ts";
 
@@ -38,12 +38,15 @@ async function unplugged({ cluster, fault, heal, sleep }: MachinesStage): Promis
   await heal("it is back", () => cluster.act("plug", "cp-1"));
 }
 
-/** Two of three are gone: nothing may be decided, everybody is told, and one goes on alone when it is told to. */
-async function majorityLost({ cluster, fault, heal, soon, violation }: MachinesStage): Promise<void> {
+/**
+ * Two of three are lost. Without a quorum no write may be acknowledged, until the survivor is forced into a new
+ * cluster.
+ */
+async function quorumLost({ cluster, fault, heal, soon, violation }: MachinesStage): Promise<void> {
   await cluster.kubectl("cp-1", "create", "configmap", "before");
   await fault("cp-2 and cp-3 burn down", () => Promise.all(["cp-2", "cp-3"].map((name) => cluster.act("lose", name))));
   if ((await cluster.kubectl("cp-1", "create", "configmap", "meanwhile")) !== undefined)
-    violation("majority", "a write was acknowledged by one of three");
+    violation("majority", "a write was acknowledged without a quorum");
   await heal("cp-1 goes on alone", async () => {
     const ran = await cluster.keelson("cp-1", "restore", "--force-new-cluster");
     if (ran.code !== 0) violation("restore", ran.err);
@@ -55,7 +58,7 @@ async function majorityLost({ cluster, fault, heal, soon, violation }: MachinesS
   for (const name of ["cp-2", "cp-3"]) await heal(`${name} is replaced`, () => cluster.act("join", name, "cp-1"));
 }
 
-/** More is written meanwhile than the others keep of their logs. */
+/** More is written meanwhile than the others keep in their logs, so it needs a snapshot. */
 async function awayForLong({ cluster, fault, heal, sleep }: MachinesStage): Promise<void> {
   await fault("cp-3 is switched off", () => cluster.act("cut", "cp-3"));
   await sleep(30_000);
@@ -109,7 +112,7 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   {
     name: "machine-power-cut",
     fault: "two control-plane machines lose power, one after the other, and boot",
-    invariant: "who writes on a third one notices nothing",
+    invariant: "a writer on the third machine notices nothing",
     objectiveMs: 1_000,
     objective: gap,
     measures: "writes",
@@ -119,7 +122,7 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   {
     name: "machine-lost",
     fault: "a control-plane machine is lost with its disk; another one joins under its name",
-    invariant: "who writes elsewhere notices nothing; three members vote again",
+    invariant: "a writer elsewhere notices nothing; there are three voters again",
     objectiveMs: 1_000,
     objective: gap,
     measures: "writes",
@@ -129,7 +132,7 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   {
     name: "machines-each-replaced",
     fault: "each control-plane machine is lost with its disk, one after the other, and another one takes its name",
-    invariant: "who writes on a worker goes on; nothing that was acknowledged is missing",
+    invariant: "a writer on a worker continues; no acknowledged write is missing",
     objectiveMs: 1_000,
     objective: gap,
     measures: "writes",
@@ -140,7 +143,7 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   {
     name: "machine-unplugged",
     fault: "a control-plane machine has no network for twenty seconds",
-    invariant: "who writes elsewhere notices nothing",
+    invariant: "a writer elsewhere notices nothing",
     objectiveMs: 1_000,
     objective: gap,
     measures: "writes",
@@ -149,8 +152,8 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   },
   {
     name: "machine-away-for-long",
-    fault: "a control-plane machine is off while the history that it would need goes",
-    invariant: "it comes back by itself, with everything",
+    fault: "a control-plane machine is off until the log entries that it needs are compacted",
+    invariant: "it catches up by itself",
     objectiveMs: 1_000,
     objective: gap,
     measures: "writes",
@@ -160,7 +163,7 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   {
     name: "machine-clocks",
     fault: "the clocks of two control-plane machines are wrong by an hour, in both directions",
-    invariant: "nodes stay ready, and writes go on",
+    invariant: "nodes stay ready, and writes continue",
     objectiveMs: 1_000,
     objective: gap,
     measures: "writes",
@@ -179,11 +182,12 @@ const cases: readonly Omit<MachinesScenario, "starts" | "seconds">[] = [
   {
     name: "machines-majority-lost",
     fault: "two of three control-plane machines are lost with their disks",
-    invariant: "nothing is acknowledged by one of three; it goes on alone when it is told to, with everything",
+    invariant:
+      "nothing is acknowledged without a quorum; the survivor can be forced into a new cluster with all its data",
     objectiveMs: 120_000,
     objective: untilAll,
     measures: "recovery",
-    run: majorityLost,
+    run: quorumLost,
   },
 ];
 

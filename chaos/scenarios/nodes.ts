@@ -1,4 +1,4 @@
-// What goes wrong on nodes with real containers: their programs die or are cut off, and pods misbehave.
+// Faults on nodes with real containers: their daemons crash or are partitioned, and pods misbehave.
 import type { Pod } from "@keelson/api";
 import type { NodesScenario, NodesStage } from "../contract.ts";
 
@@ -29,7 +29,7 @@ function says(reason: string, container: (stage: NodesStage) => Parameters<Nodes
   };
 }
 
-/** The steady pod answers while what started it is away. */
+/** The steady pod must keep responding while the process that started it is down. */
 async function away(stage: NodesStage, process: string, forMs: number): Promise<void> {
   const { cluster, sleep, violation } = stage;
   const steady = `steady-${node}`;
@@ -127,7 +127,7 @@ const cases: readonly Omit<NodesScenario, "starts" | "seconds" | "objectiveMs">[
   {
     name: "cable-cut",
     fault: "a node's network is cut for a minute",
-    invariant: "the node is missed, its containers go on, and it comes back by itself",
+    invariant: "the node becomes NotReady, its containers keep running, and it recovers by itself",
     objective: "until the node is ready, and a new pod runs on it",
     run: cableCut,
   },
@@ -151,21 +151,21 @@ const cases: readonly Omit<NodesScenario, "starts" | "seconds" | "objectiveMs">[
   },
   {
     name: "image-missing",
-    fault: "an image that is nowhere",
+    fault: "an image that does not exist",
     invariant: "the pod says ImagePullBackOff; others on the node start as ever",
     objective: "until the pod says so, and another one runs",
     run: says("ImagePullBackOff", () => ({ image: "keelson.local/nowhere:1" })),
   },
   {
     name: "crash-loop",
-    fault: "a container that ends at once, each time",
+    fault: "a container that always exits immediately",
     invariant: "the pod says CrashLoopBackOff; others on the node start as ever",
     objective: "until the pod says so, and another one runs",
     run: says("CrashLoopBackOff", () => ({ command: ["sh", "-c", "exit 3"] })),
   },
   {
     name: "out-of-memory",
-    fault: "a container that takes more memory than it may",
+    fault: "a container that exceeds its memory limit",
     invariant: "it alone is killed, and the pod says OOMKilled",
     objective: "until the pod says so, and another one runs",
     run: outOfMemory,

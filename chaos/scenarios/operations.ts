@@ -10,7 +10,7 @@ const { Cluster, KV } = etcdserverpb;
 const gapOfWrites = "longest time without an acknowledged write";
 const returnLimitMs = 45_000;
 const callLimitMs = 3_000;
-/** As often as the store looks at its files, and some. */
+/** The store's certificate reload interval, plus a margin. */
 const reloadMs = 2_600;
 const certificatesLastMs = 11_000;
 
@@ -19,7 +19,7 @@ export const operationScenarios: readonly StoreScenario[] = [
     name: "data-dir-loss",
     starts: "store",
     fault: "kill -9 of a follower whose data directory is gone at its restart and found again later",
-    invariant: "the others go on; the member that lost its memory ends instead of taking part under its old identity",
+    invariant: "the others continue; the member that lost its data exits instead of participating under its old id",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 4,
@@ -29,7 +29,7 @@ export const operationScenarios: readonly StoreScenario[] = [
     name: "member-replacement",
     starts: "store",
     fault: "a member loses its disk for good: removed, added again under a new identity, promoted",
-    invariant: "under its old identity it takes no part; writes go on; in the end all three agree",
+    invariant: "under its old identity it takes no part; writes continue; in the end all three agree",
     objectiveMs: 1_000,
     objective: gapOfWrites,
     seconds: 8,
@@ -39,8 +39,8 @@ export const operationScenarios: readonly StoreScenario[] = [
     name: "long-absence",
     starts: "store",
     store: { flags: ["--snapshot-count=200", "--snapshot-catchup-entries=20"] },
-    fault: "a member is away until the others no longer have the part of the log that it lacks",
-    invariant: "it is sent the state, and serves again; its watchers miss nothing",
+    fault: "a member is down until the log entries that it lacks are compacted",
+    invariant: "it receives a snapshot and serves again; its watchers miss nothing",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 8,
@@ -51,7 +51,7 @@ export const operationScenarios: readonly StoreScenario[] = [
     starts: "store",
     store: { fromOther: true },
     fault: "every member of a store that runs from another checkout is restarted from this one, one by one",
-    invariant: "mixed versions work together; each member ends with code 0; writes go on",
+    invariant: "mixed versions work together; each member ends with code 0; writes continue",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 6,
@@ -74,8 +74,8 @@ export const operationScenarios: readonly StoreScenario[] = [
     name: "certificate-renewal",
     starts: "store",
     store: { tlsMs: certificatesLastMs },
-    fault: "certificates end after 11 s and are renewed in place before; members and clients come and go meanwhile",
-    invariant: "nobody needs a restart; an ended certificate is refused",
+    fault: "certificates expire after 11 s and are renewed in place before that; members and clients restart meanwhile",
+    invariant: "no restart is needed; an expired certificate is rejected",
     objectiveMs: 1_500,
     objective: gapOfWrites,
     seconds: 15,
@@ -93,7 +93,7 @@ async function beAwayForLong(stage: StoreStage): Promise<void> {
     await store.ready(returnLimitMs, [victim]);
   });
   await stage.sleep(700);
-  if ((await store.statesTaken(victim)) === 0) stage.violation("harness", "the others still had the whole log");
+  if ((await store.snapshotsReceived(victim)) === 0) stage.violation("harness", "the others still had the whole log");
 }
 
 async function loseDataDirectory(stage: StoreStage): Promise<void> {
@@ -105,7 +105,7 @@ async function loseDataDirectory(stage: StoreStage): Promise<void> {
     await store.kill(victim);
     renameSync(store.dataDir(victim), away);
   });
-  await refusedWithoutMemory(stage, victim);
+  await rejectedWithoutData(stage, victim);
   await stage.heal("data directory found", async () => {
     await store.kill(victim);
     store.wipe(victim);
@@ -117,10 +117,10 @@ async function loseDataDirectory(stage: StoreStage): Promise<void> {
 }
 
 /** Started with an empty directory under its old identity, a member must end rather than take part. */
-async function refusedWithoutMemory(stage: StoreStage, victim: string): Promise<void> {
+async function rejectedWithoutData(stage: StoreStage, victim: string): Promise<void> {
   stage.store.start(victim);
   const outcome = await stage.store.endsOrServes(victim);
-  if (outcome === "serves") stage.violation("identity", `${victim} takes part without its memory`);
+  if (outcome === "serves") stage.violation("identity", `${victim} participates without its data`);
   else stage.note(`${victim} ended with code ${outcome.code}`);
 }
 
@@ -139,7 +139,7 @@ async function replaceMember(stage: StoreStage): Promise<void> {
     await store.kill(victim);
     store.wipe(victim);
   });
-  await refusedWithoutMemory(stage, victim);
+  await rejectedWithoutData(stage, victim);
   await store.kill(victim);
   store.wipe(victim);
   await stage.fault(`remove ${victim}`, () => retried(() => ask.unary(Cluster.MemberRemove, { ID: lost.ID }, options)));
@@ -181,7 +181,7 @@ async function renewCertificates(stage: StoreStage): Promise<void> {
     await stage.fault("certificates renewed", () => certificates.issue(certificatesLastMs));
     await stage.sleep(reloadMs);
     const follower = stage.prng.pick(store.others(await store.leader()));
-    await stage.fault(`clients connect anew, kill -9 ${follower}`, async () => {
+    await stage.fault(`clients reconnect, kill -9 ${follower}`, async () => {
       store.renewChannels();
       await store.kill(follower);
     });
@@ -193,7 +193,7 @@ async function renewCertificates(stage: StoreStage): Promise<void> {
     const late = createGrpcClient().connect(store.endpoint(name), first);
     try {
       await late.unary(KV.Range, { key: utf8("chaos/none") }, { timeoutMs: callLimitMs });
-      stage.violation("certificates", `${name} answers a client whose certificate has ended`);
+      stage.violation("certificates", `${name} accepts a client whose certificate has expired`);
     } catch (error) {
       if (!(error instanceof RpcError) && !(error instanceof AppError)) throw error;
     } finally {

@@ -1,5 +1,5 @@
-// The network between members at the level of packets: each member in a network namespace of its own. Unlike the
-// proxies, nothing ends or answers a connection here: packets are gone, and TCP finds out by itself.
+// Packet-level network faults between members, each in its own network namespace. Unlike with the proxies, packets
+// simply vanish and TCP has to find out.
 import type { PacketNetwork } from "../faults/packet-network.ts";
 import { must } from "@keelson/base";
 import type { StoreScenario, StoreStage } from "../contract.ts";
@@ -74,7 +74,7 @@ export const packetScenarios: readonly StoreScenario[] = [
     ...common,
     name: "packets-follower-mute",
     fault: "asymmetric: no packet of one follower reaches the others",
-    invariant: "it deposes nobody, neither then nor when it is heard again: writes go on",
+    invariant: "it deposes nobody, neither then nor when it is heard again: writes continue",
     seconds: 8,
     run: treated("follower mute", (packets, { leader, others: [mute = "", other = ""] }) => {
       packets.drop(mute, leader);
@@ -85,7 +85,7 @@ export const packetScenarios: readonly StoreScenario[] = [
     ...common,
     name: "packets-reset",
     fault: "every packet between the leader and one follower is answered with a reset",
-    invariant: "a reset is no evidence of death: one stable leader, writes go on",
+    invariant: "a reset is not mistaken for a crash: one stable leader, writes continue",
     seconds: 8,
     run: treated("resets", (packets, { leader, others: [other = ""] }) => {
       packets.reset(leader, other);
@@ -96,7 +96,7 @@ export const packetScenarios: readonly StoreScenario[] = [
     ...common,
     name: "packets-lost",
     fault: "10 % of the packets between members are lost",
-    invariant: "no election without end; writes go on",
+    invariant: "no endless elections; writes continue",
     objectiveMs: 2_000,
     seconds: 6,
     run: treated("10 % lost", (packets) => packets.lose(10), 5_000),
@@ -105,7 +105,7 @@ export const packetScenarios: readonly StoreScenario[] = [
     ...common,
     name: "packets-reordered",
     fault: "20 % of the packets between members are overtaken by later ones",
-    invariant: "no election without end; writes go on",
+    invariant: "no endless elections; writes continue",
     objectiveMs: 2_000,
     seconds: 6,
     run: treated("20 % late", (packets) => packets.reorder(20), 5_000),

@@ -1,4 +1,4 @@
-// Members of the store that die, stop, or stand still.
+// Scenarios in which store members crash, stop or pause.
 import type { StoreScenario, StoreStage } from "../contract.ts";
 
 const returnLimitMs = 45_000;
@@ -42,7 +42,7 @@ export const processScenarios: readonly StoreScenario[] = [
     name: "follower-kill",
     starts: "store",
     fault: "kill -9 of one follower",
-    invariant: "writes go on",
+    invariant: "writes continue",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 8,
@@ -64,7 +64,7 @@ export const processScenarios: readonly StoreScenario[] = [
     objectiveMs: 1_500,
     objective: gapOfWrites,
     seconds: 15,
-    // Calls outlast the pause: what the leader answers when it wakes is judged.
+    // Calls outlast the pause, so that the responses of the resumed leader are checked.
     traffic: { callTimeoutMs: 5_000 },
     run: (stage) =>
       rounds(stage, 3_500, async () => {
@@ -95,7 +95,7 @@ export const processScenarios: readonly StoreScenario[] = [
   {
     name: "alternating-pauses",
     starts: "store",
-    fault: "one member after another stands still for 0.1 to 2 s",
+    fault: "one member after another is paused for 0.1 to 2 s",
     invariant: "progress with every quorum",
     objectiveMs: 2_600,
     objective: gapOfWrites,
@@ -160,7 +160,7 @@ export const processScenarios: readonly StoreScenario[] = [
     name: "leader-stop",
     starts: "store",
     fault: "SIGTERM to the leader",
-    invariant: "leadership is handed over first; the process ends with code 0 within 5 s",
+    invariant: "leadership is transferred first; the process exits with code 0 within 5 s",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 8,
@@ -178,7 +178,7 @@ export const processScenarios: readonly StoreScenario[] = [
     name: "rolling-restart",
     starts: "store",
     fault: "every member stopped with SIGTERM and started again, one by one",
-    invariant: "each ends with code 0 within 5 s; writes go on",
+    invariant: "each ends with code 0 within 5 s; writes continue",
     objectiveMs: 500,
     objective: gapOfWrites,
     seconds: 10,

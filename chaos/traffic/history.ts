@@ -1,5 +1,5 @@
-// What clients saw, as they saw it: one entry per call with monotonic times, one per watch response. Checkers judge
-// nothing else.
+// The clients' history: one entry per call, with monotonic times, and one per watch response. It is the checkers' only
+// input.
 import type { RpcChannel } from "@keelson/ports";
 
 /** How traffic and checkers reach the members of a store. */

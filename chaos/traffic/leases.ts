@@ -1,6 +1,6 @@
-// Holders of leases: each takes a lease, puts one key on it, keeps it alive for a while and then forgets it. What is
-// noted is only what was acknowledged, with the time before it was asked for: from then on the lease is good for its
-// time, so an earlier end is a broken promise whatever the clocks did.
+// Lease clients: each takes a lease, attaches one key, keeps it alive for a while and then abandons it. Only
+// acknowledged renewals are recorded, with the time before they were sent. The lease is valid for its TTL from then, so
+// an earlier expiry is a violation whatever the clocks did.
 import { messageOf, type Prng, text, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { StoreAccess } from "./history.ts";

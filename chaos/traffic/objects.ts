@@ -1,6 +1,6 @@
-// Traffic of people's tools on the API servers: ConfigMaps made, changed, listed and deleted with unique values, and
-// watches that go on at the next server after the last resourceVersion they saw. Histories have the same shape as
-// those of the store, so the same checkers judge them.
+// API traffic: ConfigMaps are created, updated, listed and deleted with unique values, and watches resume at the next
+// server after their last resourceVersion. The histories have the same shape as the store's, so the same checkers
+// apply.
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, type Prng } from "@keelson/base";
 import type { ApiCaller } from "./api-caller.ts";
@@ -16,7 +16,7 @@ export type ObjectLoad = {
 };
 
 export const usualLoad: ObjectLoad = { workers: 4, pauseMs: 40 };
-/** Where the wait of probes is measured: enough to judge, and time for the processors to do what is waited for. */
+/** The load while probe latency is measured: enough to check, but leaving CPU for the probes. */
 export const loadBesideProbes: ObjectLoad = { workers: 4, pauseMs: 200 };
 export const fullLoad: ObjectLoad = { workers: 8, pauseMs: 0 };
 const retryPauseMs = 20;
@@ -91,8 +91,8 @@ export class ObjectTraffic {
     let server = client;
     let name = "";
     for (let count = 0; !this.#stopped && this.operations.length < operationsMax; count++) {
-      const draw = prng.float();
-      const kind = name === "" || draw < 0.3 ? "put" : draw < 0.6 ? "swap" : draw < 0.9 ? "read" : "delete";
+      const roll = prng.float();
+      const kind = name === "" || roll < 0.3 ? "put" : roll < 0.6 ? "swap" : roll < 0.9 ? "read" : "delete";
       if (kind === "put") name = `w${client}-${count}`;
       const operation = begin(client, kind, {
         name,
@@ -148,7 +148,7 @@ export class ObjectTraffic {
       }
       case "delete": {
         const answer = await call("DELETE", `${collection}/${name}`);
-        // The answer names no revision: its effect is judged by the reads and watches.
+        // The response has no revision, so the reads and watches determine its effect.
         throw new Error(`status ${answer.status}`);
       }
     }

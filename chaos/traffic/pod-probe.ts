@@ -1,6 +1,6 @@
-// Work for scheduler and controllers: a new pod or ReplicaSet several times a second, one more at the moment of each
-// fault, and how long each waited for the one who is to act on it: until the pod is bound, until the ReplicaSet has its
-// pod. When it happened is seen on the store's own watch. In the end every one of them has to run.
+// Probes for the scheduler and the controllers: a new pod or ReplicaSet several times per second, and one at each
+// fault. It measures the time until the pod is bound or the ReplicaSet has its pod, as seen on the store's own watch.
+// In the end every probe must run.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiCaller } from "./api-caller.ts";
 import type { StoreWatcher } from "./store-watchers.ts";

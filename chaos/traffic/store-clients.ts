@@ -11,7 +11,7 @@ const { KV } = etcdserverpb;
 /** Calls kept per run; clients stop there. */
 const operationsMax = 400_000;
 const retryPauseMs = 10;
-/** A client that had to leave its member goes back to it after so many answers of another, so that they stay spread. */
+/** A client that failed over returns to its own member after this many responses, so that clients stay spread. */
 const awayCalls = 40;
 
 export type StoreTrafficOptions = {
@@ -82,7 +82,7 @@ export class StoreTraffic {
     let away = 0;
     for (let count = 0; !this.#stopped && this.operations.length < operationsMax; count++) {
       const name = this.#store.names[member] ?? "";
-      const operation = this.#draw(client, count, prng);
+      const operation = this.#generate(client, count, prng);
       try {
         await this.#perform(this.#store.channel(name), operation);
         operation.outcome = "ok";
@@ -100,10 +100,10 @@ export class StoreTraffic {
     }
   }
 
-  #draw(client: number, count: number, prng: Prng): Operation {
+  #generate(client: number, count: number, prng: Prng): Operation {
     const { mix, keys, padding } = this.#options;
-    const draw = mix === "writes" ? 0 : prng.float();
-    const kind = draw < 0.45 ? "put" : draw < 0.75 ? "read" : draw < 0.93 ? "swap" : "delete";
+    const roll = mix === "writes" ? 0 : prng.float();
+    const kind = roll < 0.45 ? "put" : roll < 0.75 ? "read" : roll < 0.93 ? "swap" : "delete";
     const writes = kind === "put" || kind === "swap";
     return {
       client,

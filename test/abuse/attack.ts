@@ -1,15 +1,16 @@
-// What an attack is, and what it works with: connections that are cut at its end, seeded chance, a deadline.
+// The interface of an attack and its resources: connections that are closed at its end, seeded randomness, and a
+// deadline.
 import type { Prng } from "@keelson/base";
 import type { StoreCluster } from "./cluster.ts";
 import { RawConnection, preface, settings, type RawTls } from "./wire.ts";
 
-export type Door = "client" | "peer";
+export type PortKind = "client" | "peer";
 
 export type Attack = {
   readonly name: string;
-  /** Only against clusters with this kind of doors; absent: both. */
+  /** Only against plain or only against TLS clusters; absent: both. */
   readonly only?: "plain" | "tls";
-  /** It speaks for a member that has greeted: elections may follow. */
+  /** It impersonates a member, so elections may follow. */
   readonly forgesMembers?: boolean;
   run(target: Target): Promise<void>;
 };
@@ -37,23 +38,23 @@ export class Target {
     return Math.max(0, this.#until - performance.now());
   }
 
-  port(door: Door): number {
-    return door === "client" ? this.cluster.clientPort(this.member) : this.cluster.peerPort(this.member);
+  port(portKind: PortKind): number {
+    return portKind === "client" ? this.cluster.clientPort(this.member) : this.cluster.peerPort(this.member);
   }
 
   /** TCP, or TLS with the credentials given (default: those of a proper client). */
-  connect(door: Door, tls: RawTls | undefined = this.cluster.clientTls as RawTls | undefined): RawConnection {
-    return this.#track(new RawConnection(this.port(door), this.cluster.clientTls === undefined ? undefined : tls));
+  connect(portKind: PortKind, tls: RawTls | undefined = this.cluster.clientTls as RawTls | undefined): RawConnection {
+    return this.#track(new RawConnection(this.port(portKind), this.cluster.clientTls === undefined ? undefined : tls));
   }
 
   /** TCP to a port that may want TLS. */
-  connectBare(door: Door): RawConnection {
-    return this.#track(new RawConnection(this.port(door)));
+  connectBare(portKind: PortKind): RawConnection {
+    return this.#track(new RawConnection(this.port(portKind)));
   }
 
-  /** A connection that has said what HTTP/2 begins with. */
-  async http2(door: Door, pairs: readonly (readonly [number, number])[] = []): Promise<RawConnection> {
-    const connection = this.connect(door);
+  /** A connection that has sent the HTTP/2 preface. */
+  async http2(portKind: PortKind, pairs: readonly (readonly [number, number])[] = []): Promise<RawConnection> {
+    const connection = this.connect(portKind);
     await Promise.race([connection.open, this.pause(2_000)]);
     connection.write(preface, settings(pairs));
     return connection;

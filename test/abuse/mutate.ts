@@ -1,20 +1,20 @@
-// Protobuf messages bent field by field, on the wire form: no schema needed. What comes out is often still valid
-// protobuf with values nobody should send, and sometimes not protobuf at all.
+// A schema-less protobuf fuzzer that mutates messages field by field on the wire format. The result is often valid
+// protobuf with absurd values, and sometimes not protobuf at all.
 import type { Prng } from "@keelson/base";
 
 type Field = { readonly number: number; readonly type: number; readonly bytes: Buffer };
 
-/** Depth to which nested messages are bent. */
+/** The depth to which nested messages are mutated. */
 const depthMax = 6;
 
 /** One to three changes, at any depth. */
 export function mutate(message: Uint8Array, prng: Prng): Buffer {
   let bytes: Buffer = Buffer.from(message);
-  for (let i = prng.below(3); i >= 0; i--) bytes = bend(bytes, prng, 0);
+  for (let i = prng.below(3); i >= 0; i--) bytes = mutateField(bytes, prng, 0);
   return bytes;
 }
 
-function bend(message: Buffer, prng: Prng, depth: number): Buffer {
+function mutateField(message: Buffer, prng: Prng, depth: number): Buffer {
   const fields = parse(message);
   if (fields === undefined || fields.length === 0) return add(message, prng);
   const at = prng.below(fields.length);
@@ -63,7 +63,7 @@ function valueChanged(field: Field, prng: Prng, depth: number): Buffer {
   if (depth < depthMax && prng.chance(0.6)) {
     const inner = parse(field.bytes);
     if (inner !== undefined && inner.length > 0) {
-      return write({ ...field, bytes: bend(field.bytes, prng, depth + 1) });
+      return write({ ...field, bytes: mutateField(field.bytes, prng, depth + 1) });
     }
   }
   const odd = prng.pick([

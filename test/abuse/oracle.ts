@@ -1,5 +1,5 @@
-// What must hold of the cluster after every attack: processes live, the leader stays, a healthy client is served in
-// bounded time, memory and descriptors come back, nothing was thrown past everybody, and the members agree.
+// What must hold after every attack: all processes live, the leader is unchanged, a healthy client is served in bounded
+// time, memory and file descriptors are released, there was no uncaught exception, and the members agree.
 import { utf8, text } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
@@ -7,7 +7,7 @@ import type { StoreCluster } from "./cluster.ts";
 
 const { KV, Maintenance } = etcdserverpb;
 
-/** Patient enough that a starved machine is not taken for a lost leader: a change means that a member stood still. */
+/** Timeouts long enough that CPU starvation causes no election, so a leader change means that a member stalled. */
 export const patientElections = { "heartbeat-interval": "200", "election-timeout": "2500" } as const;
 
 /** A put and the get after it, while or after an attack. */
@@ -43,7 +43,7 @@ export class Oracle {
     this.#cluster = cluster;
   }
 
-  /** Takes the cluster as it is for what it should be. */
+  /** Records the cluster's current state as the baseline. */
   async begin(): Promise<void> {
     const [first = 1] = this.#cluster.members;
     const { leader, raftTerm } = await this.#cluster.status(first);
@@ -65,7 +65,7 @@ export class Oracle {
     }
   }
 
-  #tooFat(): Finding[] {
+  #memoryFindings(): Finding[] {
     return [...this.#peaks].flatMap(([member, peak]) => {
       const before = this.#baselines.get(member)?.ownMb ?? 0;
       if (peak <= before + peakMbMargin) return [];
@@ -73,7 +73,7 @@ export class Oracle {
     });
   }
 
-  /** Everything that is not as it should be. `mayElect`: the attack spoke for a member. */
+  /** All findings. `mayElect` is true when the attack impersonated a member. */
   async findings(mayElect: boolean): Promise<Finding[]> {
     clearInterval(this.#watch);
     const cluster = this.#cluster;
@@ -81,7 +81,7 @@ export class Oracle {
     if (dead.length > 0) {
       return dead.map((member) => ({ what: `member ${member} has ended`, details: tail(cluster.log(member)) }));
     }
-    const found: Finding[] = this.#tooFat();
+    const found: Finding[] = this.#memoryFindings();
     await this.#clearAlarms();
     for (const member of cluster.members) found.push(...(await this.#served(member)));
     if (!mayElect) found.push(...(await this.#sameLeader()));
@@ -147,7 +147,7 @@ export class Oracle {
         const details = `memory ${before.ownMb.toFixed(0)} to ${ownMb.toFixed(0)} MB, descriptors ${before.fds} to ${fds}`;
         return [{ what: `member ${member} did not let go`, details }];
       }
-      // Something to do makes the collector look.
+      // Some activity triggers a garbage collection.
       await this.#cluster
         .channel(member)
         .unary(KV.Range, { key: utf8("healthy"), serializable: true }, { timeoutMs: servedMsMax });

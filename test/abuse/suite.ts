@@ -1,4 +1,5 @@
-// All attacks, and one round of them: each for a share of the time, against a random member, looked at by the oracle.
+// The list of attacks, and one round of them: each runs for a while against a random member and is then checked by the
+// oracle.
 import { createPrng } from "@keelson/base";
 import { Target, type Attack } from "./attack.ts";
 import { byteAttacks } from "./attacks/bytes.ts";
@@ -31,9 +32,9 @@ export type RoundOptions = {
 
 /** Attacks that a cluster with or without TLS is put to. */
 export function attacksOn(cluster: StoreCluster, only?: string): readonly Attack[] {
-  const doors = cluster.clientTls === undefined ? "plain" : "tls";
+  const portKinds = cluster.clientTls === undefined ? "plain" : "tls";
   return attacks.filter(
-    (attack) => (attack.only ?? doors) === doors && (only === undefined || attack.name.includes(only)),
+    (attack) => (attack.only ?? portKinds) === portKinds && (only === undefined || attack.name.includes(only)),
   );
 }
 

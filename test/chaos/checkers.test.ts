@@ -1,6 +1,5 @@
-// Proves that the checkers of the chaos runs accept what is right and find what is wrong: a lost write, a stale read,
-// a write that took effect twice, a lease that ends early, every way in which a watch can lie, a container that was
-// started again, and a mount too many.
+// Tests that the chaos checkers accept correct histories and find a lost write, a stale read, a duplicated write, an
+// early lease expiry, every kind of watch violation, a restarted container and a leaked mount.
 import type { Pod } from "@keelson/api";
 import { describe, expect, it } from "vitest";
 import { disturbed, runningOf } from "../../chaos/checkers/containers.ts";

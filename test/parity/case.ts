@@ -1,11 +1,11 @@
-// What a case is: a name and a conversation with one server. Groups share how their keys come to be.
+// A parity case: a name and a sequence of calls to one server. The cases of a group share their setup.
 import type { EtcdVersion } from "./differences.ts";
 import type { Session } from "./session.ts";
 
 export type ParityCase = {
   readonly name: string;
   readonly run: (session: Session) => Promise<unknown>;
-  /** Set where etcd 3.4 ends its process: then it is not asked, and this is what etcd 3.7 answers. */
+  /** Set when etcd 3.4 would crash. etcd is then skipped, and this is the response of etcd 3.7. */
   readonly etcdPanics?: readonly string[];
 };
 

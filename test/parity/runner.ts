@@ -1,4 +1,4 @@
-// Runs groups of cases on both servers side by side, from equal revisions, and judges each pair of transcripts.
+// Runs groups of cases on both servers side by side, from equal revisions, and compares each pair of transcripts.
 import { emptyBytes } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { ParityCase, ParityGroup } from "./case.ts";
@@ -68,7 +68,7 @@ async function onBoth(
   return Promise.all([onOne(pair.etcd, start, run), onOne(pair.keelson, start, run)]);
 }
 
-/** What a transcript ends with when nothing came for too long: equal on both sides it still proves nothing. */
+/** Marks a transcript that timed out. It fails even when both sides have it. */
 const endless = "the case does not end";
 
 async function onOne(

@@ -1,5 +1,5 @@
-// What an operator's scripts do to a cluster all day: compact, save and check snapshots, defragment, add a learner,
-// promote it, remove it. Each chore runs on its own, again and again, and counts.
+// Routine maintenance during the soak: compaction, saving and verifying snapshots, defragmentation, and adding,
+// promoting and removing a learner. Each task repeats independently and is counted.
 import { execFile } from "node:child_process";
 import { createWriteStream, rmSync } from "node:fs";
 import { once } from "node:events";

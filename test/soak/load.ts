@@ -1,5 +1,5 @@
-// Mixed load at a steady rate that knows what it has written: each worker owns its keys, notes what was acknowledged,
-// and what may or may not have happened when a call failed. At the end every key must hold one of the values allowed.
+// A steady mixed load that tracks what it wrote. Each worker owns its keys and records acknowledged writes and those
+// with an unknown outcome. At the end every key must hold one of the allowed values.
 import { prefixEnd, text, utf8, type Prng } from "@keelson/base";
 import { RpcError, rpcStatus, type RpcChannel } from "@keelson/ports";
 import { etcdserverpb, v3lockpb } from "@keelson/wire";
@@ -11,7 +11,7 @@ const keysPerWorker = 40;
 const timeoutMs = 15_000;
 const keyPrefix = "soak/";
 
-/** What a caller asks again: said while leadership moves, and only then. */
+/** The errors that are retried, which occur only during a leader change. */
 const retriable: readonly string[] = [
   "etcdserver: leader changed",
   "etcdserver: no leader",

@@ -1,4 +1,4 @@
-// Proves that growth is told from a saw's teeth.
+// Tests that growth is distinguished from a sawtooth pattern.
 import { expect, it } from "vitest";
 import { growthPerMinute, type Sample } from "./trend.ts";
 

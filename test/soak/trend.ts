@@ -1,5 +1,5 @@
-// Whether something grows: the slope of a straight line through the lowest values of short windows, which leaves out
-// the teeth that a garbage collector's saw has.
+// Detects growth: the slope of a line through the minima of short windows, which filters out the garbage collector's
+// sawtooth.
 
 export type Sample = { readonly ms: number; readonly value: number };
 

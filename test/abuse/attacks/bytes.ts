@@ -1,8 +1,8 @@
 // Below HTTP/2: noise, connections that begin and never go on, TLS that is not finished.
-import type { Attack, Door, Target } from "../attack.ts";
+import type { Attack, PortKind, Target } from "../attack.ts";
 import { preface, randomBytes, settings, type RawConnection } from "../wire.ts";
 
-const doors: readonly Door[] = ["client", "peer"];
+const portKinds: readonly PortKind[] = ["client", "peer"];
 const openAtOnce = 300;
 
 export const byteAttacks: readonly Attack[] = [
@@ -10,8 +10,8 @@ export const byteAttacks: readonly Attack[] = [
     name: "random bytes",
     run: async (target) => {
       while (target.going) {
-        const door = target.prng.pick(doors);
-        const connection = target.prng.chance(0.5) ? target.connectBare(door) : target.connect(door);
+        const portKind = target.prng.pick(portKinds);
+        const connection = target.prng.chance(0.5) ? target.connectBare(portKind) : target.connect(portKind);
         await Promise.race([connection.open, target.pause(500)]);
         if (target.prng.chance(0.5)) connection.write(preface, settings());
         for (let i = target.prng.below(5); i >= 0; i--) {
@@ -49,11 +49,11 @@ export const byteAttacks: readonly Attack[] = [
   },
 ];
 
-/** Hundreds of connections at once, half to each door, held until the end. */
+/** Hundreds of connections at once, half to each port, held until the end. */
 async function hold(target: Target, use: (connection: RawConnection) => unknown): Promise<void> {
   const uses: Promise<unknown>[] = [];
   for (let i = 0; i < openAtOnce && target.going; i++) {
-    const connection = target.connectBare(doors[i % 2] ?? "client");
+    const connection = target.connectBare(portKinds[i % 2] ?? "client");
     uses.push(Promise.resolve(use(connection)));
     if (i % 50 === 49) await target.pause(20);
   }

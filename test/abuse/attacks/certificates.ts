@@ -1,4 +1,4 @@
-// Doors that ask for a certificate, and callers who have none, or one of somebody else.
+// Callers with no certificate or a foreign one, on ports that require one.
 import { createGrpcClient } from "@keelson/adapters";
 import { createAuthority, issueCertificate } from "@keelson/pki";
 import { RpcError, type TlsMaterial } from "@keelson/ports";
@@ -26,12 +26,12 @@ export const certificateAttacks: readonly Attack[] = [
   },
 ];
 
-/** Both doors must turn the caller away before anything is answered. */
+/** Both ports must reject the caller before any response. */
 async function refused(target: Target, tls: Partial<TlsMaterial>): Promise<void> {
-  for (const door of ["client", "peer"] as const) {
-    const channel = createGrpcClient().connect(`127.0.0.1:${target.port(door)}`, tls);
+  for (const portKind of ["client", "peer"] as const) {
+    const channel = createGrpcClient().connect(`127.0.0.1:${target.port(portKind)}`, tls);
     const call =
-      door === "client"
+      portKind === "client"
         ? channel.unary(Maintenance.Status, {}, { timeoutMs: 1_000 })
         : channel.unary(raftpb.Transport.Describe, {}, { timeoutMs: 1_000 });
     const answered = await call.then(
@@ -42,6 +42,6 @@ async function refused(target: Target, tls: Partial<TlsMaterial>): Promise<void>
       },
     );
     channel.close();
-    if (answered) throw new Error(`the ${door} port answered a caller without a proper certificate`);
+    if (answered) throw new Error(`the ${portKind} port answered a caller without a proper certificate`);
   }
 }

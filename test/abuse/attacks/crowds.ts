@@ -1,4 +1,4 @@
-// Proper requests in numbers nobody needs: watches, leases, locks and streams by the thousand on one connection.
+// Valid requests in excessive numbers: thousands of watches, leases, locks and streams on one connection.
 import { utf8 } from "@keelson/base";
 import { etcdserverpb, v3lockpb } from "@keelson/wire";
 import type { Attack } from "../attack.ts";

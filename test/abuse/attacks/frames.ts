@@ -1,4 +1,4 @@
-// HTTP/2 against its rules: frames that do not fit, and frames that fit but come in floods.
+// HTTP/2 protocol violations: malformed frames, and floods of valid ones.
 import { etcdserverpb } from "@keelson/wire";
 import type { Attack, Target } from "../attack.ts";
 import {

@@ -1,5 +1,5 @@
-// The peer port: strangers, members' voices forged, messages with impossible terms and indices, images that lie. Who
-// has a member's certificate and knows its data directory's incarnation as well is trusted as that member is.
+// Attacks on the peer port: unknown members, forged messages, impossible terms and indexes, and invalid snapshots. A
+// caller that has a member's certificate and knows its incarnation is trusted as that member.
 import { createGrpcClient } from "@keelson/adapters";
 import type { Init } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";
@@ -30,14 +30,14 @@ function dial(target: Target): RpcChannel {
 }
 
 export const peerAttacks: readonly Attack[] = [
-  { name: "strangers at the peer port", run: strangers },
-  { name: "bent peer frames", run: bentFrames },
+  { name: "strangers at the peer port", run: unknownPeers },
+  { name: "bent peer frames", run: mutatedFrames },
   { name: "forged raft messages", run: forged },
-  { name: "images that lie", forgesMembers: true, run: lyingImages },
+  { name: "images that lie", forgesMembers: true, run: invalidSnapshots },
 ];
 
-/** Greetings of those who do not belong here, followed by orders. */
-async function strangers(target: Target): Promise<void> {
+/** Handshakes of non-members, followed by Raft messages. */
+async function unknownPeers(target: Target): Promise<void> {
   const ids = await idsOf(target);
   const { prng } = target;
   while (target.going) {
@@ -62,8 +62,8 @@ async function strangers(target: Target): Promise<void> {
   }
 }
 
-/** With a member's greeting, so that the rest is read: any field may be anything. */
-async function bentFrames(target: Target): Promise<void> {
+/** A member's handshake, so that the rest is read, followed by frames with mutated fields. */
+async function mutatedFrames(target: Target): Promise<void> {
   const ids = await idsOf(target);
   const { prng } = target;
   while (target.going) {
@@ -98,7 +98,7 @@ async function forged(target: Target): Promise<void> {
   }
 }
 
-/** All of a member's greeting but what only its data directory knows. */
+/** A member's handshake, except for the incarnation that only its data directory holds. */
 function greetingOf({ cluster, self }: Ids, from: bigint, bootId: bigint): Init<raftpb.Greeting> {
   return { clusterId: cluster, memberId: from, bootId, to: self, incarnation: 12_345n };
 }
@@ -140,8 +140,8 @@ function messageOf(target: Target, ids: Ids, from: bigint): Init<raftpb.PeerMess
   };
 }
 
-/** Images for other members, of other terms, without content, and with content that is none. */
-async function lyingImages(target: Target): Promise<void> {
+/** Snapshots for other members or terms, without content, or with invalid content. */
+async function invalidSnapshots(target: Target): Promise<void> {
   const ids = await idsOf(target);
   const { prng } = target;
   while (target.going) {

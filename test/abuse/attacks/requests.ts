@@ -1,4 +1,5 @@
-// gRPC and the API: framing that lies, content types of others, and every RPC with its request bent field by field.
+// Attacks on gRPC and the API: invalid framing, foreign content types, and every RPC with its request mutated field by
+// field.
 import type { Init } from "@keelson/base";
 import { utf8 } from "@keelson/base";
 import type { RpcMethod } from "@keelson/ports";
@@ -24,7 +25,7 @@ const txn = {
   failure: [{ requestDeleteRange: { key, prevKv: true } }, { requestTxn: { success: [{ requestPut: put }] } }],
 };
 
-/** A proper request of every RPC whose effects the cluster outlives whatever its fields become. */
+/** A valid request for every RPC that cannot destroy the cluster, however it is mutated. */
 const seeds: readonly Seed[] = [
   seed(KV.Range, range),
   seed(KV.RangeStream, range),
@@ -70,9 +71,9 @@ const seeds: readonly Seed[] = [
 ];
 
 export const requestAttacks: readonly Attack[] = [
-  { name: "bent requests", run: bentRequests },
+  { name: "bent requests", run: mutatedRequests },
   { name: "deep transactions", run: deepTransactions },
-  { name: "lying message frames", run: lyingFrames },
+  { name: "lying message frames", run: invalidFrames },
   { name: "unfinished messages", run: unfinishedMessages },
   { name: "foreign content types", run: foreignContent },
 ];
@@ -80,7 +81,7 @@ export const requestAttacks: readonly Attack[] = [
 /** Calls of one connection before it is replaced: some of them block, and all are cut with it. */
 const callsPerConnection = 100;
 
-async function bentRequests(target: Target): Promise<void> {
+async function mutatedRequests(target: Target): Promise<void> {
   const { prng } = target;
   for (let next = 0; target.going;) {
     const connection = await target.http2("client");
@@ -114,7 +115,7 @@ async function deepTransactions(target: Target): Promise<void> {
   }
 }
 
-async function lyingFrames(target: Target): Promise<void> {
+async function invalidFrames(target: Target): Promise<void> {
   const { prng } = target;
   const body = KV.Put.encodeRequest(put);
   while (target.going) {

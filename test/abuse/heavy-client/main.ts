@@ -1,6 +1,6 @@
-// A client without manners, as a process of its own so that it does not slow down who measures: many ranges at a
-// time over one connection, without a pause, read as fast as they come or not at all. Arguments: port, prefix,
-// streams, `read` or `ignore`. Prints one line per second with the answers taken so far.
+// A heavy client, in its own process so that it does not slow the measuring one: many concurrent ranges over one
+// connection, read as fast as possible or not at all. Arguments: port, prefix, streams, `read` or `ignore`. Prints the
+// number of responses so far once per second.
 import { connect } from "node:http2";
 import { prefixEnd, utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
@@ -8,7 +8,7 @@ import { etcdserverpb } from "@keelson/wire";
 const [port = "", prefix = "", streams = "64", mode = "read"] = process.argv.slice(2);
 const { KV } = etcdserverpb;
 
-/** Every question differs from the others', so that no two share an answer. */
+/** Every request is different, so that none shares a response. */
 function question(number: number): Buffer {
   const range = { key: utf8(prefix), rangeEnd: prefixEnd(utf8(prefix)), serializable: true, limit: 1_000_000 + number };
   const message = KV.Range.encodeRequest(range);

@@ -1,4 +1,4 @@
-// Leases: ids and TTLs at their edges, keepalives of what exists and what does not, and the keys that hang on them.
+// Leases: ids and TTLs at their edges, keepalives of what exists and what does not, and their attached keys.
 import { utf8 } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { ParityCase, ParityGroup } from "../case.ts";

@@ -1,5 +1,5 @@
-// Random programs: seeded sequences of writes, reads, transactions, compactions, leases and watches over a handful
-// of keys. Both servers get the same program, because what is drawn depends on the seed and the base revision only.
+// Random programs: seeded sequences of writes, reads, transactions, compactions, leases and watches over a handful of
+// keys. Both servers get the same program, because it depends on the seed and the base revision only.
 import { createPrng, utf8, type Init, type Prng } from "@keelson/base";
 import { etcdserverpb } from "@keelson/wire";
 import type { ParityGroup } from "../case.ts";
@@ -11,7 +11,7 @@ const keyNames = ["p/a", "p/b", "p/c", "p/d", "p/e"] as const;
 const stepsPerProgram = 30;
 const programLeases = 3;
 
-/** What one program has drawn so far. */
+/** The state of one generated program. */
 class Program {
   readonly #session: Session;
   readonly #prng: Prng;
@@ -30,7 +30,7 @@ class Program {
       [3, () => session.call(KV.DeleteRange, this.#delete())],
       [7, () => session.call(KV.Range, this.#range())],
       [8, () => session.call(KV.Txn, this.#txn(2))],
-      [1, () => session.compact(this.#revision(), this.#chance(3))],
+      [1, () => session.compact(this.#revision(), this.#oneIn(3))],
       [1, () => session.grant(this.#lease(), 600)],
       [1, () => session.call(Lease.LeaseRevoke, { ID: this.#lease() })],
       [1, () => session.call(Lease.LeaseTimeToLive, { ID: this.#lease(), keys: true }, { mask: ["TTL"] })],
@@ -38,7 +38,7 @@ class Program {
     ];
     const deck = steps.flatMap(([weight, step]) => Array.from({ length: weight }, () => step));
     const tap = session.watch();
-    await tap.create({ key: utf8("p/"), rangeEnd: utf8("p0"), prevKv: this.#chance(2) });
+    await tap.create({ key: utf8("p/"), rangeEnd: utf8("p0"), prevKv: this.#oneIn(2) });
     await session.grant(this.#lease(), 600);
     for (this.#steps = 0; this.#steps < stepsPerProgram; this.#steps++) await this.#pick(deck)();
     await this.#readBack(tap);
@@ -72,7 +72,7 @@ class Program {
     return from[this.#prng.below(from.length)] as T;
   }
 
-  #chance(oneIn: number): boolean {
+  #oneIn(oneIn: number): boolean {
     return this.#prng.below(oneIn) === 0;
   }
 
@@ -95,15 +95,15 @@ class Program {
   }
 
   #put(): Init<etcdserverpb.PutRequest> {
-    const ignoreValue = this.#chance(8);
-    const ignoreLease = this.#chance(8);
-    const value = ignoreValue && !this.#chance(6) ? "" : String(++this.#value);
-    const lease = this.#chance(5) && !(ignoreLease && !this.#chance(6)) ? this.#lease() : 0n;
-    return { key: this.#key(), value: utf8(value), lease, ignoreValue, ignoreLease, prevKv: this.#chance(2) };
+    const ignoreValue = this.#oneIn(8);
+    const ignoreLease = this.#oneIn(8);
+    const value = ignoreValue && !this.#oneIn(6) ? "" : String(++this.#value);
+    const lease = this.#oneIn(5) && !(ignoreLease && !this.#oneIn(6)) ? this.#lease() : 0n;
+    return { key: this.#key(), value: utf8(value), lease, ignoreValue, ignoreLease, prevKv: this.#oneIn(2) };
   }
 
   #delete(): Init<etcdserverpb.DeleteRangeRequest> {
-    return { key: this.#key(), rangeEnd: this.#end(), prevKv: this.#chance(2) };
+    return { key: this.#key(), rangeEnd: this.#end(), prevKv: this.#oneIn(2) };
   }
 
   #range(): Init<etcdserverpb.RangeRequest> {
@@ -119,15 +119,15 @@ class Program {
     return {
       key: this.#key(),
       rangeEnd: this.#end(),
-      limit: this.#chance(3) ? this.#prng.below(4) : 0,
-      revision: this.#chance(4) ? this.#revision() : 0,
-      serializable: this.#chance(4),
-      keysOnly: this.#chance(8),
-      countOnly: this.#chance(8),
-      minModRevision: this.#chance(8) ? this.#revision() : 0,
-      maxModRevision: this.#chance(8) ? this.#revision() : 0,
-      minCreateRevision: this.#chance(8) ? this.#revision() : 0,
-      maxCreateRevision: this.#chance(8) ? this.#revision() : 0,
+      limit: this.#oneIn(3) ? this.#prng.below(4) : 0,
+      revision: this.#oneIn(4) ? this.#revision() : 0,
+      serializable: this.#oneIn(4),
+      keysOnly: this.#oneIn(8),
+      countOnly: this.#oneIn(8),
+      minModRevision: this.#oneIn(8) ? this.#revision() : 0,
+      maxModRevision: this.#oneIn(8) ? this.#revision() : 0,
+      minCreateRevision: this.#oneIn(8) ? this.#revision() : 0,
+      maxCreateRevision: this.#oneIn(8) ? this.#revision() : 0,
       // A txn may give many keys the same revision; order by it only where one key is asked for.
       ...("sortTarget" in order ? { ...order, rangeEnd: utf8("") } : order),
     };
@@ -141,7 +141,7 @@ class Program {
       { createRevision: revision },
       { modRevision: revision },
       { value: utf8(String(this.#prng.below(this.#value + 1))) },
-      { lease: this.#chance(2) ? 0n : this.#lease() },
+      { lease: this.#oneIn(2) ? 0n : this.#lease() },
     ][target];
     return { target, result: this.#prng.below(4), key: this.#key(), rangeEnd: this.#end(), ...union };
   }

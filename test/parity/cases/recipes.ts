@@ -118,7 +118,7 @@ const elections: ParityCase[] = [
       const waiting = session.call(Election.Campaign, { name, lease: b, value: utf8("b") });
       await waitForKeys(session, 2);
       await session.call(Election.Leader, { name });
-      // Not noted: which of the two answers comes first is chance, in etcd as here.
+      // Not recorded: the order of the two responses is random, in etcd too.
       await session.server.channel.unary(Election.Resign, { leader: won?.leader });
       await waiting;
       await session.call(Election.Leader, { name });

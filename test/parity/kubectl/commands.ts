@@ -1,5 +1,5 @@
-// What people type, in an order that a day might have. Each line goes through a shell in which `kubectl` speaks to one cluster;
-// lines without a mark are compared to the letter, with `~ ` only by their exit codes: they tell how fast something went.
+// A typical day's kubectl commands. Each line runs in a shell whose `kubectl` targets one cluster. Output is compared
+// exactly, except for lines marked `~ `, whose output depends on timing and which are compared by exit code only.
 
 const manifest = `kind: ConfigMap
 apiVersion: v1

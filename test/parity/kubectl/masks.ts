@@ -1,4 +1,4 @@
-// What no two clusters share, taken out of kubectl's words: times, identities, generated names, addresses.
+// Masks what differs between any two clusters in kubectl's output: times, uids, generated names and addresses.
 
 /** Times that are not set are null there, and absent here. */
 const unsetTime = /^ *"?(lastProbeTime|creationTimestamp)"?: null,?\n/gm;

@@ -1,4 +1,4 @@
-// Two clusters to ask the same: Kubernetes' own control plane and ours, each with a node whose containers are simulated.
+// The two clusters to compare: upstream's control plane and ours, each with a node that simulates containers.
 import { type ChildProcess, spawn } from "node:child_process";
 import { openSync } from "node:fs";
 import { join } from "node:path";
