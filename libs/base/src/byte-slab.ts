@@ -1,5 +1,5 @@
 // A slab allocator for small byte arrays. Each off-heap array costs an allocation, a finalizer and a sweep, which a
-// busy store pays several times per write. A slab spreads that over hundreds of arrays. It lives as long as any of its
+// busy store pays several times per write. A slab spreads that over hundreds of arrays. It lives as long as one of its
 // arrays, so use one slab only for arrays with similar lifetimes.
 
 const slabBytes = 256 * 1024;

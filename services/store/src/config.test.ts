@@ -144,9 +144,9 @@ describe("sources", () => {
 
   it("refuse with a sentence what would surprise, and take the same flags with values that ask for nothing", () => {
     expect(problems("--proxy=on", "--discovery=https://d.test/x", "--unsafe-no-fsync")).toEqual([
-      "--discovery is not supported: there is no discovery service: name the members by --initial-cluster or --discovery-srv",
+      "--discovery is not supported: there is no discovery service: list the members with --initial-cluster or --discovery-srv",
       "--proxy is not supported: there is no v2 proxy",
-      "--unsafe-no-fsync is not supported: an acknowledged write is on disk, always",
+      "--unsafe-no-fsync is not supported: acknowledged writes are always synced to disk",
     ]);
     expect(problems("--proxy=off", "--unsafe-no-fsync=false", "--discovery=")).toEqual([]);
   });

@@ -140,7 +140,7 @@ describe("watching", () => {
     world.files.content.delete("ca");
     await world.pass(10 * tlsReloadMs);
     expect(world.lines).toEqual([
-      "info: took new TLS files",
+      "info: reloaded the TLS files",
       "warn: kept the old TLS files: the new ones cannot be used",
     ]);
     expect(world.metrics.expose()).toContain('keelson_tls_reloads_total{port="client",result="taken"} 1');
@@ -153,7 +153,7 @@ describe("watching", () => {
     await world.pass(900_000);
     expect(world.lines).toEqual([]);
     await world.pass(200_000 + certificateWarningIntervalMs);
-    expect(world.lines).toEqual(["warn: the certificate ends soon", "warn: the certificate ends soon"]);
+    expect(world.lines).toEqual(["warn: the certificate expires soon", "warn: the certificate expires soon"]);
     expect(world.metrics.expose()).toContain(
       `keelson_certificate_ends_timestamp_seconds{port="client"} ${endsMs / 1000}`,
     );
