@@ -111,7 +111,7 @@ describe("the log writer", () => {
     expect(third.recovered.entries.map(({ index }) => index)).toEqual([1, 2, 3]);
   });
 
-  test("refuses the directory of another member, and one that rotted", async () => {
+  test("refuses the directory of another member, and a corrupt one", async () => {
     const disk = createMemoryDisk();
     const { wal } = await open(disk);
     await new Promise<void>((resolve) => wal.append([entry(1, 1, 100)], resolve));
