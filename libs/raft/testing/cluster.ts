@@ -1,6 +1,6 @@
-// A whole Raft group on one desk: members, their disks, their state machines and the messages between them, all
-// moved by hand. Used by the property test (chance moves it) and by the transcripts (a script moves it). It
-// checks the Raft invariants after every move.
+// An in-memory Raft group: members, their disks, their state machines and the messages between them, advanced one step
+// at a time. The property test drives it randomly and the transcripts drive it by script. It checks the Raft invariants
+// after every step.
 import { assert, createPrng, must, utf8 } from "@keelson/base";
 import {
   type ConfState,
@@ -20,7 +20,7 @@ export interface MemberDisk {
   entries: Entry[];
 }
 
-export interface Image {
+export interface Snapshot {
   readonly mark: SnapshotMark;
   readonly hash: number;
 }
@@ -28,11 +28,11 @@ export interface Image {
 export type InFlight =
   | { readonly kind: "message"; readonly message: Message }
   | {
-      readonly kind: "image";
+      readonly kind: "snapshot";
       readonly from: MemberId;
       readonly to: MemberId;
       readonly term: number;
-      readonly image: Image;
+      readonly snapshot: Snapshot;
     };
 
 export interface Member {
@@ -47,9 +47,9 @@ export interface Member {
   hash: number;
   /** Configuration at `applied`. */
   conf: ConfState;
-  installing: Image | undefined;
-  /** The image installed last. */
-  lastImage: SnapshotMark | undefined;
+  installing: Snapshot | undefined;
+  /** The most recently installed snapshot. */
+  lastSnapshot: SnapshotMark | undefined;
   readonly reads: Map<bigint, number>;
 }
 
@@ -58,9 +58,9 @@ const timing = { heartbeatTicks: 2, electionTicks: 10, successionTicks: 3 };
 export class Cluster {
   readonly members = new Map<MemberId, Member>();
   network: InFlight[] = [];
-  /** What was counted, so that a test can require that it happened at all. */
-  readonly seen = { elections: 0, commits: 0, reads: 0, images: 0, truncations: 0, rejected: 0, confChanges: 0 };
-  /** Called with everything a member was told to do, before it happens. */
+  /** Event counts, so that a test can require that each event happened. */
+  readonly seen = { elections: 0, commits: 0, reads: 0, snapshots: 0, truncations: 0, rejected: 0, confChanges: 0 };
+  /** Called with every effect, before it is executed. */
   onEffect: (member: Member, effect: Effect) => void = () => {};
   readonly #seed: string;
   readonly #leaders = new Map<number, MemberId>();
@@ -83,7 +83,7 @@ export class Cluster {
         hash: 0,
         conf,
         installing: undefined,
-        lastImage: undefined,
+        lastSnapshot: undefined,
         reads: new Map(),
       });
       this.start(id);
@@ -103,7 +103,7 @@ export class Cluster {
     const member = this.member(id);
     if (member.raft !== undefined) return;
     member.boots++;
-    this.#adoptImage(member);
+    this.#recoverSnapshot(member);
     member.raft = new Raft({
       id,
       timing,
@@ -117,12 +117,12 @@ export class Cluster {
     this.drain(member);
   }
 
-  /** The process ended between installing an image and noting it in the log: the state machine tells. */
-  #adoptImage(member: Member): void {
-    const { disk, lastImage } = member;
-    if (lastImage === undefined || member.applied !== lastImage.index) return;
-    if (termIn(disk, member.applied) === lastImage.term) return;
-    disk.snapshot = lastImage;
+  /** Recovers from a crash between installing a snapshot and recording it in the log: the state machine decides. */
+  #recoverSnapshot(member: Member): void {
+    const { disk, lastSnapshot } = member;
+    if (lastSnapshot === undefined || member.applied !== lastSnapshot.index) return;
+    if (termIn(disk, member.applied) === lastSnapshot.term) return;
+    disk.snapshot = lastSnapshot;
     disk.entries = [];
   }
 
@@ -181,24 +181,24 @@ export class Cluster {
       return;
     }
     this.#with(item.to, (raft, member) => {
-      if (raft.offerImage(item.from, item.term, item.image.mark)) member.installing = item.image;
+      if (raft.offerImage(item.from, item.term, item.snapshot.mark)) member.installing = item.snapshot;
     });
     this.#with(item.from, (raft) => raft.snapshotSent(item.to, true));
   }
 
-  /** An image that is being taken in is complete, or given up. */
+  /** Completes or aborts the snapshot install in progress. */
   finishInstall(id: MemberId, success: boolean): void {
     this.#with(id, (raft, member) => {
-      const image = member.installing;
-      if (image === undefined) return;
+      const snapshot = member.installing;
+      if (snapshot === undefined) return;
       member.installing = undefined;
       if (!success) return raft.imageFailed();
-      this.seen.images++;
-      member.applied = image.mark.index;
-      member.appliedTerm = image.mark.term;
-      member.hash = image.hash;
-      member.conf = image.mark.conf;
-      member.lastImage = image.mark;
+      this.seen.snapshots++;
+      member.applied = snapshot.mark.index;
+      member.appliedTerm = snapshot.mark.term;
+      member.hash = snapshot.hash;
+      member.conf = snapshot.mark.conf;
+      member.lastSnapshot = snapshot.mark;
       raft.imageInstalled();
     });
   }
@@ -278,13 +278,13 @@ export class Cluster {
         this.#apply(member, raft, effect.entries);
         return;
       case "read-confirmed": {
-        const floor = member.reads.get(effect.context);
-        if (floor === undefined) return;
+        const minimum = member.reads.get(effect.context);
+        if (minimum === undefined) return;
         member.reads.delete(effect.context);
         this.seen.reads++;
-        assert(effect.index >= floor, "a read sees every write committed before it began", {
+        assert(effect.index >= minimum, "a read sees every write committed before it began", {
           index: effect.index,
-          floor,
+          minimum,
         });
         return;
       }
@@ -293,8 +293,8 @@ export class Cluster {
         return;
       case "send-snapshot": {
         const mark = { index: member.applied, term: member.appliedTerm, conf: member.conf };
-        const image = { mark, hash: member.hash };
-        this.network.push({ kind: "image", from: member.id, to: effect.to, term: raft.view().term, image });
+        const snapshot = { mark, hash: member.hash };
+        this.network.push({ kind: "snapshot", from: member.id, to: effect.to, term: raft.view().term, snapshot });
         return;
       }
     }

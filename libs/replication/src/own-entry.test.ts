@@ -1,5 +1,5 @@
-// Proves what a member changes in its own entry: peer URLs when its flags are new, not when somebody else knew better, and
-// that two machines with each other's addresses do not wait for each other.
+// Proves that a member updates its peer URLs only when its flags changed, and that two machines with swapped addresses
+// do not deadlock.
 import { AppError } from "@keelson/base";
 import { expect, test } from "vitest";
 import type { Member } from "./member.ts";
@@ -15,11 +15,11 @@ const entry = (id: bigint, host: string): Member => ({
   isLearner: false,
 });
 
-function start(id: bigint, host: string, toldUrls?: readonly string[]) {
+function start(id: bigint, host: string, publishedUrls?: readonly string[]) {
   const kept: (readonly string[])[] = [];
-  const book = { toldUrls, keepToldUrls: async (urls: readonly string[]) => void kept.push(urls) };
+  const peerRecords = { publishedUrls, savePublishedUrls: async (urls: readonly string[]) => void kept.push(urls) };
   const self = { name: `m${id}`, peerUrls: [url(host)], clientUrls: [], tellsPeerUrls: true };
-  const own = new OwnEntry({ config: { memberId: id, self }, book, onFatal: () => undefined });
+  const own = new OwnEntry({ config: { memberId: id, self }, peerRecords, onFatal: () => undefined });
   return { own, kept };
 }
 

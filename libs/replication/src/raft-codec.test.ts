@@ -1,4 +1,4 @@
-// Proves that a forwarded proposal which cannot be what it says is refused where only its connection ends.
+// Proves that a malformed forwarded proposal is rejected during decoding, where it only closes the connection.
 import { expect, test } from "vitest";
 import { raftpb } from "@keelson/wire";
 import { decodePeerMessage } from "./raft-codec.ts";
@@ -17,5 +17,5 @@ test("positions that nobody reaches, and entries of a term to come, are malforme
   expect(() => decode({ term: Number.MAX_SAFE_INTEGER })).toThrow("malformed");
   expect(() => decode({ index: 2 ** 49 })).toThrow("malformed");
   const append = { type: raftpb.MessageType.APPEND, entries: new Uint8Array([6, 0, 0]) };
-  expect(() => decode(append)).toThrow("later term");
+  expect(() => decode(append)).toThrow("above its leader");
 });
