@@ -90,7 +90,7 @@ describe("a data directory", () => {
     cpSync(join(kept, "m1/data/data.mdb"), tables);
 
     rmSync(join(directory, "wal"), { recursive: true });
-    expect(refusal()).toMatch(/^the state does not belong to this log: it has applied \d+, but there is no log/);
+    expect(refusal()).toMatch(/^the state does not belong to this log: its applied index is \d+, but there is no log/);
 
     rmSync(join(directory, "identity.json"));
     expect(refusal()).toMatch(/^the data directory DIR is incomplete: it has data, but no identity\.json/);

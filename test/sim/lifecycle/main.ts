@@ -2,4 +2,4 @@
 import { runModelSeeds } from "../model-main.ts";
 import { generateLifecycleOptions, runLifecycleModel } from "./run-model.ts";
 
-await runModelSeeds({ draw: generateLifecycleOptions, run: runLifecycleModel });
+await runModelSeeds({ generate: generateLifecycleOptions, run: runLifecycleModel });
