@@ -45,7 +45,7 @@ function start(member: number, ...more: readonly string[]): void {
       "listen-peer-urls": url(member, 1),
       "initial-advertise-peer-urls": url(member, 1),
       "initial-cluster": members.map((of) => `m${of}=${url(of, 1)}`).join(","),
-      ...Object.fromEntries(more.map((name) => [name, "true"])),
+      ...Object.fromEntries(more.map((flag) => /^([^=]*)=(.*)$/.exec(flag)?.slice(1) ?? [flag, "true"])),
     },
   });
 }
@@ -77,6 +77,17 @@ test("a member that was away while the others ran full has what they have now", 
   const hashes = await Promise.all([first, last].map((channel) => channel.unary(Maintenance.HashKV, { revision })));
   expect(hashes[1]?.hash).toBe(hashes[0]?.hash);
   await retried(() => last.unary(KV.Put, { key: utf8("after"), value: utf8("through it") }));
+});
+
+test("--force-new-cluster is rejected while a member runs that only the log names", { timeout: 60_000 }, async () => {
+  await store.kill(3);
+  start(3, "force-new-cluster", `initial-cluster=m3=${url(3, 1)}`);
+  for (let i = 0; i < 200 && !store.logOf(3).includes("store.not-alone"); i++) await sleep(100);
+  expect(store.logOf(3)).toContain("another member of the cluster answers at");
+  await store.kill(3);
+  start(3);
+  await store.ready();
+  expect((await retried(() => last.unary(Cluster.MemberList, { linearizable: true }))).members).toHaveLength(3);
 });
 
 test("the last of three says that the others are missing, and reads what it has", { timeout: 60_000 }, async () => {

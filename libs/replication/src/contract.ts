@@ -75,6 +75,8 @@ export interface RaftGroupConfig {
   readonly initialConfIndex?: number;
   /** Forces a new cluster: this member becomes the only voter, and everything in its log gets committed. */
   readonly alone?: boolean;
+  /** With `alone`: gets the members that the log names, before they are dropped. Rejecting prevents the start. */
+  readonly beforeDroppingMembers?: (members: readonly Member[]) => Promise<void>;
   /** The attributes that this member publishes in the membership once there is a leader. */
   readonly self: {
     readonly name: string;

@@ -39,11 +39,21 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
   });
   const identity = new DataView(entropy.bytes(24).slice().buffer);
   const peerRecords = await openPeerRecords(disk, config.directory);
-  const restored = restoreMember(recovered, stateMachine.appliedIndex, {
+  const first = {
     members: config.initialMembers,
     confIndex: config.initialConfIndex ?? 0,
     incarnation: identity.getBigUint64(16) | 1n,
     keptIncarnation: peerRecords.own,
+  };
+  try {
+    if (config.alone === true)
+      await config.beforeDroppingMembers?.(restoreMember(recovered, stateMachine.appliedIndex, first).members);
+  } catch (error) {
+    await wal.close();
+    throw error;
+  }
+  const restored = restoreMember(recovered, stateMachine.appliedIndex, {
+    ...first,
     alone: config.alone === true ? { id: config.memberId, ...config.self, isLearner: false } : undefined,
   });
   if (restored.firstRecords.length > 0)

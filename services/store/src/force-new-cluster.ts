@@ -8,9 +8,11 @@ import type { StoreIdentity } from "./member/store-identity.ts";
 /** Asks the member at a peer URL for the membership. Rejects with AppError when it is unreachable. */
 export type DescribeCluster = (peerUrl: string) => Promise<ClusterDescription>;
 
-/** Rejects with AppError `store.not-alone`. */
+/** `initialCluster`: the members that the flags name, or those of the log. Rejects with AppError `store.not-alone`. */
 export async function requireAlone(
-  config: Pick<StoreConfig, "initialCluster" | "advertisePeerUrls">,
+  config: Pick<StoreConfig, "advertisePeerUrls"> & {
+    readonly initialCluster: readonly { readonly peerUrls: readonly string[] }[];
+  },
   { clusterId }: StoreIdentity,
   describe: DescribeCluster,
 ): Promise<void> {

@@ -37,6 +37,7 @@ import { createGateway } from "./gateway/gateway.ts";
 import { isGatewayPath } from "./gateway/routes.ts";
 import { checkWebRequest } from "./gateway/web-guard.ts";
 import { createEndpoints, endpointsHandler, type Endpoints } from "./http-endpoints.ts";
+import { requireAlone } from "./force-new-cluster.ts";
 import { claimIdentity, identityFromFlags, requireKnownFormat } from "./identity.ts";
 import { drainMs, firstStartBytesMin, startBytesMin, streamBytesMax, streamReplicasMax } from "./limits.ts";
 import { logLostQuorum } from "./lost-quorum.ts";
@@ -297,6 +298,11 @@ async function startMember(
       initialMembers: identity.initialMembers,
       initialConfIndex: identity.initialConfIndex,
       alone: config.forceNewCluster && identity.isForced === true,
+      // The flags of the first member name nobody who joined later.
+      beforeDroppingMembers: (initialCluster) =>
+        requireAlone({ ...config, initialCluster }, identity, (url) =>
+          describeCluster({ client: world.rpcClient, tls: peerClientTls, url: peers.urlOf(url) }),
+        ),
       self: {
         name: config.name,
         peerUrls: config.advertisePeerUrls,
