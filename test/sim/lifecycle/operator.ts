@@ -142,8 +142,9 @@ export class Operator {
   #inject({ kind }: Fault, machine: Machine, kill: () => void): void {
     const others = this.#world.machines.filter((other) => other !== machine);
     this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
-    this.#faults++;
+    // No excuse: the rollback has to keep the quorum too.
     if (kind === "step-fails") throw new AppError("disk.full", "the step failed");
+    this.#faults++;
     if (kind === "power-cut") this.powerOff(machine);
     else if (kind === "boot-all") for (const other of others) this.#world.boot(other);
     else if (kind === "lose-other") {

@@ -3,6 +3,7 @@
 
 import { crashes, deposed, disorder, snapshots, leases, slowReaders, torn } from "../store/corners.ts";
 import { clusterBugs } from "./cluster-bugs.ts";
+import { lifecycleBugs } from "./lifecycle-bugs.ts";
 import type { PlantedBug } from "./planted-bug.ts";
 
 const raft = "libs/raft/src";
@@ -420,4 +421,4 @@ const storeBugs: readonly PlantedBug[] = [
   },
 ];
 
-export const plantedBugs: readonly PlantedBug[] = [...storeBugs, ...clusterBugs];
+export const plantedBugs: readonly PlantedBug[] = [...storeBugs, ...clusterBugs, ...lifecycleBugs];

@@ -24,9 +24,11 @@ else {
   // Time of the processor: a busy machine finds as much as an idle one.
   const budget = Number(process.env["SIM_CPU_SECONDS"]);
   setInterval(() => cpuSeconds() > budget && process.exit(outOfTime), 1_000).unref();
-  const models = { raft: "../raft/main.ts", wal: "../wal/main.ts" } as const;
-  const { finder } = plantedBug;
-  await import(finder === "raft" || finder === "wal" ? models[finder] : "../main.ts");
+  await import(isOfModel(plantedBug) ? `../${plantedBug.finder}/main.ts` : "../main.ts");
+}
+
+function isOfModel({ finder }: PlantedBug): boolean {
+  return finder === "raft" || finder === "wal" || finder === "lifecycle";
 }
 
 function cpuSeconds(): number {
@@ -45,7 +47,10 @@ async function huntAll(): Promise<void> {
     },
   });
   const ofCluster = values.world === "cluster";
-  const ofWorld = plantedBugs.filter(({ finder }) => (finder === "cluster") === ofCluster);
+  const worldOf = ({ finder }: PlantedBug): string =>
+    finder === "cluster" || finder === "lifecycle" ? finder : "store";
+  const ofWorld = plantedBugs.filter((bug) => worldOf(bug) === values.world);
+  if (ofWorld.length === 0) throw new Error(`there is no world "${values.world}": store, cluster or lifecycle`);
   const bugs = positionals.length === 0 ? ofWorld : positionals.map(bugOf);
   const startedMs = performance.now();
   say("| bug | what | found by | seed | seeds | CPU s |");
@@ -94,7 +99,7 @@ async function hunt(bug: PlantedBug, budget: Budget): Promise<boolean> {
     why = `seed ${found?.seed} fails without it, too: ${control.finding?.violation ?? control.why}`;
     found = undefined;
   }
-  const finder = bug.finder === "raft" || bug.finder === "wal" ? `${bug.finder} model: ` : "";
+  const finder = isOfModel(bug) ? `${bug.finder} model: ` : "";
   const words = found === undefined ? `**${why}**` : `${finder}${found.violation}`;
   const cell = words.slice(0, 120).replaceAll("|", "/").trim();
   say(`| \`${bug.name}\` | ${bug.what} | ${cell} | ${found?.seed ?? ""} | ${seeds} | ${took} |`);

@@ -1,5 +1,6 @@
 // A planted bug: patches of our source, and the simulator and options that should find it.
 import type { ClusterCorner } from "../cluster/corners.ts";
+import type { LifecycleOptions } from "../lifecycle/run-model.ts";
 import type { ModelOptions } from "../raft/run-model.ts";
 import type { LogModelOptions } from "../wal/run-model.ts";
 import type { Corner } from "../store/corners.ts";
@@ -27,6 +28,8 @@ export type PlantedBug = Edit & {
     | { readonly finder: "raft"; readonly narrow?: Partial<ModelOptions> }
     /** The log model of `../wal`. */
     | { readonly finder: "wal"; readonly narrow?: Partial<LogModelOptions> }
+    /** The lifecycle model of `../lifecycle`. */
+    | { readonly finder: "lifecycle"; readonly narrow?: Partial<LifecycleOptions> }
     /** The whole cluster of `../cluster`. */
     | { readonly finder: "cluster"; readonly narrow?: ClusterCorner }
   );
