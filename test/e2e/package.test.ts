@@ -4,6 +4,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { productVersion } from "@keelson/base";
 import { repository } from "../docs/documents.ts";
 import { freePorts } from "../free-ports.ts";
 import { eventually, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
@@ -32,8 +33,8 @@ test("an installed package has every program of package.json", () => {
     const said = execFileSync(join(modules, "package", file), ["--version"], { encoding: "utf8" });
     return `${name}: ${said.split("\n", 1)[0]}`;
   });
-  expect(versions).toContain("keelson: keelson 0.1.0");
-  expect(versions.filter((line) => !/^(\S+): \1 0\.1\.0$/.test(line))).toEqual([]);
+  expect(versions).toContain(`keelson: keelson ${productVersion}`);
+  expect(versions.filter((line) => /^(\S+): \1 (\S+)$/.exec(line)?.[2] !== productVersion)).toEqual([]);
   const client = `import { connect } from "${modules}/package/dist/libs/client/src/mod.js"; process.stdout.write(typeof connect)`;
   expect(execFileSync(process.execPath, ["-e", client], { encoding: "utf8" })).toBe("function");
 }, 180_000);
@@ -53,7 +54,7 @@ test.skipIf(!onPath("dpkg-deb"))(
     // Nothing of this checkout's Node may help.
     const env = { PATH: "/usr/bin:/bin", HOME: home };
     const said = execFileSync(join(root, "usr/bin/keelson"), ["--version"], { env, encoding: "utf8" });
-    expect(said).toBe("keelson 0.1.0\n");
+    expect(said).toBe(`keelson ${productVersion}\n`);
     const [client = 0, peer = 0] = await freePorts(2);
     const settings = {
       ETCD_DATA_DIR: join(home, "store"),
@@ -83,7 +84,7 @@ test.skipIf(process.getuid?.() !== 0)(
   () => {
     const build = ["deploy/package/images/main.ts", "--built", "--out", home];
     const built = execFileSync(process.execPath, build, { cwd: repository, encoding: "utf8" });
-    const archive = /^keelson\.local\/keelson-store:0\.1\.0\t(.+)$/m.exec(built)?.[1] ?? "";
+    const archive = /^keelson\.local\/keelson-store:\S+\t(.+)$/m.exec(built)?.[1] ?? "";
     const [image, root] = [join(home, "image"), join(home, "image-root")];
     for (const folder of [image, root]) mkdirSync(folder);
     execFileSync("tar", ["-xf", archive, "-C", image]);
@@ -91,7 +92,7 @@ test.skipIf(process.getuid?.() !== 0)(
     for (const layer of saved.Layers) execFileSync("tar", ["-xf", join(image, layer), "-C", root]);
     const env = { PATH: "/usr/sbin:/usr/bin:/sbin:/bin" };
     const said = execFileSync("chroot", [root, "/usr/bin/keelson-store", "--version"], { env, encoding: "utf8" });
-    expect(said).toMatch(/^keelson-store 0\.1\.0\n/);
+    expect(said.split("\n", 1)).toEqual([`keelson-store ${productVersion}`]);
   },
   180_000,
 );
