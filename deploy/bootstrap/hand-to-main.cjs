@@ -2,6 +2,7 @@
 // member that was killed serves again in half the processor time.
 "use strict";
 
+const { writeFileSync } = require("node:fs");
 const { homedir } = require("node:os");
 const { join } = require("node:path");
 const { environment, isCheckout, nodeBinary, root } = require("./toolchain.cjs");
@@ -15,7 +16,17 @@ function handToMain(folder, args) {
   // As `keelson up` starts them (libs/supervisor/src/installation.ts).
   const quick = `--import=${join(sources, "libs/supervisor/src/own-modules", `main${ending}`)}`;
   const main = join(sources, folder, `main${ending}`);
+  nameLauncher();
   handOver(nodeBinary(), [quick, main, ...args], { env: compiledOnce() });
+}
+
+/** For `top` and `ps`, which would show this process as `MainThread`. */
+function nameLauncher() {
+  try {
+    writeFileSync("/proc/self/comm", "keelson-launch");
+  } catch {
+    // only Linux has this file
+  }
 }
 
 /** The environment in which Node keeps what it has compiled, for itself and for what it starts. */

@@ -37,10 +37,22 @@ process.stdout.write(\`\${text} from \${import.meta.filename}\`);
 afterAll(() => rmSync(checkout, { recursive: true, force: true }));
 
 /** What the program says, and where it says that it failed. */
-function run(): { readonly out: string; readonly failed: string | undefined } {
+function run(env: Readonly<Record<string, string>> = {}): {
+  readonly out: string;
+  readonly failed: string | undefined;
+} {
   const hooks = `--import=${join(checkout, "libs/supervisor/src/own-modules/main.ts")}`;
-  const { stdout, stderr } = spawnSync(process.execPath, [hooks, hello], { encoding: "utf8" });
+  const { stdout, stderr } = spawnSync(process.execPath, [hooks, hello], {
+    encoding: "utf8",
+    env: { ...process.env, ...env },
+  });
   return { out: stdout, failed: /^ +at .*\bfail \((.+)\)$/m.exec(namingSources(stderr) ?? "")?.[1] };
+}
+
+const required = { KEELSON_REQUIRE_BUNDLES: "1" };
+
+function build(): { readonly status: number | null; readonly stderr: string } {
+  return spawnSync(process.execPath, [join(checkout, "libs/supervisor/src/bundles/main.ts")], { encoding: "utf8" });
 }
 
 test("a program runs from its bundle until a source changes, and sees its own place in both", () => {
@@ -48,12 +60,32 @@ test("a program runs from its bundle until a source changes, and sees its own pl
   const inBundle = `${words}/fail.ts:2`;
   expect(run()).toEqual({ out: `hello from ${hello}`, failed: inSources });
 
-  const made = spawnSync(process.execPath, [join(checkout, "libs/supervisor/src/bundles/main.ts")], {
-    encoding: "utf8",
-  });
-  expect(made.stderr).toBe("");
+  expect(run(required).out).toBe("");
+
+  expect(build().stderr).toBe("");
+  expect(run(required).out).toBe(`hello from ${hello}`);
   expect(run()).toEqual({ out: `hello from ${hello}`, failed: inBundle });
 
   writeFileSync(join(words, "word.ts"), 'export const word = (): string => "good day";\n');
   expect(run()).toEqual({ out: `good day from ${hello}`, failed: inSources });
+  expect(run(required).out).toBe("");
+});
+
+test.runIf(process.platform === "linux")("a process is named after its program, and keeps its command line", () => {
+  writeFileSync(
+    hello,
+    `import { readFileSync } from "node:fs";
+process.stdout.write(readFileSync("/proc/self/comm", "utf8") + readFileSync("/proc/self/cmdline", "utf8").split("\\0")[2]);
+`,
+  );
+  expect(run().out).toBe(`keelson-hello\n${hello}`);
+});
+
+test("a dependency that looks for files next to itself fails the build", () => {
+  mkdirSync(join(checkout, "node_modules/addon"));
+  writeFileSync(join(checkout, "node_modules/addon/index.js"), "module.exports = __dirname;\n");
+  writeFileSync(hello, 'process.stdout.write((await import("addon")).default);\n');
+  const { status, stderr } = build();
+  expect(stderr).toContain("node_modules/addon/index.js uses __dirname and cannot be bundled");
+  expect(status).toBe(1);
 });

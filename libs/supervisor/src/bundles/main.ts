@@ -10,6 +10,9 @@ import { type BundleRecord, bundles, isInstalled, root, sourceEnding } from "../
 /** Processes may still run from earlier sets, and load the rest of them later. */
 const setsKept = 20;
 
+/** Packages that load native addons or data files from their own folder. Node loads them from node_modules. */
+const unbundled = ["@grpc/grpc-js", "bcrypt", "lmdb", "msgpackr"];
+
 const began = Date.now();
 const home = dirname(bundles);
 const set = isInstalled ? bundles : join(home, `programs-${began}-${process.pid}`);
@@ -40,8 +43,7 @@ const bundle = await rolldown({
   cwd: root,
   input: Object.fromEntries(programs.map((path) => [path.split("/")[1] as string, join(root, path)])),
   platform: "node",
-  // They find machine code beside themselves.
-  external: ["lmdb", /^msgpackr/],
+  external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
   plugins: [places],
 });
 const { output } = await bundle.generate({
@@ -54,6 +56,7 @@ const { output } = await bundle.generate({
 await bundle.close();
 
 const chunks = new Map(output.filter((file) => file.type === "chunk").map((chunk) => [chunk.fileName, chunk]));
+for (const chunk of chunks.values()) rejectLocationDependent(chunk);
 mkdirSync(set, { recursive: true });
 for (const chunk of chunks.values()) {
   writeFileSync(join(set, chunk.fileName), chunk.code);
@@ -61,6 +64,18 @@ for (const chunk of chunks.values()) {
   if (chunk.isEntry && !isInstalled) writeFileSync(join(set, `${chunk.name}.json`), JSON.stringify(recordOf(chunk)));
 }
 if (!isInstalled) publish();
+
+/** A third-party module that looks for files next to itself would fail in a bundle, and only when that code is first run. */
+function rejectLocationDependent({ modules }: OutputChunk): void {
+  for (const [path, { code }] of Object.entries(modules)) {
+    if (!relative(root, path).includes("node_modules/")) continue;
+    const [use] = /\b(__dirname|__filename|import\.meta\.(url|dirname|filename))\b/.exec(code ?? "") ?? [];
+    if (use === undefined) continue;
+    throw new Error(
+      `${relative(root, path)} uses ${use} and cannot be bundled: add the dependency that imports it to "unbundled" in ${import.meta.filename}`,
+    );
+  }
+}
 
 function linesOf({ code, map }: OutputChunk): SourceLines {
   if (map === null) return { sources: [], lines: [] };

@@ -14,6 +14,9 @@ export const isInstalled = sourceEnding === ".js";
 /** In a checkout it leads to the newest set. A set stays as it is: processes go on reading the files they started from. */
 export const bundles = join(root, isInstalled ? "programs" : "node_modules/.cache/keelson/programs");
 
+/** Set by tests: a program without a current bundle fails instead of running from its sources. */
+export const requireBundlesVariable = "KEELSON_REQUIRE_BUNDLES";
+
 /** Beside each bundle of a checkout: what it was made from. */
 export type BundleRecord = {
   /** Path below the root, time of its last change in ms, bytes. */

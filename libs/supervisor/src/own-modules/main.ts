@@ -3,7 +3,8 @@
 // package's type: with the five hundred modules of a process this is a third of its start.
 import { registerHooks, type ResolveFnOutput } from "node:module";
 import { pathToFileURL } from "node:url";
-import { bundleOf, isInstalled, root as rootFolder, sourceEnding } from "./bundles.ts";
+import { bundleOf, isInstalled, requireBundlesVariable, root as rootFolder, sourceEnding } from "./bundles.ts";
+import { nameProcess } from "./process-name.ts";
 
 const format = isInstalled ? "module" : "module-typescript";
 const root = `${pathToFileURL(rootFolder).href}/`;
@@ -16,8 +17,15 @@ function isOwn(url: string): boolean {
 /** Of the address of a program's main module. */
 function bundled(url: string): ResolveFnOutput | undefined {
   const [, service] = (url.startsWith(root) && program.exec(url.slice(root.length))) || [];
-  const bundle = service === undefined ? undefined : bundleOf(service);
-  if (bundle === undefined) return undefined;
+  if (service === undefined) return undefined;
+  nameProcess(service);
+  const bundle = bundleOf(service);
+  if (bundle === undefined) {
+    if (process.env[requireBundlesVariable] !== "1") return undefined;
+    throw new Error(
+      `${requireBundlesVariable} is set, and the bundle of ${service} is missing or older than its sources: run the tests again`,
+    );
+  }
   hooks.deregister(); // the rest finds itself
   return { url: pathToFileURL(bundle).href, format: "module", shortCircuit: true };
 }
