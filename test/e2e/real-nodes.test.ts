@@ -1,9 +1,10 @@
 // Proves that a pod is a running program: containers of real nodes answer each other and the machine, by address, by
 // Service and by name, are reached by kubectl, and leave nothing behind.
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
+  cliMain,
   eventually,
   type LocalCluster,
   processesOf,
@@ -44,6 +45,26 @@ async function kubectl(...args: string[]): Promise<string> {
 async function get(url: string): Promise<string | undefined> {
   const { code, out } = await cluster.run("curl", ["--silent", "--fail", "--max-time", "2", url]);
   return code === 0 ? out.trim() : undefined;
+}
+
+/** Starts a container that notes its start and SIGTERM in a volume on the node's disk. */
+async function startSignalRecorder(nodeName: string): Promise<void> {
+  const script = 'trap "echo SIGTERM >>/record/signals; exit" TERM; echo started >>/record/signals; sleep 600 & wait';
+  const volumeMounts = [{ name: "record", mountPath: "/record" }];
+  const containers = [
+    { name: "main", image: cluster.report.sample?.image, command: ["sh", "-c", script], volumeMounts },
+  ];
+  const spec = { nodeName, containers, volumes: [{ name: "record", emptyDir: {} }] };
+  const { code, err } = await cluster.kubectlApply(
+    JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name: `recorder-${nodeName}` }, spec }),
+  );
+  expect(code, err).toBe(0);
+  await eventually(`the recorder on ${nodeName}`, async () => recordOf(nodeName) === "started\n");
+}
+
+function recordOf(nodeName: string): string {
+  const files = globSync(join(dataDir, "data", nodeName, "var/lib/kubelet/pods/*/volumes/*/record/signals"));
+  return files.map((file) => readFileSync(file, "utf8")).join("");
 }
 
 describe.skipIf(problem !== undefined)("real nodes", () => {
@@ -117,8 +138,18 @@ describe.skipIf(problem !== undefined)("real nodes", () => {
     expect([await statusOf(), await ask("default"), await ask("operator")]).toEqual(["401", "403", "200"]);
   });
 
-  test("a cluster that ended leaves no process, link or mount", async () => {
+  test("`node stop` is a power cut: neither containers nor the kubelet get SIGTERM", async () => {
+    await startSignalRecorder("node-1");
+    await startSignalRecorder("node-2");
+    const stop = await cluster.run(process.execPath, [cliMain, "node", "stop", "node-2", "--data-dir", dataDir]);
+    expect(stop.code, stop.err).toBe(0);
+    expect(recordOf("node-2")).toBe("started\n");
+    expect(await cluster.process("node-2")).toMatchObject({ alive: false, stopped: true, lastExit: "signal SIGKILL" });
+  });
+
+  test("`down` gives containers SIGTERM, and leaves no process, link or mount", async () => {
     await cluster.down();
+    expect(recordOf("node-1")).toBe("started\nSIGTERM\n");
     expect(processesOf(dataDir)).toEqual([]);
     expect(machine.links()).toEqual([]);
     const { token } = JSON.parse(readFileSync(join(dataDir, "cluster.json"), "utf8")) as { readonly token: string };

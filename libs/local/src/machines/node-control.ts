@@ -1,6 +1,6 @@
 // Nodes of a running cluster as wholes: `stop` is a power cut for everything that runs on one, `start` its next boot.
 import { AppError } from "@keelson/base";
-import type { NodeControl, ProcessSpec, Supervisor } from "@keelson/supervisor";
+import type { NodeControl, ProcessAction, ProcessSpec, Supervisor } from "@keelson/supervisor";
 import { isOn, onNode, switchOff, switchOn } from "./node-machine.ts";
 import type { RealNodes } from "./real-nodes.ts";
 
@@ -31,9 +31,16 @@ export function createNodeControl(
       if (!names.includes(name))
         throw new AppError("local.unknown-node", `no node named ${name}; there are ${names.join(", ")}`);
       const machine = machineOf(name);
-      if (action === "start" && machine !== undefined) await switchOn(machine);
-      await Promise.all(processesOf(name).map((process) => supervisor.act(action, process)));
-      if (action === "stop" && machine !== undefined) await switchOff(machine);
+      const all = (step: ProcessAction): readonly Promise<void>[] =>
+        processesOf(name).map((process) => supervisor.act(step, process));
+      if (action === "start") {
+        if (machine !== undefined) await switchOn(machine);
+        await Promise.all(all("start"));
+        return;
+      }
+      // In one tick: `kill` leaves no time to clean up, and `stop` prevents the restart and waits for the exit.
+      await Promise.all([...all("kill"), ...all("stop")]);
+      if (machine !== undefined) await switchOff(machine);
     },
   };
 }

@@ -5,7 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeResolvConf } from "./resolv-conf.ts";
-import { endProcesses, removeCgroups } from "./node-processes.ts";
+import { type Ending, endProcesses, removeCgroups } from "./node-processes.ts";
 import { attempt, systemCommand } from "./system-command.ts";
 
 export type NodeMachine = {
@@ -96,9 +96,12 @@ export async function switchOn(machine: NodeMachine): Promise<void> {
 }
 
 /** Ends everything on the node and gives back what the kernel holds of it. Works on what is half made, too. */
-export async function switchOff({ runDirectory, cgroupRoot, network }: NodeMachine): Promise<void> {
+export async function switchOff(
+  { runDirectory, cgroupRoot, network }: NodeMachine,
+  ending: Ending = "power-cut",
+): Promise<void> {
   const handles = join(runDirectory, "ns");
-  await endProcesses({ mountHandle: join(handles, "mount"), cgroupRoot });
+  await endProcesses({ mountHandle: join(handles, "mount"), cgroupRoot }, ending);
   removeCgroups(cgroupRoot);
   attempt("ip", "link", "delete", network.link);
   if (existsSync(handles)) {

@@ -15,18 +15,23 @@ export type NodeTraces = {
   readonly cgroupRoot: string;
 };
 
-export async function endProcesses(traces: NodeTraces): Promise<void> {
+/** `power-cut`: SIGKILL only. `shutdown`: containers get SIGTERM and a grace period first. */
+export type Ending = "power-cut" | "shutdown";
+
+export async function endProcesses(traces: NodeTraces, ending: Ending): Promise<void> {
   const mounts = inodeOf(traces.mountHandle);
   const find = (): readonly number[] => processesOf(traces.cgroupRoot, mounts);
   if (find().length === 0) return;
-  // First those that would start others again; containers get a moment, as on a machine that shuts down.
+  // First the runtime and the kubelet, which would restart containers.
   signal(
     find().filter((pid) => inodeOf(`/proc/${pid}/ns/mnt`) === mounts),
     "SIGKILL",
   );
-  signal(find(), "SIGTERM");
-  const graceEnds = Date.now() + graceMs;
-  while (find().length > 0 && Date.now() < graceEnds) await sleep(20);
+  if (ending === "shutdown") {
+    signal(find(), "SIGTERM");
+    const graceEnds = Date.now() + graceMs;
+    while (find().length > 0 && Date.now() < graceEnds) await sleep(20);
+  }
   const deadline = Date.now() + killLimitMs;
   for (let left = find(); left.length > 0 && Date.now() < deadline; left = find()) {
     signal(left, "SIGKILL");

@@ -64,7 +64,7 @@ export async function switchOnAll(nodes: RealNodes, registryMirror: string | und
 }
 
 export async function switchOffAll({ network, machines }: RealNodes): Promise<void> {
-  await Promise.all(machines.map((machine) => switchOff(machine)));
+  await Promise.all(machines.map((machine) => switchOff(machine, "shutdown")));
   removeBridge(network);
   for (const machine of machines.slice(0, 1)) {
     removeCgroups(dirname(machine.cgroupRoot));
