@@ -5,10 +5,9 @@ import { join } from "node:path";
 import { AppError } from "@keelson/base";
 import { layoutArchive, pack, type Architecture, type Image, type PackedImage } from "./archive/oci-archive.ts";
 import { pauseImage } from "./recipes/pause.ts";
-import { testImage } from "./recipes/test.ts";
 import { webImage } from "./recipes/web.ts";
 
-export type ImageName = "pause" | "web" | "test";
+export type ImageName = "pause" | "web";
 
 export type EnsuredImage = {
   readonly name: ImageName;
@@ -21,7 +20,6 @@ export type EnsuredImage = {
 const recipes: Readonly<Record<ImageName, (architecture: Architecture) => Image>> = {
   pause: pauseImage,
   web: webImage,
-  test: testImage,
 };
 
 export const imageNames = Object.keys(recipes) as readonly ImageName[];

@@ -1,7 +1,6 @@
 // A cluster for one run of the suite: real nodes on a machine that has no way out, with the test image on each.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { ensureImages } from "@keelson/images";
 import {
   type LocalCluster,
   startLocalCluster,
@@ -9,6 +8,7 @@ import {
   smallControlPlane,
 } from "../../e2e/local-cluster.ts";
 import { createOfflineMachine, whyNoMachine } from "../../e2e/offline-machine.ts";
+import { ensureTestImage } from "../../image/recipe.ts";
 
 export type OwnCluster = {
   readonly kubeconfig: string;
@@ -48,8 +48,7 @@ export async function startOwnCluster(): Promise<OwnCluster> {
 }
 
 async function importTestImage({ dataDir, report, run }: LocalCluster): Promise<string> {
-  const [image] = await ensureImages(join(dataDir, "test-images"), ["test"]);
-  if (image === undefined) throw new Error("no test image was built");
+  const image = await ensureTestImage(join(dataDir, "test-images"));
   for (const { kind, address } of report.processes) {
     if (kind !== "runtime") continue;
     const { code, err } = await run("ctr", ["-a", address, "-n", "k8s.io", "images", "import", image.archive]);

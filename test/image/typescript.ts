@@ -3,11 +3,9 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Every source of a folder by its new name; imports name the new files. An installed package has them already. */
+/** Every source of a folder by its new name; imports name the new files. */
 export function javaScriptOf(folder: string): ReadonlyMap<string, string> {
   const files = readdirSync(folder).sort();
-  const built = files.filter((name) => name.endsWith(".js"));
-  if (built.length > 0) return new Map(built.map((name) => [name, readFileSync(join(folder, name), "utf8")]));
   const names = files.filter((name) => name.endsWith(".ts") && !name.endsWith(".test.ts"));
   const stripped = stripTypes(names.map((name) => readFileSync(join(folder, name), "utf8")));
   return new Map(

@@ -1,13 +1,22 @@
 // The test image: `agnhost` with its commands, run by Node, and busybox' tools beside it.
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { Architecture, Image } from "../archive/oci-archive.ts";
-import { directory, file, link, program, type TarEntry } from "../archive/tar.ts";
-import { effectiveUidProgram } from "../machine-code/effective-uid.ts";
-import { busyboxFiles, searchPath } from "./busybox.ts";
-import { nodeRuntimeFiles } from "./node-runtime.ts";
+import { type Architecture, architectureHere, ensureArchive, type Image, nodeRuntimeFiles } from "@keelson/images";
+import { directory, file, link, program, type TarEntry } from "../../deploy/images/src/archive/tar.ts";
+import { busyboxFiles, searchPath } from "../../deploy/images/src/recipes/busybox.ts";
+import { effectiveUidProgram } from "./effective-uid.ts";
 import { javaScriptOf } from "./typescript.ts";
 
-export function testImage(architecture: Architecture): Image {
+/** Builds the image into the folder, unless it is there. */
+export async function ensureTestImage(
+  folder: string,
+): Promise<{ readonly reference: string; readonly archive: string }> {
+  await mkdir(folder, { recursive: true });
+  const image = testImage(architectureHere());
+  return { reference: image.reference, archive: await ensureArchive(folder, "test", image) };
+}
+
+function testImage(architecture: Architecture): Image {
   return {
     reference: "keelson.local/test:1",
     architecture,
@@ -18,7 +27,7 @@ export function testImage(architecture: Architecture): Image {
 }
 
 function agnhostFiles(architecture: Architecture): TarEntry[] {
-  const scripts = javaScriptOf(join(import.meta.dirname, "../agnhost"));
+  const scripts = javaScriptOf(join(import.meta.dirname, "agnhost"));
   return [
     directory("opt"),
     directory("opt/agnhost"),
