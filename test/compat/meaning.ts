@@ -9,24 +9,31 @@ import { strictText, toHex } from "@keelson/base";
 import { openLmdbStorage } from "@keelson/adapters";
 import { createStoreState, type StoreState } from "@keelson/etcd";
 import { parseStreamDescription } from "@keelson/eventlog";
+import { loadSettings } from "@keelson/machine";
 import { decodeLogMark, loggedEntries } from "@keelson/replication";
+import { loadIdentity } from "../../libs/local/src/cluster-file.ts";
 import { restoreMember } from "../../services/cli/src/commands/snapshot.ts";
 import { LogRecovery, parseSegmentName, type RecoveredLog } from "@keelson/wal";
 import { decodeBeacon, decodeEnvelope, etcdserverpb, mvccpb } from "@keelson/wire";
 
-/** `folder` is that of a format, with its archives; one that changed only the store has no others. */
+/** `folder` is that of a format, with a store member's archive and whichever other files it has. */
 export async function meaningOf(folder: string): Promise<readonly string[]> {
   const directory = mkdtempSync(join(tmpdir(), "keelson-meaning-"));
   try {
     execFileSync("tar", ["-xzf", join(folder, "store.tar.gz"), "-C", directory]);
     const member = await memberMeaning(join(directory, "m1"));
-    if (!existsSync(join(folder, "event-log.json"))) return member;
-    return [
-      ...member,
-      ...eventLogMeaning(join(folder, "event-log.json")),
-      ...(await backupMeaning(join(folder, "backup.snapshot.gz"), directory)),
-      ...(await backupMeaning(join(folder, "backup.db.gz"), directory)),
-    ];
+    const readers: Readonly<Record<string, (path: string) => readonly string[] | Promise<readonly string[]>>> = {
+      "event-log.json": eventLogMeaning,
+      "backup.snapshot.gz": (path) => backupMeaning(path, directory),
+      "backup.db.gz": (path) => backupMeaning(path, directory),
+      "cluster.json": (path) => [`cluster ${show(loadIdentity(path))}`],
+      "machine-control-plane.json": (path) => [`machine ${show(loadSettings(path))}`],
+      "machine-worker.json": (path) => [`machine ${show(loadSettings(path))}`],
+    };
+    const lines = [...member];
+    for (const [name, read] of Object.entries(readers))
+      if (existsSync(join(folder, name))) lines.push(...(await read(join(folder, name))));
+    return lines;
   } finally {
     rmSync(directory, { recursive: true });
   }
