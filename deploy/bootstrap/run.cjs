@@ -5,6 +5,7 @@ const { spawnSync } = require("node:child_process");
 const { isAbsolute, join } = require("node:path");
 const { handOver } = require("./hand-over.cjs");
 const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
+const { ensureTestPrograms } = require("./test-programs.cjs");
 const {
   ensureClusterPrograms,
   ensureDependencies,
@@ -23,19 +24,12 @@ const commands = {
     handToMain("services/cli/src", ["up", ...args]);
   },
   test: (args) => {
-    for (const [tool, debianPackage] of [
-      ["nats-server", "nats-server"],
-      ["etcdctl", "etcd-client"],
-      ["etcd", "etcd-server"],
-      ["kubectl", "kubernetes-client"],
-      ["ip", "iproute2"],
-      ["nft", "nftables"],
-      ["iptables", "iptables"],
-      ["conntrack", "conntrack"],
-    ]) {
-      if (!ensureTool(tool, debianPackage)) say(`${tool} is missing: tests that need it will be skipped`);
-    }
+    ensureTestPrograms((process.env.KEELSON_TESTS || "quick") !== "quick" || /^(true|1)$/i.test(process.env.CI ?? ""));
     handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
+  },
+  nightly: (args) => {
+    if (!args.some((word) => /^--?h(elp)?$/.test(word))) ensureTestPrograms(true);
+    handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: () => {
     for (const [command, ...args] of require("./checks.cjs")) {
@@ -88,6 +82,7 @@ const commands = {
   // npm asks for it after each install and for `npx`, too; only with this path is a copy about to leave the checkout.
   package: () => {
     if (!isAbsolute(process.env.npm_package_resolved ?? "")) return;
+    ensureDependencies();
     handOver(nodeBinary(), [join(root, "deploy/package/main.ts")], { env: environment(), cwd: root });
   },
   deb: (args) => handOver(nodeBinary(), [join(root, "deploy/package/debian/main.ts"), ...args], { env: environment() }),

@@ -10,6 +10,16 @@ const { delimiter, join, resolve } = require("node:path");
 const root = resolve(__dirname, "../..");
 const stamp = join(root, "node_modules", ".keelson-lock");
 const wantedNodeMajor = 24;
+/** Programs for tests that Debian does not package. */
+const toolsFolder = join(root, ".cache/tools");
+
+/** Debian packages that start a service of their own, and its unit. Keelson needs only their programs. */
+const serviceUnits = {
+  containerd: "containerd.service",
+  "docker-registry": "docker-registry.service",
+  "etcd-server": "etcd.service",
+  "nats-server": "nats-server.service",
+};
 
 /** An installed package has built JavaScript, and npm brought what it needs; a checkout runs its sources. */
 const isCheckout = existsSync(join(root, "services"));
@@ -26,7 +36,10 @@ function ensureDependencies() {
   const started = Date.now();
   // Not `npm ci`: it refuses a lock file from which a registry's missing builds for other platforms are absent.
   // Every version is pinned, here and in the lock file, so that both install the same.
-  const npm = spawnSync("npm", ["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"], {
+  const flags = ["--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
+  // An npm that runs this script passes its own options on: `npm pack --dry-run`, `npm install --global --omit=dev`.
+  const here = ["--no-dry-run", "--no-global", "--include=dev", "--include=optional", `--prefix=${root}`];
+  const npm = spawnSync("npm", ["install", ...flags, ...here], {
     cwd: root,
     stdio: ["ignore", "ignore", "inherit"],
   });
@@ -62,6 +75,14 @@ function ensureTool(command, debianPackage) {
   return onPath(command) || (install([debianPackage]) && onPath(command));
 }
 
+/** The same for several at once: `programs` maps commands to packages. Returns the commands that are still missing. */
+function ensureTools(programs) {
+  const missing = Object.keys(programs).filter((command) => !onPath(command));
+  if (missing.length > 1) install(missing.map((command) => programs[command]));
+  // One package that this distribution lacks makes apt-get install none.
+  return missing.filter((command) => !ensureTool(command, programs[command]));
+}
+
 /** What a cluster needs beside Node. */
 function ensureClusterPrograms(args) {
   if (!ensureTool("nats-server", "nats-server")) {
@@ -88,15 +109,33 @@ function install(debianPackages) {
   const quiet = { stdio: ["ignore", "ignore", "ignore"], env: { ...process.env, DEBIAN_FRONTEND: "noninteractive" } };
   const apt = () =>
     spawnSync("apt-get", ["install", "-y", "--no-install-recommends", ...debianPackages], quiet).status === 0;
-  if (apt()) return true;
-  spawnSync("apt-get", ["update"], quiet);
-  return apt();
+  const units = debianPackages.flatMap((name) => serviceUnits[name] ?? []);
+  return withoutStarting(units, () => {
+    if (apt()) return true;
+    spawnSync("apt-get", ["update"], quiet);
+    return apt();
+  });
+}
+
+/** Keeps systemd from starting the units during the installation and at boot: they would take the ports of a cluster. */
+function withoutStarting(units, installPackages) {
+  // A unit that exists already is the administrator's.
+  const added = units.filter((unit) => spawnSync("systemctl", ["cat", unit], { stdio: "ignore" }).status !== 0);
+  const systemctl = (...words) => {
+    for (const unit of added) spawnSync("systemctl", [...words, unit], { stdio: "ignore" });
+  };
+  systemctl("mask", "--runtime");
+  const isInstalled = installPackages();
+  systemctl("unmask", "--runtime");
+  systemctl("disable");
+  return isInstalled;
 }
 
 /** Environment for child processes: Node 24 and the packages' binaries first on PATH. */
 function environment() {
   const directories = [join(nodeBinary(), ".."), join(root, "node_modules", ".bin")];
-  return { ...process.env, PATH: [...directories, process.env.PATH ?? ""].join(delimiter) };
+  const tools = isCheckout ? [join(toolsFolder, "bin")] : [];
+  return { ...process.env, PATH: [...directories, process.env.PATH ?? "", ...tools].join(delimiter) };
 }
 
 function say(text) {
@@ -113,6 +152,7 @@ module.exports = {
   ensureDependencies,
   ensureNodePrograms,
   ensureTool,
+  ensureTools,
   environment,
   fail,
   isCheckout,
@@ -120,4 +160,5 @@ module.exports = {
   onPath,
   root,
   say,
+  toolsFolder,
 };

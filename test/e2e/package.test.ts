@@ -2,14 +2,17 @@
 // same of Debian's package, whose units systemd accepts, and of the container images.
 import { execFileSync, spawn } from "node:child_process";
 import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { productVersion } from "@keelson/base";
 import { repository } from "../docs/documents.ts";
 import { freePorts } from "../free-ports.ts";
+import { plainEnvironment } from "../suite/bundled-programs.ts";
+import { loadLateModules } from "./late-modules.ts";
 import { eventually, onPath, runCommand, temporaryDirectory } from "./local-cluster.ts";
 
 const home = temporaryDirectory("package");
+Object.assign(process.env, plainEnvironment);
 
 // This leaves the built JavaScript in dist/, for Debian's package too.
 beforeAll(() => {
@@ -18,17 +21,18 @@ beforeAll(() => {
 
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
-test("an installed package has every program of package.json", () => {
+test("an installed package has every program of package.json, and every module that they load", async () => {
   const modules = join(home, "node_modules");
   mkdirSync(modules);
   const [packed = ""] = readdirSync(home).filter((name) => name.endsWith(".tgz"));
   execFileSync("tar", ["-xzf", join(home, packed), "-C", modules]);
-  // What npm would fetch beside it is here already.
-  for (const name of readdirSync(join(repository, "node_modules")).filter((entry) => entry !== "@keelson"))
+  const manifest = readFileSync(join(modules, "package/package.json"), "utf8");
+  const { bin, dependencies } = JSON.parse(manifest) as Record<"bin" | "dependencies", Record<string, string>>;
+  // What npm would install beside it, and no dev dependency.
+  for (const name of Object.keys(dependencies)) {
+    mkdirSync(dirname(join(modules, name)), { recursive: true });
     symlinkSync(join(repository, "node_modules", name), join(modules, name));
-  const { bin } = JSON.parse(readFileSync(join(modules, "package/package.json"), "utf8")) as {
-    readonly bin: Readonly<Record<string, string>>;
-  };
+  }
   const versions = Object.entries(bin).map(([name, file]) => {
     const said = execFileSync(join(modules, "package", file), ["--version"], { encoding: "utf8" });
     return `${name}: ${said.split("\n", 1)[0]}`;
@@ -37,6 +41,8 @@ test("an installed package has every program of package.json", () => {
   expect(versions.filter((line) => /^(\S+): \1 (\S+)$/.exec(line)?.[2] !== productVersion)).toEqual([]);
   const client = `import { connect } from "${modules}/package/dist/libs/client/src/mod.js"; process.stdout.write(typeof connect)`;
   expect(execFileSync(process.execPath, ["-e", client], { encoding: "utf8" })).toBe("function");
+  expect(await loadLateModules(join(modules, "package/dist/programs"))).toContain("bcrypt");
+  expect(globSync("**/agnhost", { cwd: join(modules, "package") })).toEqual([]);
 }, 180_000);
 
 test.skipIf(!onPath("dpkg-deb"))(
@@ -55,6 +61,8 @@ test.skipIf(!onPath("dpkg-deb"))(
     const env = { PATH: "/usr/bin:/bin", HOME: home };
     const said = execFileSync(join(root, "usr/bin/keelson"), ["--version"], { env, encoding: "utf8" });
     expect(said).toBe(`keelson ${productVersion}\n`);
+    const installed = join(root, "usr/lib/keelson");
+    expect(await loadLateModules(join(installed, "dist/programs"), join(installed, "bin/node"))).toContain("bcrypt");
     const [client = 0, peer = 0] = await freePorts(2);
     const settings = {
       ETCD_DATA_DIR: join(home, "store"),
@@ -64,6 +72,10 @@ test.skipIf(!onPath("dpkg-deb"))(
     const store = spawn(join(root, "usr/bin/keelson-store"), [], { env: { ...env, ...settings }, stdio: "ignore" });
     try {
       await eventually("the store", async () => (await fetch(`http://127.0.0.1:${client}/readyz`)).ok);
+      const user = { method: "POST", body: JSON.stringify({ name: "ada", password: "pw" }) };
+      const added = await fetch(`http://127.0.0.1:${client}/v3/auth/user/add`, user);
+      expect(added.status, await added.text()).toBe(200);
+      expect(readFileSync(`/proc/${store.pid}/comm`, "utf8")).toBe("keelson-store\n");
     } finally {
       store.kill();
     }

@@ -1,5 +1,6 @@
 // Proves that package.json is the one source of the version: the constant in libs/base and the image tags of the deployment
 // files repeat it, and nothing else spells a version out.
+import { spawnSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { productVersion } from "@keelson/base";
@@ -29,4 +30,12 @@ test("deployment files use the images of this version", () => {
 test("no user agent has a hard-coded version", () => {
   const found = readSources().filter(({ path, text }) => !isTest(path) && /"keelson[a-z-]*\/\d+\.\d+\.\d+"/.test(text));
   expect(found.map(({ path }) => path)).toEqual([]);
+});
+
+test("a release is refused when the tag is another version", () => {
+  const { status, stderr } = spawnSync("bash", [join(repository, ".ci/release"), "v0.0.1", "/dev/null/release"], {
+    encoding: "utf8",
+  });
+  expect(stderr).toContain(`the tag is v0.0.1, but package.json has version ${productVersion}`);
+  expect(status).toBe(1);
 });

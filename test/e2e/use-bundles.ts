@@ -1,0 +1,4 @@
+// Runs before every end-to-end test file: the programs that it starts run from their bundles.
+import { bundledEnvironment } from "../suite/bundled-programs.ts";
+
+Object.assign(process.env, await bundledEnvironment());

@@ -1,0 +1,31 @@
+// Runs before each property test file while fuzzing. It replaces the seeds and run counts that the tests choose for CI:
+// fast-check gets the round's seed and more runs, and tests that draw from our own Prng get the seed mixed into theirs.
+import type { IRawProperty, Parameters } from "fast-check";
+import { expect, vi } from "vitest";
+
+const { seed, runsFactor, defaultRuns, propertyMsMax } = vi.hoisted(() => ({
+  seed: Number(process.env["KEELSON_FUZZ_SEED"]),
+  runsFactor: 20,
+  defaultRuns: 100,
+  /** Below the timeouts that single tests set. A slow property gets its further runs from further rounds. */
+  propertyMsMax: 8_000,
+}));
+
+vi.mock("fast-check", async (original) => {
+  const real = await original<typeof import("fast-check")>();
+  const assert = <T>(property: IRawProperty<T>, parameters: Parameters<T> = {}): unknown =>
+    real.assert(property, {
+      ...parameters,
+      seed,
+      numRuns: (parameters.numRuns ?? defaultRuns) * runsFactor,
+      interruptAfterTimeLimit: propertyMsMax,
+    });
+  return { ...real, assert, default: { ...real.default, assert } };
+});
+
+vi.mock("../../../libs/base/src/prng.ts", async (original) => {
+  const real = await original<typeof import("../../../libs/base/src/prng.ts")>();
+  // Other files may expect particular numbers of a particular seed.
+  if (expect.getState().testPath?.endsWith(".prop.test.ts") !== true) return real;
+  return { ...real, createPrng: (own: number | string) => real.createPrng(`${seed}/${own}`) };
+});

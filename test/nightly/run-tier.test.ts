@@ -1,0 +1,34 @@
+// Proves that a nightly tier fails when any of its commands fails, hangs or is interrupted, and that its log is kept.
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { runTier } from "./run-tier.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "keelson-nightly-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const run = { env: {}, logFile: join(folder, "tier.log"), limitMs: 60_000, signal: new AbortController().signal };
+const ending = (text: string, code: number): readonly string[] => ["-p", `process.exitCode = ${code}, "${text}"`];
+const hanging = ["-e", "setTimeout(() => {}, 60_000)"];
+
+test("a tier passes when all its commands do", async () => {
+  const commands = [ending("one", 0), ending("two", 0)];
+  expect(await runTier({ ...run, commands })).toEqual({ passed: true, summary: "one; two" });
+  expect(readFileSync(run.logFile, "utf8")).toMatch(/\none\n.*\ntwo\n$/s);
+});
+
+test("a failed command fails the tier, and the next one still runs", async () => {
+  const commands = [ending("one", 1), ending("two", 0)];
+  expect(await runTier({ ...run, commands })).toEqual({ passed: false, summary: "one; two" });
+});
+
+test("a command that hangs is stopped", async () => {
+  const outcome = await runTier({ ...run, commands: [hanging], limitMs: 100 });
+  expect(outcome).toEqual({ passed: false, summary: expect.stringContaining("stopped at its limit") });
+});
+
+test("nothing starts after an interruption", async () => {
+  const outcome = await runTier({ ...run, commands: [hanging, ending("two", 0)], signal: AbortSignal.timeout(100) });
+  expect(outcome).toEqual({ passed: false, summary: "interrupted; not run" });
+});

@@ -1,0 +1,77 @@
+// Runs the commands of one nightly tier, with their output in a log file, and describes the outcome in one line.
+import { spawn } from "node:child_process";
+import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
+import { stripVTControlCharacters } from "node:util";
+import { repository } from "../docs/documents.ts";
+
+export type TierRun = {
+  /** Arguments of `node`, one list for each command. All run, also after one has failed. */
+  readonly commands: readonly (readonly string[])[];
+  /** Undefined removes a variable. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly logFile: string;
+  /** A command that takes longer is stopped and counts as failed. */
+  readonly limitMs: number;
+  /** Stops the running command; no further one starts. */
+  readonly signal: AbortSignal;
+};
+
+export type Outcome = {
+  readonly passed: boolean;
+  /** The last line of each command, or why it was stopped. */
+  readonly summary: string;
+};
+
+/** Time for a command to take its clusters down after SIGTERM. */
+const stopGraceMs = 60_000;
+const summaryCharactersMax = 120;
+
+export async function runTier(run: TierRun): Promise<Outcome> {
+  const outcomes: Outcome[] = [];
+  const log = openSync(run.logFile, "w");
+  try {
+    for (const args of run.commands) {
+      writeSync(log, `\n$ node ${args.join(" ")}\n`);
+      outcomes.push(run.signal.aborted ? { passed: false, summary: "not run" } : await runCommand(args, log, run));
+    }
+  } finally {
+    closeSync(log);
+  }
+  return { passed: outcomes.every(({ passed }) => passed), summary: outcomes.map(({ summary }) => summary).join("; ") };
+}
+
+async function runCommand(args: readonly string[], log: number, run: TierRun): Promise<Outcome> {
+  // In a process group of its own, so that stopping it reaches what it started.
+  const child = spawn(process.execPath, args, {
+    cwd: repository,
+    env: { ...process.env, ...run.env },
+    stdio: ["ignore", log, log],
+    detached: true,
+  });
+  const signalGroup = (signal: NodeJS.Signals): void => {
+    if (child.pid !== undefined) process.kill(-child.pid, signal);
+  };
+  let stopped: string | undefined;
+  let killer: NodeJS.Timeout | undefined;
+  const stop = (why: string): void => {
+    if (stopped !== undefined) return;
+    stopped = why;
+    signalGroup("SIGTERM");
+    killer = setTimeout(() => signalGroup("SIGKILL"), stopGraceMs);
+  };
+  const interrupt = (): void => stop("interrupted");
+  const limit = setTimeout(() => stop(`stopped at its limit of ${Math.round(run.limitMs / 1_000)} s`), run.limitMs);
+  run.signal.addEventListener("abort", interrupt);
+  const code = await new Promise((resolve) => child.once("exit", resolve).once("error", resolve));
+  run.signal.removeEventListener("abort", interrupt);
+  clearTimeout(limit);
+  clearTimeout(killer);
+  return { passed: code === 0 && stopped === undefined, summary: stopped ?? lastLine(run.logFile) };
+}
+
+function lastLine(file: string): string {
+  const text = readFileSync(file, "utf8").trimEnd();
+  return stripVTControlCharacters(text.slice(text.lastIndexOf("\n") + 1))
+    .trim()
+    .slice(0, summaryCharactersMax);
+}

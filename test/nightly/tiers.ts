@@ -1,0 +1,90 @@
+// The tiers of `npm run nightly`, in the order in which they run, and the commands of each.
+import type { selections } from "../suite/selections.ts";
+
+export type Budget = {
+  /** Fresh for each run, and printed so that the run can be repeated. */
+  readonly seed: number;
+  /** Of each command that runs for as long as it is told to. */
+  readonly minutes: number;
+};
+
+export type NightlyTier = {
+  readonly name: string;
+  readonly summary: string;
+  /** Arguments of `node`, one list for each command. */
+  readonly commands: (budget: Budget) => readonly (readonly string[])[];
+  /** KEELSON_TESTS, for a tier of test files. */
+  readonly selection?: keyof typeof selections;
+  /** The simulator plants its bugs into the sources. Everything else runs the bundles. */
+  readonly runsSources?: boolean;
+};
+
+export const nightlyTiers: readonly NightlyTier[] = [
+  {
+    name: "e2e",
+    summary: "end-to-end tests that are too slow for CI",
+    selection: "slow",
+    commands: () => [["test/run.ts"]],
+  },
+  {
+    name: "nodes",
+    summary: "nodes with real containers under faults",
+    selection: "nodes",
+    commands: () => [["test/run.ts"]],
+  },
+  {
+    name: "conformance",
+    summary: "the tests modelled on Kubernetes' conformance suite, and operators in Node and Go",
+    commands: () => [["test/conformance/main.ts", "--class=a,w,b,c"], ["test/operators/main.ts"]],
+  },
+  {
+    name: "chaos",
+    summary: "every fault scenario on real processes, and the lies that its checkers must find",
+    commands: ({ seed }) => [
+      ["chaos/run.ts", `--seed=${seed}`, "all"],
+      ["chaos/run.ts", `--seed=${seed}`, "planted"],
+    ],
+  },
+  {
+    name: "parity",
+    summary: "the store's answers compared with etcd's",
+    commands: ({ seed }) => [["test/parity/main.ts", `--seed=${seed}`]],
+  },
+  {
+    name: "soak",
+    summary: "a store under mixed load, then pod churn on real nodes: nothing may grow",
+    commands: ({ seed, minutes }) => [
+      ["test/soak/main.ts", `--seed=${seed}`, `--minutes=${minutes}`],
+      ["chaos/run.ts", `--seed=${seed}`, `--minutes=${Math.ceil(minutes)}`, "soak"],
+    ],
+  },
+  {
+    name: "fuzzing",
+    summary: "property tests with fresh seeds and many more runs, then malformed traffic on a store",
+    commands: ({ seed, minutes }) => [
+      ["test/nightly/fuzz/main.ts", `--seed=${seed}`, `--minutes=${minutes}`],
+      ["test/abuse/main.ts", `--seed=${seed}`, `--minutes=${minutes}`],
+    ],
+  },
+  {
+    name: "planted",
+    summary: "the simulator must find every planted bug",
+    runsSources: true,
+    commands: () =>
+      ["store", "cluster"].map((world) => ["test/sim/planted/main.ts", `--world=${world}`, "--workers=2"]),
+  },
+  {
+    name: "simulation",
+    summary: "fresh seeds of the store and of the whole cluster",
+    runsSources: true,
+    commands: ({ seed, minutes }) =>
+      ["store", "cluster"].map((world) => [
+        "test/sim/main.ts",
+        `--world=${world}`,
+        `--seed=${seed}`,
+        `--minutes=${minutes}`,
+        "--workers=2",
+        "--quiet",
+      ]),
+  },
+];

@@ -1,0 +1,23 @@
+// The only tests that may be skipped under CI. Any other skipped test fails the run: the machine lacks something, and a part of the
+// product would go untested without anybody noticing.
+
+export type AllowedSkip = {
+  /** From the root of the repository. */
+  readonly file: string;
+  /** Matches the full name of the test. */
+  readonly name: RegExp;
+  readonly reason: string;
+};
+
+const needsEmulator =
+  "needs qemu-user-static, which is large and registers itself with the kernel for every foreign program";
+
+export const allowedSkips: readonly AllowedSkip[] = [
+  { file: "deploy/images/src/machine-code/pause.test.ts", name: /^the arm64 program/, reason: needsEmulator },
+  { file: "test/image/effective-uid.test.ts", name: /^the arm64 program/, reason: needsEmulator },
+  {
+    file: "services/kube-proxy/proof/packets.test.ts",
+    name: /^a service in user space (?!\().*(local policy|source ranges)/,
+    reason: "the user-space proxy has no traffic policies or source ranges; these cases run on nftables and iptables",
+  },
+];

@@ -1,0 +1,38 @@
+// What `npm test` runs for each value of KEELSON_TESTS: passes of vitest, and programs that count as one test each.
+import { groups, type Tier } from "./tiers.ts";
+
+export type Step = { readonly name: string; readonly args: readonly string[] };
+
+export type Selection = {
+  /** Arguments of `vitest run`. */
+  readonly passes: readonly Step[];
+  /** Arguments of `node`. */
+  readonly programs: readonly Step[];
+};
+
+const code: readonly Step[] = [
+  { name: "tidy", args: ["--config", "test/tidy/vitest.config.ts"] },
+  { name: "unit, property, datadriven", args: [] },
+];
+
+const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
+
+/** `quick` is the default, `all` is CI, and `npm run nightly` runs the other two. */
+export const selections = {
+  quick: { passes: [...code, endToEnd("quick")], programs: [compat, simulation(20)] },
+  all: { passes: [...code, endToEnd("quick", "ci")], programs: [compat, simulation(60)] },
+  slow: { passes: [endToEnd("slow")], programs: [] },
+  nodes: { passes: [endToEnd("nodes")], programs: [] },
+} as const satisfies Readonly<Record<string, Selection>>;
+
+function endToEnd(...tiers: readonly Tier[]): Step {
+  const projects = groups.filter(({ tier }) => tiers.includes(tier)).map(({ name }) => `--project=${name}`);
+  return { name: "end to end", args: ["--config", "test/e2e/vitest.config.ts", ...projects] };
+}
+
+function simulation(seeds: number): Step {
+  return {
+    name: `simulation: ${seeds} seeds of the store, each twice`,
+    args: ["test/sim/main.ts", "--seed=1001", `--seeds=${seeds}`, "--workers=2", "--quiet"],
+  };
+}

@@ -1,0 +1,57 @@
+// Which end-to-end test files run when. Each group is a vitest project (test/e2e/vitest.config.ts) and belongs to one tier.
+// A new file that no group names runs in `clusters`. test/tidy/tiers.test.ts checks that every test file runs exactly once.
+
+/** `quick` is `npm test`. CI runs `quick` and `ci`. `npm run nightly` runs `slow` and `nodes`. */
+export type Tier = "quick" | "ci" | "slow" | "nodes";
+
+export type Group = {
+  readonly name: string;
+  readonly tier: Tier;
+  /** Files that an earlier group includes are left out. */
+  readonly include: readonly string[];
+  /** Two files at a time. Only for tests on ports of their own that measure neither time nor load. */
+  readonly isParallel?: boolean;
+};
+
+export const groups: readonly Group[] = [
+  // Five machines with real containers.
+  { name: "containers", tier: "ci", include: ["test/e2e/machines-containers.test.ts"] },
+  // Real containers under faults.
+  { name: "nodes", tier: "nodes", include: ["test/e2e/nodes/**/*.test.ts"] },
+  // Clusters that are broken, flooded or filled for minutes.
+  {
+    name: "slow",
+    tier: "slow",
+    include: [
+      "test/e2e/machines-*.test.ts",
+      "test/e2e/{chaos,fresh-clone,move-manual,store-abuse,store-fairness}.test.ts",
+    ],
+  },
+  {
+    name: "long",
+    tier: "ci",
+    include: [
+      "test/e2e/{earlier-clusters,failover,machines,manual,operator,package,real-nodes,store-membership,store-streaming}.test.ts",
+      "test/event-log/faults.test.ts",
+      "test/e2e/projects/*.test.ts",
+    ],
+  },
+  // Every command of etcdctl, backups, and a sample of the comparison with etcd.
+  {
+    name: "commands",
+    tier: "ci",
+    include: ["test/e2e/store-{backup,etcdctl,operations}.test.ts", "test/parity/**/*.test.ts"],
+    isParallel: true,
+  },
+  {
+    name: "stores",
+    tier: "quick",
+    include: ["test/e2e/etcd3.test.ts", "test/e2e/store-!(failover).test.ts"],
+    isParallel: true,
+  },
+  {
+    name: "clusters",
+    tier: "quick",
+    include: ["test/e2e/**/*.test.ts", "test/event-log/*.test.ts", "{libs,services}/**/proof/*.test.ts"],
+  },
+];

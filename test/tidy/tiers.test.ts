@@ -1,0 +1,32 @@
+// Proves that every test file runs exactly once, in CI or at night, by asking vitest which files each pass would run.
+import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+import { nightlyTiers } from "../nightly/tiers.ts";
+import { selections, type Step } from "../suite/selections.ts";
+import { readSources, repository } from "./sources.ts";
+
+async function filesOf({ args }: Step): Promise<readonly string[]> {
+  const list = [join(repository, "node_modules/vitest/vitest.mjs"), "list", ...args, "--filesOnly", "--json"];
+  const { stdout } = await promisify(execFile)(process.execPath, list, { cwd: repository });
+  return (JSON.parse(stdout) as readonly { readonly file: string }[]).map(({ file }) => relative(repository, file));
+}
+
+test("every test file belongs to exactly one of CI and the nightly run", { timeout: 120_000 }, async () => {
+  const nightly = nightlyTiers.flatMap(({ selection }) =>
+    selection === undefined ? [] : selections[selection].passes,
+  );
+  const run = (await Promise.all([...selections.all.passes, ...nightly].map(filesOf))).flat();
+  const wrong = readSources()
+    .filter(({ path }) => path.endsWith(".test.ts"))
+    .map(({ path }) => ({ path, runs: run.filter((file) => file === path).length }))
+    .filter(({ runs }) => runs !== 1);
+  expect(wrong).toEqual([]);
+});
+
+test("the nightly workflow runs every tier", () => {
+  const workflow = readFileSync(join(repository, ".github/workflows/nightly.yml"), "utf8");
+  expect(/^ +tier: \[(.*)\]$/m.exec(workflow)?.[1]?.split(", ")).toEqual(nightlyTiers.map(({ name }) => name));
+});
