@@ -1,0 +1,22 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  tier:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Each tier of test/nightly/tiers.ts on a machine of its own.
+        tier: [e2e, nodes, conformance, chaos, parity, soak, fuzzing, planted, simulation]
+    uses: ./.github/workflows/on-debian.yml
+    with:
+      command: npm run nightly -- ${{ matrix.tier }} --logs .cache/artifact
+      timeout-minutes: 240
+      artifact: nightly-${{ matrix.tier }}
