@@ -1,7 +1,7 @@
 // The life of a service process: flags that all binaries share, the Node world, start, health endpoints, signals,
 // exit codes. A bad command line or a failed start is one clear line on stderr and exit code 1.
 import { flushCompileCache } from "node:module";
-import { AppError, AssertionFailure, messageOf, productVersion, toHex } from "@keelson/base";
+import { AppError, AssertionFailure, messageOf, productVersion as version, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
 import { createScope, flagsHelp, parseFlags, type FlagSpec, type FlagValues, type Service } from "@keelson/process";
 import { journalPriorities } from "../telemetry/logger.ts";
@@ -65,8 +65,7 @@ const sharedFlags = {
   "instance-name": { kind: "string", default: undefined, help: "name of this process in logs and traces" },
 } as const satisfies FlagSpec;
 
-export { productVersion };
-
+export const productVersion: string = version;
 const stopLimitMs = 5_000;
 
 /** Runs a service until a signal; never returns before the process is about to end. */
