@@ -26,6 +26,7 @@ vi.mock("fast-check", async (original) => {
 vi.mock("../../../libs/base/src/prng.ts", async (original) => {
   const real = await original<typeof import("../../../libs/base/src/prng.ts")>();
   // Other files may expect particular numbers of a particular seed.
+  // oxlint-disable-next-line vitest/no-standalone-expect -- reads the path of the test file, asserts nothing
   if (expect.getState().testPath?.endsWith(".prop.test.ts") !== true) return real;
   return { ...real, createPrng: (own: number | string) => real.createPrng(`${seed}/${own}`) };
 });
