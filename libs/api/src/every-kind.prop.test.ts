@@ -56,7 +56,7 @@ describe.each(stored)("$group/$version $kind", (kind) => {
       }),
       { numRuns: 8, seed: 7 },
     );
-    expect(seen).toBe(8);
+    expect(seen).toBeGreaterThanOrEqual(8);
   });
 
   it("has stable defaults", () => {

@@ -40,18 +40,18 @@ export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podCla
   const { size } = view.slots;
   const across = filterAcross(pod, view, profile);
   const beside = filterBeside(pod, view, profile, across !== undefined || pod.claims.length > 0);
-  const only = onlyNode(pod);
-  if (only !== undefined)
-    return askOne(view, only, (node) => podClass.ask(node, pod.key) ?? across?.(node.slot) ?? beside?.(node.slot));
-  const own = view.node(view.promises.nodeOf(pod.key) ?? "");
-  // For others of its class the node may be out, and have no score.
-  if (own !== undefined) podClass.assess(own);
-  const reject: SlotFilter = (slot) => {
-    const rejection = slot === own?.slot ? podClass.ask(own, pod.key) : podClass.rejectionOf(slot);
+  const firstReason = (slot: number, rejection: Rejection | undefined): Rejection | undefined => {
     // What is true of the node as it is comes first.
     const isAsItIs = rejection !== undefined && rejection.isForOthers !== true;
     return isAsItIs ? rejection : (across?.(slot) ?? rejection ?? beside?.(slot));
   };
+  const only = onlyNode(pod);
+  if (only !== undefined) return askOne(view, only, (node) => firstReason(node.slot, podClass.ask(node, pod.key)));
+  const own = view.node(view.promises.nodeOf(pod.key) ?? "");
+  // For others of its class the node may be out, and have no score.
+  if (own !== undefined) podClass.assess(own);
+  const reject: SlotFilter = (slot) =>
+    firstReason(slot, slot === own?.slot ? podClass.ask(own, pod.key) : podClass.rejectionOf(slot));
   if (podClass.fitsNowhere) {
     // Only what was promised to it can be left.
     if (own !== undefined && reject(own.slot) === undefined)

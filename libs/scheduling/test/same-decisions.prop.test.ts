@@ -138,7 +138,8 @@ function told(decision: Decision, cache: ClusterCache): PlainDecision {
 }
 
 test("what is remembered never changes a decision", () => {
-  for (let seed = 1; seed <= 20; seed++) {
+  // 71: a pod that names its node fails both an anti-affinity rule and the room kept for a nominated pod.
+  for (const seed of [...Array.from({ length: 20 }, (_, i) => i + 1), 71]) {
     const history = new History(seed);
     for (let i = 0; i < (seed === 1 ? 30 : 80); i++) {
       history.step();

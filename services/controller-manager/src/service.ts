@@ -1,5 +1,6 @@
 // The controller manager as a service: follows the cluster all the time, runs its controllers while it leads.
 import { bootstrapTokens, resources, type ControllerSpec } from "@keelson/api";
+import { productVersion } from "@keelson/base";
 import {
   createDecisionLog,
   createLeaderService,
@@ -33,7 +34,7 @@ export function createControllerManagerService(
   config: ControllerManagerConfig,
 ): ControllerManagerService {
   const { clock, telemetry } = world;
-  return createLeaderService(world, config, "keelson-controller-manager/0.1.0", ({ prng, ...tools }) => {
+  return createLeaderService(world, config, `keelson-controller-manager/${productVersion}`, ({ prng, ...tools }) => {
     const controllers = createControllers(config.controllers, {
       nodes: config.nodes,
       rootCa: world.rootCa,

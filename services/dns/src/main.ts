@@ -1,6 +1,7 @@
 // Entry point of keelson-dns.
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeConnections, createNodeDatagrams, createNodeSecrets, runMain } from "@keelson/adapters/node";
+import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { dnsHelp, parseDnsConfig } from "./config.ts";
 import { followServers } from "./servers.ts";
@@ -20,7 +21,7 @@ await runMain({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,
           config: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
-          userAgent: "keelson-dns/0.1.0",
+          userAgent: `keelson-dns/${productVersion}`,
           preferredServer: world.entropy.bytes(1)[0],
         }),
         instance: world.instanceName ?? `${config.advertiseAddress}-${config.port}`,

@@ -2,6 +2,7 @@
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeSecrets, runMain } from "@keelson/adapters/node";
 import { createNodeHttpRelay } from "@keelson/adapters/relay";
+import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { ingressHelp, parseIngressConfig } from "./config.ts";
 import { createIngressService } from "./service.ts";
@@ -20,7 +21,7 @@ await runMain({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,
           config: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
-          userAgent: "keelson-ingress/0.1.0",
+          userAgent: `keelson-ingress/${productVersion}`,
           preferredServer: world.entropy.bytes(1)[0],
         }),
         instance: world.instanceName ?? `${config.advertiseAddress}-${config.httpPort}`,

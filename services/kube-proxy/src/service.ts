@@ -1,5 +1,5 @@
 // The proxy as a service: follows Services and their endpoints, and keeps what this node forwards in step.
-import { createPrng, toHex } from "@keelson/base";
+import { createPrng, productVersion, toHex } from "@keelson/base";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
 import { createApiClient, createInformers, type ApiClient, type ClientConfig, type Informers } from "@keelson/control";
 import type { Service } from "@keelson/process";
@@ -54,7 +54,7 @@ class Proxy implements Service {
       http: world.httpClient,
       clock,
       config: world.api,
-      userAgent: "keelson-proxy/0.1.0",
+      userAgent: `keelson-proxy/${productVersion}`,
       preferredServer: chance.below(64),
     });
     this.#informers = createInformers({ client: this.#client, clock, prng: chance.fork("informers"), logger });

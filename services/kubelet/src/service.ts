@@ -1,6 +1,6 @@
 // The kubelet as a service: adopts what the runtime holds, registers the node, follows the pods bound to it.
 import { resources, type Node, type Pod } from "@keelson/api";
-import { AssertionFailure, createPrng, messageOf, toHex } from "@keelson/base";
+import { AssertionFailure, createPrng, messageOf, productVersion, toHex } from "@keelson/base";
 import type {
   Clock,
   Disk,
@@ -109,7 +109,7 @@ class Kubelet implements KubeletService {
       http: world.httpClient,
       clock,
       config: world.api,
-      userAgent: "keelson-kubelet/0.1.0",
+      userAgent: `keelson-kubelet/${productVersion}`,
       preferredServer: chance.below(64),
     });
     this.#channel = world.rpcClient.connect(config.runtimeEndpoint, undefined);

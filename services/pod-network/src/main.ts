@@ -2,6 +2,7 @@
 import { hostname } from "node:os";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodePrograms, createNodeSecrets, runMain } from "@keelson/adapters/node";
+import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { cleanUp } from "./clean-up.ts";
 import { parsePodNetworkConfig, podNetworkHelp } from "./config.ts";
@@ -21,7 +22,7 @@ await runMain({
       http: createNodeHttpClient({ http2: true }),
       clock: world.clock,
       config: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
-      userAgent: "keelson-pod-network/0.1.0",
+      userAgent: `keelson-pod-network/${productVersion}`,
       preferredServer: world.entropy.bytes(1)[0] ?? 0,
     });
     return createPodNetworkService({ ...world, client, programs, hostname: hostname() }, config);

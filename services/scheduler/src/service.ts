@@ -1,6 +1,6 @@
 // The scheduler as a service: follows the cluster all the time, decides while it leads.
 import { resources, type PodDisruptionBudget } from "@keelson/api";
-import { createPrng } from "@keelson/base";
+import { createPrng, productVersion } from "@keelson/base";
 import { createDecisionLog, createLeaderService, type LeaderService, type LeaderWorld } from "@keelson/control";
 import { defaultProfile, SchedulingQueue, type SchedulingProfile } from "@keelson/scheduling";
 import { ClusterFollower } from "./cluster-follower.ts";
@@ -14,7 +14,7 @@ export type SchedulerService = LeaderService;
 /** A scheduler that campaigns for leadership and schedules while it has it. */
 export function createSchedulerService(world: SchedulerWorld, config: SchedulerConfig): SchedulerService {
   const { clock, telemetry } = world;
-  return createLeaderService(world, config, "keelson-scheduler/0.1.0", (tools) => {
+  return createLeaderService(world, config, `keelson-scheduler/${productVersion}`, (tools) => {
     const { client, informers, recorder: events, authority } = tools;
     const profile: SchedulingProfile = {
       ...defaultProfile,

@@ -1,4 +1,5 @@
 // The nodes of a fleet: names, addresses, and how a kubelet would describe them.
+import { productVersion } from "@keelson/base";
 import type { NodeDescription } from "@keelson/pods";
 import { AddressPool, formatAddress, parseCidr } from "../runtime/addresses.ts";
 import type { FleetConfig } from "./fleet.ts";
@@ -43,7 +44,7 @@ export function descriptionOf({ name, podCidr }: FleetNode, { podsMax }: FleetCo
       machineId: name,
       bootId: name,
     },
-    health: { name: "hollow", version: "0.1.0", problem: undefined },
+    health: { name: "hollow", version: productVersion, problem: undefined },
     podsMax,
     capacity: {},
     labels: {},

@@ -2,7 +2,7 @@
 // hollow runtime would write, but one watch, one connection and one queue serve them all. Nobody can look into their
 // containers: logs, exec and probes need a kubelet.
 import { resources, type Pod } from "@keelson/api";
-import { createPrng, toHex } from "@keelson/base";
+import { createPrng, productVersion, toHex } from "@keelson/base";
 import { createApiClient, createEventRecorder, createInformers, type ClientConfig, WorkQueue } from "@keelson/control";
 import type { Clock, Entropy, HttpClient, OwnedScope, Telemetry } from "@keelson/ports";
 import type { Service } from "@keelson/process";
@@ -39,7 +39,7 @@ export function createFleet(world: FleetWorld, config: FleetConfig): Service {
     http: world.httpClient,
     clock,
     config: world.api,
-    userAgent: "keelson-hollow/0.1.0",
+    userAgent: `keelson-hollow/${productVersion}`,
     preferredServer: prng.below(64),
   });
   const informers = createInformers({ client, clock, prng: prng.fork("informers"), logger });

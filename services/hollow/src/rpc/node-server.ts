@@ -1,5 +1,6 @@
 // One hollow node on the wire: the CRI services of one runtime on one socket. Delays live here, state in
 // HollowRuntime. Every call first brings the runtime to the present and afterwards hands out what happened.
+import { productVersion } from "@keelson/base";
 import type { Clock, Logger, RpcRegistration, RpcSink, Scope, Timer } from "@keelson/ports";
 import { RpcError, rpcStatus, streaming, unary } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
@@ -63,9 +64,9 @@ export class NodeServer {
     const { RuntimeService } = criv1;
     return [
       unary(RuntimeService.Version, async () => ({
-        version: "0.1.0",
+        version: productVersion,
         runtimeName: "hollow",
-        runtimeVersion: "0.1.0",
+        runtimeVersion: productVersion,
         runtimeApiVersion: "v1",
       })),
       unary(RuntimeService.Status, async () => ({

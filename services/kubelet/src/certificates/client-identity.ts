@@ -2,7 +2,7 @@
 // writes the kubeconfig that names it; other programs of the node use that, too. Later the certificate is renewed before it ends,
 // and one that has ended all the same is asked for as at the beginning.
 import { formatYaml } from "@keelson/api";
-import { AppError, encodeBase64, utf8 } from "@keelson/base";
+import { AppError, encodeBase64, productVersion, utf8 } from "@keelson/base";
 import { type ApiClient, type ClientConfig, createApiClient, LiveKubeconfig } from "@keelson/control";
 import type { HttpClient, Logger, OwnCertificates, OwnNames, Scope, Secrets } from "@keelson/ports";
 import { PairStore, type PairStoreWorld, readIfThere, writeWhole } from "./pair-store.ts";
@@ -110,7 +110,7 @@ export class ClientIdentity {
 
   #clientOf(config: ClientConfig): ApiClient {
     const { clock, httpClient } = this.#world;
-    return createApiClient({ http: httpClient, clock, config, userAgent: "keelson-kubelet/0.1.0" });
+    return createApiClient({ http: httpClient, clock, config, userAgent: `keelson-kubelet/${productVersion}` });
   }
 
   /** The key waits on the disk for its certificate: who starts again meanwhile asks for the same. */

@@ -1,5 +1,6 @@
 // What the kubelet's own API is served with where no flag names a certificate: one that the cluster signed, and until there is
 // one, a certificate that vouches for itself.
+import { productVersion } from "@keelson/base";
 import { createApiClient, type LiveKubeconfig } from "@keelson/control";
 import type { OwnNames } from "@keelson/ports";
 import { LivePair } from "@keelson/process";
@@ -38,7 +39,7 @@ export class ServingCertificate {
 
   async renew(api: LiveKubeconfig): Promise<void> {
     const { certificates, clock, httpClient: http, logger } = this.#world;
-    const client = createApiClient({ http, clock, config: api, userAgent: "keelson-kubelet/0.1.0" });
+    const client = createApiClient({ http, clock, config: api, userAgent: `keelson-kubelet/${productVersion}` });
     const key = certificates.newKey();
     const signerName = "kubernetes.io/kubelet-serving";
     const order = { signerName, usage: "server auth", names: this.#names, key };
