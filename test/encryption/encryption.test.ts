@@ -3,7 +3,8 @@
 import { createDecipheriv, createHmac, randomBytes } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createGrpcClient, createGrpcServer, createNodeCiphers } from "@keelson/adapters";
+import { createGrpcServer, createNodeCiphers } from "@keelson/adapters";
+import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { encodeBase64, must, text, utf8 } from "@keelson/base";
 import { RpcError, type RpcListener, rpcStatus, unary } from "@keelson/ports";
 import { createMemoryDisk, createVirtualClock, silentTelemetry } from "@keelson/sim";
@@ -27,7 +28,7 @@ async function start(config: string): Promise<Started> {
   const readFile = (): string => live.config;
   const files = { disk: createMemoryDisk(), readFile, print: () => undefined };
   const entropy = { bytes: (length: number) => new Uint8Array(randomBytes(length)) };
-  const more = { files, entropy, ciphers: createNodeCiphers(), rpcClient: createGrpcClient() };
+  const more = { files, entropy, ciphers: createNodeCiphers(), kmsClient: createExternalGrpcClient() };
   return Object.assign(live, await createTestServer(clock, flags, undefined, {}, more));
 }
 

@@ -41,7 +41,7 @@ export type RpcStatusCode = (typeof rpcStatus)[keyof typeof rpcStatus];
 /** What a handler throws, and what a client call rejects with. */
 export class RpcError extends Error {
   readonly status: RpcStatusCode;
-  /** The request never left this process: it can have had no effect. */
+  /** True when the client knows that the request never left this process, so that it had no effect. */
   readonly unsent: boolean;
 
   constructor(status: RpcStatusCode, message: string, { unsent = false } = {}) {
@@ -224,7 +224,7 @@ export interface RpcChannel {
 
 export interface RpcClient {
   /**
-   * `address`: `host:port` or `unix:/path`. Connects lazily and reconnects by itself (backoff 50–500 ms). The server's
+   * `address`: `host:port` or `unix:/path`. Connects lazily and reconnects by itself within 500 ms. The server's
    * certificate has to be for `serverName`; default: the host of the address.
    */
   connect(address: string, tls: Partial<TlsMaterial> | undefined, serverName?: string): RpcChannel;

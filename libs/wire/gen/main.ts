@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, writeFileSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import protobuf from "protobufjs";
+import { emitDescriptors } from "./emit-descriptors.ts";
 import { emitJsonTable } from "./emit-json.ts";
 import { emitPackage } from "./emit.ts";
 
@@ -24,6 +25,7 @@ export function generate(): Map<string, string> {
     files.set(`libs/wire/src/gen/${moduleOf(name)}.ts`, emitPackage(name, namespaces, moduleOf));
   }
   files.set("libs/wire/src/gen/json-table.ts", emitJsonTable(packages));
+  files.set("libs/wire/src/gen/descriptors.ts", emitDescriptors(join(repository, "proto")));
   return files;
 }
 

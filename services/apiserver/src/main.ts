@@ -17,7 +17,7 @@ await runMain({
   name: "keelson-apiserver",
   help: apiserverHelp,
   parse: parseApiserverConfig,
-  create: (world, config) => {
+  create: async (world, config) => {
     const read = (path: string): string => world.readFile(path);
     const serving = liveTls(config.serving, read);
     const storeClient = liveTls(config.store.tls, read);
@@ -34,10 +34,13 @@ await runMain({
       ],
     });
     const signing = config.signingKeyFile === undefined ? undefined : read(config.signingKeyFile);
+    // Only an encryption configuration can name a KMS plug-in.
+    const external = config.encryption.configFile === undefined ? undefined : await import("@keelson/adapters/grpc-js");
     return createApiserverService(
       {
         ...world,
         rpcClient: createNamedClient(createGrpcClient(), { names: createNodeNames(), clock: world.clock }),
+        kmsClient: external?.createExternalGrpcClient(),
         netProbe: createNodeNetProbe(),
         httpServer: createNodeHttpServer(),
         httpClient: createNodeHttpClient(),

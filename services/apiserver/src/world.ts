@@ -47,6 +47,8 @@ export type ApiserverWorld = {
   readonly scope: Scope;
   readonly telemetry: Telemetry;
   readonly rpcClient: RpcClient;
+  /** For KMS plug-ins. Undefined: they are called with `rpcClient`, like the store. */
+  readonly kmsClient?: RpcClient | undefined;
   /** Undefined: a member of the store whose machine is gone is left when its answers are late. */
   readonly netProbe?: NetProbe | undefined;
   readonly httpServer: HttpServer;

@@ -1,7 +1,7 @@
 // Entry point of keelson-kubelet.
 import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
-import { createGrpcClient } from "@keelson/adapters/grpc";
+import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { createOwnCertificates } from "@keelson/adapters/own-certificates";
 import {
@@ -46,7 +46,7 @@ await runMain({
         ...credentials,
         httpClient,
         httpServer: createNodeHttpServer(),
-        rpcClient: createGrpcClient(),
+        rpcClient: createExternalGrpcClient(),
         netProbe: createNodeNetProbe(),
         files,
         programs: createNodePrograms(),

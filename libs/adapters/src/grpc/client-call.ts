@@ -6,7 +6,7 @@ import { errorCode, type HeaderList, type MessageHead, type Stream } from "@keel
 import { RpcError, rpcStatus, type RpcMethod, type RpcStatusCode, type RpcStream } from "@keelson/ports";
 import type { CallLink, LinkCall } from "./client-link.ts";
 import { Inbox } from "./inbox.ts";
-import { receiveBytesMax, streamBufferBytesMax } from "./limits.ts";
+import { receiveBytesMax, streamBufferBytesMax, timerMsMax } from "./limits.ts";
 import { MessageReader, messageHeadBytes, writeMessageHead } from "./message-reader.ts";
 import { decodeStatusText } from "./status.ts";
 
@@ -52,7 +52,8 @@ export class ClientCall implements LinkCall {
     this.#owner = owner;
     this.#options = options;
     this.head = options.head;
-    if (options.timeoutMs !== undefined) this.#timer = setTimeout(() => this.#expire(), options.timeoutMs);
+    if (options.timeoutMs !== undefined)
+      this.#timer = setTimeout(() => this.#expire(), Math.min(options.timeoutMs, timerMsMax));
   }
 
   get over(): boolean {

@@ -1,4 +1,4 @@
-// Proves that the gRPC client and both server ports keep their contract against each other: four call shapes, exact
+// Proves that both gRPC clients and the server keep the contract of the RPC ports: four call shapes, exact
 // statuses, deadlines, cancellation, back-pressure, big messages, raw bytes, busy ports, reconnects, unix sockets.
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import {
   type RpcMethod,
   type RpcRegistration,
 } from "@keelson/ports";
-import { createGrpcJsClient } from "../../test/grpc-js-client.ts";
+import { createGrpcJsClient } from "../grpc-js/client.ts";
 import { createGrpcClient } from "./rpc-client.ts";
 import { createGrpcServer } from "./rpc-server.ts";
 
@@ -65,7 +65,10 @@ async function collect(messages: AsyncIterable<string>): Promise<string[]> {
   return all;
 }
 
-const clients = { "@keelson/http2": createGrpcClient, "@grpc/grpc-js": createGrpcJsClient } as const;
+const clients = {
+  "@keelson/http2": createGrpcClient,
+  "@grpc/grpc-js": () => createGrpcJsClient({ messageBytesMax: 32 * 1024 * 1024 }),
+} as const;
 
 describe.each(Object.entries(clients))("gRPC with a client on %s", (_name, createClient) => {
   function dial(address: string): RpcChannel {
@@ -243,6 +246,20 @@ describe.each(Object.entries(clients))("gRPC with a client on %s", (_name, creat
       call.cancel();
       expect(await statusOf(answers.next())).toEqual([rpcStatus.canceled, "Cancelled on client"]);
       expect(await ended.promise).toBeInstanceOf(RpcError);
+    });
+
+    it("takes a timeout that no timer or date holds as a very long one", async () => {
+      const server = await serve([unary(Unary, async (request) => request)]);
+      expect(await dial(server.address).unary(Unary, "x", { timeoutMs: 9e18 })).toBe("x");
+    });
+
+    it("cancels open calls and rejects new ones when the channel is closed", async () => {
+      const server = await serve([unary(Unary, () => new Promise(() => undefined))]);
+      const channel = dial(server.address);
+      const call = statusOf(channel.unary(Unary, "x"));
+      channel.close();
+      expect((await call)[0]).toBe(rpcStatus.canceled);
+      expect(await statusOf(channel.unary(Unary, "x"))).toEqual([rpcStatus.canceled, "the channel is closed"]);
     });
 
     it("names a busy port", async () => {

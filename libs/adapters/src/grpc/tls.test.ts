@@ -23,7 +23,7 @@ import {
   type TlsMaterial,
 } from "@keelson/ports";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { createGrpcJsClient } from "../../test/grpc-js-client.ts";
+import { createGrpcJsClient } from "../grpc-js/client.ts";
 import { textMethod } from "../../test/text-method.ts";
 import { readRevocationList } from "../identity/revocation-list.ts";
 import { createGrpcClient } from "./rpc-client.ts";
@@ -68,6 +68,13 @@ describe.each(Object.entries(clients))("TLS with a client on %s", (_name, create
 
   it("tells the handler the common name of the client's certificate", async () => {
     expect(await nameSeen(client)).toBe("alice");
+  });
+
+  it("verifies the server against the name it is given, and not at all only when told so", async () => {
+    const channel = createClient().connect(listener.address, client, "elsewhere.example");
+    await expect(channel.unary(Name, "", { timeoutMs: 10_000 })).rejects.toThrow(/elsewhere\.example/);
+    channel.close();
+    expect(await nameSeen({ ...client, ca: undefined, isUnverified: true })).toBe("alice");
   });
 
   it("refuses clients without a certificate, without TLS, and servers of another authority", async () => {

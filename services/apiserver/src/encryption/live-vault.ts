@@ -18,7 +18,7 @@ export function openVault(world: ApiserverWorld, { configFile, reload }: Encrypt
     throw new AppError("file.invalid", `error while parsing file ${configFile}: ${config.problems.join("; ")}`);
   };
   let source = files.readFile(configFile);
-  const vault = new Vault(read(source), { ...world, ciphers });
+  const vault = new Vault(read(source), { ...world, ciphers, rpcClient: world.kmsClient ?? world.rpcClient });
   const reloads = telemetry.metrics.counter(
     "apiserver_encryption_config_controller_automatic_reloads_total",
     "Changes of the encryption configuration that were taken or refused.",

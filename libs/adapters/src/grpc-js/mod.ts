@@ -1,0 +1,22 @@
+// The gRPC client for external programs. It is a separate entry so that only processes that call such programs load
+// @grpc/grpc-js and protobufjs.
+import type { RpcClient } from "@keelson/ports";
+import { externalApis } from "@keelson/wire/descriptors";
+import { createGrpcJsClient } from "./client.ts";
+import { ProtoDefinitions } from "./definitions.ts";
+
+/** A client for CRI, KMS v2 and gRPC health checks. A call names its method by path; protobufjs encodes its messages. */
+export function createExternalGrpcClient(): RpcClient {
+  const client = createGrpcJsClient();
+  const definitions = new ProtoDefinitions(externalApis);
+  return {
+    connect: (address, tls, serverName) => {
+      const channel = client.connect(address, tls, serverName);
+      return {
+        unary: (method, request, options) => channel.unary(definitions.method(method.path), request, options),
+        stream: (method, options) => channel.stream(definitions.method(method.path), options),
+        close: () => channel.close(),
+      };
+    },
+  };
+}
