@@ -32,7 +32,7 @@ test.skipIf(!tools)(
       let body = "";
       request.setEncoding("utf8").on("data", (chunk: string) => (body += chunk));
       request.on("end", () => {
-        spans.push(...spansOf(JSON.parse(body) as OtlpBody));
+        if (request.url === "/v1/traces") spans.push(...spansOf(JSON.parse(body) as OtlpBody));
         response.end("{}");
       });
     });

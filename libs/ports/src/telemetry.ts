@@ -1,4 +1,4 @@
-// Traces, metrics and logs. The Node world implements this with OpenTelemetry; the simulator records it.
+// Traces, metrics and logs. A process exports them with OpenTelemetry; the simulator records it.
 // No call here may block, throw or add an await to a deterministic path.
 
 export type AttributeValue = string | number | boolean;

@@ -47,7 +47,7 @@ await runMain({
         createSelfSigned: async (order) => (await import("@keelson/adapters/self-signed")).createSelfSigned(order),
         readRevocationList,
         requireRoom,
-        collect: createYoungCollection(),
+        collect: world.tunesGc ? createYoungCollection() : () => undefined,
         secrets: createNodeSecrets(config.bcryptCost),
         rpcServer: createGrpcServer({ logger }),
         rpcClient: createGrpcClient(),

@@ -5,6 +5,7 @@ import { AppError, AssertionFailure, messageOf, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
 import { createScope, flagsHelp, parseFlags, type FlagSpec, type FlagValues, type Service } from "@keelson/process";
 import { journalPriorities } from "../telemetry/logger.ts";
+import { isHttpUrl } from "../telemetry/otlp-settings.ts";
 import { createNodeTelemetry, type NodeTelemetry } from "../telemetry/telemetry.ts";
 import { createNodeClock } from "./clock.ts";
 import { createNodeDisk } from "./disk.ts";
@@ -27,6 +28,8 @@ export type BaseWorld = {
   readonly followers: LifelineFollowers;
   /** As --instance-name says; undefined without it. */
   readonly instanceName: string | undefined;
+  /** False with --gc-tuning=off: the service must not force a garbage collection. */
+  readonly tunesGc: boolean;
   /** Reads a small text file (certificates, kubeconfig); throws AppError `file.unreadable`. */
   readFile(path: string): string;
 };
@@ -55,12 +58,19 @@ const sharedFlags = {
     default: undefined,
     help: "host:port that serves /livez, /readyz and /metrics over plain HTTP",
   },
+  "gc-tuning": {
+    kind: "string",
+    default: "on",
+    oneOf: ["on", "off"],
+    env: "KEELSON_GC_TUNING",
+    help: "off leaves garbage collection to V8: no flags changed at run time, no forced collections",
+  },
   "log-level": { kind: "string", default: "info", help: "debug, info, warn or error" },
   "otlp-endpoint": {
     kind: "string",
     default: undefined,
     env: "OTEL_EXPORTER_OTLP_ENDPOINT",
-    help: "OTLP/HTTP base URL that spans are exported to",
+    help: "OTLP/HTTP base URL that traces, metrics and logs are exported to",
   },
   "instance-name": { kind: "string", default: undefined, help: "name of this process in logs and traces" },
 } as const satisfies FlagSpec;
@@ -84,11 +94,14 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
     return fail(options.name, `${problems.join("; ")}. Run ${options.name} --help for the flags.`);
   }
   const flags = common.values;
+  const otlpEndpoint = flags["otlp-endpoint"]?.trim() || undefined;
+  if (otlpEndpoint !== undefined && !isHttpUrl(otlpEndpoint))
+    return fail(options.name, "--otlp-endpoint must be an http or https URL, such as http://127.0.0.1:4318.");
   const telemetry = await createNodeTelemetry({
     service: options.name,
     instance: flags["instance-name"] ?? `${options.name}-${process.pid}`,
     level: readLevel(flags["log-level"]),
-    otlpEndpoint: flags["otlp-endpoint"],
+    otlpEndpoint,
   });
   for (const warning of parsed.warnings ?? []) telemetry.logger.log("warn", warning);
   await live(options, parsed.config, telemetry, flags);
@@ -129,6 +142,7 @@ async function live<Config>(
     followers: new LifelineFollowers(),
     disk: createNodeDisk(),
     instanceName: flags["instance-name"],
+    tunesGc: flags["gc-tuning"] === "on",
     readFile: readTextFile,
   };
   try {
@@ -161,7 +175,7 @@ async function live<Config>(
     flushCompileCache();
     await service.start();
     started = true;
-    careForHeap();
+    if (world.tunesGc) careForHeap();
     logger.log("info", "started", { version: productVersion, node: process.version });
     systemd?.ready(`${options.name} serves`);
   } catch (error) {

@@ -21,6 +21,8 @@ export type LoggerOptions = {
   /** Before each line, by its level. */
   readonly prefixes?: Readonly<Record<LogLevel, string>> | undefined;
   readonly wallMs: () => number;
+  /** Also gets every line that is written, as the JSON text without prefix. */
+  readonly onLine?: ((level: LogLevel, json: string) => void) | undefined;
 };
 
 export function createLogger(options: LoggerOptions): Logger {
@@ -29,9 +31,9 @@ export function createLogger(options: LoggerOptions): Logger {
       if (order[level] < order[options.level]) return;
       const time = new Date(options.wallMs()).toISOString();
       const prefix = options.prefixes?.[level] ?? "";
-      options.write(
-        `${prefix}${JSON.stringify({ time, level, message, ...options.fields, ...fields }, plainErrors)}\n`,
-      );
+      const json = JSON.stringify({ time, level, message, ...options.fields, ...fields }, plainErrors);
+      options.write(`${prefix}${json}\n`);
+      options.onLine?.(level, json);
     },
     with: (fields) => createLogger({ ...options, fields: { ...options.fields, ...fields } }),
   };

@@ -1,130 +1,112 @@
-// Metrics registry with Prometheus text exposition (format 0.0.4). Instruments are cheap enough for hot paths:
-// one map lookup per labelled series, none for an unlabelled one. Label sets are bounded per instrument.
-import type { Counter, Gauge, Histogram, Metrics } from "@keelson/ports";
+// The metrics registry and its Prometheus text exposition (format 0.0.4). Updates are on the path of every request: they look up
+// their series and build no text. The package's README has the measurement against prom-client.
+import type { Metrics } from "@keelson/ports";
+import { type Labels, type Series, SeriesTable } from "./series-table.ts";
 
-/** Series kept per instrument; more are counted under the label `overflow="true"`. */
-const seriesMax = 2_000;
+/** `counts[i]` is the number of values above `bounds[i - 1]` and up to `bounds[i]`; the last counts those above all bounds. */
+export type Distribution = { readonly counts: number[]; sum: number; count: number };
 
-type Labels = Readonly<Record<string, string>>;
+export type Metric = { readonly name: string; readonly help: string } & (
+  | { readonly type: "counter" | "gauge"; readonly series: readonly Series<number>[] }
+  | { readonly type: "histogram"; readonly bounds: readonly number[]; readonly series: readonly Series<Distribution>[] }
+);
 
-export function createMetrics(): Metrics {
-  const instruments = new Map<string, Instrument>();
+export type MetricsRegistry = Metrics & {
+  /** Runs the `onCollect` callbacks and returns every metric. The series are live: read them before the next await. */
+  collect(): readonly Metric[];
+};
+
+export function createMetrics(): MetricsRegistry {
+  const instruments = new Map<string, NumberInstrument | HistogramInstrument>();
   const collectors = new Set<() => void>();
-  const named = <I extends Instrument>(name: string, make: () => I): I => {
-    const known = instruments.get(name);
-    if (known !== undefined) return known as I;
-    const made = make();
-    instruments.set(name, made);
-    return made;
+  const named = <I extends NumberInstrument | HistogramInstrument>(name: string, create: () => I): I => {
+    if (!instruments.has(name)) instruments.set(name, create());
+    return instruments.get(name) as I;
+  };
+  const collect = (): readonly Metric[] => {
+    for (const callback of collectors) callback();
+    return [...instruments.values()].map((instrument) => instrument.read());
   };
   return {
-    counter: (name, help) => named(name, () => new SeriesInstrument(name, help, "counter")),
-    gauge: (name, help) => named(name, () => new SeriesInstrument(name, help, "gauge")),
+    counter: (name, help) => named(name, () => new NumberInstrument(name, help, "counter")),
+    gauge: (name, help) => named(name, () => new NumberInstrument(name, help, "gauge")),
     histogram: (name, help, buckets) => named(name, () => new HistogramInstrument(name, help, buckets)),
     onCollect: (callback) => {
       collectors.add(callback);
       return () => collectors.delete(callback);
     },
-    expose: () => {
-      for (const collect of collectors) collect();
-      return [...instruments.values()].map((instrument) => instrument.expose()).join("");
-    },
+    collect,
+    expose: () => collect().map(renderMetric).join(""),
   };
 }
 
-interface Instrument {
-  expose(): string;
-}
-
-class SeriesInstrument implements Instrument, Counter, Gauge {
-  readonly #head: string;
-  readonly #name: string;
-  readonly #values = new Map<string, number>();
+class NumberInstrument {
+  readonly #description: { readonly name: string; readonly help: string; readonly type: "counter" | "gauge" };
+  readonly #table = new SeriesTable<number>(() => 0);
 
   constructor(name: string, help: string, type: "counter" | "gauge") {
-    this.#name = name;
-    this.#head = header(name, help, type);
-    if (type === "counter") this.#values.set("", 0);
+    this.#description = { name, help, type };
   }
 
   add(value: number, labels?: Labels): void {
-    const key = this.#key(labels);
-    this.#values.set(key, (this.#values.get(key) ?? 0) + value);
+    (this.#table.get(labels) ?? this.#table.overflow()).value += value;
   }
 
   set(value: number, labels?: Labels): void {
-    this.#values.set(this.#key(labels), value);
+    (this.#table.get(labels) ?? this.#table.overflow()).value = value;
   }
 
-  expose(): string {
-    let text = this.#head;
-    const labelled = this.#values.size > 1;
-    for (const [labels, value] of this.#values) {
-      if (labels === "" && value === 0 && labelled) continue;
-      text += `${this.#name}${labels} ${value}\n`;
-    }
-    return text;
-  }
-
-  #key(labels: Labels | undefined): string {
-    const key = renderLabels(labels);
-    return this.#values.has(key) || this.#values.size < seriesMax ? key : '{overflow="true"}';
+  /** A counter that has no series yet reads as 0, and a 0 without labels is left out beside other series. */
+  read(): Metric {
+    const all = this.#table.all();
+    if (all.length === 0 && this.#description.type === "counter") all.push({ labels: {}, text: "", value: 0 });
+    const series = all.length === 1 ? all : all.filter(({ text, value }) => text !== "" || value !== 0);
+    return { ...this.#description, series };
   }
 }
 
-class HistogramInstrument implements Instrument, Histogram {
-  readonly #name: string;
-  readonly #head: string;
-  readonly #bounds: readonly number[];
-  readonly #series = new Map<string, { counts: number[]; sum: number; total: number; labels: Labels | undefined }>();
+class HistogramInstrument {
+  readonly #description: { readonly name: string; readonly help: string; readonly bounds: readonly number[] };
+  readonly #table: SeriesTable<Distribution>;
 
   constructor(name: string, help: string, bounds: readonly number[]) {
-    this.#name = name;
-    this.#head = header(name, help, "histogram");
-    this.#bounds = bounds;
+    this.#description = { name, help, bounds };
+    this.#table = new SeriesTable(() => ({ counts: [0, ...bounds.map(() => 0)], sum: 0, count: 0 }));
   }
 
   record(value: number, labels?: Labels): void {
-    const key = renderLabels(labels);
-    let series = this.#series.get(key);
-    if (series === undefined) {
-      if (this.#series.size >= seriesMax) return;
-      series = { counts: this.#bounds.map(() => 0), sum: 0, total: 0, labels };
-      this.#series.set(key, series);
-    }
-    series.sum += value;
-    series.total++;
-    for (let i = this.#bounds.length - 1; i >= 0 && value <= (this.#bounds[i] as number); i--) {
-      series.counts[i] = (series.counts[i] as number) + 1;
-    }
+    const distribution = this.#table.get(labels)?.value;
+    if (distribution === undefined) return;
+    const { bounds } = this.#description;
+    let bucket = 0;
+    while (bucket < bounds.length && value > (bounds[bucket] as number)) bucket++;
+    distribution.counts[bucket] = (distribution.counts[bucket] as number) + 1;
+    distribution.sum += value;
+    distribution.count++;
   }
 
-  expose(): string {
-    let text = this.#head;
-    for (const [key, series] of this.#series) {
-      this.#bounds.forEach((bound, i) => {
-        text += `${this.#name}_bucket${renderLabels({ ...series.labels, le: String(bound) })} ${series.counts[i]}\n`;
-      });
-      text += `${this.#name}_bucket${renderLabels({ ...series.labels, le: "+Inf" })} ${series.total}\n`;
-      text += `${this.#name}_sum${key} ${series.sum}\n${this.#name}_count${key} ${series.total}\n`;
-    }
-    return text;
+  read(): Metric {
+    return { ...this.#description, type: "histogram", series: this.#table.all() };
   }
 }
 
-function header(name: string, help: string, type: string): string {
-  return `# HELP ${name} ${help.replaceAll("\n", " ")}\n# TYPE ${name} ${type}\n`;
-}
-
-function renderLabels(labels: Labels | undefined): string {
-  if (labels === undefined) return "";
-  let text = "";
-  for (const name of Object.keys(labels))
-    text += `${text === "" ? "{" : ","}${name}="${escapeLabel(labels[name] as string)}"`;
-  return text === "" ? "" : `${text}}`;
-}
-
-function escapeLabel(value: string): string {
-  if (!/[\\"\n]/.test(value)) return value;
-  return value.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
+function renderMetric(metric: Metric): string {
+  const { name, help, type } = metric;
+  let lines = `# HELP ${name} ${help.replaceAll("\n", " ")}\n# TYPE ${name} ${type}\n`;
+  const addSample = (suffix: string, labels: string, value: number): void => {
+    lines += `${name}${suffix}${labels === "" ? "" : `{${labels}}`} ${value}\n`;
+  };
+  if (metric.type !== "histogram") for (const { text, value } of metric.series) addSample("", text, value);
+  else {
+    for (const { text, value } of metric.series) {
+      let cumulative = 0;
+      for (const [i, count] of value.counts.entries()) {
+        cumulative += count;
+        addSample("_bucket", `${text}${text === "" ? "" : ","}le="${metric.bounds[i] ?? "+Inf"}"`, cumulative);
+      }
+      addSample("_sum", text, value.sum);
+      addSample("_count", text, value.count);
+    }
+  }
+  return lines;
 }

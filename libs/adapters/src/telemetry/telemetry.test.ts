@@ -1,11 +1,13 @@
 // Proves that logs are one JSON object a line, metrics read as Prometheus text, and that spans of one request stay in
-// one trace with and without an exporter.
-import { createServer } from "node:http";
-import { expect, test } from "vitest";
+// one trace without an exporter.
+import { setTimeout as sleep } from "node:timers/promises";
+import { expect, onTestFinished, test } from "vitest";
+import { eventLoopSampleMs, seriesMax } from "./limits.ts";
 import { createLogger, journalPriorities } from "./logger.ts";
 import { createMetrics } from "./metrics.ts";
+import { registerProcessMetrics } from "./process-metrics.ts";
 import { parseTraceParent } from "./trace-parent.ts";
-import { createTracing } from "./tracing.ts";
+import { unrecordedSpan } from "./unrecorded-span.ts";
 
 test("a log line is JSON, carries inherited fields, and respects the level", () => {
   const lines: string[] = [];
@@ -58,56 +60,37 @@ seconds_count 3
 `);
 });
 
-test("without an exporter spans still form one trace", async () => {
-  const tracing = await createTracing("s", "s-1", undefined);
-  const outer = tracing.span("outer");
-  const inner = tracing.span("inner", { parent: outer.traceparent });
+test("without an exporter spans still form one trace", () => {
+  const outer = unrecordedSpan("outer");
+  const inner = unrecordedSpan("inner", { parent: outer.traceparent });
   expect(parseTraceParent(inner.traceparent)?.traceId).toBe(parseTraceParent(outer.traceparent)?.traceId);
   expect(inner.traceparent).not.toBe(outer.traceparent);
-  expect(tracing.span("other", { parent: "garbage" }).traceparent).toMatch(/^00-[0-9a-f]{32}-[0-9a-f]{16}-00$/);
+  expect(unrecordedSpan("other", { parent: "garbage" }).traceparent).toMatch(/^00-[0-9a-f]{32}-[0-9a-f]{16}-00$/);
 });
 
-test("with an exporter spans arrive over OTLP with parent and links", async () => {
-  const bodies: string[] = [];
-  const collector = createServer((request, response) => {
-    let body = "";
-    request.setEncoding("utf8").on("data", (chunk: string) => (body += chunk));
-    request.on("end", () => {
-      bodies.push(`${request.url} ${body}`);
-      response.end("{}");
-    });
-  });
-  await new Promise<void>((resolve) => collector.listen(0, "127.0.0.1", resolve));
-  const address = collector.address();
-  const port = typeof address === "object" && address !== null ? address.port : 0;
-  const tracing = await createTracing("keelson-test", "one", `http://127.0.0.1:${port}`);
-  const cause = tracing.span("cause");
-  cause.end();
-  const effect = tracing.span("effect", { links: [cause.traceparent], attributes: { revision: 7 } });
-  effect.end(new Error("no luck"));
-  await tracing.shutdown();
-  await new Promise((resolve) => collector.close(resolve));
-  const all = bodies.join("\n");
-  for (const part of [
-    "/v1/traces",
-    "keelson-test",
-    '"effect"',
-    "no luck",
-    parseTraceParent(cause.traceparent)?.spanId ?? "none",
-  ]) {
-    expect(all).toContain(part);
-  }
+test("labels name one series in any order, and their number is bounded", () => {
+  const metrics = createMetrics();
+  const counter = metrics.counter("requests_total", "Requests.");
+  counter.add(1, { verb: "GET", code: "200" });
+  counter.add(1, { code: "200", verb: "GET" });
+  for (let i = 0; i < 2 * seriesMax; i++) counter.add(1, { user: String(i) });
+  counter.add(1, { verb: "GET", code: "200" });
+  const samples = metrics.expose().trim().split("\n").slice(2);
+  expect(samples[0]).toBe('requests_total{verb="GET",code="200"} 3');
+  expect(samples.at(-1)).toBe(`requests_total{overflow="true"} ${seriesMax + 1}`);
+  expect(samples).toHaveLength(seriesMax + 1);
 });
 
-test("a collector that never answers does not hold up the end of a process", async () => {
-  const silent = createServer(() => undefined);
-  await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
-  const address = silent.address();
-  const port = typeof address === "object" && address !== null ? address.port : 0;
-  const tracing = await createTracing("keelson-test", "one", `http://127.0.0.1:${port}`);
-  tracing.span("lost").end();
-  // Ends by its own limit: without it, the exporter's retries outlive this test's time.
-  await expect(tracing.shutdown()).resolves.toBeUndefined();
-  silent.closeAllConnections();
-  await new Promise((resolve) => silent.close(resolve));
-}, 5_000);
+test("a blocked event loop and garbage collections show in the metrics", async () => {
+  const metrics = createMetrics();
+  onTestFinished(registerProcessMetrics(metrics));
+  await sleep(3 * eventLoopSampleMs);
+  const garbage: unknown[] = [];
+  for (const end = performance.now() + 2 * eventLoopSampleMs; performance.now() < end;)
+    garbage[0] = Array.from({ length: 10_000 }, () => ({}));
+  await sleep(20);
+  const text = metrics.expose();
+  const delaySeconds = Number(/^nodejs_eventloop_lag_max_seconds (.*)/m.exec(text)?.[1]);
+  expect(delaySeconds).toBeGreaterThan((0.9 * eventLoopSampleMs) / 1_000);
+  await expect.poll(() => metrics.expose()).toMatch(/^nodejs_gc_duration_seconds_count\{kind="minor"\} [1-9]/m);
+});

@@ -1,21 +1,32 @@
 // Spans recorded by the OpenTelemetry SDK and exported over OTLP/HTTP in batches.
 import { context, type Link, type SpanContext, SpanStatusCode, trace } from "@opentelemetry/api";
 import { OTLPTraceExporter } from "@opentelemetry/exporter-trace-otlp-http";
-import { resourceFromAttributes } from "@opentelemetry/resources";
-import { AlwaysOnSampler, BatchSpanProcessor, TracerProvider } from "@opentelemetry/sdk-trace";
+import type { Resource } from "@opentelemetry/resources";
+import {
+  AlwaysOnSampler,
+  BatchSpanProcessor,
+  ParentBasedSampler,
+  TraceIdRatioBasedSampler,
+  TracerProvider,
+} from "@opentelemetry/sdk-trace";
 import { messageOf } from "@keelson/base";
 import type { SpanOptions, TraceParent } from "@keelson/ports";
+import { attributeLengthMax, exportQueueMax } from "./limits.ts";
+import type { Sampling } from "./otlp-settings.ts";
 import { parseTraceParent, renderTraceParent, type Tracing } from "./trace-parent.ts";
 
-/** What is still queued may cost this long at the end of a process, whether a collector answers or not. */
-const shutdownLimitMs = 1_000;
-
-export function createExportedTracing(serviceName: string, instance: string, endpoint: string): Tracing {
-  const exporter = new OTLPTraceExporter({ url: `${endpoint.replace(/\/$/, "")}/v1/traces` });
+export function exportTraces(
+  resource: Resource,
+  { url, sampling }: { readonly url: string; readonly sampling: Sampling },
+): Tracing {
+  const root = sampling.ratio === 1 ? new AlwaysOnSampler() : new TraceIdRatioBasedSampler(sampling.ratio);
   const provider = new TracerProvider({
-    resource: resourceFromAttributes({ "service.name": serviceName, "service.instance.id": instance }),
-    sampler: new AlwaysOnSampler(),
-    spanProcessors: [new BatchSpanProcessor({ exporter })],
+    resource,
+    sampler: sampling.parentBased ? new ParentBasedSampler({ root }) : root,
+    spanLimits: { attributeValueLengthLimit: attributeLengthMax },
+    spanProcessors: [
+      new BatchSpanProcessor({ exporter: new OTLPTraceExporter({ url }), maxQueueSize: exportQueueMax }),
+    ],
   });
   const tracer = provider.getTracer("keelson");
   return {
@@ -37,10 +48,7 @@ export function createExportedTracing(serviceName: string, instance: string, end
         },
       };
     },
-    shutdown: () => {
-      const limit = new Promise<void>((resolve) => setTimeout(resolve, shutdownLimitMs).unref());
-      return Promise.race([provider.shutdown(), limit]);
-    },
+    shutdown: () => provider.shutdown(),
   };
 }
 
