@@ -2,12 +2,13 @@
 // authentication error, a broken reader) a new client takes its place with the same subscriptions. Handlers never
 // throw into the library, whose reader would end silently.
 import { randomInt } from "node:crypto";
-import { messageOf } from "@keelson/base";
+import { messageOf, utf8 } from "@keelson/base";
 import type { BusSubscription, Logger } from "@keelson/ports";
 import type { ConnectionOptions, Msg, NatsConnection, Subscription } from "nats";
-import { connect, Events, usernamePasswordAuthenticator } from "nats";
+import { connect, Events, nkeyAuthenticator, usernamePasswordAuthenticator } from "nats";
 import { natsLimits } from "./limits.ts";
-import { nkeyAuthenticator } from "./nkey.ts";
+import { natsUserKeyOf } from "./nkey.ts";
+import { UnconfirmedBytes } from "./unconfirmed-bytes.ts";
 
 export type NatsCredentials =
   | { readonly kind: "none" }
@@ -44,6 +45,7 @@ export class NatsLink {
   readonly #wanted = new Set<Wanted>();
   readonly #listeners: ((connected: boolean) => void)[] = [];
   #client: NatsConnection | undefined;
+  #unconfirmed = new UnconfirmedBytes();
   #up = false;
   #closed = false;
   #ended: Promise<void>;
@@ -63,10 +65,9 @@ export class NatsLink {
     return this.#client?.info?.max_payload ?? 0;
   }
 
-  /** Bytes in the library's buffer and the socket's. The library has no public way to tell. */
-  get outboundBytes(): number {
-    const { protocol } = this.#client as unknown as { protocol?: Outbound };
-    return (protocol?.outbound?.size?.() ?? 0) + (protocol?.transport?.socket?.writableLength ?? 0);
+  /** Of the present connection. */
+  get unconfirmed(): UnconfirmedBytes {
+    return this.#unconfirmed;
   }
 
   onStatus(listener: (connected: boolean) => void): void {
@@ -130,6 +131,7 @@ export class NatsLink {
   #setUp(up: boolean): void {
     if (up === this.#up) return;
     this.#up = up;
+    this.#unconfirmed = new UnconfirmedBytes();
     this.#log("info", up ? "connected" : "disconnected", up ? this.#client?.getServer() : undefined);
     for (const listener of this.#listeners) guarded(() => listener(up));
   }
@@ -150,11 +152,6 @@ export class NatsLink {
   }
 }
 
-interface Outbound {
-  readonly outbound?: { size?(): number };
-  readonly transport?: { readonly socket?: { readonly writableLength?: number } };
-}
-
 /** An error of a handler ends the process as an uncaught one, instead of ending the library's reader unnoticed. */
 function guarded(call: () => void): void {
   try {
@@ -171,7 +168,7 @@ function connectionOptions(options: NatsOptions, inboxPrefix: string): Connectio
   const { reconnectWaitMinMs, reconnectWaitMaxMs } = natsLimits;
   const authenticator =
     credentials.kind === "nkey"
-      ? nkeyAuthenticator(credentials.seed)
+      ? nkeyAuthenticator(utf8(natsUserKeyOf(credentials.seed).seed))
       : credentials.kind === "password"
         ? usernamePasswordAuthenticator(credentials.user, credentials.password)
         : undefined;

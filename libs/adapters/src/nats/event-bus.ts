@@ -54,7 +54,7 @@ class NatsEventBus implements EventBus {
   }
 
   get outboundBytes(): number {
-    return this.connected ? this.#link.outboundBytes : 0;
+    return this.#link.unconfirmed.bytes;
   }
 
   onStatus(callback: (connected: boolean) => void): void {
@@ -70,6 +70,7 @@ class NatsEventBus implements EventBus {
         ...(headers === undefined ? {} : { headers }),
         ...(options.reply === undefined ? {} : { reply: options.reply }),
       });
+      this.#link.unconfirmed.add(client, subject.length + data.length);
     } catch (error) {
       if (!(error instanceof NatsError)) throw error;
       this.#options.logger.log("warn", "nats: message not sent", {

@@ -10,6 +10,8 @@ export const natsLimits = {
   pingsUnansweredMax: 2,
   /** Between attempts to set up the client again after the library gave up. */
   restartWaitMs: 500,
+  /** Published bytes after which the server is asked to confirm them. Far below what a publisher may have outstanding. */
+  confirmEveryBytes: 256 * 1024,
   streamChangeTimeoutMs: 10_000,
   replayCreateTimeoutMs: 400,
   replayIdleHeartbeatMs: 500,
