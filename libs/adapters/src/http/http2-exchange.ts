@@ -3,7 +3,7 @@
 import { AppError, concatBytes } from "@keelson/base";
 import { HeaderList, type MessageHead, type Stream, type StreamReceiver } from "@keelson/http2";
 import type { HttpHeaders, HttpRequest, HttpResponse } from "@keelson/ports";
-import { headerBytesMax, responseBytesMax } from "./limits.ts";
+import { earlyResponseLingerMs, headerBytesMax, responseBytesMax } from "./limits.ts";
 
 /** Who sends the requests of one connection. */
 export type Client = Pick<HttpRequest, "remoteAddress" | "clientCertificate">;
@@ -33,6 +33,8 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
   #hasHead = false;
   #ended = false;
   #closed = false;
+  /** Runs while a complete response waits for the end of its request. */
+  #linger: NodeJS.Timeout | undefined;
   #left: (() => void)[] | undefined;
   #drained: (() => void)[] | undefined;
 
@@ -90,6 +92,7 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
       const chunks = this.#takeChunks();
       yield* chunks;
       if (chunks.length > 0) continue;
+      if (this.#isDropped) throw disconnected();
       if (this.#isWhole) return;
       if (this.#closed) throw disconnected();
       const more = new Promise<void>((resolve) => (this.#wake = resolve));
@@ -108,7 +111,8 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
       this.#isDropped = true;
       this.#takeChunks();
       reader.reject(new AppError("http.body-too-large", `the body is larger than ${reader.maxBytes} bytes`));
-    } else if (this.#isWhole) {
+    } else if (this.#isDropped) reader.reject(disconnected());
+    else if (this.#isWhole) {
       const chunks = this.#takeChunks();
       reader.resolve(chunks.length === 1 ? (chunks[0] as Uint8Array) : concatBytes(chunks));
     } else if (this.#closed) reader.reject(disconnected());
@@ -124,6 +128,7 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
   }
 
   #arrived(): void {
+    if (this.#linger !== undefined && (this.#isWhole || this.#closed)) this.#endStream();
     if (this.#reader !== undefined) this.#read();
     const wake = this.#wake;
     this.#wake = undefined;
@@ -198,6 +203,10 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
   end(bytes?: Uint8Array): void {
     if (this.#closed || this.#ended) return;
     this.#ended = true;
+    if (!this.#isWhole) {
+      this.#endEarly(bytes);
+      return;
+    }
     if (bytes !== undefined && bytes.length > 0) {
       this.#sendHead();
       this.#stream.last(bytes);
@@ -206,6 +215,24 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
     const head = this.#answerHead;
     this.#answerHead = undefined;
     this.#stream.end(head);
+  }
+
+  /**
+   * A response that is complete before its request, such as a 401, is sent at once, but its stream stays open for a moment.
+   * Ending it now takes RST_STREAM (RFC 9113 §8.1), after which errors in the rest of the request have to be ignored.
+   */
+  #endEarly(bytes: Uint8Array | undefined): void {
+    this.#isDropped = true;
+    this.#takeChunks();
+    this.#linger = setTimeout(() => this.#endStream(), earlyResponseLingerMs);
+    this.#sendHead();
+    if (bytes !== undefined && bytes.length > 0) this.#stream.data(bytes);
+  }
+
+  #endStream(): void {
+    clearTimeout(this.#linger);
+    this.#linger = undefined;
+    if (!this.#closed) this.#stream.end();
   }
 
   get closed(): boolean {

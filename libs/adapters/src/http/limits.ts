@@ -33,5 +33,7 @@ export const streamKeepAliveMs = 30_000;
 export const handlersPerSessionMax = 1_000;
 /** Bytes of a response that wait for its client before its handler is told to wait. */
 export const responseBytesMax = 128 * 1024;
+/** How long an HTTP/2 stream with a complete response waits for the end of its request. Then it is reset with NO_ERROR. */
+export const earlyResponseLingerMs = 250;
 /** Between two looks at HTTP/1.1 requests that take too long. */
 export const slowRequestsEveryMs = 5_000;
