@@ -54,6 +54,11 @@ export class PeerBudgets {
     this.#resets.spend(this.nowMs);
   }
 
+  /** This side opened a stream. The peer may reset it, as servers do after a complete response (§8.1). */
+  streamOpened(): void {
+    this.#resets.earn(1);
+  }
+
   /** A frame that moved nothing forward. */
   idleFrame(): void {
     this.#idleFrames.spend(this.nowMs);

@@ -324,6 +324,15 @@ describe("bounds", () => {
     ]);
   });
 
+  it("but not on a server that resets every stream of its client", () => {
+    const { client, open } = talking();
+    for (let i = 0; i <= resetsBurst; i++) {
+      client.receive(frame(frameType.rstStream, 0, open().id, uint32(errorCode.noError)));
+      client.output();
+    }
+    expect(client.connection.over).toBe(false);
+  });
+
   it("on resets, by the peer or because of it", () => {
     const reset = (at: number): Uint8Array =>
       concat(headers(2 * at + 1), frame(frameType.rstStream, 0, 2 * at + 1, uint32(8)));

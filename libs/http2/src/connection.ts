@@ -184,6 +184,7 @@ export class Connection implements StreamHost {
   open(list: HeaderList, receiver: StreamReceiver): Stream {
     const stream = new Stream(this.#table.next, this.#peer.initialWindowSize, this);
     this.#table.next += 2;
+    this.#budgets.streamOpened();
     stream.receiver = receiver;
     stream.headReceived = false;
     this.#table.add(stream);
