@@ -4,6 +4,7 @@ import { cluster } from "./cluster.ts";
 import { dns } from "./dns.ts";
 import { footprint } from "./footprint.ts";
 import { kubelets } from "./kubelets.ts";
+import { libraries } from "./libraries.ts";
 import { nodes } from "./nodes.ts";
 import { overload } from "./overload.ts";
 import { proxy } from "./proxy.ts";
@@ -23,6 +24,7 @@ const benches: Readonly<
   dns: { what: "answers of the cluster's DNS per second, and what each costs", run: dns },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
   kubelets: { what: "what the requests of a kubelet cost an API server, with few and with many others", run: kubelets },
+  libraries: { what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them", run: libraries },
   nodes: { what: "real containers: time to Running, a full node, a rolling restart under load", run: nodes },
   overload: { what: "leases and elections while one client floods an API server or the store", run: overload },
   proxy: { what: "10,000 Services into nftables, and one that changed", run: proxy },

@@ -9,16 +9,18 @@ import { CoreV1Api, KubeConfig, type V1Pod, type V1PodSpec, Watch } from "@kuber
 import { type LocalCluster, startLocalCluster } from "../e2e/local-cluster.ts";
 import { createOfflineMachine, whyNoMachine } from "../e2e/offline-machine.ts";
 import { rollingRestart } from "./nodes/rolling-restart.ts";
+import { cpuSeconds } from "./store/cluster.ts";
 
-const startsMeasured = 60;
+const startsMeasured = Number(process.argv.find((word) => word.startsWith("--pods="))?.split("=")[1] ?? 60);
 const podsOfOneNode = 110;
 const insideVariable = "KEELSON_BENCH_INSIDE";
 
 const parts = { starts, full: fullNode, rolling: rollingRestart } as const;
 
-/** `nodes [starts|full|rolling]…`: all parts unless some are named. */
+/** `nodes [starts|full|rolling]… [--pods=N]`: all parts unless some are named; `starts` measures N pods. */
 export async function nodes(args: readonly string[]): Promise<void> {
-  if (process.env[insideVariable] !== undefined) return await measure(args);
+  if (process.env[insideVariable] !== undefined)
+    return await measure(args.filter((word) => !word.startsWith("--pods=")));
   const problem = whyNoMachine();
   if (problem !== undefined) return print(`real nodes: ${problem}`);
   const machine = createOfflineMachine(`keelson-bench-${process.pid}`);
@@ -94,6 +96,9 @@ function specOf(cluster: LocalCluster, more: Partial<V1PodSpec> = {}): V1PodSpec
 async function starts(cluster: LocalCluster, config: KubeConfig, running: RunningPods): Promise<void> {
   const api = config.makeApiClient(CoreV1Api);
   const tookMs: number[] = [];
+  const kubelets = (await cluster.status()).processes.filter(({ name }) => /^node-\d$/.test(name));
+  const kubeletCpuMs = (): number => kubelets.reduce((sum, { pid }) => sum + 1_000 * cpuSeconds(pid ?? 0), 0);
+  const cpuBeforeMs = kubeletCpuMs();
   for (let i = 0; i < startsMeasured; i++) {
     const name = `start-${i}`;
     const createdMs = performance.now();
@@ -107,6 +112,8 @@ async function starts(cluster: LocalCluster, config: KubeConfig, running: Runnin
   tookMs.sort((a, b) => a - b);
   const at = (share: number): string => `${Math.round(tookMs[Math.floor(share * (tookMs.length - 1))] ?? 0)} ms`;
   print(`create to Running, image present, ${startsMeasured} pods: median ${at(0.5)}, p99 ${at(0.99)}`);
+  const cpuMs = Math.round((kubeletCpuMs() - cpuBeforeMs) / startsMeasured);
+  print(`  kubelet: ${cpuMs} ms of CPU per pod started and deleted, ${residentMb(kubelets[0]?.pid ?? 0)} MB`);
 }
 
 async function fullNode(cluster: LocalCluster, config: KubeConfig, running: RunningPods): Promise<void> {

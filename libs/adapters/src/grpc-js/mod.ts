@@ -1,6 +1,6 @@
 // The gRPC client for external programs. It is a separate entry so that only processes that call such programs load
 // @grpc/grpc-js and protobufjs.
-import type { RpcClient } from "@keelson/ports";
+import type { RpcClient, RpcMethod } from "@keelson/ports";
 import { externalApis } from "@keelson/wire/descriptors";
 import { createGrpcJsClient } from "./client.ts";
 import { ProtoDefinitions } from "./definitions.ts";
@@ -9,12 +9,14 @@ import { ProtoDefinitions } from "./definitions.ts";
 export function createExternalGrpcClient(): RpcClient {
   const client = createGrpcJsClient();
   const definitions = new ProtoDefinitions(externalApis);
+  const defined = <Request, Response>({ path }: RpcMethod<Request, Response>): RpcMethod<Request, Response> =>
+    definitions.method(path);
   return {
     connect: (address, tls, serverName) => {
       const channel = client.connect(address, tls, serverName);
       return {
-        unary: (method, request, options) => channel.unary(definitions.method(method.path), request, options),
-        stream: (method, options) => channel.stream(definitions.method(method.path), options),
+        unary: (method, request, options) => channel.unary(defined(method), request, options),
+        stream: (method, options) => channel.stream(defined(method), options),
         close: () => channel.close(),
       };
     },

@@ -5,7 +5,7 @@ import { connect as connectSocket, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { rpcStatus, streaming, unary, type RpcListener, type RpcMethod } from "@keelson/ports";
 import { textMethod } from "../../test/text-method.ts";
-import { createGrpcJsClient } from "../../test/grpc-js-client.ts";
+import { createGrpcJsClient } from "../grpc-js/client.ts";
 import { streamBufferBytesMax } from "./limits.ts";
 import { createGrpcClient } from "./rpc-client.ts";
 import { createGrpcServer } from "./rpc-server.ts";
