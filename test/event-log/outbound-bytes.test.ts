@@ -19,7 +19,7 @@ test.skipIf(binary === "")(
     const credentials = { kind: "nkey", seed: servers.seeds.store } as const;
     const bus = createNatsEventBus({ servers: servers.urls, service: "store", credentials, tls: undefined, logger });
     onTestFinished(() => bus.close());
-    for (const release of [() => servers.thaw(0), () => servers.kill(0)]) {
+    for (const release of [() => Promise.resolve(servers.thaw(0)), () => servers.kill(0)]) {
       await expect.poll(() => bus.connected, patience).toBe(true);
       servers.freeze(0);
       for (let i = 0; i < 8; i++) bus.publish(beaconSubject, mebibyte);

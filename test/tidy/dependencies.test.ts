@@ -1,9 +1,10 @@
-// Proves that dependencies are pinned exactly, that each is used and has its reason in a README where it is used, and that
-// the lock file names no registry host.
+// Proves that dependencies are pinned exactly, that each is used and has its reason in a README where it is used, that
+// exactly what shipped programs import is installed with them, and that the lock file names no registry host.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readSources, repository } from "./sources.ts";
+import { folderOfPackage } from "./floors.ts";
+import { readSources, repository, resolveRelative } from "./sources.ts";
 
 const manifest = JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as Record<
   string,
@@ -32,6 +33,10 @@ test("every dependency is used, and a README says what for", () => {
   expect(unexplained).toEqual([]);
 });
 
+test("dependencies are the packages that shipped programs import; all others are dev dependencies", () => {
+  expect(Object.keys(manifest["dependencies"] ?? {}).sort()).toEqual([...shippedPackages()].sort());
+});
+
 test("the lock file holds no download addresses", () => {
   expect(readFileSync(join(repository, "package-lock.json"), "utf8")).not.toMatch(/"resolved": "https?:/);
 });
@@ -42,4 +47,29 @@ function readmeOf(folder: string): string {
   } catch {
     return "";
   }
+}
+
+/** What starts from an installed copy: the programs, and the client that the package exports. */
+const entry = /^(services\/[^/]+\/src\/main|libs\/client\/src\/mod)\.ts$/;
+
+/** Third-party packages that the entries import, directly or through other modules of this repository. */
+function shippedPackages(): ReadonlySet<string> {
+  const sources = new Map(readSources().map((source) => [source.path, source]));
+  const reached = new Set([...sources.keys()].filter((path) => entry.test(path)));
+  const packages = new Set<string>();
+  for (const path of reached) {
+    for (const specifier of sources.get(path)?.imports ?? []) {
+      if (specifier.startsWith(".")) reached.add(resolveRelative(path, specifier));
+      else if (specifier.startsWith("@keelson/")) reached.add(workspaceFile(specifier));
+      else if (!specifier.startsWith("node:")) packages.add(/^(@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? specifier);
+    }
+  }
+  return packages;
+}
+
+function workspaceFile(specifier: string): string {
+  const folder = folderOfPackage(specifier);
+  const text = readFileSync(join(repository, folder, "package.json"), "utf8");
+  const { exports } = JSON.parse(text) as { readonly exports: Readonly<Record<string, string>> };
+  return join(folder, exports[specifier.replace(/^@keelson\/[^/]+/, ".")] ?? "");
 }

@@ -16,12 +16,12 @@ export class UnconfirmedBytes {
     if (this.#isFlushing || this.#bytes < natsLimits.confirmEveryBytes) return;
     this.#isFlushing = true;
     const flushed = this.#bytes;
-    const done = (): void => {
+    const settle = (): void => {
       this.#isFlushing = false;
       this.#bytes -= flushed;
       this.add(client, 0);
     };
     // A flush is rejected when the connection is lost, and the library drops its buffer then.
-    client.flush().then(done, done);
+    client.flush().then(settle, settle);
   }
 }
