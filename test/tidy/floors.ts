@@ -60,19 +60,20 @@ export const rooms: Readonly<Record<string, Room>> = {
       /^node:/,
       /^@peculiar\/asn1-/,
       /^@noble\/ciphers\//,
+      "@grpc/grpc-js",
+      "protobufjs/light.js",
       "bcrypt",
       "jose",
       "lmdb",
       "nats",
-      "ws",
       /^@opentelemetry\//,
     ],
   },
   // The Raft groups and candidates of their tests.
   "libs/replication/test": { floor: 6, libraries: ["vitest"] },
   "libs/control/test": { floor: 6, libraries: ["vitest"] },
-  // What its tests compare with, and their certificates.
-  "libs/adapters/test": { floor: 6, libraries: ["@grpc/grpc-js", "@peculiar/x509", "reflect-metadata"] },
+  // Certificates for its tests.
+  "libs/adapters/test": { floor: 6, libraries: ["@peculiar/x509", "reflect-metadata"] },
   "libs/sim": { floor: 4 },
   // What `keelson up` and `keelson init` share. Like the adapters, they use Node directly.
   "libs/supervisor": {
