@@ -221,6 +221,7 @@ export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from
 // tokens: Secrets that let machines in
 export type { BootstrapToken } from "./tokens/bootstrap-token.ts";
 export { bootstrapTokenOf, bootstrapTokens, hasExpired, splitBootstrapToken } from "./tokens/bootstrap-token.ts";
+export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 
 // volumes: which PersistentVolume a claim may have, and the classes that stand in where none is named
 export { isFullyBound, volumeAnnotations } from "./volumes/annotations.ts";
@@ -239,7 +240,8 @@ export { podWarnings } from "./validation/pod-warnings.ts";
 export { Problems } from "./validation/problems.ts";
 export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
 export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-schedule.ts";
-export { isCidr, isSameAddress, isStrictlyWithin } from "./values/ip-address.ts";
+export { validateEndpointAddresses } from "./validation/special-address-validation.ts";
+export { isCidr, isSameAddress, isStrictlyWithin, specialRangeOf } from "./values/ip-address.ts";
 
 // managed: who owns which fields, and server-side apply
 export type { Applied, ApplyRequest } from "./managed/apply.ts";

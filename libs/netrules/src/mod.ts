@@ -25,3 +25,4 @@ export { readListing } from "./services/nft/listing.ts";
 export type { Protocol } from "./services/protocol.ts";
 export type { Flow } from "./services/stale-flows.ts";
 export { staleFlows } from "./services/stale-flows.ts";
+export { type Reserved, reservedOf, withoutReserved } from "./services/reserved.ts";

@@ -26,6 +26,11 @@ const spec = {
     default: [],
     help: "prefixes of the node's addresses that answer node ports, or `primary`: what the Node object says; default: all but loopback",
   },
+  "reserved-ports": {
+    kind: "list",
+    default: ["2379", "2380", "6443", "10250", "10256"],
+    help: "ports that no Service may take on a node's address, by external IP or node port; the API servers' ports always are",
+  },
   "masquerade-all": { kind: "bool", default: false, help: "masquerade everybody who uses a cluster address" },
   "iptables-sync-period": {
     kind: "duration",
@@ -55,6 +60,7 @@ export type ProxyConfig = {
   readonly clusterCidrs: readonly string[];
   /** Prefixes; `primary`: the addresses of the Node object; undefined: all but loopback. */
   readonly nodePortAddresses: readonly string[] | "primary" | undefined;
+  readonly reservedPorts: readonly number[];
   readonly masqueradeAll: boolean;
   readonly checkPeriodMs: number;
   /** `host:port`; empty: nowhere. */
@@ -92,6 +98,9 @@ export function parseProxyConfig(
     for (const cidr of cidrs) if (!isCidr(cidr)) problems.push(`--${flag} must be like 10.244.0.0/16, not "${cidr}"`);
   for (const flag of ["healthz-bind-address", "metrics-bind-address"] as const)
     if (!/^$|:\d+$/.test(values[flag])) problems.push(`--${flag} must be host:port, not "${values[flag]}"`);
+  for (const port of values["reserved-ports"])
+    if (!/^[1-9]\d*$/.test(port) || Number(port) > 65_535)
+      problems.push(`--reserved-ports must be numbers from 1 to 65535, not "${port}"`);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -105,6 +114,7 @@ export function parseProxyConfig(
       mode: values["proxy-mode"] === "" ? undefined : (values["proxy-mode"] as ProxyMode),
       clusterCidrs: values["cluster-cidr"],
       nodePortAddresses: isPrimary ? "primary" : places.length === 0 ? undefined : places,
+      reservedPorts: values["reserved-ports"].map(Number),
       masqueradeAll: values["masquerade-all"],
       checkPeriodMs: values["iptables-sync-period"],
       healthAddress: values["healthz-bind-address"],

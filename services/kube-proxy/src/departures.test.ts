@@ -136,7 +136,7 @@ function start(
   });
   const informers = createInformers({ client: api, clock, prng: createPrng("proxy"), logger });
   const wake = (): void => rules.wake();
-  const view = new ServiceView(informers, "node", wake);
+  const view = new ServiceView(informers, "node", wake, { reservedPorts: [], onReserved: () => undefined });
   const departures = new Departures({ clock, scope, view, wake, askOthers });
   const rules: RuleLoop = new RuleLoop({
     clock,

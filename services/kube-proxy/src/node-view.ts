@@ -1,5 +1,5 @@
 // What Nodes say that matters to a proxy: its own node's zone, addresses and end, and where the other proxies are.
-import { resources, type Node } from "@keelson/api";
+import { jsonEqual, resources, type Node } from "@keelson/api";
 import type { Informer, Informers } from "@keelson/control";
 
 const zoneLabel = "topology.kubernetes.io/zone";
@@ -38,6 +38,18 @@ export class NodeView {
     return this.#nodes.list().flatMap((node) => {
       const isUp = node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
       return isUp && node.metadata.name !== this.#name ? addressesOf(node).slice(0, 1) : [];
+    });
+  }
+
+  /** Internal and external addresses of every node. */
+  get allAddresses(): readonly string[] {
+    return this.#nodes.list().flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address));
+  }
+
+  /** `listener` runs when any node comes, goes or changes its addresses. */
+  onAddressChange(listener: () => void): void {
+    this.#nodes.onChange(({ object, previous }) => {
+      if (!jsonEqual(object?.status?.addresses, previous?.status?.addresses)) listener();
     });
   }
 

@@ -1,6 +1,6 @@
 // What the API says about Services, and what this node has to forward for those that changed.
 import { keyOf, objectKey, resources, type EndpointSlice, type Service } from "@keelson/api";
-import { Claims, forwardsOf, type Forward } from "@keelson/netrules";
+import { Claims, forwardsOf, type Forward, type Reserved, reservedOf, withoutReserved } from "@keelson/netrules";
 import type { Informer, Informers } from "@keelson/control";
 import { NodeView } from "./node-view.ts";
 
@@ -17,7 +17,19 @@ const serviceLabel = "kubernetes.io/service-name";
 /** Headless Services, and those that another proxy serves, never get here. */
 const ours = "!service.kubernetes.io/service-proxy-name,!service.kubernetes.io/headless";
 
+const apiService = "default/kubernetes";
+
+export type ServiceViewOptions = {
+  /** Ports that no Service may take on a node's address, besides those of the API servers. */
+  readonly reservedPorts: readonly number[];
+  /** Called for a port of a Service that is not forwarded in full because of that. */
+  readonly onReserved: (forward: Forward) => void;
+};
+
 export class ServiceView {
+  readonly #options: ServiceViewOptions;
+  /** Undefined after nodes or API servers changed. */
+  #reserved: Reserved | undefined;
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #nodeName: string;
@@ -27,7 +39,8 @@ export class ServiceView {
   #zone: string | undefined;
 
   /** `onChange` runs after each change; it should return soon. */
-  constructor(informers: Informers, nodeName: string, onChange: () => void) {
+  constructor(informers: Informers, nodeName: string, onChange: () => void, options: ServiceViewOptions) {
+    this.#options = options;
     this.#nodeName = nodeName;
     this.#services = informers.of<Service>(resources.services, { labelSelector: ours });
     this.#slices = informers.of<EndpointSlice>(resources.endpointslices, {
@@ -46,6 +59,10 @@ export class ServiceView {
     this.node = new NodeView(informers, nodeName, ({ zone }) => {
       if (zone !== this.#zone) this.changeAll();
       this.#zone = zone;
+      onChange();
+    });
+    this.node.onAddressChange(() => {
+      this.#reserved = undefined;
       onChange();
     });
   }
@@ -67,13 +84,20 @@ export class ServiceView {
 
   /** What changed since the last call. */
   takeChanges(): ForwardChanges {
+    if (this.#changed.has(apiService)) this.#reserved = undefined;
+    const reserved = (this.#reserved ??= this.#reserve());
     const open = this.#changed;
     this.#changed = new Set();
     const changes = new Map<string, readonly Forward[]>();
     const node = { name: this.#nodeName, zone: this.#zone };
     for (const key of open) {
       const service = this.#services.get(key);
-      const wanted = service === undefined ? [] : forwardsOf(service, this.#slices.by("service", key), node);
+      const asked = service === undefined ? [] : forwardsOf(service, this.#slices.by("service", key), node);
+      const wanted = asked.map((forward) => {
+        const allowed = withoutReserved(forward, reserved);
+        if (allowed !== forward) this.#options.onReserved(forward);
+        return allowed;
+      });
       const { forwards, others } = this.#claims.claim(key, service?.metadata.creationTimestamp ?? "", wanted);
       changes.set(key, forwards);
       for (const other of others) {
@@ -83,6 +107,18 @@ export class ServiceView {
       }
     }
     return changes;
+  }
+
+  /** Works out what is reserved now, and marks the Services that this may concern as changed. */
+  #reserve(): Reserved {
+    for (const service of this.#services.list())
+      if (service.spec?.type !== "ClusterIP" || (service.spec.externalIPs ?? []).length > 0)
+        this.#changed.add(keyOf(service));
+    return reservedOf({
+      nodeAddresses: this.node.allAddresses,
+      ports: this.#options.reservedPorts,
+      apiServers: this.#slices.by("service", apiService),
+    });
   }
 }
 

@@ -59,7 +59,11 @@ class Proxy implements Service {
     });
     this.#informers = createInformers({ client: this.#client, clock, prng: chance.fork("informers"), logger });
     const nodeName = config.nodeName ?? world.hostname.toLowerCase();
-    this.#view = new ServiceView(this.#informers, nodeName, () => this.#rules.wake());
+    this.#view = new ServiceView(this.#informers, nodeName, () => this.#rules.wake(), {
+      reservedPorts: config.reservedPorts,
+      onReserved: ({ name }) =>
+        logger.log("warn", "a Service claims a reserved port of a node; that address is not forwarded", { name }),
+    });
     const peers = { http: world.httpClient, peers: () => this.#view.node.peers, healthAddress: config.healthAddress };
     this.#departures = new Departures({
       clock,

@@ -40,6 +40,7 @@ import {
   hasHealthCheck,
   isForOutside,
   validateService,
+  validateServiceCreate,
   validateServiceUpdate,
 } from "../validation/service-validation.ts";
 import { definePage } from "./page.ts";
@@ -94,6 +95,7 @@ export const servicePage = definePage<Service>({
   initialStatus: () => ({ loadBalancer: {} }),
   onUpdate: dropWithType,
   validate: validateService,
+  validateCreate: validateServiceCreate,
   validateUpdate: validateServiceUpdate,
   nameProblems: dnsLabelProblems,
 });

@@ -5,6 +5,7 @@ import { validatePort } from "./container-validation.ts";
 import { dnsLabelProblems, dnsSubdomainProblems, portNumberProblems } from "./names.ts";
 import { validateLabels } from "./object-meta-validation.ts";
 import type { Problems } from "./problems.ts";
+import { validateExternalIps } from "./special-address-validation.ts";
 
 export function validateService({ spec }: Service, problems: Problems): void {
   const at = problems.at("spec");
@@ -115,7 +116,12 @@ function validateNodePort(spec: ServiceSpec, port: ServicePort, problems: Proble
     problems.forbidden(`may not be used when \`type\` is '${spec.type}'`);
 }
 
+export function validateServiceCreate(service: Service, problems: Problems): void {
+  validateExternalIps(service, undefined, problems);
+}
+
 export function validateServiceUpdate(service: Service, old: Service, problems: Problems): void {
+  validateExternalIps(service, old, problems);
   const [now, was] = [service.spec, old.spec];
   if (now === undefined || was === undefined || was.type === "ExternalName" || now.type === "ExternalName") return;
   const before = was.clusterIP ?? "";

@@ -30,6 +30,23 @@ export function isSameAddress(a: string, b: string): boolean {
   return family !== undefined && family === ipFamily(b) && bitsOf(a) === bitsOf(b);
 }
 
+export type SpecialRange = "link-local multicast" | "link-local" | "loopback" | "unspecified";
+
+/** Patterns over the binary digits of an address. */
+const specialRanges: readonly (readonly [SpecialRange, ipv4: RegExp, ipv6: RegExp])[] = [
+  ["unspecified", /^0+$/, /^0+$/],
+  ["loopback", /^01111111/, /^0+1$/],
+  ["link-local", /^1010100111111110/, /^1111111010/],
+  ["link-local multicast", /^1110{21}/, /^1{8}.{4}0010/],
+];
+
+/** The range of an address that means something else on every host; undefined for any other text. IPv4-mapped counts as IPv4. */
+export function specialRangeOf(address: string): SpecialRange | undefined {
+  if (ipFamily(address) === undefined) return undefined;
+  const bits = bitsOf(address).replace(/^0{80}1{16}/, "");
+  return specialRanges.find(([, ipv4, ipv6]) => (bits.length === 32 ? ipv4 : ipv6).test(bits))?.[0];
+}
+
 /** 32 or 128 digits. */
 function bitsOf(address: string): string {
   const binary = (value: number, digits: number): string => value.toString(2).padStart(digits, "0");

@@ -1,6 +1,6 @@
 // Which endpoints of a Service get new connections: ready ones; where there are none, those that end but still serve.
 // Several slices may hold the same port name with different numbers.
-import type { EndpointSlice } from "@keelson/api";
+import { type EndpointSlice, specialRangeOf } from "@keelson/api";
 import { readAddress, type Family } from "./addresses.ts";
 import type { Protocol } from "./protocol.ts";
 
@@ -44,7 +44,7 @@ function candidatesOf(slices: readonly EndpointSlice[], wanted: Wanted): Readonl
         const address = readAddress(addresses[0] ?? "");
         const isReady = conditions?.ready !== false;
         if (!isReady && !(conditions?.serving === true && conditions.terminating === true)) continue;
-        if (address?.family !== wanted.family) continue;
+        if (address?.family !== wanted.family || !isUsable(address.text)) continue;
         // An endpoint that moves between slices is in both for a moment.
         const id = `${address.text} ${port}`;
         if (found.get(id)?.isReady === true) continue;
@@ -54,6 +54,12 @@ function candidatesOf(slices: readonly EndpointSlice[], wanted: Wanted): Readonl
     }
   }
   return found;
+}
+
+/** Loopback is for clusters on one host; the API server admits it nowhere else. */
+function isUsable(address: string): boolean {
+  const range = specialRangeOf(address);
+  return range === undefined || range === "loopback";
 }
 
 /** Those meant for this node's zone, when every endpoint says which zones it is for and one is for ours. */

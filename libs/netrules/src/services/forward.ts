@@ -1,7 +1,7 @@
 // What this node does for one port of one Service: addresses that are answered, and the endpoints behind them. All
 // modes of the proxy work from this. Whatever comes out of here is checked: addresses are addresses, ports are ports,
 // names have the letters that the API allows, so that nothing a user wrote reaches a packet filter as text.
-import type { EndpointSlice, Service, ServicePort } from "@keelson/api";
+import { type EndpointSlice, type Service, type ServicePort, specialRangeOf } from "@keelson/api";
 import { addressesOf, prefixesOf, readAddress, type Family } from "./addresses.ts";
 import { chooseEndpoints, isPort, type Endpoint, type ThisNode } from "./endpoints.ts";
 import { protocolOf, type Protocol } from "./protocol.ts";
@@ -75,7 +75,7 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
   // A load balancer that ends connections itself wants to be asked, not short-cut.
   const ingress = (status?.loadBalancer?.ingress ?? []).filter(({ ipMode }) => ipMode !== "Proxy");
   const balancerIps = isLoadBalancer
-    ? addressesOf(
+    ? claimable(
         ingress.map(({ ip }) => ip),
         family,
       )
@@ -88,7 +88,7 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
     protocol,
     port: port.port,
     clusterIp,
-    externalIps: [...new Set([...addressesOf(spec.externalIPs ?? [], family), ...balancerIps])],
+    externalIps: [...new Set([...claimable(spec.externalIPs ?? [], family), ...balancerIps])],
     sourceRanges: new Map(ranges.length === 0 ? [] : balancerIps.map((ip) => [ip, allowed])),
     nodePort: (isLoadBalancer || spec.type === "NodePort") && isPort(port.nodePort) ? port.nodePort : undefined,
     affinitySeconds:
@@ -100,4 +100,9 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
     isExternalLocal,
     healthCheckPort: isLoadBalancer && isExternalLocal && isPort(checkPort) ? checkPort : undefined,
   };
+}
+
+/** A rule for a loopback, unspecified or link-local address would capture the node's own traffic. */
+function claimable(texts: readonly (string | undefined)[], family: Family): readonly string[] {
+  return addressesOf(texts, family).filter((address) => specialRangeOf(address) === undefined);
 }

@@ -31,7 +31,11 @@ const standardPlugins = [
 ] as const;
 
 /** Those that are off unless they are enabled. */
-const furtherPlugins = ["OwnerReferencesPermissionEnforcement", "PodTolerationRestriction"] as const;
+const furtherPlugins = [
+  "DenyServiceExternalIPs",
+  "OwnerReferencesPermissionEnforcement",
+  "PodTolerationRestriction",
+] as const;
 
 export type PluginName = (typeof standardPlugins)[number] | (typeof furtherPlugins)[number];
 
@@ -68,8 +72,8 @@ export type AdmissionRequest = {
 };
 
 export type AdmissionPlugin = {
-  /** The last two are no plug-ins upstream: what they guard is always guarded there. */
-  readonly name: PluginName | "RBACEscalation" | "ExpressionCheck";
+  /** The last three are no plug-ins upstream: what they guard is always guarded there. */
+  readonly name: PluginName | "RBACEscalation" | "ExpressionCheck" | "EndpointAddresses";
   readonly mutate?: (request: AdmissionRequest) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
   readonly validate?: (request: AdmissionRequest) => Promise<FailureStatus | undefined> | FailureStatus | undefined;
 };
