@@ -30,8 +30,16 @@ async function allowBob(rules: readonly object[]): Promise<void> {
 
 it("a node makes no pod that would open secrets or accounts to it", async () => {
   await send("POST", `${core}/serviceaccounts`, { metadata: { name: "boss" } });
+  const registered = (await send("POST", "/api/v1/nodes", { metadata: { name: "n1" } })).json()["metadata"];
+  const owner = {
+    apiVersion: "v1",
+    kind: "Node",
+    name: "n1",
+    uid: (registered as { uid: string }).uid,
+    controller: true,
+  };
   const mirror = async (spec: object): Promise<number> => {
-    const metadata = { name: "m", annotations: { "kubernetes.io/config.mirror": "x" } };
+    const metadata = { name: "m", annotations: { "kubernetes.io/config.mirror": "x" }, ownerReferences: [owner] };
     const pod = { metadata, spec: { nodeName: "n1", containers: [{ name: "c", image: "i" }], ...spec } };
     return (await send("POST", `${core}/pods`, pod, { user: node })).code;
   };

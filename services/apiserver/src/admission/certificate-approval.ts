@@ -36,7 +36,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
       return undefined;
     const spec = child(object, "spec");
     if (textAt(spec, "signerName") !== "kubernetes.io/kube-apiserver-client") return undefined;
-    if (!organizationsOf(textAt(spec, "request")).includes("system:masters")) return undefined;
+    if (!subjectValues(textAt(spec, "request"), "organization").includes("system:masters")) return undefined;
     const why = "use of kubernetes.io/kube-apiserver-client signer with system:masters group is not allowed";
     return forbidden(kind, name, why);
   },
@@ -63,17 +63,20 @@ function mayFor(
   );
 }
 
-/** Every organization that the request (base64 of PEM) names: the attribute 2.5.4.10 with its text. */
-function organizationsOf(request: string): readonly string[] {
+/** The last number of an attribute's object identifier, 2.5.4.x. */
+const attributeIds = { commonName: 3, organization: 10 } as const;
+
+/** Every value that the request (base64 of PEM) has for the attribute. */
+export function subjectValues(request: string, attribute: keyof typeof attributeIds): readonly string[] {
   const pem = decodeBase64(request);
   const [, body = ""] = /-----BEGIN [^-]+-----([^-]*)-----END/.exec(pem.ok ? text(pem.bytes) : "") ?? [];
   const der = decodeBase64(body.replaceAll(/\s/g, ""));
   if (!der.ok) return [];
   const { bytes } = der;
+  const identifier = [0x06, 0x03, 0x55, 0x04, attributeIds[attribute]];
   const found: string[] = [];
   for (let at = 0; at + 7 < bytes.length; at++) {
-    const isOrganization = [0x06, 0x03, 0x55, 0x04, 0x0a].every((byte, index) => bytes[at + index] === byte);
-    if (isOrganization) found.push(textOf(bytes, at + 6));
+    if (identifier.every((byte, index) => bytes[at + index] === byte)) found.push(textOf(bytes, at + 6));
   }
   return found;
 }

@@ -17,7 +17,7 @@ import type { Lookup } from "./lookup.ts";
 import { expressionCheck } from "./expression-check.ts";
 import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
-import { nodeRestriction } from "./node-restriction.ts";
+import { nodeRestriction } from "./node-restriction/plugin.ts";
 import { defaultTolerationSeconds, priority, taintNodesByCondition } from "./pod-defaults.ts";
 import { ownerReferences } from "./owner-references.ts";
 import { podSecurity } from "./pod-security.ts";
@@ -27,6 +27,7 @@ import { rbacEscalation } from "./rbac-escalation.ts";
 import { resourceQuota } from "./resource-quota.ts";
 import { runtimeClass } from "./runtime-class.ts";
 import { serviceAccount } from "./service-account.ts";
+import { denyServiceExternalIps, endpointAddresses } from "./service-addresses.ts";
 import { claimResize, storageProtection } from "./storage.ts";
 import type { ConvertParts } from "./subject.ts";
 import { WebhookCaller } from "./webhook-caller.ts";
@@ -74,7 +75,7 @@ export function admissionPlugins({
     namespaceLifecycle(lookup),
     limitRanger(objects),
     serviceAccount(lookup, () => drawSuffix({ world })),
-    nodeRestriction,
+    nodeRestriction(lookup, authorizer),
     taintNodesByCondition,
     podSecurity({ lookup, objects, latest: Number(versionDocument.minor) }),
     priority(lookup),
@@ -89,6 +90,7 @@ export function admissionPlugins({
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(lookup),
+    denyServiceExternalIps,
     mutatingPolicies(policies),
     mutatingWebhooks(webhooks),
     validatingPolicies(policies),
@@ -96,6 +98,6 @@ export function admissionPlugins({
     resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
   ];
   // What these guard is guarded whatever the flags say, and before anything is charged.
-  const always = [rbacEscalation(authorizer), expressionCheck];
+  const always = [rbacEscalation(authorizer), expressionCheck, endpointAddresses(config)];
   return [...always, ...all.filter((plugin) => config.admission.plugins.has(plugin.name))];
 }

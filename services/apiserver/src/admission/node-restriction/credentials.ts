@@ -1,0 +1,91 @@
+// The credentials that a node may request: tokens and certificates for the pods it runs, and certificates in its own name.
+import { type JsonObject, type KubeObject, notFound } from "@keelson/api";
+import { child, items, resourceAttributes, strings, textAt } from "@keelson/rest";
+import type { AdmissionRequest } from "../admission.ts";
+import { subjectValues } from "../certificate-approval.ts";
+import type { Lookup } from "../lookup.ts";
+import type { CheckContext, Verdict } from "./check.ts";
+import { mirrorAnnotation, nodeOf } from "./pods.ts";
+
+const kubeletSigners: ReadonlySet<string> = new Set([
+  "kubernetes.io/kubelet-serving",
+  "kubernetes.io/kube-apiserver-client-kubelet",
+]);
+
+export async function checkTokenRequest(request: AdmissionRequest, context: CheckContext): Promise<Verdict> {
+  if (request.operation !== "CREATE" || request.subresource !== "token") return undefined;
+  const ref = child(child(request.object, "spec"), "boundObjectRef");
+  const [name, uid] = [textAt(ref, "name"), textAt(ref, "uid")];
+  if (textAt(ref, "apiVersion") !== "v1" || textAt(ref, "kind") !== "Pod" || name === "")
+    return "node requested token not bound to a pod";
+  if (uid === "") return "node requested token with a pod binding without a uid";
+  const pod = await context.lookup.get(`/registry/pods/${request.namespace}/${name}`);
+  if (pod === undefined) return notFound({ group: "", resource: "pods" }, name);
+  if (pod.metadata.uid !== uid)
+    return `the UID in the bound object reference (${uid}) does not match the UID in record. The object might have been deleted and then recreated`;
+  if (nodeOf(pod) !== context.node) return "node requested token bound to a pod scheduled on a different node";
+  return checkAudience(request, pod, context);
+}
+
+/** A token for another audience would let the node act as the pod towards services that the pod never uses. */
+async function checkAudience(request: AdmissionRequest, pod: KubeObject, context: CheckContext): Promise<Verdict> {
+  const { user, namespace, name } = request;
+  const [audience = "", ...more] = strings(child(request.object, "spec"), "audiences");
+  if (more.length > 0) return "node may only request 0 or 1 audiences";
+  for (const volume of items(child(pod, "spec"), "volumes"))
+    if ((await tokenRequestsOf(volume, pod, context.lookup)).some((one) => textAt(one, "audience") === audience))
+      return undefined;
+  const verb = "request-serviceaccounts-token-audience";
+  const attributes = resourceAttributes({ user, verb, group: "", version: "v1", resource: audience, namespace, name });
+  if ((await context.authorizer.ask(attributes)).allowed) return undefined;
+  return `audience ${JSON.stringify(audience)} not found in pod spec volume, ${user.name} is not authorized to request tokens for this audience`;
+}
+
+/** The tokens that a volume needs: those it projects, or those that its CSI driver asks for. */
+async function tokenRequestsOf(volume: JsonObject, pod: KubeObject, lookup: Lookup): Promise<readonly JsonObject[]> {
+  const sources = items(child(volume, "projected"), "sources");
+  if (sources.length > 0)
+    return sources.map((source) => child(source, "serviceAccountToken")).filter((token) => token !== undefined);
+  const specOf = async (folder: string, name: string): Promise<JsonObject | undefined> =>
+    name === "" ? undefined : child(await lookup.get(`/registry/${folder}/${name}`), "spec");
+  const { name: podName = "", namespace = "" } = pod.metadata;
+  const claimName =
+    child(volume, "ephemeral") === undefined
+      ? textAt(child(volume, "persistentVolumeClaim"), "claimName")
+      : `${podName}-${textAt(volume, "name")}`;
+  const claim = await specOf(`persistentvolumeclaims/${namespace}`, claimName);
+  const source = (await specOf("persistentvolumes", textAt(claim, "volumeName"))) ?? volume;
+  return items(await specOf("csidrivers", textAt(child(source, "csi"), "driver")), "tokenRequests");
+}
+
+export function checkCertificateRequest({ operation, object }: AdmissionRequest, { node }: CheckContext): Verdict {
+  const spec = child(object, "spec");
+  if (operation !== "CREATE" || !kubeletSigners.has(textAt(spec, "signerName"))) return undefined;
+  const own = `system:node:${node}`;
+  const names = subjectValues(textAt(spec, "request"), "commonName");
+  return names.length > 0 && names.every((name) => name === own)
+    ? undefined
+    : `can only create a node CSR with CN=${own}`;
+}
+
+export async function checkPodCertificateRequest(request: AdmissionRequest, context: CheckContext): Promise<Verdict> {
+  const { operation, subresource, namespace, object } = request;
+  const { node, who, lookup } = context;
+  if (operation !== "CREATE" || subresource !== "") return `${who} can only create PodCertificateRequests`;
+  const field = (name: string): string => textAt(child(object, "spec"), name);
+  if (field("nodeName") !== node)
+    return `PodCertificateRequest.Spec.NodeName=${JSON.stringify(field("nodeName"))}, which is not the requesting ${who}`;
+  const pod = await lookup.get(`/registry/pods/${namespace}/${field("podName")}`);
+  const podName = JSON.stringify(`${namespace}/${field("podName")}`);
+  if (pod === undefined || nodeOf(pod) !== node) return `pod ${podName} is not running on ${who}`;
+  if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined) return `pod ${podName} is a mirror pod`;
+  const account = textAt(child(pod, "spec"), "serviceAccountName");
+  const actual = {
+    podUID: pod.metadata.uid,
+    nodeUID: (await lookup.get(`/registry/minions/${node}`))?.metadata.uid,
+    serviceAccountName: account,
+    serviceAccountUID: (await lookup.get(`/registry/serviceaccounts/${namespace}/${account}`))?.metadata.uid,
+  };
+  const [wrong] = Object.entries(actual).find(([name, value]) => field(name) !== value) ?? [];
+  return wrong === undefined ? undefined : `spec.${wrong} differs from that of the running pod ${podName}`;
+}

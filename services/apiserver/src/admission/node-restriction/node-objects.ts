@@ -1,0 +1,59 @@
+// The objects that describe a node: its Node, Lease, CSINode and ResourceSlices. A node changes only its own, and nothing in
+// them that decides where pods go.
+import { jsonEqual } from "@keelson/api";
+import { child, items } from "@keelson/rest";
+import type { AdmissionRequest } from "../admission.ts";
+import type { CheckContext, Verdict } from "./check.ts";
+import { nodeOf } from "./pods.ts";
+
+export function checkNode(request: AdmissionRequest, { node, who }: CheckContext): Verdict {
+  const { object, old } = request;
+  const name = nameOf(request);
+  if (name !== node) return `${who} is not allowed to modify node ${JSON.stringify(name)}`;
+  if (request.operation === "DELETE") return `${who} is not allowed to delete itself`;
+  const [spec, oldSpec] = [child(object, "spec"), child(old, "spec")];
+  const configSource = child(spec, "configSource");
+  const [labels, before] = [object.metadata.labels ?? {}, old?.metadata.labels ?? {}];
+  const reserved = Object.keys({ ...labels, ...before })
+    .filter((key) => labels[key] !== before[key] && isReserved(key))
+    .sort()
+    .join(", ");
+  if (old === undefined) {
+    if (configSource !== undefined) return `${who} is not allowed to create pods with a non-nil configSource`;
+    return reserved === "" ? undefined : `${who} is not allowed to set the following labels: ${reserved}`;
+  }
+  if (configSource !== undefined && !jsonEqual(configSource, child(oldSpec, "configSource")))
+    return `${who} is not allowed to update configSource to a new non-nil configSource`;
+  if (!jsonEqual(items(spec, "taints"), items(oldSpec, "taints"))) return `${who} is not allowed to modify taints`;
+  if (!jsonEqual(object.metadata.ownerReferences ?? [], old.metadata.ownerReferences ?? []))
+    return `${who} is not allowed to modify ownerReferences`;
+  return reserved === "" ? undefined : `is not allowed to modify labels: ${reserved}`;
+}
+
+export function checkLease(request: AdmissionRequest, { node }: CheckContext): Verdict {
+  if (request.namespace !== "kube-node-lease")
+    return 'can only access leases in the "kube-node-lease" system namespace';
+  return nameOf(request) === node ? undefined : "can only access node lease with the same name as the requesting node";
+}
+
+export function checkCsiNode(request: AdmissionRequest, { node }: CheckContext): Verdict {
+  return nameOf(request) === node ? undefined : "can only access CSINode with the same name as the requesting node";
+}
+
+export function checkResourceSlice({ operation, object, old }: AdmissionRequest, { node }: CheckContext): Verdict {
+  if (nodeOf(object) === node && nodeOf(old ?? object) === node) return undefined;
+  return `can only ${operation.toLowerCase()} ResourceSlice with the same NodeName as the requesting node`;
+}
+
+/** The authorizer does not know the name of what is yet to be created. */
+function nameOf({ name, object }: AdmissionRequest): string {
+  return name === "" ? (object.metadata.name ?? "") : name;
+}
+
+const kubeletLabels =
+  /^(beta\.kubernetes\.io\/(arch|os|instance-type)|kubernetes\.io\/(arch|os|hostname)|(topology|failure-domain\.beta)\.kubernetes\.io\/(zone|region)|([^/]+\.)?(kubelet|node)\.kubernetes\.io\/.*)$/;
+
+/** Labels of the system's own prefixes, apart from those that kubelets report. */
+function isReserved(key: string): boolean {
+  return /^([^/]+\.)?(kubernetes|k8s)\.io\//.test(key) && !kubeletLabels.test(key);
+}

@@ -1,0 +1,51 @@
+// NodeRestriction, with the checks of Kubernetes 1.34: a kubelet changes only its own Node, the pods bound to it and the
+// objects named after it. Resources that are not listed here are left to the authorizer.
+import { forbidden, nodeNetworkUsers } from "@keelson/api";
+import type { UserInfo } from "@keelson/rest";
+import type { Authorizer } from "../../auth/authorizer.ts";
+import { nodeNameOf } from "../../auth/node-authorizer.ts";
+import type { AdmissionPlugin } from "../admission.ts";
+import type { Lookup } from "../lookup.ts";
+import type { Check } from "./check.ts";
+import { checkCertificateRequest, checkPodCertificateRequest, checkTokenRequest } from "./credentials.ts";
+import { checkCsiNode, checkLease, checkNode, checkResourceSlice } from "./node-objects.ts";
+import { checkPod } from "./pods.ts";
+import { checkClaim, checkVolume } from "./storage.ts";
+
+/** By `resource.group`. */
+const checks: ReadonlyMap<string, Check> = new Map<string, Check>([
+  ["pods.", checkPod],
+  ["nodes.", checkNode],
+  ["persistentvolumeclaims.", checkClaim],
+  ["persistentvolumes.", checkVolume],
+  ["serviceaccounts.", checkTokenRequest],
+  ["leases.coordination.k8s.io", checkLease],
+  ["csinodes.storage.k8s.io", checkCsiNode],
+  ["resourceslices.resource.k8s.io", checkResourceSlice],
+  ["certificatesigningrequests.certificates.k8s.io", checkCertificateRequest],
+  ["podcertificaterequests.certificates.k8s.io", checkPodCertificateRequest],
+]);
+
+export function nodeRestriction(lookup: Lookup, authorizer: Authorizer): AdmissionPlugin {
+  return {
+    name: "NodeRestriction",
+    validate: (request) => {
+      const { kind, name, user } = request;
+      const node = nodeNameOf(user) ?? podNetworkNodeOf(user);
+      // Connections store nothing: the authorizer knows who may have them.
+      if (node === undefined || request.operation === "CONNECT") return undefined;
+      if (node === "") return forbidden(kind, name, `could not determine node from user ${JSON.stringify(user.name)}`);
+      const check = checks.get(`${kind.resource}.${kind.group}`);
+      const found = check?.(request, { node, who: `node ${JSON.stringify(node)}`, lookup, authorizer });
+      const toStatus = (verdict: Awaited<typeof found>) =>
+        typeof verdict === "string" ? forbidden(kind, name, verdict) : verdict;
+      return found instanceof Promise ? found.then(toStatus) : toStatus(found);
+    },
+  };
+}
+
+/** A worker's pod network reports a condition of its Node, and is held to the same limits as its kubelet. */
+function podNetworkNodeOf({ name, groups }: UserInfo): string | undefined {
+  const { prefix, group } = nodeNetworkUsers["pod-network"];
+  return groups.includes(group) && name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
+}
