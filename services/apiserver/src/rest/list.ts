@@ -19,6 +19,7 @@ import { listObjectsAtOnce } from "../limits.ts";
 import type { ApiServer } from "../server.ts";
 import { atVersion, listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
 import { listPieces } from "./list-pieces.ts";
+import { redactionFor } from "./pod-redaction.ts";
 import { type Page, readNextPage, readPage, wantedOf } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 
@@ -48,7 +49,8 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
   const read =
     token === undefined ? await readPage(server, wanted, request) : await readNextPage(server, token.token, request);
   if (!read.ok) return answerFailure(read.status);
-  const page = read.value;
+  const redact = redactionFor(context, kind);
+  const page = redact === undefined ? read.value : { ...read.value, objects: read.value.objects.map(redact) };
   const failed = await prepareAll(server, kind, page.objects);
   if (failed !== undefined) return answerFailure(failed);
   const revision = page.revision;

@@ -18,6 +18,7 @@ import { overWebSocket } from "../http/websocket-response.ts";
 import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn, watchTimeoutMinMs } from "../limits.ts";
 import type { ApiServer } from "../server.ts";
 import { prepareAll } from "./list.ts";
+import { redactionFor } from "./pod-redaction.ts";
 import { collectionOf, readPage, type Wanted } from "./read-state.ts";
 import { type ObjectSelector, selectorOf } from "./selectors.ts";
 import { replayFromStore } from "./watch-replay.ts";
@@ -72,7 +73,10 @@ class WatchSession {
     this.#shape = shape;
     this.#selector = selector;
     const binary = shape.kind === "object" ? createProtobufWriter(server.watches.frames, context, kind) : undefined;
-    this.#writer = binary ?? createEventWriter(server, context, kind, shape);
+    const writer = binary ?? createEventWriter(server, context, kind, shape);
+    const redact = redactionFor(context, kind);
+    this.#writer =
+      redact === undefined ? writer : { ...writer, event: (type, object) => writer.event(type, redact(object)) };
     this.#prefix = utf8(storagePrefix(kind, context.info.namespace));
     this.#collection = collectionOf(server, kind);
   }
