@@ -29,6 +29,11 @@ const spec = {
     oneOf: ["/registry"],
     help: "where objects are kept in the store",
   },
+  "etcd-auto-sync-interval": {
+    kind: "duration",
+    default: 0,
+    help: "how often the client URLs of the store's members are added to --etcd-servers; 0: never",
+  },
   "etcd-compaction-interval": {
     kind: "duration",
     default: 300_000,
@@ -148,6 +153,8 @@ export type ApiserverConfig = {
     readonly tls: TlsFiles;
     /** 0: the store compacts itself. */
     readonly compactionIntervalMs: number;
+    /** 0: only `endpoints` are used. */
+    readonly autoSyncIntervalMs: number;
   };
   /** `host:port`. */
   readonly listenAddress: string;
@@ -250,6 +257,7 @@ function configOf(
       endpoints: values["etcd-servers"],
       tls: { certificate: values["etcd-certfile"], key: values["etcd-keyfile"], ca: values["etcd-cafile"] },
       compactionIntervalMs: values["etcd-compaction-interval"],
+      autoSyncIntervalMs: values["etcd-auto-sync-interval"],
     },
     listenAddress: withPort(host, port),
     extraListenAddresses: values["extra-bind-addresses"].map((address) => withPort(address, port)),

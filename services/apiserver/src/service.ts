@@ -9,7 +9,7 @@ import { repairAllocations } from "./allocation/repair-loop.ts";
 import { keepAggregation } from "./aggregation/keeper.ts";
 import { keepAuthoritiesPublished, publishAuthorities } from "./aggregation/published-authorities.ts";
 import { assemble } from "./assemble.ts";
-import { keepEndpoints } from "./bootstrap/endpoints.ts";
+import { keepEndpoints, type KeptEndpoints } from "./bootstrap/endpoints.ts";
 import { bootstrapSystem } from "./bootstrap/system-objects.ts";
 import { feedCache } from "./cache/feeder.ts";
 import type { WatchCache } from "./cache/watch-cache.ts";
@@ -54,9 +54,13 @@ export function createApiserverService(
   const running = assemble(world, config, store, secrets.staticTokens);
   const listeners: HttpListener[] = [];
   let follower: Follower | undefined;
+  let endpoints: KeptEndpoints | undefined;
   return {
     cache: running.server.cache,
     start: async () => {
+      const { autoSyncIntervalMs } = config.store;
+      if (autoSyncIntervalMs > 0)
+        world.scope.run("store members", (scope) => store.autoSync(autoSyncIntervalMs, scope));
       follower = await retry(world, () => feedCache(running.server, world));
       const handler = createHandler(
         running.server,
@@ -84,9 +88,10 @@ export function createApiserverService(
         const compaction = { store: running.server.store, logger: world.telemetry.logger, intervalMs };
         world.scope.run("compaction", (scope) => compactRegularly(compaction, scope));
       }
-      world.scope.run("endpoints", (scope) => keepEndpoints(running.server, scope));
+      endpoints = keepEndpoints(running.server, world.scope);
     },
     stop: async () => {
+      await endpoints?.withdraw();
       running.drain();
       await Promise.all(listeners.map((listener) => listener.close(stopGraceMs)));
       await running.server.auditor?.close();

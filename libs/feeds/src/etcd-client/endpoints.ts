@@ -30,58 +30,73 @@ export type Attempt = { readonly timeoutMs: number; readonly ambiguous: boolean 
  */
 export type ChannelRotation = () => RpcChannel;
 
+type Member = { readonly endpoint: string; channel: RpcChannel; readonly silence: Silence };
+
 export class Endpoints {
+  readonly #options: EndpointsOptions;
   readonly #clock: Clock;
-  readonly #tell: (text: string, index: number) => void;
-  readonly #connect: (index: number) => RpcChannel;
-  readonly #channels: RpcChannel[];
-  readonly #silences: readonly Silence[];
+  /** The configured endpoints, then the discovered ones. */
+  #members: readonly Member[];
   /** Of the first one. */
   readonly #health = new MemberHealth();
   #current = 0;
   #closed = false;
 
   constructor(options: EndpointsOptions) {
-    const { clock, endpoints, rpcClient, telemetry, tls } = options;
-    this.#clock = clock;
-    this.#tell = (text, index) => telemetry?.logger.log("info", text, { endpoint: endpoints[index] });
-    this.#connect = (index) => rpcClient.connect(bareAddress(must(endpoints[index], "the endpoint exists")), tls);
-    this.#channels = endpoints.map((_, index) => this.#connect(index));
-    this.#silences = endpoints.map(
-      (_, index) => new Silence({ clock, isThere: () => isThere(options, index), onGone: () => this.#cut(index) }),
-    );
-    must(this.#channels[0], "a store client has at least one endpoint");
+    this.#options = options;
+    this.#clock = options.clock;
+    this.#members = options.endpoints.map((endpoint) => this.#open(endpoint));
+    must(this.#members[0], "a store client has at least one endpoint");
   }
 
   get size(): number {
-    return this.#channels.length;
+    return this.#members.length;
+  }
+
+  /** Replaces the discovered endpoints. The configured ones always stay, and stay first. */
+  setDiscovered(endpoints: readonly string[]): void {
+    if (this.#closed) return;
+    const before = this.#members;
+    const current = this.#at(this.#current);
+    const members = before.slice(0, this.#options.endpoints.length);
+    for (const endpoint of endpoints) {
+      const isSame = (member: Member): boolean => bareAddress(member.endpoint) === bareAddress(endpoint);
+      if (!members.some(isSame)) members.push(before.find(isSame) ?? this.#open(endpoint));
+    }
+    this.#members = members;
+    this.#current = Math.max(0, members.indexOf(current));
+    for (const member of members) if (!before.includes(member)) this.#tell("a member of the store was added", member);
+    for (const member of before.filter((one) => !members.includes(one))) {
+      this.#tell("a member of the store was removed", member);
+      member.channel.close();
+    }
   }
 
   /** The channel in use, for streams; `leave` moves on from it when the stream broke. */
   current(): { readonly channel: RpcChannel; readonly index: number } {
-    return { channel: this.#at(this.#current), index: this.#current };
+    return { channel: this.#at(this.#current).channel, index: this.#current };
   }
 
   /** The members in turn, one more at each call of what this returns. */
   rotation(): ChannelRotation {
     let turn = 0;
     return () => {
-      turn = (turn + 1) % this.#channels.length;
-      return must(this.#channels[turn], "the turn is within the endpoints");
+      turn = (turn + 1) % this.#members.length;
+      return this.#at(turn).channel;
     };
   }
 
   leave(index: number): void {
     if (this.#current !== index) return;
-    this.#current = (index + 1) % this.#channels.length;
+    this.#current = (index + 1) % this.#members.length;
     if (index === 0) this.#health.failed(this.#clock.monoMs());
   }
 
   async #tryFirst(): Promise<void> {
-    const isBack = await serves(this.#at(0));
+    const isBack = await serves(this.#at(0).channel);
     this.#health.tried(this.#clock.monoMs(), isBack);
     if (!isBack) return;
-    this.#tell("the first member of the store serves again", 0);
+    this.#tell("the first member of the store serves again", this.#at(0));
     this.#current = 0;
   }
 
@@ -94,7 +109,7 @@ export class Endpoints {
     for (let tried = 1; ; tried++) {
       const { channel, index } = this.current();
       const left = deadline - this.#clock.monoMs();
-      const silence = must(this.#silences[index], "every endpoint has one");
+      const { silence } = this.#at(index);
       silence.began();
       try {
         return await attempt(channel, { timeoutMs: Math.max(1, Math.min(attemptMs, left)), ambiguous });
@@ -107,36 +122,55 @@ export class Endpoints {
       } finally {
         silence.ended();
       }
-      if (tried % this.#channels.length === 0) {
+      if (tried % this.#members.length === 0) {
         await new Promise<void>((resolve) => void this.#clock.after(backoff, resolve));
         backoff = Math.min(backoff * 2, backoffMaxMs);
       }
     }
   }
 
-  #at(index: number): RpcChannel {
-    return must(this.#channels[index], "the endpoint exists");
+  #at(index: number): Member {
+    return must(this.#members[index], "the endpoint exists");
+  }
+
+  #open(endpoint: string): Member {
+    const silence = new Silence({
+      clock: this.#clock,
+      isThere: () => isThere(this.#options.probe, endpoint),
+      onGone: () => this.#cut(member),
+    });
+    const member: Member = { endpoint, channel: this.#connect(endpoint), silence };
+    return member;
+  }
+
+  #connect(endpoint: string): RpcChannel {
+    return this.#options.rpcClient.connect(bareAddress(endpoint), this.#options.tls);
+  }
+
+  #tell(text: string, { endpoint }: Member): void {
+    this.#options.telemetry?.logger.log("info", text, { endpoint });
   }
 
   /** What waits there goes on with the next one. */
-  #cut(index: number): void {
-    if (this.#closed) return;
-    this.#tell("the machine of a member of the store is gone", index);
-    const gone = this.#at(index);
-    this.#channels[index] = this.#connect(index);
+  #cut(member: Member): void {
+    const index = this.#members.indexOf(member);
+    if (this.#closed || index < 0) return;
+    this.#tell("the machine of a member of the store is gone", member);
+    const gone = member.channel;
+    member.channel = this.#connect(member.endpoint);
     this.leave(index);
     gone.close();
   }
 
   close(): void {
     this.#closed = true;
-    for (const channel of this.#channels) channel.close();
+    for (const { channel } of this.#members) channel.close();
   }
 }
 
-async function isThere({ endpoints, probe }: EndpointsOptions, index: number): Promise<boolean> {
+async function isThere(probe: NetProbe | undefined, endpoint: string): Promise<boolean> {
   if (probe === undefined) return true;
-  const address = bareAddress(must(endpoints[index], "the endpoint exists"));
+  const address = bareAddress(endpoint);
   for (const limitMs of probeMs) if ((await probe.probe(address, limitMs)) !== "silent") return true;
   return false;
 }

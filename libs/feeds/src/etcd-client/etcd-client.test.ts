@@ -20,6 +20,11 @@ type Answer = (path: string, request: Record<string, unknown>) => unknown;
 
 /** One fake member per answer function. */
 function clientOver(...members: readonly Answer[]) {
+  return clientKnowing(members.length, members);
+}
+
+/** The client is configured with the first `count` members. */
+function clientKnowing(count: number, members: readonly Answer[]) {
   const clock = createVirtualClock(drain);
   const asked: string[] = [];
   const rpcClient: RpcClient = {
@@ -32,7 +37,7 @@ function clientOver(...members: readonly Answer[]) {
         close: () => undefined,
       }) as unknown as RpcChannel,
   };
-  const endpoints = members.map((_, index) => `http://member:${index}`);
+  const endpoints = members.slice(0, count).map((_, index) => `http://member:${index}`);
   return { clock, asked, client: createEtcdClient({ rpcClient, endpoints, tls: undefined, clock, telemetry }) };
 }
 
@@ -56,6 +61,27 @@ describe("endpoints", () => {
     const ended = client.update("k", utf8("v"), 3).catch((error: unknown) => error);
     await clock.advance(20_000);
     expect(await ended).toMatchObject({ code });
+  });
+
+  it("follow the store's voting members, and never lose the configured one", async () => {
+    const member = (index: number, isLearner = false) => ({ clientURLs: [`https://member:${index}`], isLearner });
+    let members = [member(1, true), member(2)];
+    let isFirstUp = true;
+    const answer = () => ({ header, kvs: [], count: 0, members });
+    const { client, asked, clock } = clientKnowing(1, [() => (isFirstUp ? answer() : unavailable()), answer, answer]);
+    const scope = createScope("test", { clock, onFailure: (_path, error) => expect.unreachable(String(error)) });
+    scope.run("sync", () => client.autoSync(5_000, scope));
+    await clock.advance(100);
+    isFirstUp = false;
+    asked.length = 0;
+    await client.revision();
+    expect(asked).toEqual(["member:0", "member:2"]);
+    [members, isFirstUp] = [[], true];
+    await clock.advance(5_000);
+    asked.length = 0;
+    await client.revision();
+    expect(new Set(asked)).toEqual(new Set(["member:0"]));
+    await scope.stop();
   });
 
   it("are left for the first one when it serves again", async () => {

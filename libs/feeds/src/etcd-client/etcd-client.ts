@@ -6,6 +6,7 @@ import { AppError, assert, equalBytes, must, prefixEnd, utf8 } from "@keelson/ba
 import type { RpcChannel, Scope, Telemetry } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
+import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
 import { runStoreWatch, type StoreWatchEnd, type StoreWatchHandler, type StoreWatchOptions } from "./watch.ts";
 
@@ -90,6 +91,8 @@ export interface EtcdClient {
 export interface ConnectedEtcdClient extends EtcdClient {
   /** Any other request, on one member after the other until there is an answer. */
   call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T>;
+  /** Also uses the client URLs of the store's voting members, listed every `intervalMs` until the scope stops. */
+  autoSync(intervalMs: number, scope: Scope): Promise<void>;
 }
 
 export type EtcdClientOptions = EndpointsOptions & { readonly telemetry: Pick<Telemetry, "logger"> };
@@ -107,6 +110,7 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
     endpoints.call((channel, state) => readRange(channel, state, from, end, how));
   return {
     call: (attempt) => endpoints.call(attempt),
+    autoSync: (intervalMs, scope) => autoSync(endpoints, { intervalMs, logger: options.telemetry.logger }, scope),
     range,
     get: async (key, how = {}) => {
       const answer = await range(utf8(key), none, { ...how, limit: 1 });

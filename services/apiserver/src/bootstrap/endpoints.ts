@@ -10,32 +10,75 @@ import type { Modification } from "../storage/object-store.ts";
 import { ensure, systemCause } from "./system-objects.ts";
 
 const prefix = "/registry/masterleases/";
-const leaseSeconds = 15;
+const leaseSeconds = 6;
 /** Kubernetes' own API servers write addresses alone under the same keys, and their endpoints themselves. */
 const withPort = /^(\[.*\]|[^:]*):\d+$/;
-const everyMs = 10_000;
+const everyMs = 2_000;
+/** How long a stopping server waits for the store to take its withdrawal. */
+const withdrawTimeoutMs = 1_000;
+/** How long it serves after that, so that proxies have changed their rules before its port closes. */
+const withdrawDrainMs = 500;
+const slicePrefix = "/registry/endpointslices/default/";
 
-/** Runs until the scope stops. */
-export async function keepEndpoints(server: ApiServer, scope: Scope): Promise<void> {
+export type KeptEndpoints = {
+  /** Takes this server out of the endpoints, unless it is the last one. */
+  readonly withdraw: () => Promise<void>;
+};
+
+/** Keeps the endpoints until `withdraw`, or until the scope stops. */
+export function keepEndpoints(server: ApiServer, scope: Scope): KeptEndpoints {
+  const own = scope.child("endpoints");
   let lease: bigint | undefined;
-  while (!scope.stopped) {
-    try {
-      if (lease === undefined || !(await isStillAnnounced(server, lease))) lease = await announce(server);
-      await writeEndpoints(server, await announced(server));
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "could not keep the endpoints of the kubernetes service", {
-        cause: messageOf(error),
-      });
+  const reconcile = async (): Promise<void> => {
+    const isLeased = lease !== undefined && (await server.store.renewLease(lease));
+    let addresses = await announced(server);
+    if (own.stopped) return;
+    if (!isLeased || !addresses.includes(server.config.advertiseAddress)) {
+      lease = await announce(server);
+      addresses = await announced(server);
     }
-    await scope.sleep(everyMs);
+    await writeEndpoints(server, addresses);
+  };
+  own.run("reconcile", async () => {
+    while (!own.stopped) {
+      await warnOnFailure(server, reconcile);
+      await own.sleep(everyMs);
+    }
+  });
+  return {
+    withdraw: async () => {
+      const { clock } = server.world;
+      const { promise: late, resolve } = Promise.withResolvers<undefined>();
+      const timer = clock.after(withdrawTimeoutMs, () => resolve(undefined));
+      const withdrawn = own.stop().then(() => warnOnFailure(server, () => withdraw(server)));
+      const hasOthers = await Promise.race([withdrawn, late]);
+      timer.cancel();
+      if (hasOthers === true) await new Promise<void>((done) => void clock.after(withdrawDrainMs, done));
+    },
+  };
+}
+
+async function warnOnFailure<T>(server: ApiServer, step: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await step();
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    server.world.telemetry.logger.log("warn", "could not keep the endpoints of the kubernetes service", {
+      cause: messageOf(error),
+    });
+    return undefined;
   }
 }
 
-/** A renewal makes no revision: nobody has to hear of it. */
-async function isStillAnnounced(server: ApiServer, lease: bigint): Promise<boolean> {
-  if (!(await server.store.renewLease(lease))) return false;
-  return (await server.store.get(`${prefix}${server.config.advertiseAddress}`)).entry !== undefined;
+/** Returns whether other servers remain. */
+async function withdraw(server: ApiServer): Promise<boolean> {
+  const { store, config } = server;
+  const key = `${prefix}${config.advertiseAddress}`;
+  const { entry } = await store.get(key);
+  if (entry !== undefined) await store.delete(key, entry.modRevision, { cause: systemCause });
+  const others = await announced(server);
+  await writeEndpoints(server, others);
+  return others.length > 0;
 }
 
 async function announce(server: ApiServer): Promise<bigint> {
@@ -57,6 +100,8 @@ async function announced(server: ApiServer): Promise<string[]> {
 }
 
 async function writeEndpoints(server: ApiServer, addresses: readonly string[]): Promise<void> {
+  // As upstream: the last known servers are of more use than none.
+  if (addresses.length === 0) return;
   const pairs = addresses.map((address) => {
     const colon = address.lastIndexOf(":");
     return { ip: address.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) };
@@ -75,8 +120,9 @@ async function writeEndpoints(server: ApiServer, addresses: readonly string[]): 
     server,
     "/registry/services/endpoints/default/kubernetes",
     { apiVersion: "v1", kind: "Endpoints", metadata, subsets },
-    "subsets",
+    ["subsets"],
   );
+  const sliceNames = new Set<string>();
   for (const [index, [port, group]] of [...byPort].entries()) {
     const name = index === 0 ? "kubernetes" : `kubernetes-${port}`;
     const slice: KubeObject = {
@@ -87,20 +133,35 @@ async function writeEndpoints(server: ApiServer, addresses: readonly string[]): 
       endpoints: group.map(({ ip }) => ({ addresses: [ip], conditions: { ready: true } })),
       ports: [{ name: "https", port, protocol: "TCP" }],
     };
-    await put(server, `/registry/endpointslices/default/${name}`, slice, "endpoints");
+    sliceNames.add(name);
+    await put(server, `${slicePrefix}${name}`, slice, ["endpoints", "ports"]);
+  }
+  await deleteOtherSlices(server, sliceNames);
+}
+
+/** Deletes the slices of ports that no server listens on any more. */
+async function deleteOtherSlices(server: ApiServer, wanted: ReadonlySet<string>): Promise<void> {
+  const { from, end } = prefixRange(`${slicePrefix}kubernetes-`);
+  for (const [key, { object, revision }] of [...server.cache.collection("endpointslices").objects.range(from, end)]) {
+    const { name = "", labels } = object.metadata;
+    const isOurs = /^kubernetes-\d+$/.test(name) && labels?.["kubernetes.io/service-name"] === "kubernetes";
+    if (isOurs && !wanted.has(name)) await server.store.delete(text(key), revision, { cause: systemCause });
   }
 }
 
-/** Creates the object, or brings one field of it up to date. */
-async function put(server: ApiServer, key: string, object: KubeObject, field: string): Promise<void> {
+/** Creates the object, or brings some fields of it up to date. */
+async function put(server: ApiServer, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
+  const isCurrent = (stored: KubeObject): boolean => fields.every((field) => jsonEqual(stored[field], object[field]));
+  const cached = server.objects.cached(key);
+  if (cached !== undefined && isCurrent(cached.object)) return;
   if ((await server.objects.fresh(key)) === undefined) return ensure(server, key, object);
   const gone = (): ReturnType<typeof internalError> => internalError("the endpoints keep changing");
   await server.objects.modify(
     key,
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },
     (stored): Modification =>
-      jsonEqual(stored.object[field], object[field])
+      isCurrent(stored.object)
         ? { kind: "keep" }
-        : { kind: "write", object: withField(stored.object, field, object[field]) },
+        : { kind: "write", object: fields.reduce((all, field) => withField(all, field, object[field]), stored.object) },
   );
 }
