@@ -2,6 +2,7 @@
 // keeps it only as long as nobody takes it away. Everything else is approved by people.
 import {
   idlePlan,
+  nodeNetworkSigner,
   resources,
   trigger,
   type CertificateSigningRequest,
@@ -12,6 +13,7 @@ import {
 } from "@keelson/api";
 import type { CertificateAuthority } from "@keelson/ports";
 import { approve, isDecided } from "./decisions.ts";
+import { planNetworkApproval } from "./network-approving.ts";
 import { readRequest, textOf } from "./request-text.ts";
 import { signerRules } from "./signers.ts";
 
@@ -43,8 +45,9 @@ type World = { readonly context: PlanContext; readonly options: ApprovingOptions
 function planApproval(view: ObjectView, key: string, { context, options }: World): Plan {
   const request = view.get(type, key);
   const { authority, mayAsk } = options;
-  if (request?.spec.signerName !== signerName || authority === undefined) return idlePlan();
-  if (isDecided(request)) return idlePlan();
+  if (request === undefined || authority === undefined || isDecided(request)) return idlePlan();
+  if (request.spec.signerName === nodeNetworkSigner) return planNetworkApproval(request, authority, context);
+  if (request.spec.signerName !== signerName) return idlePlan();
   const asked = readRequest(authority, textOf(request));
   if (typeof asked === "string" || signerRules[signerName]?.(asked, request.spec.usages ?? []) !== undefined)
     return idlePlan();

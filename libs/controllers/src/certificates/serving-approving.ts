@@ -2,7 +2,6 @@
 // not enough: a name that is not its own, or an address that another node or a Service has, is left to people.
 import {
   idlePlan,
-  isSameAddress,
   jsonEqual,
   keyOf,
   resources,
@@ -17,6 +16,7 @@ import {
 import type { CertificateAuthority, CertificateRequest } from "@keelson/ports";
 import { approve, isDecided } from "./decisions.ts";
 import { readRequest, textOf } from "./request-text.ts";
+import { apiEndpointsKey, clusterConfigKey, foreignHost } from "./serving-names.ts";
 import { signerRules } from "./signers.ts";
 
 const type = resources.certificatesigningrequests;
@@ -30,14 +30,12 @@ export function servingApprover(authority: Pick<CertificateAuthority, "read"> | 
     component: "certificate-controller",
     triggers: [
       trigger(type, (change) => (change.kind === "deleted" ? [] : [change.key])),
-      trigger(resources.nodes, ({ key, object, previous }, view) =>
-        object === undefined || jsonEqual(object.status?.addresses, previous?.status?.addresses)
-          ? []
-          : view
-              .list(type)
-              .filter(({ spec }) => spec.username === `${userPrefix}${key}`)
-              .map(keyOf),
+      // Any node: an address is free again when the node that had it moves or is deleted.
+      trigger(resources.nodes, ({ object, previous }, view) =>
+        jsonEqual(object?.status?.addresses, previous?.status?.addresses) ? [] : pending(view),
       ),
+      trigger(resources.endpoints, ({ key }, view) => (key === apiEndpointsKey ? pending(view) : [])),
+      trigger(resources.configmaps, ({ key }, view) => (key === clusterConfigKey ? pending(view) : [])),
     ],
     reads: [resources.services],
     plan: (view, key, context) => (authority === undefined ? idlePlan() : plan(view, key, { authority, context })),
@@ -54,8 +52,8 @@ function plan(view: ObjectView, key: string, { authority, context }: World): Pla
     return idlePlan();
   const node = nodeBehind(request, asked, view);
   if (node === undefined) return idlePlan("left to people: it does not come from a node that is known");
-  if (!isOnlyItsOwn(asked, node, view))
-    return idlePlan("left to people: not all names and addresses are the node's own");
+  const foreign = foreignHost(asked, node, view);
+  if (foreign !== undefined) return idlePlan(`left to people: ${JSON.stringify(foreign)} is not the node's alone`);
   const message = "Auto approving kubelet serving certificate: its names and addresses are the node's own.";
   return { steps: [[approve(request, message, context.nowMs)]], why: "names and addresses are the node's own" };
 }
@@ -70,22 +68,9 @@ function nodeBehind(
   return isNode ? view.get(resources.nodes, username.slice(userPrefix.length)) : undefined;
 }
 
-function isOnlyItsOwn({ dnsNames, addresses }: CertificateRequest, node: Node, view: ObjectView): boolean {
-  const own = node.metadata.name ?? "";
-  const said = texts(node);
-  const others = [
-    ...view.list(resources.nodes).flatMap((other) => (other.metadata.name === own ? [] : texts(other))),
-    ...view.list(resources.services).flatMap(({ spec }) => spec?.clusterIPs ?? []),
-  ];
-  return (
-    dnsNames.every((name) => said.includes(name) && (name === own || name.startsWith(`${own}.`))) &&
-    addresses.every(
-      (address) =>
-        said.some((one) => isSameAddress(one, address)) && !others.some((one) => isSameAddress(one, address)),
-    )
-  );
-}
-
-function texts({ status }: Node): readonly string[] {
-  return (status?.addresses ?? []).map(({ address }) => address);
+function pending(view: ObjectView): readonly string[] {
+  return view
+    .list(type)
+    .filter((request) => request.spec.signerName === signerName && !isDecided(request))
+    .map(keyOf);
 }
