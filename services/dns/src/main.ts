@@ -1,6 +1,12 @@
 // Entry point of keelson-dns.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeConnections, createNodeDatagrams, createNodeSecrets, runMain } from "@keelson/adapters/node";
+import {
+  createNodeConnections,
+  createNodeDatagrams,
+  createNodeNetProbe,
+  createNodeSecrets,
+  runMain,
+} from "@keelson/adapters/node";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { dnsHelp, parseDnsConfig } from "./config.ts";
 import { followServers } from "./servers.ts";
@@ -16,6 +22,7 @@ await runMain({
         ...world,
         datagrams: createNodeDatagrams(),
         connections: createNodeConnections(),
+        netProbe: createNodeNetProbe(),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,

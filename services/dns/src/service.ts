@@ -11,6 +11,7 @@ import type {
   Datagrams,
   DatagramSocket,
   Entropy,
+  NetProbe,
   OwnedScope,
   Telemetry,
 } from "@keelson/ports";
@@ -29,6 +30,8 @@ export type DnsWorld = {
   readonly telemetry: Telemetry;
   readonly datagrams: Datagrams;
   readonly connections: Connections;
+  /** With it, the endpoints of instances that no longer answer are removed. */
+  readonly netProbe?: NetProbe | undefined;
   /** Closed with the service. */
   readonly client: ApiClient;
   /** Tells this process from others like it; the same after a restart. */
@@ -153,10 +156,11 @@ class DnsServer implements DnsService {
 
   #publish(): void {
     const { advertiseAddress, clusterDns } = this.#config;
-    const { client, clock, instance, scope, telemetry } = this.#world;
+    const { client, clock, instance, netProbe, scope, telemetry } = this.#world;
+    const peers = netProbe && { probe: netProbe, slices: this.informers.of<EndpointSlice>(resources.endpointslices) };
     if (advertiseAddress === undefined) return;
     const realPort = Number(/:(\d+)$/.exec(this.address)?.[1]);
-    this.#publisher = publish({ client, clock, logger: telemetry.logger }, scope, {
+    this.#publisher = publish({ client, clock, logger: telemetry.logger, peers }, scope, {
       namespace: "kube-system",
       name: "kube-dns",
       labels: { "k8s-app": "kube-dns", "kubernetes.io/cluster-service": "true", "kubernetes.io/name": "CoreDNS" },

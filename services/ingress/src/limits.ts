@@ -18,3 +18,5 @@ export const drainMs = 2_500;
 export const farewellMs = 300;
 /** After a status could not be written. */
 export const statusRetryMs = 2_000;
+/** Shortest time between two passes over the statuses of all Ingresses. */
+export const statusPauseMs = 200;

@@ -1,6 +1,6 @@
 // Entry point of keelson-ingress.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeSecrets, runMain } from "@keelson/adapters/node";
+import { createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapters/node";
 import { createNodeHttpRelay } from "@keelson/adapters/relay";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { ingressHelp, parseIngressConfig } from "./config.ts";
@@ -16,6 +16,7 @@ await runMain({
       {
         ...world,
         relay: createNodeHttpRelay(),
+        netProbe: createNodeNetProbe(),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,

@@ -188,3 +188,20 @@ test("each Ingress says where it is served, and the service is reachable as Serv
   const found = await api.get(resources.services, "kube-system/ingress");
   expect(found.ok && found.object.spec?.externalIPs).toEqual(["192.0.2.1", "192.0.2.2"]);
 });
+
+test("the address of an instance leaves the status with its EndpointSlice", async () => {
+  const { api } = await start(["--advertise-address=127.0.0.1", "--external-ips=192.0.2.1"]);
+  const status = async (): Promise<unknown> => {
+    const found = await api.get(resources.ingresses, "default/web");
+    return found.ok && found.object.status?.loadBalancer?.ingress?.map(({ ip }) => ip ?? "").toSorted();
+  };
+  const labels = { "kubernetes.io/service-name": "ingress", "endpointslice.kubernetes.io/managed-by": "keelson" };
+  await api.create(resources.endpointslices, {
+    metadata: { name: "ingress-two", namespace: "kube-system", labels },
+    addressType: "IPv4",
+    endpoints: [{ addresses: ["192.0.2.2"] }],
+  });
+  await expect.poll(status, { timeout: 10_000 }).toEqual(["192.0.2.1", "192.0.2.2"]);
+  await api.delete(resources.endpointslices, "kube-system/ingress-two");
+  await expect.poll(status, { timeout: 10_000 }).toEqual(["192.0.2.1"]);
+});

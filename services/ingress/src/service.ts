@@ -7,9 +7,19 @@ import {
   resources,
   type Secret,
   type Service as ServiceObject,
+  specialRangeOf,
 } from "@keelson/api";
 import { createPrng, toHex } from "@keelson/base";
-import type { Clock, Entropy, HttpListener, HttpRelay, OwnedScope, Telemetry, ServerCertificate } from "@keelson/ports";
+import type {
+  Clock,
+  Entropy,
+  HttpListener,
+  HttpRelay,
+  NetProbe,
+  OwnedScope,
+  Telemetry,
+  ServerCertificate,
+} from "@keelson/ports";
 import {
   type ApiClient,
   createInformers,
@@ -26,6 +36,7 @@ import { connectionsMax, drainMs, farewellMs, statusRetryMs } from "./limits.ts"
 import { Certificates } from "./routes/certificates.ts";
 import { byService, Endpoints, serviceOfSlice } from "./routes/endpoints.ts";
 import { RouteTable } from "./routes/route-table.ts";
+import { ingressService, servedAddresses } from "./served-addresses.ts";
 import { writeStatuses } from "./status-writer.ts";
 
 export type IngressWorld = {
@@ -34,6 +45,8 @@ export type IngressWorld = {
   readonly scope: OwnedScope;
   readonly telemetry: Telemetry;
   readonly relay: HttpRelay;
+  /** With it, the endpoints of instances that no longer answer are removed. */
+  readonly netProbe?: NetProbe | undefined;
   /** Closed with the service. */
   readonly client: ApiClient;
   /** Tells this process from others like it; the same after a restart. */
@@ -59,6 +72,7 @@ class IngressServer implements IngressService {
   readonly #ingresses: Informer<Ingress>;
   readonly #classes: Informer<IngressClass>;
   readonly #secrets: Informer<Secret>;
+  readonly #slices: Informer<EndpointSlice>;
   readonly #front: Front;
   readonly #listeners: HttpListener[] = [];
   #publisher: Publisher | undefined;
@@ -76,7 +90,7 @@ class IngressServer implements IngressService {
     this.#classes = this.informers.of<IngressClass>(resources.ingressclasses);
     this.#secrets = this.informers.of<Secret>(resources.secrets, { fieldSelector: "type=kubernetes.io/tls" });
     const services = this.informers.of<ServiceObject>(resources.services);
-    const slices = this.informers.of<EndpointSlice>(resources.endpointslices, {
+    this.#slices = this.informers.of<EndpointSlice>(resources.endpointslices, {
       indexes: { [byService]: serviceOfSlice },
     });
     for (const informer of [this.#ingresses, this.#classes, this.#secrets] as const)
@@ -87,7 +101,7 @@ class IngressServer implements IngressService {
     this.#front = new Front({
       clock,
       metrics: telemetry.metrics,
-      endpoints: new Endpoints(services, slices, clock),
+      endpoints: new Endpoints(services, this.#slices, clock),
       find: (host, path) => (this.#routes ??= new RouteTable(this.#ours())).find(host, path),
       bodyBytesMax: config.bodyBytesMax,
     });
@@ -161,31 +175,39 @@ class IngressServer implements IngressService {
       while (!scope.stopped && !(await ensureClass(client, ingressClass, telemetry.logger)))
         await scope.sleep(statusRetryMs);
     });
-    const addresses = externalIps.length > 0 || advertiseAddress === undefined ? externalIps : [advertiseAddress];
+    const served = (): { readonly addresses: readonly string[]; readonly isComplete: boolean } => {
+      if (advertiseAddress === undefined) return { addresses: externalIps, isComplete: false };
+      const addresses = servedAddresses(this.#slices);
+      return { addresses, isComplete: addresses.length > 0 };
+    };
     const statuses = writeStatuses(
       {
         client,
         logger: telemetry.logger,
         ingresses: this.#ingresses,
         isOurs: (ingress) => isOurs(ingress, this.#classes.list()),
-        addresses,
+        served,
       },
       scope,
     );
     this.#ingresses.onChange(statuses.wake);
     this.#classes.onChange(statuses.wake);
+    this.#slices.onChange(({ key }) => {
+      if (key.startsWith(`${ingressService.namespace}/${ingressService.name}-`)) statuses.wake();
+    });
   }
 
   #publish(): Publisher | undefined {
     const { advertiseAddress, externalIps } = this.#config;
     if (advertiseAddress === undefined) return undefined;
-    const { client, clock, instance, scope, telemetry } = this.#world;
+    const { client, clock, instance, netProbe, scope, telemetry } = this.#world;
+    const peers = netProbe && { probe: netProbe, slices: this.#slices };
     const portOf = (scheme: Scheme): number => Number(/:(\d+)$/.exec(this.addresses[scheme])?.[1]);
-    return publish({ client, clock, logger: telemetry.logger }, scope, {
-      namespace: "kube-system",
-      name: "ingress",
+    return publish({ client, clock, logger: telemetry.logger, peers }, scope, {
+      ...ingressService,
       labels: { "app.kubernetes.io/name": "keelson-ingress" },
-      externalIps,
+      // Machines that share a host have loopback addresses, which no Service may claim.
+      externalIps: externalIps.filter((ip) => specialRangeOf(ip) === undefined),
       ports: [
         { name: "http", protocol: "TCP", port: 80, realPort: portOf("http") },
         { name: "https", protocol: "TCP", port: 443, realPort: portOf("https") },

@@ -1,10 +1,10 @@
-// Writes to each Ingress under which addresses it is served. Each instance adds its own, so that nobody has to lead; what somebody
-// else has written there stays.
+// Writes to each Ingress under which addresses it is served. All instances derive the same addresses from the published
+// EndpointSlices, so that nobody has to lead; a status that somebody else has written stays.
 import { type Ingress, keyOf, type ObjectKey, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
 import type { ApiClient, Informer } from "@keelson/control";
-import { statusRetryMs } from "./limits.ts";
+import { statusPauseMs, statusRetryMs } from "./limits.ts";
 
 const fieldManager = "keelson-ingress";
 
@@ -13,7 +13,8 @@ export type StatusWorld = {
   readonly logger: Logger;
   readonly ingresses: Informer<Ingress>;
   readonly isOurs: (ingress: Ingress) => boolean;
-  readonly addresses: readonly string[];
+  /** `isComplete`: these are the addresses of all instances, so any other is removed. */
+  readonly served: () => { readonly addresses: readonly string[]; readonly isComplete: boolean };
 };
 
 /** Runs until the scope stops; `wake` is called after anything that may change who serves an Ingress. */
@@ -25,10 +26,11 @@ export function writeStatuses(world: StatusWorld, scope: Scope): { readonly wake
     while (!scope.stopped) {
       if (!isAsked) await new Promise<void>((resolve) => (wake = resolve));
       isAsked = false;
-      if (!scope.stopped && !(await writeAll(world, scope))) {
-        isAsked = true;
-        await scope.sleep(statusRetryMs);
-      }
+      if (scope.stopped) return;
+      const isWritten = await writeAll(world, scope);
+      isAsked ||= !isWritten;
+      // Also after a success: an instance that disagrees about an address must not cause a tight loop of writes.
+      await scope.sleep(isWritten ? statusPauseMs : statusRetryMs);
     }
   });
   return {
@@ -40,15 +42,17 @@ export function writeStatuses(world: StatusWorld, scope: Scope): { readonly wake
 }
 
 /** False when something has to be tried again. */
-async function writeAll({ addresses, client, ingresses, isOurs, logger }: StatusWorld, scope: Scope): Promise<boolean> {
+async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWorld, scope: Scope): Promise<boolean> {
   for (const ingress of ingresses.list()) {
     if (scope.stopped) return true;
     const present = ingress.status?.loadBalancer?.ingress ?? [];
+    const { addresses, isComplete } = served();
+    const kept = present.filter(({ ip }) => !isComplete || ip === undefined || addresses.includes(ip));
     const missing = addresses.filter((ip) => present.every((one) => one.ip !== ip));
-    if (!isOurs(ingress) || missing.length === 0 || isOfOthers(ingress)) continue;
+    if (!isOurs(ingress) || (missing.length === 0 && kept.length === present.length) || isOfOthers(ingress)) continue;
     const key: ObjectKey = keyOf(ingress);
     try {
-      const all = [...present, ...missing.map((ip) => ({ ip }))];
+      const all = [...kept, ...missing.map((ip) => ({ ip }))];
       // With the version, since another instance may add its own at the same moment.
       const { resourceVersion } = ingress.metadata ?? {};
       const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: all } } };
