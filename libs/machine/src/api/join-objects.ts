@@ -1,9 +1,21 @@
 // What the API has to hold so that machines can join: who may ask for what, and how the cluster is known to strangers.
-import { type ClusterRoleBinding, resources, type Role, type RoleBinding } from "@keelson/api";
+import {
+  type ClusterRole,
+  type ClusterRoleBinding,
+  jsonEqual,
+  keyOf,
+  nodeNetworkSigner,
+  nodeNetworkUsers,
+  type ObjectLike,
+  resources,
+  type ResourceType,
+  type Role,
+  type RoleBinding,
+} from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
 import { stringify } from "yaml";
 import type { ClusterSettings } from "../settings/machine-settings.ts";
-import { put } from "./api-access.ts";
+import { put, refused } from "./api-access.ts";
 import { joinGroup } from "./join-token.ts";
 import { sharedSecretName } from "./shared-secrets.ts";
 
@@ -21,9 +33,35 @@ function forGroup(name: string, role: string, group: string): ClusterRoleBinding
   };
 }
 
-/** Names as kubeadm's; the last two let a node run its network and its proxy as itself. */
+const getNodes = "kubeadm:get-nodes";
+const networkApprover = "keelson:node-network-approver";
+
+const clusterRoles: readonly ClusterRole[] = [
+  {
+    apiVersion: `${rbac}/v1`,
+    kind: "ClusterRole",
+    metadata: { name: getNodes },
+    rules: [{ apiGroups: [""], resources: ["nodes"], verbs: ["get"] }],
+  },
+  {
+    apiVersion: `${rbac}/v1`,
+    kind: "ClusterRole",
+    metadata: { name: networkApprover },
+    rules: [
+      {
+        apiGroups: ["certificates.k8s.io"],
+        resources: ["signers"],
+        resourceNames: [nodeNetworkSigner],
+        verbs: ["approve"],
+      },
+    ],
+  },
+];
+
+/** Those that start with `kubeadm:` are as kubeadm's; the others are for the pod network and the proxy of workers. */
 const bindings: readonly ClusterRoleBinding[] = [
   forGroup("kubeadm:kubelet-bootstrap", "system:node-bootstrapper", joinGroup),
+  forGroup(getNodes, getNodes, joinGroup),
   forGroup(
     "kubeadm:node-autoapprove-bootstrap",
     "system:certificates.k8s.io:certificatesigningrequests:nodeclient",
@@ -34,9 +72,20 @@ const bindings: readonly ClusterRoleBinding[] = [
     "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient",
     nodesGroup,
   ),
-  forGroup("keelson:node-proxier", "system:node-proxier", nodesGroup),
-  forGroup("keelson:pod-network", "system:pod-network", nodesGroup),
+  forGroup("keelson:worker-proxy", "system:node-proxier", nodeNetworkUsers["kube-proxy"].group),
+  forGroup("keelson:worker-pod-network", "system:pod-network", nodeNetworkUsers["pod-network"].group),
+  {
+    ...forGroup(networkApprover, networkApprover, ""),
+    subjects: [{ apiGroup: rbac, kind: "User", name: "system:kube-controller-manager" }],
+  },
 ];
+
+/** kubeadm's manual has administrators delete these to harden a cluster, so they are not created again. */
+const optional: ReadonlySet<string> = new Set([
+  "kubeadm:node-autoapprove-bootstrap",
+  "kubeadm:node-autoapprove-certificate-rotation",
+  "kubeadm:bootstrap-signer-clusterinfo",
+]);
 
 type Readable = {
   readonly name: string;
@@ -89,12 +138,43 @@ function mayRead({ name, namespace, resource, object, subject }: Readable): read
   ];
 }
 
-export async function allowJoining(client: ApiClient): Promise<void> {
-  for (const binding of bindings) await put(client, resources.clusterrolebindings, binding);
+type RbacObject = ObjectLike & { readonly rules?: unknown; readonly subjects?: unknown };
+
+async function forEachObject(
+  visit: <T extends RbacObject>(type: ResourceType<T>, object: T) => Promise<void>,
+): Promise<void> {
+  for (const role of clusterRoles) await visit(resources.clusterroles, role);
+  for (const binding of bindings) await visit(resources.clusterrolebindings, binding);
   for (const [role, binding] of readable.map(mayRead)) {
-    await put(client, resources.roles, role);
-    await put(client, resources.rolebindings, binding);
+    await visit(resources.roles, role);
+    await visit(resources.rolebindings, binding);
   }
+}
+
+/** Writes all RBAC objects of the installer. */
+export async function allowJoining(client: ApiClient): Promise<void> {
+  await forEachObject((type, object) => put(client, type, object));
+}
+
+/**
+ * Creates the RBAC objects that are missing, and adds missing rules and subjects to the others. As with the API server's own
+ * roles, what an administrator added stays, and the annotation `rbac.authorization.kubernetes.io/autoupdate: "false"` opts out.
+ */
+export async function reconcileRbac(client: ApiClient): Promise<void> {
+  await forEachObject(async (type, object) => {
+    const key = keyOf(object);
+    if (optional.has(object.metadata?.name ?? "")) return;
+    const found = await client.get(type, key);
+    if (!found.ok && found.status.code !== 404) throw refused(key, found.status);
+    if (!found.ok) return await put(client, type, object);
+    if (found.object.metadata?.annotations?.["rbac.authorization.kubernetes.io/autoupdate"] === "false") return;
+    const field = object.rules === undefined ? "subjects" : "rules";
+    const held = (found.object[field] ?? []) as readonly unknown[];
+    const missing = (object[field] as readonly unknown[]).filter((one) => !held.some((has) => jsonEqual(has, one)));
+    if (missing.length === 0) return;
+    const updated = await client.update(type, { ...found.object, [field]: [...held, ...missing] });
+    if (!updated.ok) throw refused(key, updated.status);
+  });
 }
 
 /** How strangers find the API and learn its authority. A token's holder can tell that it is genuine: the controller manager signs it. */

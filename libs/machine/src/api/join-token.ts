@@ -20,7 +20,10 @@ export function newJoinToken(): JoinToken {
 export function parseJoinToken(text: string): JoinToken {
   const [, id, secret] = /^([a-z0-9]{6})\.([a-z0-9]{16})$/.exec(text.trim()) ?? [];
   if (id !== undefined && secret !== undefined) return { id, secret };
-  throw new AppError("machine.bad-token", `a token looks like abcdef.0123456789abcdef, not like "${text}"`);
+  throw new AppError(
+    "machine.bad-token",
+    `a token looks like abcdef.0123456789abcdef, not like ${JSON.stringify(text)}`,
+  );
 }
 
 export function textOfToken({ id, secret }: JoinToken): string {

@@ -2,15 +2,21 @@
 // encrypted with a key that only people have, and gone after two hours.
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import type { Secret } from "@keelson/api";
+import { resources, type Secret } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import type { ApiClient } from "@keelson/control";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import type { MachineFiles } from "../files.ts";
 import { sharedFiles } from "../pki/authorities.ts";
+import { eventually, refused } from "./api-access.ts";
+import { newJoinToken, tokenSecret } from "./join-token.ts";
 import { open, seal } from "./sealed.ts";
 
 export const sharedSecretName = "kubeadm-certs";
 export const certificateKeyLifeMs = 2 * 60 * 60 * 1_000;
+const secretPath = `kube-system/${sharedSecretName}`;
+/** An API server that has just started may be slow to answer. */
+const uploadLimitMs = 60_000;
 
 export function newCertificateKey(): string {
   return randomBytes(32).toString("hex");
@@ -35,15 +41,74 @@ export function sharedSecret(files: MachineFiles, certificateKey: string): Secre
   return { apiVersion: "v1", kind: "Secret", metadata: { name: sharedSecretName, namespace: "kube-system" }, data };
 }
 
-/** Writes what the Secret holds. Throws AppError `machine.bad-key` when the key does not open it. */
-export function openSharedSecret(files: MachineFiles, secret: Secret, certificateKey: string): void {
+/**
+ * Uploads the Secret for two hours. As with kubeadm, it is owned by a bootstrap token that is good for nothing else: the token
+ * cleaner deletes the token, and the garbage collector the Secret. Throws AppError `machine.bad-key` or `machine.refused`.
+ */
+export async function uploadCerts(
+  client: ApiClient,
+  files: MachineFiles,
+  certificateKey: string,
+  nowMs: number,
+): Promise<void> {
+  const secret = sharedSecret(files, certificateKey);
+  const description = `expires the Secret ${sharedSecretName}`;
+  const terms = { expiresMs: nowMs + certificateKeyLifeMs, description, usages: [], groups: [] };
+  const owner = await replace(client, tokenSecret(newJoinToken(), terms));
+  const { name = "", uid = "" } = owner.metadata;
+  const ownerReferences = [{ apiVersion: "v1", kind: "Secret", name, uid }];
+  try {
+    await replace(client, { ...secret, metadata: { ...secret.metadata, ownerReferences } });
+  } catch (error) {
+    await client.delete(resources.secrets, `kube-system/${name}`);
+    throw error;
+  }
+}
+
+/** Unlike a merge, this leaves no entry that was sealed with an earlier key. */
+async function replace(client: ApiClient, secret: Secret): Promise<Secret> {
+  const what = `the Secret ${secret.metadata.name}`;
+  const written = await eventually(`answer about ${what}`, uploadLimitMs, async () => {
+    const created = await client.create(resources.secrets, secret);
+    return created.ok || created.status.reason !== "AlreadyExists" ? created : client.update(resources.secrets, secret);
+  });
+  if (!written.ok) throw refused(what, written.status);
+  return written.object;
+}
+
+/**
+ * Deletes the Secret two hours after the API server recorded its last change. This covers one that an earlier release uploaded
+ * without an owner, and one whose uploader's clock was ahead.
+ */
+export async function expireSharedSecret(client: ApiClient, nowMs: number): Promise<void> {
+  const found = await client.get(resources.secrets, secretPath);
+  if (!found.ok && found.status.code !== 404) throw refused(secretPath, found.status);
+  if (!found.ok) return;
+  const { creationTimestamp, managedFields = [], uid, resourceVersion } = found.object.metadata;
+  const changes = [creationTimestamp, ...managedFields.map(({ time }) => time)];
+  if (changes.some((time) => nowMs < Date.parse(time ?? "") + certificateKeyLifeMs)) return;
+  const deleted = await client.delete(resources.secrets, secretPath, { uid, resourceVersion });
+  if (!deleted.ok && ![404, 409].includes(deleted.status.code))
+    throw refused(`to delete ${secretPath}`, deleted.status);
+}
+
+/** The Secret's files by their names below pki/. Throws AppError `machine.bad-key` when the key does not open it. */
+export function readSharedSecret(secret: Secret, certificateKey: string): Readonly<Record<string, string>> {
   const key = keyOfText(certificateKey);
+  const texts: Record<string, string> = {};
   for (const file of sharedFiles) {
     const sealed = secret.data?.[secretKey(file)];
     if (sealed === undefined && mayLack(file)) continue;
     if (sealed === undefined) throw new AppError("machine.bad-key", `the Secret ${sharedSecretName} lacks ${file}`);
-    writeWhole(files.pki(file), open(sealed, key));
+    texts[file] = open(sealed, key);
   }
+  return texts;
+}
+
+/** Writes what the Secret holds. Throws AppError `machine.bad-key` when the key does not open it. */
+export function openSharedSecret(files: MachineFiles, secret: Secret, certificateKey: string): void {
+  for (const [file, text] of Object.entries(readSharedSecret(secret, certificateKey)))
+    writeWhole(files.pki(file), text);
 }
 
 function keyOfText(text: string): Buffer {

@@ -106,5 +106,9 @@ contexts: [{name: x, context: {cluster: c, user: u}}]
   await clock.advance(10_000);
   await renewal;
   expect(server.askedBy.at(-1)).toBe("Bearer t");
+  rmSync(files.bootstrapKubeconfig);
+  await identity.obtain(); // starts without the file
+  await clock.advance(2 * lifeMs);
+  await expect(identity.obtain()).rejects.toThrow("join it again");
   await scope.stop();
 });

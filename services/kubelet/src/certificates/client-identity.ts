@@ -91,6 +91,12 @@ export class ClientIdentity {
   /** The bootstrap credentials, read again at each use: a token that has ended is replaced in the file. */
   #wayIn(): WayIn | undefined {
     if (this.#files.bootstrapKubeconfig === undefined) return undefined;
+    // The installer removes the file once there is a certificate.
+    if (readIfThere(this.#world, this.#files.bootstrapKubeconfig) === undefined)
+      throw new AppError(
+        "kubeconfig.invalid",
+        `this node has no valid certificate and ${this.#files.bootstrapKubeconfig} is missing: join it again, or put a kubeconfig with a new bootstrap token there`,
+      );
     const config = this.#read(this.#files.bootstrapKubeconfig);
     const client = this.#clientOf(config);
     const fresh = (): ApiClient => {

@@ -1,19 +1,17 @@
 // `keelson token`: who may join. Tokens are Secrets, as kubeadm makes them.
-import { resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import {
+  createToken,
+  deleteTokens,
   joinLines,
   loadSettings,
   machineFiles,
   newCertificateKey,
   newJoinToken,
   parseJoinToken,
-  put,
   refused,
   rootFlag,
-  sharedSecret,
   textOfToken,
-  tokenSecret,
   tokenType,
   withAdmin,
 } from "@keelson/machine";
@@ -43,18 +41,18 @@ export const tokenCreateCommand: Command = {
     const parsed = parseFlags(createFlags, { argv });
     if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
     const { values, positional } = parsed;
+    if (positional.length > 1) throw new AppError("cli.usage", "name at most one token");
     const files = machineFiles(values.root);
     const settings = loadSettings(files.settings);
     const token = positional[0] === undefined ? newJoinToken() : parseJoinToken(positional[0]);
     const given = values["certificate-key"];
     const key = given === "new" ? newCertificateKey() : given;
     const { ttl, description, groups, usages } = values;
-    const terms = { expiresMs: ttl === 0 ? undefined : Date.now() + ttl, description, usages };
-    await withAdmin(files, async (client) => {
-      await put(client, tokenType, tokenSecret(token, groups.length === 0 ? terms : { ...terms, groups }));
-      if (key !== undefined) await put(client, resources.secrets, sharedSecret(files, key));
-    });
+    const nowMs = Date.now();
+    const terms = { expiresMs: ttl === 0 ? undefined : nowMs + ttl, description, usages };
+    const request = { ...terms, ...(groups.length === 0 ? {} : { groups }), token, certificateKey: key, nowMs };
     const lines = joinLines(files, settings, token, key ?? "");
+    await withAdmin(files, (client) => createToken(client, files, request));
     const isLine = values["print-join-command"] || key !== undefined;
     context.out(`${isLine ? (key === undefined ? lines.worker : lines.controlPlane) : textOfToken(token)}\n`);
     return 0;
@@ -73,7 +71,10 @@ export const tokenListCommand: Command = {
     );
     if (!secrets.ok) throw refused("the list of tokens", secrets.status);
     const rows = secrets.object.items.map(({ data = {} }) => {
-      const read = (name: string): string => Buffer.from(data[name] ?? "", "base64").toString("utf8");
+      const read = (name: string): string =>
+        Buffer.from(data[name] ?? "", "base64")
+          .toString("utf8")
+          .replaceAll(/\p{Cc}/gu, " ");
       const usages = ["authentication", "signing"].filter((usage) => read(`usage-bootstrap-${usage}`) === "true");
       return [
         `${read("token-id")}.${read("token-secret")}`,
@@ -103,14 +104,8 @@ export const tokenDeleteCommand: Command = {
   run: async (argv, context) => {
     const { files, positional } = rootOf(argv);
     if (positional.length === 0) throw new AppError("cli.usage", "name a token");
-    await withAdmin(files, async (client) => {
-      for (const token of positional) {
-        const id = token.split(".")[0] ?? "";
-        const gone = await client.delete(tokenType, `kube-system/bootstrap-token-${id}`);
-        if (!gone.ok) throw refused(`to delete token ${id}`, gone.status);
-        context.out(`token ${id} is worthless now\n`);
-      }
-    });
+    const ids = await withAdmin(files, (client) => deleteTokens(client, positional));
+    for (const id of ids) context.out(`token ${id} is worthless now\n`);
     return 0;
   },
 };

@@ -1,0 +1,138 @@
+// Keeps pod-network.conf and kube-proxy.conf of a worker, and tells the cluster when a machine's processes no longer use the
+// kubelet's credential. Control planes of earlier releases approve no such certificate but grant nodes the same rights, so
+// under them the two files are copies of kubelet.conf until the control planes are upgraded.
+import { existsSync, readFileSync } from "node:fs";
+import { writeWhole } from "@keelson/adapters/whole-file";
+import { resources } from "@keelson/api";
+import type { ApiClient } from "@keelson/control";
+import { type KeyPair, renderKubeconfig } from "@keelson/pki";
+import { repeat, type StepResult } from "../agent/repeat.ts";
+import type { AgentContext, RunningTask } from "../agent/task.ts";
+import { apiOf, refused } from "../api/api-access.ts";
+import { frontUrl, readKubeconfig } from "../pki/kubeconfigs.ts";
+import { ownCredentialsAnnotation } from "./legacy-bindings.ts";
+import { NetworkCertificate, type NetworkProcess } from "./network-certificate.ts";
+
+const checkEveryMs = 10_000;
+/** While something is awaited, the pause between checks doubles from this up to `checkEveryMs`. */
+const pauseMinMs = 100;
+/** After this many checks in a row, about 3 s, a request counts as not approved automatically. */
+const patientChecks = 5;
+/** A clock that is wrong makes every new certificate look due. */
+const renewalGapMs = 10 * 60_000;
+const annotateEveryMs = 60_000;
+
+type Machine = Pick<AgentContext, "files" | "settings"> & {
+  readonly supervisor: Pick<AgentContext["supervisor"], "act" | "states">;
+};
+
+export function keepNetworkCredentials(context: AgentContext): RunningTask {
+  const credentials = new NetworkCredentials(context);
+  const kubeconfig = context.files.kubeconfig("kubelet");
+  return repeat("obtain the credentials of the pod network and the proxy", async (signal) => {
+    if (!existsSync(kubeconfig)) return { againMs: pauseMinMs };
+    const client = apiOf(kubeconfig);
+    try {
+      return await credentials.reconcile(client, signal);
+    } finally {
+      client.close();
+    }
+  });
+}
+
+export class NetworkCredentials {
+  readonly #machine: Machine;
+  /** Empty on a control plane, which issues its own certificates. */
+  readonly #certificates: ReadonlyMap<NetworkProcess, NetworkCertificate>;
+  readonly #issuedMs = new Map<NetworkProcess, number>();
+  #annotatedMs = Number.NEGATIVE_INFINITY;
+  #waits = 0;
+
+  constructor(machine: Machine) {
+    const { role, name } = machine.settings;
+    const processes: readonly NetworkProcess[] = role === "worker" ? ["pod-network", "kube-proxy"] : [];
+    this.#machine = machine;
+    this.#certificates = new Map(processes.map((process) => [process, new NetworkCertificate(process, name)]));
+  }
+
+  /** `client` acts as the kubelet. */
+  async reconcile(client: ApiClient, signal: AbortSignal): Promise<StepResult> {
+    const pending: NetworkProcess[] = [];
+    for (const [process, certificate] of this.#certificates)
+      if (!(await this.#keep(process, certificate, { client, signal }))) pending.push(process);
+    if (pending.length === 0 && (await this.#annotate(client))) {
+      this.#waits = 0;
+      return { againMs: checkEveryMs };
+    }
+    const isLate = this.#waits >= patientChecks;
+    if (isLate) await this.#borrowKubeletCredential(client, pending);
+    const warnings = (isLate ? pending : []).map(
+      (process) =>
+        `the certificate request of ${process} is pending: upgrade the control planes, or see kubectl get csr`,
+    );
+    return { againMs: Math.min(checkEveryMs, pauseMinMs * 2 ** this.#waits++), warnings };
+  }
+
+  /** Returns false while a request is pending. */
+  async #keep(
+    process: NetworkProcess,
+    own: NetworkCertificate,
+    { client, signal }: { readonly client: ApiClient; readonly signal: AbortSignal },
+  ): Promise<boolean> {
+    const { files, settings } = this.#machine;
+    const path = files.kubeconfig(process);
+    const write = (pair: KeyPair): void => {
+      const ca = readFileSync(files.pki("ca.crt"), "utf8");
+      writeWhole(path, renderKubeconfig({ user: own.user, servers: [frontUrl(settings)], ca, ...pair }));
+    };
+    const { certificate = "", key = "" } = readKubeconfig(path) ?? {};
+    const isUsable = own.isUsable(certificate, Date.now());
+    // The trusted CAs or the machine's address may have changed.
+    if (isUsable) write({ certificate, key });
+    const kubeletCertificate = readKubeconfig(files.kubeconfig("kubelet"))?.certificate ?? "";
+    if (!own.isDue(certificate, kubeletCertificate, Date.now())) return true;
+    const isFresh = performance.now() - (this.#issuedMs.get(process) ?? Number.NEGATIVE_INFINITY) < renewalGapMs;
+    if (isFresh && certificate !== "") return true;
+    const pair = await own.request(client);
+    if (pair === undefined || signal.aborted) return false;
+    write(pair);
+    this.#issuedMs.set(process, performance.now());
+    if (certificate !== "" && !isUsable) await this.#restart(process, signal);
+    return true;
+  }
+
+  /** Open connections keep the identity they were made with. The process's rules stay in the kernel meanwhile. */
+  async #restart(process: NetworkProcess, signal: AbortSignal): Promise<void> {
+    const { supervisor } = this.#machine;
+    if (!supervisor.states().some(({ name, alive, stopped }) => name === process && alive && !stopped)) return;
+    await supervisor.act("stop", process);
+    if (!signal.aborted) await supervisor.act("start", process);
+  }
+
+  async #borrowKubeletCredential(client: ApiClient, processes: readonly NetworkProcess[]): Promise<void> {
+    const { files } = this.#machine;
+    const without = processes.filter((process) => {
+      const certificate = readKubeconfig(files.kubeconfig(process))?.certificate ?? "";
+      return this.#certificates.get(process)?.isUsable(certificate, Date.now()) !== true;
+    });
+    // Only the bindings of earlier releases let a node read NetworkPolicies.
+    if (without.length === 0 || !(await client.list(resources.networkpolicies, { namespace: "kube-system" })).ok)
+      return;
+    const text = readFileSync(files.kubeconfig("kubelet"), "utf8");
+    for (const process of without) writeWhole(files.kubeconfig(process), text);
+  }
+
+  /** Returns false while the Node is not registered. Checked again and again, since a Node can be deleted or restored. */
+  async #annotate(client: ApiClient): Promise<boolean> {
+    if (performance.now() - this.#annotatedMs < annotateEveryMs) return true;
+    const { name } = this.#machine.settings;
+    let node = await client.get(resources.nodes, name);
+    if (node.ok && node.object.metadata.annotations?.[ownCredentialsAnnotation] !== "true") {
+      const patch = { metadata: { annotations: { [ownCredentialsAnnotation]: "true" } } };
+      node = await client.patch(resources.nodes, name, patch, { type: "merge" });
+    }
+    if (node.ok) this.#annotatedMs = performance.now();
+    else if (node.status.code !== 404) throw refused(`the annotation of node ${name}`, node.status);
+    return node.ok;
+  }
+}

@@ -1,0 +1,36 @@
+// A background task that repeats one step, and reports the step's last failure in `keelson status`.
+import { messageOf } from "@keelson/base";
+import type { RunningTask } from "./task.ts";
+
+/** What a step found: when to run again (never if undefined), and lines for `keelson status`. */
+export type StepResult = { readonly againMs: number | undefined; readonly warnings?: readonly string[] };
+
+const retryMs = 2_000;
+/** Failures are normal while the API servers start. */
+const failuresTolerated = 15;
+
+/** `what` completes the sentence "could not …". A step that is under way when the task stops is not waited for. */
+export function repeat(what: string, step: (signal: AbortSignal) => Promise<StepResult>): RunningTask {
+  const stopping = new AbortController();
+  let warnings: readonly string[] = [];
+  let failures = 0;
+  let timer: NodeJS.Timeout | undefined;
+  const run = async (): Promise<void> => {
+    let againMs: number | undefined = retryMs;
+    try {
+      ({ againMs, warnings = [] } = await step(stopping.signal));
+      failures = 0;
+    } catch (error) {
+      if (++failures > failuresTolerated) warnings = [`could not ${what}: ${messageOf(error)}`];
+    }
+    if (againMs !== undefined && !stopping.signal.aborted) timer = setTimeout(() => void run(), againMs).unref();
+  };
+  void run();
+  return {
+    warnings: () => warnings,
+    stop: () => {
+      stopping.abort();
+      clearTimeout(timer);
+    },
+  };
+}
