@@ -30,7 +30,8 @@ await runMain({
           userAgent: "keelson-dns/0.1.0",
           preferredServer: world.entropy.bytes(1)[0],
         }),
-        instance: world.instanceName ?? `${config.advertiseAddress}-${config.port}`,
+        // The instance name alone is the same on every machine.
+        instance: `${config.advertiseAddress}-${world.instanceName ?? config.port}`,
         servers: followServers(world, config.forward),
       },
       config,

@@ -24,7 +24,8 @@ await runMain({
           userAgent: "keelson-ingress/0.1.0",
           preferredServer: world.entropy.bytes(1)[0],
         }),
-        instance: world.instanceName ?? `${config.advertiseAddress}-${config.httpPort}`,
+        // The instance name alone is the same on every machine.
+        instance: `${config.advertiseAddress}-${world.instanceName ?? config.httpPort}`,
         defaultCertificate:
           defaultTls === undefined
             ? undefined

@@ -5,10 +5,19 @@ import { externalIpsAnnotation, type Informer, publishedSlices } from "@keelson/
 
 export const ingressService = { namespace: "kube-system", name: "ingress" } as const;
 
-export function servedAddresses(slices: Informer<EndpointSlice>): readonly string[] {
-  const addresses = publishedSlices(slices, ingressService).flatMap(({ metadata, endpoints }) => {
+export type ServedAddresses = {
+  readonly addresses: readonly string[];
+  /** These are the addresses of all instances, so any other can be removed. */
+  readonly isComplete: boolean;
+};
+
+export function servedAddresses(informer: Informer<EndpointSlice>): ServedAddresses {
+  const slices = publishedSlices(informer, ingressService);
+  const addresses = slices.flatMap(({ metadata, endpoints }) => {
     const external = metadata.annotations?.[externalIpsAnnotation] ?? "";
     return external === "" ? (endpoints ?? []).flatMap((endpoint) => endpoint.addresses) : external.split(",");
   });
-  return [...new Set(addresses)];
+  // Instances of earlier releases share one slice, without the annotation, and each adds its own address to the status.
+  const hasEarlierRelease = slices.some(({ metadata }) => metadata.annotations?.[externalIpsAnnotation] === undefined);
+  return { addresses: [...new Set(addresses)], isComplete: slices.length > 0 && !hasEarlierRelease };
 }

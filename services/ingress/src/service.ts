@@ -36,7 +36,7 @@ import { connectionsMax, drainMs, farewellMs, statusRetryMs } from "./limits.ts"
 import { Certificates } from "./routes/certificates.ts";
 import { byService, Endpoints, serviceOfSlice } from "./routes/endpoints.ts";
 import { RouteTable } from "./routes/route-table.ts";
-import { ingressService, servedAddresses } from "./served-addresses.ts";
+import { ingressService, type ServedAddresses, servedAddresses } from "./served-addresses.ts";
 import { writeStatuses } from "./status-writer.ts";
 
 export type IngressWorld = {
@@ -175,11 +175,8 @@ class IngressServer implements IngressService {
       while (!scope.stopped && !(await ensureClass(client, ingressClass, telemetry.logger)))
         await scope.sleep(statusRetryMs);
     });
-    const served = (): { readonly addresses: readonly string[]; readonly isComplete: boolean } => {
-      if (advertiseAddress === undefined) return { addresses: externalIps, isComplete: false };
-      const addresses = servedAddresses(this.#slices);
-      return { addresses, isComplete: addresses.length > 0 };
-    };
+    const served = (): ServedAddresses =>
+      advertiseAddress === undefined ? { addresses: externalIps, isComplete: false } : servedAddresses(this.#slices);
     const statuses = writeStatuses(
       {
         client,

@@ -5,6 +5,7 @@ import { AppError } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
 import type { ApiClient, Informer } from "@keelson/control";
 import { statusPauseMs, statusRetryMs } from "./limits.ts";
+import type { ServedAddresses } from "./served-addresses.ts";
 
 const fieldManager = "keelson-ingress";
 
@@ -13,8 +14,7 @@ export type StatusWorld = {
   readonly logger: Logger;
   readonly ingresses: Informer<Ingress>;
   readonly isOurs: (ingress: Ingress) => boolean;
-  /** `isComplete`: these are the addresses of all instances, so any other is removed. */
-  readonly served: () => { readonly addresses: readonly string[]; readonly isComplete: boolean };
+  readonly served: () => ServedAddresses;
 };
 
 /** Runs until the scope stops; `wake` is called after anything that may change who serves an Ingress. */

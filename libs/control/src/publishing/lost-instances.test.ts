@@ -30,7 +30,7 @@ async function twoInstances() {
   };
   await clock.advance(5_000);
   expect(await addresses()).toEqual(["10.0.0.1", "10.0.0.2"]);
-  return { clock, scopes, unreachable, addresses };
+  return { client, clock, scopes, unreachable, addresses };
 }
 
 it("a lost instance leaves the Service", async () => {
@@ -49,4 +49,14 @@ it("instances that are alive but cannot reach each other return and stay", async
     expect(await addresses()).toHaveLength(2);
     await clock.advance(250);
   }
+});
+
+it("a slice that an instance left under an earlier name is removed", async () => {
+  const { client, clock, addresses } = await twoInstances();
+  const own = await client.get(resources.endpointslices, "default/dns-10.0.0.1");
+  if (!own.ok) expect.unreachable(own.status.message);
+  const metadata = { name: "dns-dns", namespace: "default", labels: own.object.metadata.labels };
+  await client.create(resources.endpointslices, { ...own.object, metadata });
+  await clock.advance(1_000);
+  expect(await addresses()).toEqual(["10.0.0.1", "10.0.0.2"]);
 });

@@ -1,6 +1,6 @@
 // An instance whose machine is lost cannot withdraw its EndpointSlice, so the other instances of the Service probe its port
 // and delete the slice for it. Probes write nothing while all is well, and need no help from the instance itself.
-import { type EndpointSlice, keyOf, resources } from "@keelson/api";
+import { type EndpointSlice, keyOf, objectKey, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Logger, NetProbe, Scope } from "@keelson/ports";
 import type { ApiClient } from "../client/contract.ts";
@@ -47,6 +47,9 @@ export async function removeLostInstances(
     const { uid = "" } = slice.metadata;
     const target = targetOf(slice);
     if (target === undefined) return [uid, 0];
+    // An earlier run of this instance left it under another name.
+    const own = world.slices.get(objectKey(service.namespace, service.ownSlice));
+    if (own !== undefined && targetOf(own) === target) await remove(world, slice);
     if ((await world.probe.probe(target, probeTimeoutMs)) === "accepted") {
       removed.delete(target);
       return [uid, 0];
@@ -77,7 +80,7 @@ async function remove({ client, logger }: LostInstancesWorld, slice: EndpointSli
   try {
     const options = { uid, resourceVersion, timeoutMs: probeTimeoutMs };
     const deleted = await client.delete(resources.endpointslices, keyOf(slice), options);
-    if (deleted.ok) logger.log("warn", "removed the endpoint of an unreachable instance", { slice: keyOf(slice) });
+    if (deleted.ok) logger.log("warn", "removed the endpoint of an instance that is gone", { slice: keyOf(slice) });
     return deleted.ok || deleted.status.code === 404;
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
