@@ -49,4 +49,5 @@ export { createLeaderService } from "./leadership/leader-service.ts";
 export type { LeadershipWorld } from "./leadership/leader-elector.ts";
 export { createLeadership } from "./leadership/leader-elector.ts";
 export type { Publication, PublishedPort, Publisher, PublisherWorld } from "./publishing/publisher.ts";
+export { externalIpsAnnotation, publishedSlices } from "./publishing/lost-instances.ts";
 export { publish } from "./publishing/publisher.ts";

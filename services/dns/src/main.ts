@@ -1,6 +1,12 @@
 // Entry point of keelson-dns.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeConnections, createNodeDatagrams, createNodeSecrets, runMain } from "@keelson/adapters/node";
+import {
+  createNodeConnections,
+  createNodeDatagrams,
+  createNodeNetProbe,
+  createNodeSecrets,
+  runMain,
+} from "@keelson/adapters/node";
 import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { dnsHelp, parseDnsConfig } from "./config.ts";
@@ -17,6 +23,7 @@ await runMain({
         ...world,
         datagrams: createNodeDatagrams(),
         connections: createNodeConnections(),
+        netProbe: createNodeNetProbe(),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,
@@ -24,7 +31,8 @@ await runMain({
           userAgent: `keelson-dns/${productVersion}`,
           preferredServer: world.entropy.bytes(1)[0],
         }),
-        instance: world.instanceName ?? `${config.advertiseAddress}-${config.port}`,
+        // The instance name alone is the same on every machine.
+        instance: `${config.advertiseAddress}-${world.instanceName ?? config.port}`,
         servers: followServers(world, config.forward),
       },
       config,

@@ -1,6 +1,6 @@
 // Entry point of keelson-ingress.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeSecrets, runMain } from "@keelson/adapters/node";
+import { createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapters/node";
 import { createNodeHttpRelay } from "@keelson/adapters/relay";
 import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
@@ -17,6 +17,7 @@ await runMain({
       {
         ...world,
         relay: createNodeHttpRelay(),
+        netProbe: createNodeNetProbe(),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,
@@ -24,7 +25,8 @@ await runMain({
           userAgent: `keelson-ingress/${productVersion}`,
           preferredServer: world.entropy.bytes(1)[0],
         }),
-        instance: world.instanceName ?? `${config.advertiseAddress}-${config.httpPort}`,
+        // The instance name alone is the same on every machine.
+        instance: `${config.advertiseAddress}-${world.instanceName ?? config.httpPort}`,
         defaultCertificate:
           defaultTls === undefined
             ? undefined

@@ -14,6 +14,7 @@ import { AppError } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome } from "../client/contract.ts";
 import { lookAgainMs, retryMs, withdrawTimeoutMs } from "./limits.ts";
+import { externalIpsAnnotation, type Peers, removeLostInstances } from "./lost-instances.ts";
 
 export type PublishedPort = {
   readonly name: string;
@@ -39,7 +40,13 @@ export type Publication = {
   readonly instance: string;
 };
 
-export type PublisherWorld = { readonly client: ApiClient; readonly clock: Clock; readonly logger: Logger };
+export type PublisherWorld = {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** With it, lost instances are removed, and this one publishes again at once if it is removed by mistake. */
+  readonly peers?: Peers | undefined;
+};
 
 export type Publisher = {
   /** Whether the last look found everything in place. */
@@ -52,6 +59,11 @@ export type Publisher = {
 export function publish(world: PublisherWorld, scope: Scope, publication: Publication): Publisher {
   const own = scope.child("publishing");
   let isPublished = false;
+  const { peers } = world;
+  const ownSlice = sliceName(publication);
+  const key = objectKey(publication.namespace, ownSlice);
+  if (peers !== undefined)
+    scope.run("lost instances", () => removeLostInstances({ ...world, ...peers }, scope, { ...publication, ownSlice }));
   own.run("publish", async () => {
     while (!own.stopped) {
       const problem = await tryToPublish(world.client, publication);
@@ -60,7 +72,10 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
       if (problem === undefined && !isPublished)
         world.logger.log("info", "published", { service: publication.name, address: publication.address });
       isPublished = problem === undefined;
-      await own.sleep(isPublished ? lookAgainMs : retryMs);
+      for (let waitedMs = 0; waitedMs < lookAgainMs && !own.stopped; waitedMs += retryMs) {
+        await own.sleep(retryMs);
+        if (!isPublished || (peers !== undefined && peers.slices.get(key) === undefined)) break;
+      }
     }
   });
   return {
@@ -70,7 +85,6 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
     withdraw: async () => {
       await own.stop();
       isPublished = false;
-      const key = objectKey(publication.namespace, sliceName(publication));
       try {
         await world.client.delete(resources.endpointslices, key, { timeoutMs: withdrawTimeoutMs });
       } catch (error) {
@@ -147,7 +161,7 @@ function sliceName({ name, instance }: Publication): string {
 }
 
 function sliceOf(publication: Publication, service: Service): EndpointSlice {
-  const { namespace, name, address, ports } = publication;
+  const { namespace, name, address, externalIps, ports } = publication;
   return {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -155,6 +169,7 @@ function sliceOf(publication: Publication, service: Service): EndpointSlice {
       namespace,
       name: sliceName(publication),
       labels: { "kubernetes.io/service-name": name, "endpointslice.kubernetes.io/managed-by": "keelson" },
+      ...(externalIps === undefined ? {} : { annotations: { [externalIpsAnnotation]: externalIps.join(",") } }),
       ownerReferences: [{ apiVersion: "v1", kind: "Service", name, uid: service.metadata.uid ?? "" }],
     },
     addressType: ipFamily(address) === 6 ? "IPv6" : "IPv4",

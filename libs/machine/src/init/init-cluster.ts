@@ -1,6 +1,5 @@
 // `keelson init`: makes the first machine of a cluster. Each phase can be run alone, and again.
 import { readFileSync } from "node:fs";
-import { resources } from "@keelson/api";
 import { clusterIdOf, type LifecyclePorts, type Operation, rollBack, runPlan, withRollback } from "@keelson/lifecycle";
 import type { FlagValues } from "@keelson/process";
 import { put, withAdmin } from "../api/api-access.ts";
@@ -14,7 +13,7 @@ import {
   tokenType,
 } from "../api/join-token.ts";
 import { sharedEndpointOf } from "../api/server-addresses.ts";
-import { newCertificateKey, sharedSecret } from "../api/shared-secrets.ts";
+import { newCertificateKey, uploadCerts } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
 import { labelControlPlane } from "../lifecycle/api-steps.ts";
 import { lifecyclePorts, newStoreToken } from "../lifecycle/lifecycle-ports.ts";
@@ -135,7 +134,7 @@ export const initPhases: readonly Phase<InitRequest>[] = [
     name: "upload-certs",
     help: "publish, encrypted, what control-plane machines hold in common",
     run: ({ files, certificateKey }) =>
-      withAdmin(files, (client) => put(client, resources.secrets, sharedSecret(files, certificateKey))),
+      withAdmin(files, (client) => uploadCerts(client, files, certificateKey, Date.now())),
   },
   {
     name: "bootstrap-token",
