@@ -6,11 +6,12 @@ import { type Endpoints, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type ApiClient } from "@keelson/control";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import { serversIn } from "../api/server-addresses.ts";
+import { hostOf, serversIn } from "../api/server-addresses.ts";
 import type { MachineFiles } from "../files.ts";
 import type { ApiServers } from "./api-servers.ts";
 
 const retryMs = 2_000;
+const rememberedMax = 9;
 const namespace = "default";
 const fieldSelector = "metadata.name=kubernetes";
 
@@ -19,6 +20,8 @@ export type FollowOptions = {
   readonly servers: ApiServers;
   /** Where the list is kept. */
   readonly file: string;
+  /** Control planes from before a restore: remembered only while the API names them. */
+  readonly formerHosts: readonly string[];
   readonly isStopped: () => boolean;
   /** The API answered, or does so no more. */
   readonly onAnswer: () => void;
@@ -70,12 +73,15 @@ async function follow(options: FollowOptions): Promise<void> {
   }
 }
 
-function take(endpoints: Endpoints, { servers, file, onChange }: FollowOptions): void {
+function take(endpoints: Endpoints, { servers, file, formerHosts, onChange }: FollowOptions): void {
   const found = serversIn(endpoints);
   // None at all is what a cluster says that is just starting.
   if (found.length === 0) return;
+  // A server that was shut down leaves the endpoints, and may be the first one back.
+  const earlier = rememberedServers(file).filter((server) => !formerHosts.includes(hostOf(server)));
+  const kept = [...new Set([...found, ...earlier])].slice(0, Math.max(found.length, rememberedMax));
   try {
-    writeWhole(file, `${JSON.stringify(found)}\n`);
+    writeWhole(file, `${JSON.stringify(kept)}\n`);
   } catch {
     // A full disk must not end the agent. The next start finds the others by peer discovery.
   }

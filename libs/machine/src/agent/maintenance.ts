@@ -28,6 +28,7 @@ export function maintenanceProcesses(specs: readonly ProcessSpec[], settings: Ma
     apiserver: {
       "bind-address": loopback,
       "etcd-servers": clientUrl(loopback),
+      "etcd-auto-sync-interval": "0",
       "disable-admission-plugins": configurablePlugins.join(","),
     },
   };

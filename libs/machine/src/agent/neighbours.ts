@@ -1,7 +1,7 @@
 // The other machines of the cluster, as this one knows them: API servers for its load balancer, control planes for its
 // NATS server and store member, and the newest generation. The API says who there is. While it cannot be reached,
 // machines ask each other.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync } from "node:fs";
 import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ApiClient } from "@keelson/control";
@@ -118,10 +118,12 @@ export class Neighbours {
       client,
       servers: this.servers,
       file: apiServersFile(files),
+      formerHosts: this.#former(),
       isStopped: () => this.#isClosed,
       onAnswer: () => (this.#isApiSilent = false),
       onSilence: () => {
         this.#isApiSilent = true;
+        for (const server of rememberedServers(apiServersFile(files))) this.#addServer(server);
         // It leads to the control planes also when all of them are new, and on another network.
         if (shared !== undefined && settings.role === "worker") this.#addServer(shared);
       },
@@ -192,6 +194,7 @@ export class Neighbours {
       // Whatever still answers there is the cluster from before the restore.
       this.servers.cutAll();
       this.servers.set([]);
+      rmSync(apiServersFile(files), { force: true });
     }
     onNewGeneration();
     return true;

@@ -8,6 +8,7 @@ import type { ApiClient, ApiFailure } from "@keelson/control";
 import { join } from "@keelson/lifecycle";
 import { certificatesIn, renderKubeconfig } from "@keelson/pki";
 import type { FlagValues } from "@keelson/process";
+import { removeBootstrapKubeconfig } from "../access/bootstrap-kubeconfig.ts";
 import { eventually, refused } from "../api/api-access.ts";
 import { configMapName } from "../api/join-objects.ts";
 import { type JoinToken, parseJoinToken, textOfToken } from "../api/join-token.ts";
@@ -90,6 +91,7 @@ export async function joinCluster(request: JoinRequest): Promise<MachineSettings
   const { files, ignored, say } = request;
   const inputs = (await resumedInputs(request)) ?? (await discoveredInputs(request));
   await join(lifecyclePorts(files, { ...inputs, ignored, say: (text) => say("join", text) }), inputs.wanted);
+  removeBootstrapKubeconfig(files, Date.now());
   return loadSettings(files.settings);
 }
 

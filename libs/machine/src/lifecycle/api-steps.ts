@@ -10,6 +10,7 @@ import { awaitProcesses } from "../host/service.ts";
 import { notifyNodes } from "./survey.ts";
 
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
+const ingressService = "kube-system/ingress";
 /** A busy machine takes its time. */
 const readyLimitMs = 180_000;
 
@@ -36,10 +37,7 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
       await awaitProcesses(files);
       return awaitNodeReady(withOwn, step.name);
     case "delete-node":
-      return withCluster(async (client) => {
-        const deleted = await client.delete(resources.nodes, step.name);
-        if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${step.name}`, deleted.status);
-      });
+      return withCluster((client) => deleteNode(client, step.name));
     case "publish-settings":
       return withOwn((client) => publishSettings(client, step.settings.cluster));
     case "publish-join-objects":
@@ -92,6 +90,23 @@ export async function findNode(
   if (found.status.code === 403) onForbidden();
   else if (found.status.code !== 404) throw refused(`Node ${name}`, found.status);
   return undefined;
+}
+
+async function deleteNode(client: ApiClient, name: string): Promise<void> {
+  const node = await client.get(resources.nodes, name);
+  const deleted = await client.delete(resources.nodes, name);
+  if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${name}`, deleted.status);
+  // Or pods could not reach ports 80 and 443 of the next host with this address. It is no reason to fail.
+  const address = node.ok ? addressOf(node.object) : undefined;
+  const ingress = await client.get(resources.services, ingressService);
+  const index = ingress.ok && address !== undefined ? (ingress.object.spec?.externalIPs?.indexOf(address) ?? -1) : -1;
+  if (index < 0) return;
+  const path = `/spec/externalIPs/${index}`;
+  const patch = [
+    { op: "test", path, value: address },
+    { op: "remove", path },
+  ];
+  await client.patch(resources.services, ingressService, patch, { type: "json" });
 }
 
 export async function nodeDeletionProblem(client: ApiClient, name: string): Promise<string | undefined> {
