@@ -1,22 +1,24 @@
-// Bounds and set times of the controllers.
+// Limits and intervals of the controllers.
 
 /** Pods created or deleted by one plan. */
 export const burstReplicas = 500;
-/** A plan of a ReplicaSet looks at all its pods: of a very large one it creates or deletes this share, so that a pod costs the same. */
+/**
+ * A ReplicaSet plan visits every pod, so a very large one changes this share per plan to keep the cost per pod flat.
+ */
 export const burstShare = 1 / 40;
-/** A pod of a node that is not there is removed after this much silence about it. */
+/** Quarantine before a pod whose node does not exist is deleted, counted from the pod's last update. */
 export const orphanQuarantineMs = 40_000;
-/** What was said of a pod this recently may come from the kubelet of a node that is only about to be heard again. */
+/** A pod status this recent may come from a kubelet whose node heartbeat is about to arrive. */
 export const freshReportMs = 5_000;
 /** Endpoints of one EndpointSlice. */
 export const endpointsPerSlice = 100;
 /** Addresses of one Endpoints object. */
 export const endpointsMax = 1_000;
-/** Bytes that the annotation of former revisions may grow to. */
+/** Maximum size of the revision history annotation. */
 export const revisionHistoryBytesMax = 2_000;
-/** Pause before a doubt that only time resolves is looked at again. */
+/** Delay before rechecking something that can only be resolved by waiting. */
 export const recheckMs = 1_000;
-/** A node that is not ready looks this often whether others are. */
+/** How often a NotReady node's plan rechecks the health of the other nodes. */
 export const othersRecheckMs = 5_000;
-/** An eviction whose pod does not go is forgotten after this long, as upstream's. */
+/** An evicted pod that does not terminate is dropped from disruptedPods after this long, as upstream. */
 export const disruptionMs = 120_000;

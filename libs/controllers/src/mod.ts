@@ -1,4 +1,4 @@
-// The controllers: pure plans, and the specs by which the control loop runs them.
+// The controllers: pure plans, and the specs with which the reconcile loop runs them.
 export type { AutoscalerOptions } from "./autoscaling/plan.ts";
 export { horizontalPodAutoscaler } from "./autoscaling/controller.ts";
 export { tokenCleaner } from "./bootstrap/cleaner.ts";

@@ -1,4 +1,4 @@
-// A view made of plain objects, for tests of plans: what is in the tables is what the controller sees.
+// An ObjectView over plain objects, for testing plans.
 import {
   keyOf,
   resourceId,

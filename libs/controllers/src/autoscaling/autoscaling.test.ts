@@ -1,5 +1,5 @@
-// Proves what an autoscaler does with what it can measure: by which metric it scales, how far and how fast, and what it says
-// when it cannot.
+// Tests the HorizontalPodAutoscaler: which metric it scales by, how far and how fast, and what it reports when metrics
+// are unavailable.
 import {
   type ApiAnswer,
   type HorizontalPodAutoscaler,
@@ -64,7 +64,7 @@ const usage = (cpu: readonly string[]): Api => ({
 
 type Run = { readonly memory?: unknown; readonly atMs?: number; readonly failure?: unknown };
 
-/** Answers what the plan asks for, as the control loop does. */
+/** Serves the plan's live reads, as the reconcile loop does. */
 function run(objects: readonly ObjectLike[], api: Api, { memory, atMs = noon, failure }: Run = {}): Plan {
   const answers = new Map<string, ApiAnswer>();
   for (let round = 0; round < 10; round++) {

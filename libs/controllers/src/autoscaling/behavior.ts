@@ -1,5 +1,5 @@
-// From what the metrics propose to what is done: recent proposals steady the number, policies bound its speed, and both
-// bounds hold. Reasons and messages are upstream's.
+// Applies an autoscaler's scaling behavior to the desired replica count: stabilization windows, rate policies, and
+// minReplicas and maxReplicas. Reasons and messages are upstream's.
 import type { HPAScalingRules, HorizontalPodAutoscalerBehavior } from "@keelson/api";
 
 /** `atMs` is monotonic. */
@@ -7,7 +7,7 @@ export type Recommendation = { readonly replicas: number; readonly atMs: number 
 /** Pods added, or removed if negative. */
 export type ScaleEvent = { readonly change: number; readonly atMs: number };
 
-/** What one plan of an autoscaler hands to the next. */
+/** State carried from one reconcile of an autoscaler to the next. */
 export type ScalingMemory = {
   readonly recommendations: readonly Recommendation[];
   readonly events: readonly ScaleEvent[];
@@ -19,7 +19,7 @@ export type Ask = Bounds & {
   readonly desired: number;
   readonly nowMs: number;
   readonly behavior: HorizontalPodAutoscalerBehavior | undefined;
-  /** For scaling down where the object does not say. */
+  /** The scale-down stabilization window for autoscalers that do not set one. */
   readonly downscaleStabilizationMs: number;
 };
 
@@ -31,7 +31,7 @@ export type Normalized = {
   readonly memory: ScalingMemory;
 };
 
-/** The number that may be set now. */
+/** Returns the replica count that may be set now. */
 export function normalize(ask: Ask, memory: ScalingMemory): Normalized {
   const windows = windowsOf(ask);
   const stable = stabilize(ask, memory.recommendations, windows);
@@ -56,7 +56,7 @@ export function normalize(ask: Ask, memory: ScalingMemory): Normalized {
   };
 }
 
-/** The memory after a rescale. Without policies nobody will ask for it. */
+/** Records a scale event. Events are only needed if the autoscaler has scaling policies. */
 export function rescaled(memory: ScalingMemory, event: ScaleEvent, behavior: Ask["behavior"]): ScalingMemory {
   return behavior === undefined ? memory : { ...memory, events: [...memory.events, event] };
 }
@@ -71,7 +71,7 @@ function windowsOf({ behavior, downscaleStabilizationMs }: Ask): Windows {
   };
 }
 
-/** Up no further than the lowest recent proposal, down no further than the highest. */
+/** Scales up to at most the lowest recent recommendation, and down to at least the highest. */
 function stabilize(
   { current, desired, nowMs, behavior }: Ask,
   recent: readonly Recommendation[],
@@ -147,7 +147,7 @@ function fewestReplicas(from: From, rules: HPAScalingRules | undefined): number 
   return rules?.selectPolicy === "Min" ? Math.max(...proposals) : Math.min(...proposals);
 }
 
-/** How many there were when the period began. */
+/** The replica count at the start of the period. */
 function replicasBefore({ current, nowMs, events }: From, periodSeconds: number): number {
   const since = events.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000);
   return since.reduce((replicas, { change }) => replicas - change, current);

@@ -3,7 +3,7 @@ import { formatTime, type HorizontalPodAutoscalerCondition as Condition } from "
 
 export type Said = { readonly reason: string; readonly message: string };
 
-/** Whether the target can be scaled, whether there is something to scale by, and whether a bound is in the way. */
+/** Whether the target can be scaled, whether metrics are available, and whether a limit applies. */
 export type ConditionType = "AbleToScale" | "ScalingActive" | "ScalingLimited";
 
 export class Conditions {

@@ -1,4 +1,4 @@
-// HorizontalPodAutoscaler: looked at when it is new or changed, and regularly.
+// HorizontalPodAutoscaler controller: reconciles on creation, on spec changes, and periodically.
 import { resources, trigger, type ControllerSpec } from "@keelson/api";
 import { sameJson } from "../shared/names.ts";
 import { planAutoscaler, type AutoscalerOptions } from "./plan.ts";
@@ -12,12 +12,12 @@ export function horizontalPodAutoscaler(options: AutoscalerOptions): ControllerS
     reads: [resources.pods],
     triggers: [
       trigger(type, (change) =>
-        // Its own status writes are no reason to look again before it is time.
+        // The controller's own status writes must not trigger an early reconcile.
         change.kind === "updated" && sameJson(change.previous.spec, change.object.spec) ? [] : [change.key],
       ),
     ],
     plan: (view, key, context) => planAutoscaler(options, view, key, context),
-    // Most of their time they wait for measurements: one source that hangs must not hold up the others.
+    // Reconciles mostly wait for metrics; one hanging metrics source must not block the other autoscalers.
     concurrency: 64,
   };
 }

@@ -1,5 +1,5 @@
-// The three APIs that measure: resource metrics of pods, custom metrics of pods and other objects, external metrics. Values
-// are in thousandths. Problems read as upstream's metrics client words them.
+// Clients of the resource, custom and external metrics APIs. Values are in milli-units. Error messages are those of
+// upstream's metrics client.
 import {
   formatSelector,
   parseDuration,
@@ -13,11 +13,11 @@ import {
 import { fieldsOf, listOf, pathOf, problem, textOf, type Fields, type Questions, type Reading } from "./reading.ts";
 import { resourceOfKind, type ObjectReference } from "./target.ts";
 
-/** One pod's value, when it was measured and over how long. */
+/** One pod's metric value, with its timestamp and window. */
 export type PodValue = { readonly milli: number; readonly atMs: number; readonly windowMs: number };
 export type PodValues = ReadonlyMap<string, PodValue>;
 
-/** What is asked about the pods of one target. */
+/** Selects the pods of one scale target. */
 export type PodQuery = { readonly namespace: string; readonly selector: string };
 export type MetricName = { readonly name: string; readonly selector?: LabelSelector | undefined };
 
@@ -25,7 +25,7 @@ const customGroup = "custom.metrics.k8s.io";
 const customVersions = ["v1beta2", "v1beta1"];
 const windowDefaultMs = 60_000;
 
-/** Use of a resource by each pod, or by the container of that name in each. */
+/** Resource usage of each pod, or of the named container in each pod. */
 export function resourceValues(
   questions: Questions,
   { namespace, selector }: PodQuery,
@@ -40,7 +40,7 @@ export function resourceValues(
   for (const item of items) {
     const containers = listOf(item["containers"]).filter(({ name }) => container === undefined || name === container);
     const usages = containers.map(({ usage }) => fieldsOf(usage)[resource]);
-    // A pod of which a part is not measured would look as if it used less.
+    // Skip a pod with missing container metrics; its usage would be under-reported.
     if (usages.length === 0 || usages.includes(undefined)) continue;
     const milli = usages.reduce<number>((sum, usage) => sum + milliOf(usage), 0);
     const windowMs = parseDuration(textOf(item["window"])) ?? windowDefaultMs;
@@ -101,7 +101,7 @@ export function externalValue(questions: Questions, namespace: string, metric: M
   return { ok: true, value: items.reduce((sum, { value }) => sum + milliOf(value), 0) };
 }
 
-/** Which version an adapter serves is found out first. */
+/** Reads a custom metric, after discovering which API version the adapter serves. */
 function readCustom(questions: Questions, path: string): Reading<Fields> {
   const failed = (text: string): Reading<Fields> => problem(`unable to fetch metrics from custom metrics API: ${text}`);
   const group = questions.read(`/apis/${customGroup}`);

@@ -1,5 +1,5 @@
-// One metric of an autoscaler: how many replicas it proposes, and what its status shows. Names, reasons and problems as
-// upstream words them.
+// Evaluates one metric of an autoscaler: the proposed replica count and the metric's status. Names, reasons and error
+// messages are upstream's.
 import {
   formatQuantity,
   quantityFromMilli,
@@ -23,7 +23,7 @@ import { replicasForPods, replicasForShares, replicasForTotal, type PodSituation
 
 export type Proposal = {
   readonly replicas: number;
-  /** What the condition and the reason of a rescale call it. */
+  /** The metric's name in conditions and rescale reasons. */
   readonly name: string;
   readonly status: MetricStatus;
 };
@@ -35,7 +35,7 @@ export type MetricOutcome =
       /** Reason of the condition and of the Event. */
       readonly reason: string;
       readonly problem: string;
-      /** The same as part of the sentence about all metrics. */
+      /** The error as it appears in the summary of all metrics. */
       readonly summary: string;
     };
 
@@ -162,7 +162,7 @@ type TotalSource = {
   readonly status: (current: { readonly value?: string; readonly averageValue?: string }) => MetricStatus;
 };
 
-/** A value of the whole, to be kept at a level or shared out among the pods. */
+/** Evaluates an object or external metric against a Value or AverageValue target. */
 function totalMetric(
   { situation, running }: MetricQuestion,
   read: Reading<number>,
@@ -188,7 +188,7 @@ function externalName({ name, selector }: MetricName): string {
   return `external metric ${name}(${selectorText(selector)})`;
 }
 
-/** As Go prints a selector: it stands so in upstream's messages. */
+/** Formats a selector as Go does, to match upstream's messages. */
 function selectorText(selector: LabelSelector | undefined): string {
   if (selector === undefined) return "nil";
   const labels = Object.entries(selector.matchLabels ?? {})

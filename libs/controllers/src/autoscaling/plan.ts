@@ -1,5 +1,5 @@
-// One autoscaler: reads its target's scale and its metrics, and sets the number of replicas they call for. Both bounds hold
-// even while nothing can be measured. Decisions, conditions and Events follow upstream's controller.
+// Reconciles one autoscaler: reads the target's scale and the metrics, and sets the replica count. minReplicas and
+// maxReplicas apply even when no metrics are available. Decisions, conditions and Events follow upstream.
 import {
   idlePlan,
   keyOf,
@@ -33,7 +33,7 @@ import type { Tolerance } from "./replicas.ts";
 import { readTarget, sameTarget, type Target } from "./target.ts";
 
 export type AutoscalerOptions = {
-  /** Time between two looks at one autoscaler. */
+  /** Interval between reconciles of one autoscaler. */
   readonly syncPeriodMs: number;
   readonly downscaleStabilizationMs: number;
   readonly tolerance: number;
@@ -43,7 +43,7 @@ export type AutoscalerOptions = {
 
 const type = resources.horizontalpodautoscalers;
 
-/** What this plan has found out so far. */
+/** The state of the current reconcile. */
 type Course = {
   readonly view: ObjectView;
   readonly context: PlanContext;
@@ -151,7 +151,7 @@ type Measured =
   | { readonly proposal: Proposal; readonly metrics: readonly MetricStatus[] }
   | { readonly problem: string; readonly metrics: readonly MetricStatus[] };
 
-/** The largest proposal. With some metrics missing, only one that does not take pods away counts. */
+/** Returns the largest proposal. If some metrics failed, it is used only if it does not scale down. */
 function measure(course: Course, { scale }: Target): Measured {
   const { view, autoscaler, spec, conditions, questions, context, options } = course;
   const { namespace = "" } = autoscaler.metadata;
@@ -189,7 +189,7 @@ function measure(course: Course, { scale }: Target): Measured {
   return { problem: `invalid metrics (${count}), first error is: ${first?.summary ?? ""}`, metrics };
 }
 
-/** What an object that was written at v1 without a target means. */
+/** The default for an autoscaling/v1 object without a CPU target. */
 const defaultMetrics: readonly MetricSpec[] = [
   { type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization: 80 } } },
 ];
@@ -207,7 +207,7 @@ function toleranceOf({ behavior }: Course["spec"], common: number): Tolerance {
   return { up: own(behavior?.scaleUp), down: own(behavior?.scaleDown) };
 }
 
-/** The pods are the target's alone only if no other autoscaler scales the same target. */
+/** Parses the target's selector; it is ambiguous if another autoscaler scales the same target. */
 function selectorOfScale(course: Course, text: string): Selector | { readonly problem: string } {
   const { view, autoscaler, spec } = course;
   if (text === "") {
@@ -245,7 +245,7 @@ type Settlement = {
   readonly why: string;
 };
 
-/** Sets the replicas if they are others, then says so. */
+/** Updates the scale if the replica count changed, then the status. */
 function settle(course: Course, { target, replicas, memory, metrics, why }: Settlement): Plan {
   const { autoscaler, conditions, context, spec } = course;
   const currentReplicas = target.scale.spec.replicas;
@@ -271,7 +271,7 @@ function settle(course: Course, { target, replicas, memory, metrics, why }: Sett
   };
   const write = statusOf(course, { ...status, lastScaleTime: formatTime(context.nowMs) });
   const event = { change: replicas - currentReplicas, atMs: context.monoMs };
-  // The status follows as a step of its own: it is only true once the scale was written.
+  // The status is a separate step, because it is only true once the scale has been written.
   return {
     steps: write === undefined ? [[scale]] : [[scale], [write]],
     memory: rescaled(memory, event, spec.behavior),
@@ -279,13 +279,13 @@ function settle(course: Course, { target, replicas, memory, metrics, why }: Sett
   };
 }
 
-/** Why the last attempt to write the scale was refused. */
+/** Why the last scale update was rejected. */
 function refusedScale({ failure }: PlanContext): string | undefined {
   const action = failure?.action;
   return action?.verb === "update" && action.subresource === "scale" ? failure?.message : undefined;
 }
 
-/** Everything stays as it is; the status says what stands in the way. */
+/** Leaves the scale unchanged and reports the reason in the status. */
 function leave(course: Course, currentReplicas: number, why: string, metrics?: readonly MetricStatus[]): Plan {
   const before = course.autoscaler.status;
   const currentMetrics = metrics ?? before?.currentMetrics ?? [];

@@ -1,11 +1,11 @@
-// What a plan learns from the API while it decides: a value, or the problem in upstream's words.
+// Live API reads made by a plan. Each yields a value, or an error message in upstream's wording.
 import type { ApiAnswer } from "@keelson/api";
 
 export type Reading<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly problem: string; readonly code?: number | undefined };
 
-/** A JSON object whose fields nobody has checked. */
+/** An unvalidated JSON object. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export function problem<T>(text: string): Reading<T> {
@@ -13,8 +13,8 @@ export function problem<T>(text: string): Reading<T> {
 }
 
 /**
- * The answers there are, and the paths that are still to be read. While any path is open, what was concluded from it counts
- * for nothing: the plan asks and is made again.
+ * The responses received so far, and the paths still to be read. While any path is pending the plan's result is
+ * discarded: it requests the reads and runs again.
  */
 export class Questions {
   readonly #answers: ReadonlyMap<string, ApiAnswer>;
@@ -24,7 +24,7 @@ export class Questions {
     this.#answers = answers;
   }
 
-  /** Paths without an answer. */
+  /** Paths that have not been read yet. */
   get open(): readonly string[] {
     return [...this.#open];
   }
@@ -52,7 +52,7 @@ export function textOf(value: unknown): string {
   return typeof value === "string" ? value : "";
 }
 
-/** Joins path segments that people may have written. */
+/** Joins user-supplied path segments. */
 export function pathOf(...segments: readonly string[]): string {
   return segments.map(encodeURIComponent).join("/");
 }

@@ -1,37 +1,37 @@
-// How many pods the measured use calls for. Pods that are not ready or were not measured never push the number further than
-// the measured ones do. Follows upstream's replica calculator.
+// Computes the replica count from metric values. Unready pods and pods without metrics can only dampen a change.
+// Follows upstream's replica calculator.
 import { parseTime, quantityMilliValue, quantityOf, type Pod } from "@keelson/api";
 import { isTerminating, podCondition } from "../shared/pods.ts";
 import type { PodValue, PodValues } from "./measurements.ts";
 import { problem, type Reading } from "./reading.ts";
 
-/** How far use may be from its target, as a share of it, before anything is scaled. */
+/** How far the usage ratio may deviate from 1 before scaling. */
 export type Tolerance = { readonly up: number; readonly down: number };
 
 export type PodSituation = {
   readonly pods: readonly Pod[];
-  /** What the target is asked for. */
+  /** The target's spec.replicas. */
   readonly replicas: number;
   readonly tolerance: Tolerance;
   readonly nowMs: number;
-  /** CPU of a pod this young counts only once it is ready and was measured since. */
+  /** A pod younger than this contributes CPU samples only if they were taken after it became ready. */
   readonly cpuInitializationMs: number;
-  /** A pod that was unready from the start and is still so after this time counts as never ready. */
+  /** A pod that has been unready since within this time of its start is treated as never ready. */
   readonly initialReadinessMs: number;
 };
 
 export type Count = {
   readonly replicas: number;
-  /** Average of the pods that were measured, in thousandths. */
+  /** Average over the pods that have metrics, in milli-units. */
   readonly averageMilli: number;
-  /** Percent of what the pods request; for targets by utilization. */
+  /** Percentage of the pods' requests, for Utilization targets. */
   readonly utilization?: number;
 };
 
 export type Wanted =
   /** Percent of the requests. */
   | { readonly resource: string; readonly container: string | undefined; readonly utilization: number }
-  /** Thousandths for each pod; `resource` is empty for metrics that are none. */
+  /** Milli-units per pod; `resource` is empty for non-resource metrics. */
   | { readonly resource: string; readonly averageMilli: number };
 
 const nobody = "no pods returned by selector while calculating replica count";
@@ -54,7 +54,7 @@ export function replicasForPods(situation: PodSituation, values: PodValues, want
     if (isWithin(tolerance, ratio)) return stay;
     return { ok: true, value: { replicas: Math.ceil(ratio * groups.ready), ...shown } };
   }
-  // The unmeasured count against the direction: idle when more pods would be made, busy when some would go.
+  // Be conservative about missing metrics: assume no usage when scaling up, and full usage when scaling down.
   const filled = new Map<string, Pick<PodValue, "milli">>(counted);
   if (ratio !== 1)
     for (const name of groups.missing) filled.set(name, { milli: ratio < 1 ? measure.value.full(name) : 0 });
@@ -69,7 +69,7 @@ export function replicasForPods(situation: PodSituation, values: PodValues, want
   return { ok: true, value: { replicas: next, ...shown } };
 }
 
-/** Replicas for a value of the whole, of which each pod takes its part as things are now. */
+/** Replica count for a Value target: scales the ready pods by the ratio of value to target. */
 export function replicasForTotal(situation: PodSituation, milli: number, targetMilli: number): Reading<number> {
   const { pods, replicas, tolerance } = situation;
   const ratio = milli / targetMilli;
@@ -80,7 +80,7 @@ export function replicasForTotal(situation: PodSituation, milli: number, targetM
   return { ok: true, value: Math.ceil(ratio * ready.length) };
 }
 
-/** Replicas for a value that is to be shared out, so much for each pod; `running` pods share it now. */
+/** Replica count for an AverageValue target, where `running` pods currently share the value. */
 export function replicasForShares(
   tolerance: Tolerance,
   { milli, targetMilli, running }: { readonly milli: number; readonly targetMilli: number; readonly running: number },
@@ -100,7 +100,7 @@ type Groups = {
   readonly ready: number;
   readonly unready: ReadonlySet<string>;
   readonly missing: ReadonlySet<string>;
-  /** Whose values do not count: unready ones, and those that are on their way out. */
+  /** Pods whose values are ignored because they are unready or terminating. */
   readonly left: ReadonlySet<string>;
 };
 
@@ -121,7 +121,7 @@ function groupPods(situation: PodSituation, values: PodValues, resource: string)
   return { ready, unready, missing, left: new Set([...gone, ...unready]) };
 }
 
-/** What a pod computes while it starts says nothing about its load. */
+/** CPU usage during startup does not reflect a pod's load. */
 function isStarting(
   { nowMs, cpuInitializationMs, initialReadinessMs }: PodSituation,
   pod: Pod,
@@ -138,9 +138,9 @@ function isStarting(
 
 type Ratio = { readonly ratio: number; readonly averageMilli: number; readonly utilization?: number };
 type Measure = {
-  /** Use as a share of the target. */
+  /** The ratio of usage to target. */
   readonly ratio: (values: ReadonlyMap<string, Pick<PodValue, "milli">>) => Reading<Ratio>;
-  /** What an unmeasured pod may be using at most. */
+  /** The value assumed for a pod without metrics when scaling down. */
   readonly full: (pod: string) => number;
 };
 
@@ -177,7 +177,7 @@ function sumOf(values: Iterable<Pick<PodValue, "milli">>): number {
   return sum;
 }
 
-/** What the containers that run all the time ask for. */
+/** The total request of the pod's long-running containers. */
 function requestOf(
   { metadata, spec }: Pod,
   { resource, container }: { readonly resource: string; readonly container: string | undefined },

@@ -1,4 +1,4 @@
-// What an autoscaler scales: any object with a scale subresource, built in or custom.
+// An autoscaler's scale target: any built-in or custom object with a scale subresource.
 import { objectKey, parseApiVersion, resources, resourceType, type ObjectLike, type ResourceType } from "@keelson/api";
 import { fieldsOf, listOf, pathOf, problem, textOf, type Questions, type Reading } from "./reading.ts";
 
@@ -36,7 +36,7 @@ export function readTarget(questions: Questions, namespace: string, reference: O
   return { ok: true, value: { type: type.value, scale } };
 }
 
-/** The resource of a kind; discovery knows the custom ones. */
+/** Maps a kind to its resource, using discovery for custom kinds. */
 export function resourceOfKind(
   questions: Questions,
   { apiVersion = "v1", kind }: Pick<ObjectReference, "apiVersion" | "kind">,

@@ -1,4 +1,4 @@
-// Proves that machines with a token can believe what they read of the cluster, and that tokens go when they have ended.
+// Tests that cluster-info is signed for each bootstrap token, and that expired tokens are deleted.
 import { createHmac } from "node:crypto";
 import type { Action, ConfigMap, ObjectLike, Plan, Secret } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";

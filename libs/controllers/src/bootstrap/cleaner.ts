@@ -1,4 +1,4 @@
-// Deletes bootstrap tokens that have ended.
+// Deletes expired bootstrap tokens.
 import {
   bootstrapTokenOf,
   bootstrapTokens,
@@ -26,5 +26,5 @@ function planCleaning(view: ObjectView, key: string, { nowMs }: PlanContext): Pl
   const token = bootstrapTokenOf(secret);
   if (secret === undefined || token?.expiresMs === undefined) return idlePlan();
   if (!hasExpired(token, nowMs)) return { steps: [], wakeAtMs: token.expiresMs, why: "" };
-  return { steps: [[{ verb: "delete", type, key, uid: secret.metadata.uid }]], why: "the bootstrap token has ended" };
+  return { steps: [[{ verb: "delete", type, key, uid: secret.metadata.uid }]], why: "the bootstrap token has expired" };
 }

@@ -1,10 +1,10 @@
-// The signature by which a machine with a token knows that it is told the truth about the cluster: a JWS (RFC 7515, appendix F)
-// without its content. Readers make it anew and compare the texts, so it is upstream's to the letter.
+// The signature with which a joining node verifies cluster-info: a JWS with detached content (RFC 7515, appendix F).
+// Clients recompute it and compare strings, so it must match upstream's byte for byte.
 import { encodeBase64Url, utf8 } from "@keelson/base";
 
 export type HmacSha256 = (key: Uint8Array, bytes: Uint8Array) => Uint8Array;
 
-/** By the token's two parts. */
+/** Signs with a bootstrap token's ID and secret. */
 export function detachedSignature(
   content: string,
   { id, secret }: { readonly id: string; readonly secret: string },

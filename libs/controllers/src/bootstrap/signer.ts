@@ -1,5 +1,5 @@
-// Signs what machines read of the cluster before they know it: the kubeconfig in the ConfigMap cluster-info, once for each
-// bootstrap token that may. Signatures of tokens that are gone or have ended go, too.
+// Bootstrap signer: signs the kubeconfig in the cluster-info ConfigMap once for each bootstrap token that allows
+// signing, and removes the signatures of deleted or expired tokens.
 import {
   bootstrapTokenOf,
   bootstrapTokens,

@@ -1,4 +1,4 @@
-// What makes a CronJob worth planning: itself, its jobs, and the next scheduled time.
+// CronJob controller: reconciles on changes to the CronJob or its Jobs, and at the next scheduled time.
 import { resources, trigger, type ControllerSpec } from "@keelson/api";
 import { ownedTrigger } from "../shared/triggers.ts";
 import { planCronJob } from "./plan.ts";

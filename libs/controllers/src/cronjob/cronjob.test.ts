@@ -1,4 +1,4 @@
-// Proves what a CronJob does about starts that were missed.
+// Tests how a CronJob handles missed start times.
 import type { CronJob, Plan } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";

@@ -1,5 +1,5 @@
-// CronJob: a Job for each scheduled time. The name of the Job contains its time, so that no time gets two; missed
-// times are made up for by the latest one only.
+// CronJob: creates a Job for each scheduled time. The Job's name contains the time, which prevents duplicates. Of
+// several missed times only the latest is run.
 import {
   formatTime,
   idlePlan,
@@ -23,11 +23,11 @@ import { statusUpdate, withStatus } from "../shared/status.ts";
 import { hasMoreTimes, latestTime, nextTime, parseSchedule } from "./schedule.ts";
 
 const type = resources.cronjobs;
-/** More starts missed than this are worth a word: a clock may be wrong. */
+/** More missed start times than this cause a warning, since a clock may be wrong. */
 const missedTimesMax = 100;
 const scheduledAnnotation = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
-/** One CronJob. */
+/** Reconciles one CronJob. */
 export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const cron = view.get(type, key);
   if (cron?.spec === undefined || isTerminating(cron)) return idlePlan();
@@ -51,7 +51,7 @@ export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanConte
       steps: steps(tidy),
       ...withStatus(statusUpdate(type, cron, status)),
       events: [bad],
-      why: "its schedule cannot be read",
+      why: "its schedule cannot be parsed",
     };
   }
   if (cron.spec.suspend === true)
@@ -70,7 +70,7 @@ export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanConte
     ...status,
     ...(start.skipped ? {} : { lastScheduleTime: formatTime(dueMs) }),
   });
-  // The time counts as settled only once its job exists: a step of its own, after the job's.
+  // Record lastScheduleTime in a later step, once the Job exists.
   return {
     steps: [...steps(tidy), ...start.steps, ...steps(scheduled === undefined ? [] : [scheduled])],
     ...wake,
@@ -105,13 +105,13 @@ function startJob(
   const policy = cron.spec?.concurrencyPolicy ?? "Allow";
   const job = jobFor(cron, dueMs);
   if (view.get(resources.jobs, keyOf(job)) !== undefined)
-    return { steps: [], events: [], skipped: false, why: `${job.metadata.name ?? ""} is there already` };
+    return { steps: [], events: [], skipped: false, why: `${job.metadata.name ?? ""} already exists` };
   if (policy === "Forbid" && running.length > 0) {
     const event = eventAbout(type, cron, {
       reason: "JobAlreadyActive",
       message: "Not starting job because prior execution is running and concurrency policy is Forbid",
     });
-    return { steps: [], events: [event], skipped: true, why: "its last job still runs" };
+    return { steps: [], events: [event], skipped: true, why: "its previous job is still running" };
   }
   const replaced: readonly Action[] = policy === "Replace" ? running.map((job) => deletion(cron, job)) : [];
   const name = job.metadata.name ?? "";
@@ -152,7 +152,7 @@ function endOf(job: Job): "Complete" | "Failed" | undefined {
   return end?.type === "Complete" ? "Complete" : end === undefined ? undefined : "Failed";
 }
 
-/** The oldest ended jobs beyond the limit. */
+/** Deletes the oldest finished Jobs beyond the history limit. */
 function surplus(jobs: readonly Job[], end: "Complete" | "Failed", limit: number): readonly Action[] {
   const ended = jobs.filter((job) => endOf(job) === end && !isTerminating(job));
   return ended.slice(0, Math.max(0, ended.length - limit)).map((job) => ({

@@ -1,4 +1,4 @@
-// Proves the reading of cron schedules and the times they name, across months, leap years and clock changes.
+// Tests cron parsing and scheduled times across months, leap years and daylight saving changes.
 import { describe, expect, it } from "vitest";
 import { latestTime, nextTime, parseSchedule } from "./schedule.ts";
 
@@ -37,9 +37,9 @@ describe("the next time of", () => {
     ["30 2 25 10 *", "2026-10-25T00:00:00Z", "Europe/Berlin", "2026-10-25T00:30"],
     ["0 0 * * *", "2026-03-29T10:00:00Z", "Europe/Berlin", "2026-03-29T22:00"],
     ["0 0 * * *", "2026-10-25T10:00:00Z", "Europe/Berlin", "2026-10-25T23:00"],
-    // On 24 April the day begins at one o'clock there.
+    // In Cairo, 24 April begins at 01:00.
     ["0 9 * * 1", "2026-04-23T10:00:00Z", "Africa/Cairo", "2026-04-27T06:00"],
-    // The hour that comes twice is not left out by what runs all day.
+    // A schedule that runs every hour also runs in the repeated hour.
     ["*/5 * * * *", "2026-10-25T00:55:00Z", "Europe/Berlin", "2026-10-25T01:00"],
   ])("%s after %s in %3$s", (text, after, zone, expected) => {
     expect(next(text, after, zone)).toBe(expected);

@@ -1,5 +1,5 @@
-// When a cron schedule comes next. Days match if either day field does, when both are restricted. Times are those of a time
-// zone; a wall time that a clock change skips does not happen that day, one it repeats happens once.
+// Computes the times of a cron schedule. If both day fields are restricted, a day matches when either does. Times are
+// in the schedule's time zone: a time skipped by daylight saving does not fire that day, and a repeated one fires once.
 import { type CronCalendar, parseCron, timeZoneProblem } from "@keelson/api";
 
 export type Schedule = Calendar | { readonly everyMs: number };
@@ -31,14 +31,14 @@ export function nextTime(schedule: Schedule, afterMs: number): number | undefine
       atMs += (24 * 60 - (local.hour * 60 + local.minute)) * minuteMs - overshoot(wall, atMs, local);
     else if (!schedule.hours.has(local.hour)) atMs += (60 - local.minute) * minuteMs;
     else if (!schedule.minutes.has(local.minute)) atMs += minuteMs;
-    // What runs in every hour also runs in the one that comes twice.
+    // A schedule that runs every hour also runs in the repeated hour.
     else if (schedule.hours.size < 24 && isRepeat(wall, atMs, local)) atMs += minuteMs;
     else return atMs;
   }
   return undefined;
 }
 
-/** The last scheduled time in (afterMs, untilMs]; undefined when there is none. However many there are, a few are looked at. */
+/** The last scheduled time in (afterMs, untilMs], or undefined. Uses bisection, so the cost stays small. */
 export function latestTime(schedule: Schedule, afterMs: number, untilMs: number): number | undefined {
   if ("everyMs" in schedule) {
     const times = Math.floor((untilMs - afterMs) / schedule.everyMs);
@@ -49,7 +49,7 @@ export function latestTime(schedule: Schedule, afterMs: number, untilMs: number)
     return atMs === undefined || atMs > untilMs ? undefined : atMs;
   };
   let latest = nextWithin(afterMs);
-  // After `latest` there may be more; after `end` there is none.
+  // Invariant: later times may exist after `latest`, but not after `end`.
   for (let end = untilMs; latest !== undefined && end - latest >= minuteMs;) {
     const middle = latest + (end - latest) / 2;
     const later = nextWithin(middle);
@@ -82,16 +82,16 @@ type Local = {
   readonly minute: number;
 };
 
-/** A jump to midnight that a clock change made too long would skip the first hours of a day. */
+/** How far a jump to midnight overshot because of a daylight saving change. */
 function overshoot(wall: (ms: number) => Local, atMs: number, local: Local): number {
   const jump = (24 * 60 - (local.hour * 60 + local.minute)) * minuteMs;
   const landed = wall(atMs + jump);
   const overMs = landed.hour < 12 ? (landed.hour * 60 + landed.minute) * minuteMs : 0;
-  // Where clocks are set forward at midnight, a day begins at one: going back would end on the day before.
+  // Where daylight saving starts at midnight the day begins at 01:00, so going back would land on the previous day.
   return wall(atMs + jump - overMs).day === local.day ? 0 : overMs;
 }
 
-/** The same wall time came an hour before: the clock was set back in between. */
+/** Whether the same local time occurred an hour earlier, because clocks were set back. */
 function isRepeat(wall: (ms: number) => Local, atMs: number, local: Local): boolean {
   const before = wall(atMs - 60 * minuteMs);
   return before.hour === local.hour && before.minute === local.minute && before.day === local.day;

@@ -1,5 +1,5 @@
-// What makes a DaemonSet worth planning: itself, its pods and revisions, and nodes that come, go or change what
-// decides about daemons.
+// DaemonSet controller: reconciles on changes to the DaemonSet, its pods and revisions, and when nodes are added,
+// removed or change their eligibility.
 import { keyOf, resources, trigger, type ControllerSpec, type Node } from "@keelson/api";
 import { orphanPods, orphanRevisions } from "../shared/indexes.ts";
 import { sameJson } from "../shared/names.ts";

@@ -1,4 +1,4 @@
-// Proves that a DaemonSet replaces a pod that failed, and waits when it was the node that refused it.
+// Tests that a DaemonSet replaces a failed pod, and backs off if the kubelet rejected it.
 import type { DaemonSet, Node, ObjectLike, Plan, Pod } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";

@@ -1,5 +1,5 @@
-// Which nodes a daemon belongs on: the template's node selector and required affinity, and the taints that daemons
-// tolerate by themselves.
+// Decides which nodes should run a daemon pod, from the template's node selector, required affinity and tolerations,
+// including the tolerations that daemon pods get automatically.
 import {
   hasLabels,
   nodeMatchesTerm,
@@ -10,7 +10,7 @@ import {
   type Toleration,
 } from "@keelson/api";
 
-/** Daemons stay on nodes in trouble: they are often what gets them out of it. */
+/** Daemon pods tolerate node problems, because they are often needed to fix them. */
 export function daemonTolerations(spec: PodSpec | undefined): readonly Toleration[] {
   const exists = (key: string, effect: string): Toleration => ({
     key: `node.kubernetes.io/${key}`,
@@ -29,9 +29,9 @@ export function daemonTolerations(spec: PodSpec | undefined): readonly Toleratio
 }
 
 export type Fit = {
-  /** A daemon should be started here. */
+  /** A daemon pod should be started on the node. */
   readonly start: boolean;
-  /** One that is here may stay. */
+  /** An existing daemon pod may keep running. */
   readonly stay: boolean;
 };
 

@@ -1,5 +1,5 @@
-// DaemonSet: one pod on each node it belongs on. Pods are bound by the scheduler, told which node by a node affinity
-// on its name; pods of an older template are replaced within what may be unavailable.
+// DaemonSet: runs one pod on each eligible node. Pods are pinned by node affinity and bound by the scheduler. Pods of
+// an older template are replaced within maxUnavailable.
 import {
   idlePlan,
   resources,
@@ -29,10 +29,10 @@ import { daemonTolerations, fitOf, type Fit } from "./nodes.ts";
 const type = resources.daemonsets;
 const defaultHistory = 10;
 
-/** What there is on one node. */
+/** One node and its daemon pods. */
 type Place = { readonly node: Node; readonly fit: Fit; readonly pods: readonly Pod[] };
 
-/** One DaemonSet. */
+/** Reconciles one DaemonSet. */
 export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const set = view.get(type, key);
   if (set?.spec === undefined) return idlePlan();
@@ -40,7 +40,7 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
     (pod) => isActive(pod) || controllerReferenceOf(pod) !== undefined,
   );
   const claims = claim({ ownerType: type, owner: set, selector: set.spec.selector, type: resources.pods, candidates });
-  if (isTerminating(set)) return idlePlan("is being deleted: makes no pods");
+  if (isTerminating(set)) return idlePlan("is being deleted: creates no pods");
   const claimed = [...claims.actions, ...claimRevisions(view, type, set)];
   if (claimed.length > 0) return { steps: [claimed], why: `${claimed.length} pods or revisions to adopt or release` };
   const names = new Set(
@@ -65,17 +65,17 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
   const creations = actions.filter(({ verb }) => verb === "create");
   const steps = [history.actions, deletions, ...slowStart(creations)].filter((step) => step.length > 0);
   if (steps.length === 0 && write.status === undefined) return { ...idlePlan(), ...earliest(wakeAtMs) };
-  const why = `${status.desiredNumberScheduled} nodes want it, ${status.currentNumberScheduled} have it: create ${creations.length}, delete ${deletions.length}`;
+  const why = `${status.desiredNumberScheduled} nodes should run it, ${status.currentNumberScheduled} do: create ${creations.length}, delete ${deletions.length}`;
   return { steps, ...write, ...earliest(wakeAtMs), why };
 }
 
-/** Daemons that wait for a node that is gone: nobody will ever bind them. */
+/** Deletes unscheduled daemon pods whose node no longer exists. */
 function strandedOf(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): readonly Action[] {
   return pods
     .filter((pod) => (pod.spec?.nodeName ?? "") === "" && !isTerminating(pod))
     .filter((pod) => {
       const node = nodeOf(pod);
-      // A node that has not arrived yet looks like one that is gone.
+      // A node that the informer has not seen yet looks the same as a deleted one.
       const isCertain = view.revision(resources.nodes) >= Number(pod.metadata.resourceVersion ?? 0);
       return node !== undefined && isCertain && view.get(resources.nodes, node) === undefined;
     })
@@ -93,7 +93,7 @@ function placesOf(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): reado
     .map((node) => ({ node, fit: fitOf(set, node), pods: byNode.get(node.metadata.name ?? "") ?? [] }));
 }
 
-/** The node a daemon is on or meant for. */
+/** The node that a daemon pod is bound or pinned to. */
 function nodeOf(pod: Pod): string | undefined {
   if ((pod.spec?.nodeName ?? "") !== "") return pod.spec?.nodeName;
   const terms =
@@ -101,7 +101,7 @@ function nodeOf(pod: Pod): string | undefined {
   return terms.flatMap((term) => term.matchFields ?? []).find(({ key }) => key === "metadata.name")?.values?.[0];
 }
 
-/** Missing and misplaced daemons, failed and doubled ones. */
+/** Creates missing daemon pods, and deletes misscheduled, failed and duplicate ones. */
 function manage(
   set: DaemonSet,
   places: readonly Place[],
@@ -121,7 +121,7 @@ function manage(
         .filter((pod) => !isTerminating(pod))
         .sort((a, b) => Number(isReady(b)) - Number(isReady(a)) || createdMs(a) - createdMs(b));
       const next = living.find((pod) => pod.metadata.labels?.[revisionHashLabel] === hash);
-      // With a surge the old daemon stays until the new one beside it is up.
+      // With maxSurge the old pod stays until its replacement is available.
       const kept =
         surgeOf(set, places) === 0 || next === undefined
           ? living.slice(0, 1)
@@ -133,7 +133,7 @@ function manage(
   return actions.slice(0, burstReplicas);
 }
 
-/** Nodes that may have a second daemon during an update. */
+/** Number of nodes that may run a second daemon pod during an update. */
 function surgeOf(set: DaemonSet, places: readonly Place[]): number {
   const { type: strategy = "RollingUpdate", rollingUpdate } = set.spec?.updateStrategy ?? {};
   const nodes = places.filter(({ fit }) => fit.start).length;
@@ -173,7 +173,7 @@ function daemonOn(
   });
 }
 
-/** Pods of an older template that may go now, or, with a surge, pods of the new one beside them. */
+/** Deletes outdated pods within maxUnavailable or, with maxSurge, creates their replacements first. */
 function replaceOld(
   set: DaemonSet,
   places: readonly Place[],

@@ -21,7 +21,7 @@ const ownAnnotations = new Set([
 
 type Annotations = Readonly<Record<string, string>>;
 
-/** A 64-bit number, exact to its last digit; 0 where there is none. */
+/** The revision as an exact 64-bit integer; 0 if there is none. */
 export function revisionOf(object: { readonly metadata: { readonly annotations?: Annotations | undefined } }): bigint {
   return readRevision(object.metadata.annotations?.[revisionAnnotation]);
 }
@@ -31,7 +31,7 @@ export function readRevision(text: string | undefined): bigint {
   return BigInt.asIntN(64, value) === value ? value : 0n;
 }
 
-/** Desired and largest number of pods at the time a ReplicaSet was last scaled. */
+/** The Deployment's desired and maximum replica counts, recorded when a ReplicaSet is scaled. */
 export function replicasAnnotations(deployment: Deployment): Annotations {
   const replicas = deployment.spec?.replicas ?? 1;
   return { [desiredAnnotation]: String(replicas), [maxAnnotation]: String(replicas + maxSurge(deployment)) };

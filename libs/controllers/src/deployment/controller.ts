@@ -1,5 +1,5 @@
-// What makes a Deployment worth planning: itself, its ReplicaSets, ReplicaSets it might adopt, and, for Recreate,
-// the end of an old pod.
+// Deployment controller: reconciles on changes to the Deployment, its ReplicaSets and adoptable ReplicaSets and, for
+// Recreate, when an old pod terminates.
 import {
   keyOf,
   resources,

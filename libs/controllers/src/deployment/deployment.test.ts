@@ -1,4 +1,4 @@
-// Proves the arithmetic of rollouts: fences, sizes of each step, proportional scaling, revisions, conditions.
+// Tests rollout arithmetic: maxSurge and maxUnavailable, step sizes, proportional scaling, revisions, conditions.
 import { resources, type Deployment, type Plan, type ReplicaSet } from "@keelson/api";
 import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";

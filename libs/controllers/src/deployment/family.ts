@@ -1,4 +1,4 @@
-// A Deployment's ReplicaSets: which one has the current template, which ones are old, and what the family adds up to.
+// A Deployment's ReplicaSets: the one with the current template, the old ones, and their totals.
 import type { Deployment, PodTemplateSpec, ReplicaSet } from "@keelson/api";
 import { sameJson } from "../shared/names.ts";
 import { createdMs } from "../shared/pods.ts";
@@ -6,7 +6,7 @@ import { revisionOf, templateHashLabel } from "./annotations.ts";
 
 export type Family = {
   readonly deployment: Deployment;
-  /** The ReplicaSet of the present template, if there is one. */
+  /** The ReplicaSet with the current template (upstream's "new" ReplicaSet), if there is one. */
   readonly current: ReplicaSet | undefined;
   /** All others, oldest first. */
   readonly old: readonly ReplicaSet[];
@@ -16,12 +16,12 @@ export type Family = {
 
 export function familyOf(deployment: Deployment, sets: readonly ReplicaSet[]): Family {
   const all = [...sets].sort(byAge);
-  // Of several sets with the same template (a restored backup, an adoption) the oldest is the one that counts.
+  // If several have the same template (after a restore or an adoption), the oldest is used.
   const current = all.find((set) => sameTemplate(set.spec?.template, deployment.spec?.template));
   return { deployment, current, old: all.filter((set) => set !== current), all };
 }
 
-/** Equal but for the label that tells ReplicaSets apart. */
+/** Compares templates, ignoring the pod-template-hash label. */
 function sameTemplate(a: PodTemplateSpec | undefined, b: PodTemplateSpec | undefined): boolean {
   return sameJson(withoutHash(a), withoutHash(b));
 }

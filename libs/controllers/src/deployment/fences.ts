@@ -1,5 +1,5 @@
-// How many pods a rollout may add and miss. Surge rounds up, unavailability rounds down, and both being zero would
-// stop every rollout, so then one pod may be missing.
+// Resolves maxSurge and maxUnavailable. Surge rounds up and unavailability rounds down. If both are zero no rollout
+// could progress, so one pod may then be unavailable.
 import { scaledValue, type Deployment } from "@keelson/api";
 
 const defaultFence = "25%";
@@ -12,12 +12,12 @@ export function wantedReplicas(deployment: Deployment): number {
   return deployment.spec?.replicas ?? 1;
 }
 
-/** Pods above the wanted number. */
+/** Pods allowed above the desired count. */
 export function maxSurge(deployment: Deployment): number {
   return isRolling(deployment) ? fences(deployment).surge : 0;
 }
 
-/** Pods below the wanted number. */
+/** Pods allowed to be unavailable. */
 export function maxUnavailable(deployment: Deployment): number {
   const replicas = wantedReplicas(deployment);
   if (!isRolling(deployment) || replicas === 0) return 0;

@@ -1,5 +1,5 @@
-// Deployment: one ReplicaSet per template, sizes moved within the fences of the strategy, history kept for undo.
-// One plan takes one small step; the next follows when the view shows what this one wrote.
+// Deployment: keeps one ReplicaSet per template, scales them within maxSurge and maxUnavailable, and keeps history for
+// rollback. Each plan takes one step; the next runs once the view shows its writes.
 import {
   idlePlan,
   keyOf,
@@ -37,7 +37,7 @@ import {
 const type = resources.deployments;
 const setType = resources.replicasets;
 
-/** One Deployment. */
+/** Reconciles one Deployment. */
 export function planDeployment(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const deployment = view.get(type, key);
   if (deployment === undefined) return idlePlan();
@@ -62,7 +62,7 @@ export function planDeployment(view: ObjectView, key: ObjectKey, context: PlanCo
   return planRecreate(view, family, context);
 }
 
-/** Paused, or scaled in the middle of a rollout: sizes only, no new ReplicaSet. */
+/** The Deployment is paused, or was scaled during a rollout: only resize, and create no ReplicaSet. */
 function planPausedOrScaled(family: Family, { nowMs }: PlanContext, paused: boolean): Plan {
   const { deployment } = family;
   const upkeep = keepAnnotations(family);
@@ -117,14 +117,14 @@ function planRecreate(view: ObjectView, family: Family, context: PlanContext): P
   );
 }
 
-/** The first pods of a new template. */
+/** Creates the ReplicaSet for a new template. */
 function planCreation(view: ObjectView, family: Family, { nowMs, failure }: PlanContext): Plan {
   const { deployment } = family;
   const set = newReplicaSet(family);
   const name = set.metadata.name ?? "";
   const taken = view.get(setType, keyOf(set));
   const counted = countedStatus(family, nowMs);
-  // Also one of its own, whose template somebody changed: none has the template that is wanted.
+  // This includes the Deployment's own ReplicaSet if its template was edited: none has the desired template.
   if (taken !== undefined) {
     const status = { ...counted, collisionCount: (deployment.status?.collisionCount ?? 0) + 1 };
     return only(deployment, { status, why: `the name ${name} is taken: trying another hash` });
@@ -190,7 +190,7 @@ function newReplicaSet(family: Family): ReplicaSet {
   return { ...withoutSize, spec: { ...(withoutSize.spec ?? { selector }), replicas } };
 }
 
-/** Revision and annotations of the current ReplicaSet, and the Deployment's own revision. */
+/** Syncs the current ReplicaSet's revision and annotations, and the Deployment's revision. */
 function keepAnnotations(family: Family): readonly Action[] {
   const { deployment, current } = family;
   if (current === undefined) return [];
@@ -266,7 +266,7 @@ function withPauseCondition(
   return conditions;
 }
 
-/** An undo finds its ReplicaSet instead of creating one; the rollout's clock still has to start. */
+/** A rollback reuses an existing ReplicaSet, but must still start the progress deadline. */
 function foundCondition(
   { deployment, current }: Family,
   status: DeploymentStatus,
@@ -298,7 +298,7 @@ type Parts = {
   readonly wakeAtMs?: number | undefined;
 };
 
-/** The plan; status waits for the next one where this one already changes the Deployment itself. */
+/** Builds the plan. If it modifies the Deployment itself, the status is left to the next plan. */
 function only(deployment: Deployment, { status, steps = [], why, wakeAtMs }: Parts): Plan {
   const kept = steps.filter((step) => step.length > 0);
   const touched = kept.some((step) => step.some((action) => action.type.resource === type.resource));

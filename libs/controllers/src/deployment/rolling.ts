@@ -1,4 +1,5 @@
-// Moving a rollout on: the current ReplicaSet grows within the surge, old ones shrink within what may be missing.
+// Advances a rolling update: scales the current ReplicaSet up within maxSurge, and the old ones down within
+// maxUnavailable.
 import type { Action } from "@keelson/api";
 import { isRolling, maxSurge, maxUnavailable, wantedReplicas } from "./fences.ts";
 import { availableOf, replicasOf, sum, type Family } from "./family.ts";
@@ -13,7 +14,7 @@ export function currentSize({ deployment, current, all }: Family): number {
   return replicasOf(current) + Math.min(room, wanted - replicasOf(current));
 }
 
-/** The next scaling of a rolling update: the current set first, then the old ones; empty when nothing may move. */
+/** The next step of a rolling update: the current ReplicaSet first, then the old ones. Empty if none can be scaled. */
 export function planRolling(family: Family): readonly Action[] {
   const { deployment, current } = family;
   if (current === undefined) return [];
@@ -30,7 +31,7 @@ function shrinkOld({ deployment, current, old, all }: Family): readonly Action[]
   const mayGo = sum(all, replicasOf) - minAvailable - currentUnavailable;
   if (mayGo <= 0) return [];
   const sizes = new Map(old.map((set) => [set, replicasOf(set)]));
-  // Pods that serve nobody go first: they cost no availability.
+  // Remove unhealthy pods first, since that does not reduce availability.
   let left = mayGo;
   for (const set of old) {
     const unhealthy = Math.max(0, replicasOf(set) - availableOf(set));

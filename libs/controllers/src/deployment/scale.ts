@@ -5,7 +5,7 @@ import { desiredReplicas, maxReplicas, replicasAnnotations } from "./annotations
 import { isRolling, maxSurge, wantedReplicas } from "./fences.ts";
 import { active, availableOf, byAge, replicasOf, sum, type Family } from "./family.ts";
 
-/** Sets the size and notes for which size of the Deployment; undefined when both are so already. */
+/** Sets a ReplicaSet's size and replica annotations; undefined if both are already correct. */
 export function scaleTo(deployment: Deployment, set: ReplicaSet, size: number): Action | undefined {
   const before = replicasOf(set);
   const annotations = replicasAnnotations(deployment);
@@ -31,9 +31,9 @@ export function wasScaled({ deployment, all }: Family): boolean {
 }
 
 /**
- * Spreads a new size of the Deployment over its ReplicaSets without moving the rollout on. Sets whose size is right
- * already are noted to have it: otherwise the Deployment would count as just scaled for ever, and its rollout would
- * stand still.
+ * Distributes a changed replica count over the ReplicaSets without advancing the rollout. Those that already have the
+ * right size still get their annotations updated; otherwise the Deployment would look freshly scaled forever and its
+ * rollout would stall.
  */
 export function planScaling(family: Family): readonly Action[] {
   const { deployment, current, old, all } = family;

@@ -25,7 +25,7 @@ export function conditionOf(
   return conditions?.find((condition) => condition.type === type);
 }
 
-/** Sets a condition; the same status and reason again change nothing. */
+/** Sets a condition; no change if its status and reason are the same. */
 export function withCondition(
   conditions: readonly DeploymentCondition[],
   next: Condition,
@@ -97,7 +97,7 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus): bo
   );
 }
 
-/** The status of a rollout that is under way or done, and when its deadline passes. */
+/** The status of a running or finished rollout, and when its progress deadline expires. */
 export function rolloutStatus(
   family: Family,
   nowMs: number,
@@ -161,7 +161,7 @@ function progressed(conditions: readonly DeploymentCondition[], progress: Progre
     );
   }
   if (movedOn(deployment.status ?? {}, counted)) {
-    // Every step counts as an update of the condition: the deadline starts again.
+    // Any progress updates the condition, which restarts the deadline.
     const now = formatTime(nowMs);
     const since = before?.status === "True" ? before.lastTransitionTime : now;
     const next = {

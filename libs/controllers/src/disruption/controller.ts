@@ -42,7 +42,7 @@ export const disruptionController: ControllerSpec = {
   plan: planBudget,
 };
 
-/** One PodDisruptionBudget. */
+/** Reconciles one PodDisruptionBudget. */
 export function planBudget(view: ObjectView, key: ObjectKey, { nowMs }: PlanContext): Plan {
   const budget = view.get(type, key);
   if (budget?.spec === undefined || isTerminating(budget)) return idlePlan();
@@ -51,7 +51,7 @@ export function planBudget(view: ObjectView, key: ObjectKey, { nowMs }: PlanCont
   if ("problem" in found) return planUnknown(budget, found.problem, nowMs);
   if ("needsRevision" in found) return { steps: [], why: "", ...found, wakeAtMs: nowMs + recheckMs };
   const { expectedPods, desiredHealthy, unmanaged } = found;
-  // What an eviction has taken from the budget counts until its pod is seen to go, or for two minutes.
+  // An eviction counts against the budget until its pod is seen terminating, or for two minutes.
   const disrupted = Object.entries(budget.status?.disruptedPods ?? {}).filter(([name, since]) => {
     const pod = pods.find(({ metadata }) => metadata.name === name);
     return pod !== undefined && !isTerminating(pod) && (parseTime(since) ?? 0) + disruptionMs > nowMs;
@@ -103,7 +103,7 @@ function covers({ spec }: PodDisruptionBudget, pod: Pod): boolean {
   return spec?.selector !== undefined && selectorMatches(selectorOf(spec.selector), pod.metadata.labels);
 }
 
-/** No pod may be evicted while it is not known how many there should be; the counts stay as they were. */
+/** Allows no disruptions while the expected pod count is unknown. The other counts are unchanged. */
 function planUnknown(budget: PodDisruptionBudget, problem: string, nowMs: number): Plan {
   const before = budget.status?.conditions?.find(({ type: name }) => name === "DisruptionAllowed");
   const condition = {

@@ -1,4 +1,5 @@
-// Proves what a budget allows when the number of its pods follows from their controllers, and what it says when it does not.
+// Tests the allowed disruptions when the expected pod count comes from controllers, and the status when it cannot be
+// determined.
 import { type ObjectLike, type Pod, type PodDisruptionBudget } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, tableView } from "../../test/table-view.ts";

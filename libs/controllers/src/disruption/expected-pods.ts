@@ -1,5 +1,5 @@
-// How many pods a budget covers when all is well: as many as their controllers are asked for. Follows upstream's disruption
-// controller.
+// Computes a PodDisruptionBudget's expected pod count from the scale of its pods' controllers. Follows upstream's
+// disruption controller.
 import {
   resourceId,
   resources,
@@ -14,11 +14,11 @@ import {
 import { controllerReferenceOf } from "../shared/owners.ts";
 
 export type ExpectedPods =
-  /** `unmanaged`: pods without a controller are covered too, and do not count. */
+  /** `unmanaged`: the selector also matches pods without a controller, which are not counted. */
   | { readonly expectedPods: number; readonly desiredHealthy: number; readonly unmanaged: boolean }
-  /** Why it cannot be told. */
+  /** Why the count cannot be determined. */
   | { readonly problem: string }
-  /** A controller may not have arrived yet. */
+  /** The informer may not have seen a controller yet. */
   | { readonly needsRevision: number };
 
 export function expectedPodsOf(view: ObjectView, { spec }: PodDisruptionBudget, pods: readonly Pod[]): ExpectedPods {
@@ -51,7 +51,7 @@ export function expectedPodsOf(view: ObjectView, { spec }: PodDisruptionBudget, 
 
 type Scaled = ObjectLike & { readonly spec?: { readonly replicas?: number | undefined } | undefined };
 
-/** Kinds that are asked for a number of pods. */
+/** Kinds that have a replica count. */
 const scaledTypes: readonly ResourceType<Scaled>[] = [
   resources.replicasets,
   resources.statefulsets,
@@ -64,7 +64,7 @@ type Owner = {
   readonly namespace: string;
 };
 
-/** The object that has the number: for pods of a Deployment's ReplicaSet, the Deployment. */
+/** The object that defines the replica count: for pods of a Deployment's ReplicaSet, the Deployment. */
 function scaledOwner(view: ObjectView, { type, owner, namespace }: Owner): Scaled | undefined {
   const found = view.get(type, `${namespace}/${owner.name}`);
   if (found?.metadata?.uid !== owner.uid) return undefined;

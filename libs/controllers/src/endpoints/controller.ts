@@ -1,4 +1,4 @@
-// Endpoints: the addresses behind a Service in the older form, one object per Service, subsets of equal ports.
+// Endpoints controller: maintains one Endpoints object per Service, with addresses grouped into subsets by port.
 import {
   idlePlan,
   resources,
@@ -39,12 +39,12 @@ export const endpointsController: ControllerSpec = {
   plan: planEndpoints,
 };
 
-/** One Service, by its key. */
+/** Reconciles one Service. */
 export function planEndpoints(view: ObjectView, key: string): Plan {
   const service = view.get(resources.services, key);
   const present = view.get(resources.endpoints, key);
   if (service === undefined) {
-    // Endpoints without a Service that nobody marked as their own go with it.
+    // Delete Endpoints whose Service is gone, unless they are a leader election lock.
     if (
       present === undefined ||
       present.metadata.annotations?.[leaderAnnotation] !== undefined ||
@@ -93,7 +93,7 @@ function subsetsOf(service: Service, backends: readonly Backend[]): readonly End
   >();
   const eligible = backends.filter(({ ready, terminating }) => ready || !terminating);
   const isFull = eligible.length > endpointsMax;
-  // Where not all find room, those that are ready do.
+  // When truncating, prefer ready addresses.
   const sorted = isFull ? eligible.toSorted((a, b) => Number(b.ready) - Number(a.ready)) : eligible;
   for (const backend of sorted.slice(0, endpointsMax)) {
     const ports = portsOf(service, backend.pod);

@@ -49,7 +49,7 @@ export const endpointSliceController: ControllerSpec = {
   plan: planEndpointSlices,
 };
 
-/** One Service, by its key. */
+/** Reconciles one Service. */
 export function planEndpointSlices(view: ObjectView, key: string, context: PlanContext): Plan {
   const service = view.get(resources.services, key);
   const present = view.by(resources.endpointslices, "service", key);
@@ -58,7 +58,7 @@ export function planEndpointSlices(view: ObjectView, key: string, context: PlanC
     Object.keys(service.spec?.selector ?? {}).length === 0 ||
     service.spec?.type === "ExternalName"
   ) {
-    // Slices of a deleted service have it as their owner: the garbage collector takes them.
+    // The garbage collector deletes the slices of a deleted Service, which owns them.
     return idlePlan();
   }
   const families = service.spec?.ipFamilies ?? ["IPv4"];
@@ -78,7 +78,7 @@ export function planEndpointSlices(view: ObjectView, key: string, context: PlanC
   };
 }
 
-/** The group's own port type: all fields optional, unlike the one of Endpoints. */
+/** The discovery.k8s.io port type; unlike that of Endpoints, all its fields are optional. */
 type EndpointPort = NonNullable<EndpointSlice["ports"]>[number];
 
 type Request = {
@@ -103,7 +103,7 @@ function planFamily(view: ObjectView, request: Request): readonly Action[] {
     groups.set(id, group);
     group.endpoints.push(endpointOf(view, backend, address));
   }
-  // A service without pods still has one slice: consumers see that it is known and empty.
+  // A Service without pods gets one placeholder slice, so that consumers can tell that it is empty.
   if (groups.size === 0) groups.set("", { ports: [], endpoints: [] });
   const labels = labelsOf(service);
   const actions: Action[] = [];
@@ -124,7 +124,7 @@ function planFamily(view: ObjectView, request: Request): readonly Action[] {
   return actions;
 }
 
-/** Endpoints stay in the slice they are in; new ones fill the room that is left, then further slices. */
+/** Existing endpoints stay in their slice; new ones fill the free space, then new slices. */
 function assign(
   slices: readonly EndpointSlice[],
   endpoints: readonly Endpoint[],

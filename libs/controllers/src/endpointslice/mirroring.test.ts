@@ -1,4 +1,4 @@
-// Proves that Endpoints written by hand have slices as long as nobody selects pods for their Service.
+// Tests that user-managed Endpoints are mirrored to EndpointSlices while their Service has no selector.
 import type { Endpoints, ObjectLike, Service } from "@keelson/api";
 import { expect, test } from "vitest";
 import { contextAt, tableView } from "../../test/table-view.ts";

@@ -1,4 +1,4 @@
-// Endpoints that people write by hand, for a Service without a selector, as slices: what proxies and DNS read.
+// Mirrors the user-managed Endpoints of a Service without a selector to EndpointSlices, which proxies and DNS read.
 import {
   idlePlan,
   keyOf,
@@ -47,7 +47,7 @@ export const endpointSliceMirroringController: ControllerSpec = {
   plan: planMirrors,
 };
 
-/** One Endpoints object, by its key. */
+/** Reconciles one Endpoints object. */
 export function planMirrors(view: ObjectView, key: string, context: PlanContext): Plan {
   const endpoints = view.get(resources.endpoints, key);
   const service = view.get(resources.services, key);
@@ -78,11 +78,11 @@ export function planMirrors(view: ObjectView, key: string, context: PlanContext)
   if (actions.length === 0) return idlePlan();
   return {
     steps: [actions],
-    why: isWanted ? "its Endpoints are written by hand" : "its Endpoints are no longer mirrored",
+    why: isWanted ? "mirrors its user-managed Endpoints" : "its Endpoints are no longer mirrored",
   };
 }
 
-/** A subset has one list of ports; a slice has one kind of address too, and an end. */
+/** Splits subsets into slices, which have a single address type and a maximum size. */
 function slicesOf({ metadata, subsets }: Endpoints): readonly EndpointSlice[] {
   const labels = { ...metadata.labels, [serviceLabel]: metadata.name ?? "", [managedLabel]: manager };
   return (subsets ?? []).flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {

@@ -1,5 +1,5 @@
-// What makes an object worth a look of the garbage collector: owner references of its own, an owner that went, or
-// dependents that went while it waits for them.
+// Garbage collector triggers: an object is reconciled when its owner references change, when an owner is deleted, or
+// when a dependent that it is waiting for is deleted.
 import {
   trigger,
   type Change,
@@ -52,8 +52,8 @@ function keysOf(
 }
 
 /**
- * Most objects are never garbage, and most changes of one that has owners are of its status. What its owners do later is a change
- * of theirs.
+ * Filters out changes that cannot make an object garbage, such as status updates. Later changes to its owners trigger
+ * through the owners.
  */
 function needsLook(
   graph: OwnerGraph,

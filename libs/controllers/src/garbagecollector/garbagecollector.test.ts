@@ -1,4 +1,4 @@
-// Proves what is collected and what is not: only what certainly has no owner left, by uid, with preconditions.
+// Tests that an object is collected only when all its owners are certainly gone, by UID and with preconditions.
 import { resources, type ObjectLike, type OwnerReferenceLike } from "@keelson/api";
 import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView, type TableOptions } from "../../test/table-view.ts";

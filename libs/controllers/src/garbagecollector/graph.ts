@@ -1,5 +1,5 @@
-// The graph of owners and dependents, read through the view: keys that name an object of any resource, owners
-// looked up by their reference, dependents by the uid they refer to.
+// The ownership graph, read through the view: keys that identify an object of any resource, owner lookup by reference,
+// and dependent lookup by UID.
 import {
   apiVersionOf,
   resourceId,
@@ -12,7 +12,7 @@ import {
   type ViewIndex,
 } from "@keelson/api";
 
-/** Any reference, controller or not. */
+/** Indexes all owner references, not only the controller. */
 const ownersIndex = "owners";
 
 /** `deployments.apps|namespace/name`. */
@@ -30,7 +30,7 @@ export class OwnerGraph {
   constructor(types: readonly ResourceType[]) {
     this.types = types;
     this.#byId = new Map(types.map((type) => [resourceId(type), type]));
-    // Versions of a group share their kinds: a reference may name an older one.
+    // Look kinds up by group only, because a reference may name an older version.
     this.#byKind = new Map(types.map((type) => [`${type.group}/${type.kind}`, type]));
   }
 
@@ -56,17 +56,17 @@ export class OwnerGraph {
     return this.types.flatMap((type) => view.by(type, ownersIndex, uid).map((object) => ({ type, object })));
   }
 
-  /** What became of the object that a reference names. */
+  /** The state of the owner that a reference names. */
   owner(view: ObjectView, dependent: ObjectLike, reference: OwnerReferenceLike): OwnerState {
     const type = this.typeOf(reference);
     if (type === undefined)
-      return { state: "unknown", arrives: false, why: `nothing is known of ${reference.apiVersion} ${reference.kind}` };
+      return { state: "unknown", arrives: false, why: `unknown kind ${reference.apiVersion} ${reference.kind}` };
     const namespace = type.namespaced ? (dependent.metadata?.namespace ?? "") : "";
     if (type.namespaced && namespace === "") return { state: "unreachable" };
     const object = view.get(type, namespace === "" ? reference.name : `${namespace}/${reference.name}`);
     if (object !== undefined && object.metadata?.uid === reference.uid) return { state: "present", type, object };
     if (view.gone(type, reference.uid)) return { state: "absent" };
-    // Not seen yet, or never there: the answer is certain once the owner's resource is as new as the dependent.
+    // A missing owner is certainly absent only once its informer has reached the dependent's revision.
     if (view.revision(type) >= Number(dependent.metadata?.resourceVersion ?? 0)) {
       const isElsewhere = type.namespaced && view.list(type).some((each) => each.metadata?.uid === reference.uid);
       return isElsewhere ? { state: "absent", isElsewhere } : { state: "absent" };
@@ -74,16 +74,16 @@ export class OwnerGraph {
     return {
       state: "unknown",
       arrives: true,
-      why: `${apiVersionOf(type)} ${reference.kind} ${reference.name} may not have arrived yet`,
+      why: `${apiVersionOf(type)} ${reference.kind} ${reference.name} may not be in the cache yet`,
     };
   }
 }
 
 export type OwnerState =
   | { readonly state: "present"; readonly type: ResourceType; readonly object: ObjectLike }
-  /** `isElsewhere`: it lives in another namespace, where nothing of this one can refer to. */
+  /** `isElsewhere`: the owner is in another namespace, which makes the reference invalid. */
   | { readonly state: "absent"; readonly isElsewhere?: true }
-  /** The dependent has no namespace, its owner has one that nobody can tell: the dependent stays. */
+  /** A cluster-scoped dependent names a namespaced owner, which cannot be resolved. The dependent is kept. */
   | { readonly state: "unreachable" }
-  /** `arrives`: a newer view will tell. */
+  /** `arrives`: a newer view will resolve it. */
   | { readonly state: "unknown"; readonly arrives: boolean; readonly why: string };

@@ -1,6 +1,5 @@
-// Garbage collection: dependents whose owners are all gone are deleted; an owner deleted in the foreground waits
-// for the dependents that block it; one deleted with orphaning lets go of them first. Owners are identified by
-// uid, never by name alone.
+// Garbage collection: deletes dependents whose owners are all gone. With foreground deletion an owner waits for its
+// blocking dependents; with orphan deletion it first removes their references. Owners are identified by UID.
 import {
   idlePlan,
   keyOf,
@@ -21,7 +20,7 @@ import type { GraphNode, OwnerGraph, OwnerState } from "./graph.ts";
 const foreground = "foregroundDeletion";
 const orphan = "orphan";
 
-/** One object, named by a key of the graph. */
+/** Reconciles one object, identified by its graph key. */
 export function planGarbage(graph: OwnerGraph, view: ObjectView, key: string, context: PlanContext): Plan {
   const node = graph.node(key);
   const object = node === undefined ? undefined : view.get(node.type, node.key);
@@ -55,7 +54,7 @@ type Owned = Omit<Subject, "context"> & {
   readonly owners: readonly { readonly reference: OwnerReferenceLike; readonly owner: OwnerState }[];
 };
 
-/** What follows once it is known of each owner whether it is there. */
+/** Plans for a dependent once the state of each owner is known. */
 function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }: Owned): Plan {
   const references = owners.map(({ reference }) => reference);
   const dangling = owners.filter(({ owner }) => owner.state === "absent");
@@ -75,7 +74,7 @@ function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }
     const open = references.map((reference) => ({ ...reference, blockOwnerDeletion: false }));
     return {
       steps: [[patchOwners(node.type, object, open)]],
-      why: "its owner and its dependent wait for each other: it blocks its owner no longer",
+      why: "its owner and its dependent wait for each other: clears blockOwnerDeletion",
     };
   }
   const hasDependents = dependents.length > 0;
@@ -84,7 +83,7 @@ function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }
   return { steps: [[deletion(node.type, object, propagation)]], why };
 }
 
-/** An owner has to be in its dependent's namespace, or have none. */
+/** The warning for an owner that is neither in its dependent's namespace nor cluster-scoped. */
 function misplaced(type: ResourceType, object: ObjectLike, reference: OwnerReferenceLike): EventNote {
   const { apiVersion, kind, name, uid } = reference;
   const namespace = object.metadata?.namespace ?? "";
@@ -112,7 +111,7 @@ function inherited(object: ObjectLike): "Orphan" | "Foreground" | "Background" {
 }
 
 function deletion(type: ResourceType, object: ObjectLike, propagation: "Orphan" | "Foreground" | "Background"): Action {
-  // The version is a precondition: an owner added in the meantime saves the object.
+  // The resourceVersion precondition protects an object that has just gained a new owner.
   return {
     verb: "delete",
     type,
@@ -127,7 +126,7 @@ function planForeground(graph: OwnerGraph, view: ObjectView, node: GraphNode, ob
   const uid = object.metadata?.uid ?? "";
   const blocking = graph.dependents(view, uid).filter(
     (dependent) =>
-      // A cluster-wide object cannot say in which namespace its owner is: it stays.
+      // A cluster-scoped object's reference to a namespaced owner cannot be resolved, so it is never collected.
       (!node.type.namespaced || (dependent.object.metadata?.namespace ?? "") !== "") &&
       dependent.object.metadata?.ownerReferences?.some(
         (reference) => reference.uid === uid && reference.blockOwnerDeletion === true,
@@ -138,12 +137,12 @@ function planForeground(graph: OwnerGraph, view: ObjectView, node: GraphNode, ob
       steps: [[dropFinalizer(node.type, object, foreground)]],
       why: "no dependent blocks its deletion any more",
     };
-  // The dependents' own keys delete them; here is only the waiting.
+  // The dependents are deleted by their own reconciles; this one only waits.
   return { steps: [], why: `waits for ${blocking.length} dependents` };
 }
 
 function planOrphaning(graph: OwnerGraph, view: ObjectView, { node, object, context }: Subject): Plan {
-  // A dependent that has not arrived yet would lose its owner without having been let go: it would be deleted.
+  // Wait for the informers: a dependent that is not cached yet would not be orphaned, and so would be deleted.
   const needsRevision = Number(object.metadata?.resourceVersion ?? 0);
   const isBehind = (type: ResourceType): boolean => {
     const revision = view.revision(type);
@@ -160,7 +159,7 @@ function planOrphaning(graph: OwnerGraph, view: ObjectView, { node, object, cont
   );
   return {
     steps: [releases, [dropFinalizer(node.type, object, orphan)]].filter((step) => step.length > 0),
-    why: `lets go of ${releases.length} dependents`,
+    why: `orphans ${releases.length} dependents`,
   };
 }
 

@@ -1,4 +1,4 @@
-// What makes a Job worth planning: itself and its pods; and the end of its time after it finished.
+// Job controller, triggered by Jobs and their pods, and the TTL-after-finished controller.
 import {
   idlePlan,
   parseTime,
@@ -35,7 +35,7 @@ export const ttlAfterFinishedController: ControllerSpec = {
   plan: planExpiry,
 };
 
-/** One Job. */
+/** Deletes one Job if its TTL has expired. */
 export function planExpiry(view: ObjectView, key: string, { nowMs }: PlanContext): Plan {
   const job = view.get(resources.jobs, key);
   const ttl = job?.spec?.ttlSecondsAfterFinished;

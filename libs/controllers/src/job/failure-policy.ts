@@ -1,13 +1,13 @@
-// What a Job's failure policy says about a pod that failed: by how its containers ended, or by what was done to it.
-// Follows upstream's job controller, rule by rule until one fits.
+// Evaluates a Job's podFailurePolicy against a failed pod's exit codes and conditions. The first matching rule applies,
+// as upstream.
 import type { Job, Pod, PodFailurePolicyRule } from "@keelson/api";
 
 export type FailureJudgement =
-  /** One of the failures that the Job may have. */
+  /** Counts towards backoffLimit. */
   | { readonly action: "Count" }
-  /** A failure, and the last that its index has. */
+  /** Counts as a failure, and the index is not retried. */
   | { readonly action: "FailIndex" }
-  /** As if the pod had never been. */
+  /** Does not count as a failure. */
   | { readonly action: "Ignore" }
   | { readonly action: "FailJob"; readonly message: string };
 
@@ -22,12 +22,12 @@ export function judgeFailure(job: Job, pod: Pod): FailureJudgement {
   return { action: "Count" };
 }
 
-/** Such a Job replaces a pod only once it is known how the pod ended. */
+/** Whether the Job replaces a pod only after it has fully terminated. */
 export function waitsForEnds({ spec }: Job): boolean {
   return spec?.podReplacementPolicy === "Failed" || spec?.podFailurePolicy !== undefined;
 }
 
-/** What about the pod the rule fits, in words; undefined where it does not fit. */
+/** Describes how the pod matches the rule; undefined if it does not. */
 function findingOf({ onExitCodes, onPodConditions = [] }: PodFailurePolicyRule, pod: Pod): string | undefined {
   const { containerStatuses = [], initContainerStatuses = [], conditions = [] } = pod.status ?? {};
   const name = `${pod.metadata.namespace ?? ""}/${pod.metadata.name ?? ""}`;

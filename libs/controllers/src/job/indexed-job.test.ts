@@ -1,4 +1,4 @@
-// Proves what becomes of Indexed Jobs whose indexes fail by themselves, and of those that need not complete all.
+// Tests Indexed Jobs with backoffLimitPerIndex and with a successPolicy.
 import { resources, type Job, type Pod } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
@@ -63,7 +63,7 @@ const statusOf = (objects: readonly (Job | Pod)[]): Job["status"] => {
   const { status } = plan(objects);
   return status?.verb === "update" ? (status.object as Job).status : undefined;
 };
-/** Failures that the pods made now carry, by index. */
+/** The failure count annotation of each newly created pod, by index. */
 const madeBy = (result: ReturnType<typeof plan>): object =>
   Object.fromEntries(
     result.steps.flat().flatMap((action) => {
@@ -81,7 +81,7 @@ it("an index that failed is tried again by itself, later each time, and counts i
   expect(madeBy(plan([limited, ...running, failed(1, 20)]))).toEqual({ 1: "2" });
   const waiting = plan([limited, ...running, failed(1, 19)]);
   expect([madeBy(waiting), waiting.wakeAtMs]).toEqual([{}, noon + 1000]);
-  // The other index waits for none.
+  // The other index is not delayed.
   expect(madeBy(plan([limited, pod(0, { phase: "Running" }), failed(0, 5)]))).toEqual({ 2: "0" });
 });
 
@@ -134,7 +134,7 @@ it("a success policy ends the Job as soon as one of its rules fits", () => {
   const done = (plan([...over, running]).steps as readonly (readonly { verb: string; key?: string }[])[]).map((step) =>
     step.map(({ verb, key }) => `${verb} ${key}`),
   );
-  // What still runs has not failed: it is let go of before it is deleted.
+  // A running pod must not count as failed, so its finalizer is removed before it is deleted.
   expect(done).toEqual([["patch a/work-1-0"], ["delete a/work-1-0"]]);
   const { finalizers: _f, ...metadata } = running.metadata;
   const leaving = { ...running, metadata: { ...metadata, deletionTimestamp: new Date(noon).toISOString() } };

@@ -1,5 +1,5 @@
-// Proves that no pod keeps the finalizer of a Job that no longer counts: one that is gone, is going, or has ended; and what
-// a failure policy makes of pods that fail.
+// Tests that pods lose the tracking finalizer when their Job is deleted, terminating or finished, and how
+// podFailurePolicy treats failed pods.
 import { describe, expect, it } from "vitest";
 import { resources, type Job, type Pod } from "@keelson/api";
 import { contextAt, tableView } from "../../test/table-view.ts";

@@ -1,6 +1,6 @@
-// Jobs with `backoffLimitPerIndex`: each index has failures of its own, and one that has too many is given up while the
-// others go on. How often an index failed is written on its newest pod, so the pod that failed last keeps its finalizer
-// until another one has taken its place. Follows upstream's job controller.
+// Jobs with `backoffLimitPerIndex`: failures are counted per index, and an index that exceeds the limit is marked
+// failed while the others continue. The count is an annotation on the index's newest pod, so the last failed pod keeps
+// its finalizer until its replacement exists. Follows upstream's job controller.
 import { parseTime, type Job, type Pod } from "@keelson/api";
 import { createdMs, podCondition } from "../shared/pods.ts";
 import { judgeFailure } from "./failure-policy.ts";
@@ -12,9 +12,9 @@ const failuresAnnotation = "batch.kubernetes.io/job-index-failure-count";
 const ignoredAnnotation = "batch.kubernetes.io/job-index-ignored-failure-count";
 
 export type IndexFailures = {
-  /** Indexes that are given up. */
+  /** Indexes that have failed permanently. */
   readonly failed: ReadonlySet<number>;
-  /** By index that is to get another pod: the one that failed last. */
+  /** The last failed pod of each index that will be retried. */
   readonly last: ReadonlyMap<number, Pod>;
 };
 
@@ -24,11 +24,11 @@ type Known = {
   readonly completed: ReadonlySet<number>;
 };
 
-/** Undefined: the Job's pods fail together. */
+/** Undefined if the Job has no backoffLimitPerIndex. */
 export function indexFailures(job: Job, { pods, active, completed }: Known): IndexFailures | undefined {
   const { backoffLimitPerIndex: limit, completions = 0 } = job.spec ?? {};
   if (limit === undefined) return undefined;
-  // Without the finalizer a pod was counted before, or taken back by the Job itself.
+  // A pod without the finalizer was already counted, or was deleted by the Job itself.
   const failures = pods.flatMap((pod) => {
     const index = isTracked(pod) && hasFailed(job, pod) ? completionIndex(pod) : undefined;
     return index === undefined || index >= completions ? [] : [{ index, pod }];
@@ -49,12 +49,12 @@ export function indexFailures(job: Job, { pods, active, completed }: Known): Ind
   return { failed, last };
 }
 
-/** When an index may get a pod in place of the one that failed: 10 s after it, doubled with each failure of the index. */
+/** When a failed pod may be replaced: after 10 s, doubled with each failure of its index. */
 export function indexRetryAtMs(pod: Pod): number {
   return failedAtMs(pod) + retryDelayMs(allFailures(pod) + 1);
 }
 
-/** What the next pod of an index says about those before it. */
+/** The failure count annotations for an index's next pod. */
 export function failureAnnotations(job: Job, replaced: Pod | undefined): Readonly<Record<string, string>> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   if (replaced === undefined) return { [failuresAnnotation]: "0" };
@@ -74,7 +74,7 @@ function allFailures(pod: Pod): number {
   return count(pod, failuresAnnotation) + count(pod, ignoredAnnotation);
 }
 
-/** What somebody else wrote there counts as none. */
+/** An invalid annotation counts as zero. */
 function count({ metadata }: Pod, annotation: string): number {
   const text = metadata.annotations?.[annotation] ?? "";
   const value = /^\d{1,10}$/.test(text) ? Number(text) : 0;

@@ -1,5 +1,5 @@
-// Job: pods until enough of them succeeded or too many failed. The end is announced first (SuccessCriteriaMet,
-// FailureTarget), and declared once no pod runs and every ended pod is counted.
+// Job: runs pods until enough have succeeded or too many have failed. An interim condition (SuccessCriteriaMet,
+// FailureTarget) is set first, and the terminal one once no pod is running and every finished pod is counted.
 import {
   formatTime,
   idlePlan,
@@ -43,13 +43,13 @@ type Facts = {
   readonly tally: Tally;
   /** Indexes completed so far, of an Indexed job. */
   readonly completed: ReadonlySet<number>;
-  /** Of a Job whose indexes fail by themselves. */
+  /** Set if the Job has backoffLimitPerIndex. */
   readonly failures: IndexFailures | undefined;
   readonly succeeded: number;
   readonly context: PlanContext;
 };
 
-/** One Job. */
+/** Reconciles one Job. */
 export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const job = view.get(type, key);
   const left = planLeftPods(view, key, { job, nowMs: context.nowMs });
@@ -72,12 +72,12 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
     const steps = [tally.letGo, isEnded(job) ? active.map((pod) => deletePod(type, job, pod)) : []].filter(
       (step) => step.length > 0,
     );
-    return { steps, why: steps.length === 0 ? "" : "is over: lets go of its pods" };
+    return { steps, why: steps.length === 0 ? "" : "has finished: removes the finalizers of its pods" };
   }
   if (claims.actions.length > 0)
     return { steps: [claims.actions], why: `${claims.actions.length} pods to adopt or release` };
   const isIndexed = job.spec.completionMode === "Indexed";
-  // An Indexed job may be given fewer completions: what lies beyond counts no more.
+  // An Indexed Job's completions can be reduced; higher indexes then no longer count.
   const { completions = 0 } = job.spec;
   const isWanted = (index: number | undefined): boolean => index !== undefined && index < completions;
   const beyond = isIndexed ? active.filter((pod) => !isWanted(completionIndex(pod))) : [];
@@ -99,7 +99,7 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
   return verdict === undefined ? planRunning(facts) : planEnding(facts, verdict);
 }
 
-/** Pods of a Job of this name that is gone: nobody will count them, so their finalizers go. Undefined: there are none. */
+/** Removes the finalizer from pods of a deleted Job with this name. Undefined if there are no such pods. */
 function planLeftPods(
   view: ObjectView,
   key: ObjectKey,
@@ -109,17 +109,17 @@ function planLeftPods(
     .by(resources.pods, trackedPods.name, key)
     .filter((pod) => ownerUid(pod) !== job?.metadata.uid && !isAdoptable(job, pod));
   if (left.length === 0) return undefined;
-  // A Job that has not arrived yet looks like one that is gone; it is certain once Jobs are as new as the pod.
+  // The Job is certainly deleted, rather than not cached yet, once its informer has reached the pod's revision.
   const jobsRevision = view.revision(type);
   const revisionOf = (pod: Pod): number => Number(pod.metadata.resourceVersion ?? 0);
   const certain = left.filter((pod) => view.gone(type, ownerUid(pod)) || jobsRevision >= revisionOf(pod));
   const steps = stepsOf(certain.map(release));
-  const why = certain.length === 0 ? "" : `lets go of ${certain.length} pods of a Job that is gone`;
+  const why = certain.length === 0 ? "" : `removes the finalizers of ${certain.length} pods of a deleted Job`;
   if (certain.length === left.length) return { steps, why };
   return { steps, why, needsRevision: Math.max(...left.map(revisionOf)), wakeAtMs: nowMs + recheckMs };
 }
 
-/** The Job takes the pod, with its finalizer, in this same plan. */
+/** Whether the Job adopts the pod, with its finalizer, in this same plan. */
 function isAdoptable(job: Job | undefined, pod: Pod): boolean {
   return (
     job !== undefined &&
@@ -201,7 +201,7 @@ function deadlineMs(job: Job): number | undefined {
 
 function planEnding(facts: Facts, verdict: Verdict): Plan {
   const { job, pods, active, tally, context } = facts;
-  // What still runs when the work is done has not failed.
+  // Pods still running when the Job succeeds must not count as failed.
   const deletions =
     verdict.kind === "Complete" ? takeBack(job, active) : stepsOf(active.map((pod) => deletePod(type, job, pod)));
   const { succeeded, failed } = tally.uncounted;
@@ -283,7 +283,7 @@ function planRunning(facts: Facts): Plan {
   return { steps, ...write, ...earliest(free.retryMs, deadline), why: idle ? "" : why };
 }
 
-/** The pod that failed last of an index is needed until another one has taken its place. */
+/** Finalizer removals, except for an index's last failed pod, which is needed until its replacement exists. */
 function releasesOf({ tally, failures }: Facts): readonly Action[] {
   const held = new Set([...(failures?.last.values() ?? [])].map(keyOf));
   return tally.releases.filter((action) => !("key" in action && held.has(action.key)));
@@ -293,7 +293,7 @@ function stepsOf(actions: readonly Action[]): readonly (readonly Action[])[] {
   return actions.length === 0 ? [] : [actions];
 }
 
-/** Pods that the Job itself takes back have not failed: their finalizers go first, so that nobody counts them. */
+/** Deletes pods without counting them as failed, by removing their finalizers first. */
 function takeBack(job: Job, pods: readonly Pod[]): readonly (readonly Action[])[] {
   return [...stepsOf(pods.filter(isTracked).map(release)), ...stepsOf(pods.map((pod) => deletePod(type, job, pod)))];
 }
@@ -327,7 +327,7 @@ function resumed(job: Job, nowMs: number): readonly JobCondition[] {
 function wantedActive({ job, succeeded, active, tally, failures }: Facts): number {
   const parallelism = job.spec?.parallelism ?? 1;
   const { completions } = job.spec ?? {};
-  // Without a number of completions the first success means that the work is done: no new pods.
+  // Without spec.completions, the first success means that no new pods are created.
   if (completions === undefined) return tally.totalSucceeded > 0 ? Math.min(active.length, parallelism) : parallelism;
   return Math.min(parallelism, Math.max(0, completions - succeeded - (failures?.failed.size ?? 0)));
 }
@@ -351,15 +351,15 @@ function endedMs(pod: Pod): number | undefined {
   return Math.max(createdMs(pod), ...times);
 }
 
-/** Pods on their way out that keep their places, because the Job waits to see how they end. */
+/** Terminating pods that are not replaced yet, because the Job waits for their final phase. */
 function endingInPlace({ job, pods }: Facts): readonly Pod[] {
   return waitsForEnds(job) ? pods.filter(isRunningOut) : [];
 }
 
 type FreeIndexes = {
-  /** The first ones that may get a pod now. */
+  /** The lowest indexes that may get a pod now. */
   readonly indexes: readonly number[];
-  /** When the next of those may that have to wait after a failure. */
+  /** When the next index leaves its backoff. */
   readonly retryMs: number | undefined;
 };
 

@@ -11,7 +11,7 @@ const indexVariable = "JOB_COMPLETION_INDEX";
 type Made = {
   readonly count: number;
   readonly indexes: readonly number[];
-  /** By index: the pod that failed before. */
+  /** The failed pod being replaced, by index. */
   readonly replaced?: ReadonlyMap<number, Pod> | undefined;
   readonly prng: Prng;
 };

@@ -1,4 +1,4 @@
-// How long a Job waits before another pod takes the place of one that failed.
+// The backoff before a Job replaces a failed pod.
 const retryBaseMs = 10_000;
 const retryMaxMs = 600_000;
 

@@ -1,14 +1,15 @@
-// When an Indexed Job has succeeded although not all of its indexes have: the first rule that fits decides.
+// Evaluates an Indexed Job's successPolicy, which lets it succeed before all indexes do. The first matching rule
+// applies.
 import type { Job } from "@keelson/api";
 import { parseIntervals } from "./indexes.ts";
 
-/** Why the Job has succeeded; undefined: no rule fits. */
+/** The message for the matching rule; undefined if none matches. */
 export function successMessage({ spec }: Job, completed: ReadonlySet<number>): string | undefined {
   if (completed.size === 0) return undefined;
   const beyond = spec?.completions ?? 0;
   const at = (spec?.successPolicy?.rules ?? []).findIndex(({ succeededCount, succeededIndexes }) => {
     if (succeededIndexes === undefined) return succeededCount !== undefined && completed.size >= succeededCount;
-    // An interval may be far longer than what has been completed: it is never written out.
+    // An interval can be much larger than the completed set, so it is never expanded.
     const intervals = parseIntervals(succeededIndexes)
       .filter(({ first }) => first < beyond)
       .map(({ first, last }) => ({ first, last: Math.min(last, beyond - 1) }));

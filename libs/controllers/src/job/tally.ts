@@ -1,6 +1,6 @@
-// Counting a Job's finished pods exactly once although they may be deleted at any time: each pod carries a
-// finalizer; its uid is first noted in the status as uncounted, then the finalizer goes, then the uid becomes part
-// of the count. A crash between any two of these steps loses and doubles nothing.
+// Counts a Job's finished pods exactly once, although they may be deleted at any time. Each pod has a finalizer. Its
+// UID is first recorded in status.uncountedTerminatedPods, then the finalizer is removed, then the UID is moved into
+// the count. A crash between any two steps neither loses nor double-counts a pod.
 import { keyOf, resources, viewIndex, type Action, type Job, type Pod } from "@keelson/api";
 import { controllerReferenceOf } from "../shared/owners.ts";
 import { isTerminating } from "../shared/pods.ts";
@@ -12,7 +12,7 @@ export const trackingFinalizer = "batch.kubernetes.io/job-tracking";
 /** Pods that hold the finalizer, by the key of the Job that they name. */
 export const trackedPods = viewIndex(resources.pods, "tracked", trackingJobs);
 
-/** The Job that is to take the finalizer off: the pod's controller or, once it has none, the one it was made by. */
+/** The Job responsible for the pod's finalizer: its controller or, for an orphan, the Job that created it. */
 export function trackingJobs(pod: Pod): readonly string[] {
   if (!isTracked(pod)) return [];
   const controller = controllerReferenceOf(pod);
@@ -27,14 +27,14 @@ export type Tally = {
   readonly failed: number;
   /** Uids for the next status. */
   readonly uncounted: { readonly succeeded: readonly string[]; readonly failed: readonly string[] };
-  /** Everything known to have ended, counted or not: what decisions are made on. */
+  /** All finished pods, counted or not. Decisions are based on these totals. */
   readonly totalSucceeded: number;
   readonly totalFailed: number;
-  /** Indexes that were completed by pods at hand. */
+  /** Indexes completed by pods that still exist. */
   readonly succeededIndexes: readonly number[];
-  /** Finalizers that may go now: their pods are noted in the stored status. */
+  /** Finalizer removals that are safe now, because the stored status records their pods. */
   readonly releases: readonly Action[];
-  /** Every finalizer that is still held: once nothing counts any more, all may go. */
+  /** Removals of all remaining finalizers, for when the Job no longer counts pods. */
   readonly letGo: readonly Action[];
 };
 
@@ -81,13 +81,13 @@ function resultOf(job: Job, pod: Pod): "succeeded" | "failed" | "ignored" | unde
   return pod.status?.phase === "Failed" && judgeFailure(job, pod).action === "Ignore" ? "ignored" : "failed";
 }
 
-/** A pod on its way out counts as failed where another one takes its place at once. */
+/** A terminating pod counts as failed if the Job replaces it immediately. */
 export function hasFailed(job: Job, pod: Pod): boolean {
   const phase = pod.status?.phase;
   return phase === "Failed" || (phase !== "Succeeded" && isTerminating(pod) && !waitsForEnds(job));
 }
 
-/** Takes the finalizer off. */
+/** Removes the tracking finalizer. */
 export function release(pod: Pod): Action {
   const { uid, resourceVersion, finalizers } = pod.metadata;
   const patch = {

@@ -1,4 +1,4 @@
-// One claim of a local class: gets its volume, and a larger one when it asks for more.
+// Provisions and expands the volume of a claim with a local-path storage class.
 import {
   classOfClaim,
   compareQuantity,
@@ -25,10 +25,10 @@ import { updateOf } from "../shared/update.ts";
 
 const claims = resources.persistentvolumeclaims;
 const volumes = resources.persistentvolumes;
-/** Of nodes that do not say where: simulated ones, which keep no data. */
+/** Default for nodes that do not advertise a directory, i.e. simulated nodes, which store no data. */
 const directoryDefault = "/var/lib/keelson/local-volumes";
 
-/** One PersistentVolumeClaim. */
+/** Reconciles one PersistentVolumeClaim. */
 export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const claim = view.get(claims, key);
   if (claim === undefined || isTerminating(claim)) return idlePlan();
@@ -52,7 +52,7 @@ export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanCo
 }
 
 function unsupported({ spec }: PersistentVolumeClaim): string | undefined {
-  if (spec?.volumeMode === "Block") return "a directory is no block device: volumeMode Block is not supported";
+  if (spec?.volumeMode === "Block") return "volumeMode Block is not supported: local-path volumes are directories";
   if (spec?.selector !== undefined) return "claim.Spec.Selector is not supported";
   return spec?.dataSource === undefined && spec?.dataSourceRef === undefined
     ? undefined
@@ -65,14 +65,14 @@ function refuse(claim: PersistentVolumeClaim, problem: string): Plan {
   return { steps: [], events: [event], why: message };
 }
 
-/** The pod's node is gone: the scheduler chooses again once the claim names none. */
+/** The selected node is gone: remove the annotation so that the scheduler chooses again. */
 function reschedule(claim: PersistentVolumeClaim, node: string): Plan {
   const { [volumeAnnotations.selectedNode]: _gone, ...annotations } = claim.metadata.annotations ?? {};
   const object = { ...claim, metadata: { ...claim.metadata, annotations } };
   return { steps: [[updateOf(claims, object)]], why: `the selected node ${node} does not exist` };
 }
 
-/** For claims that do not wait for a pod: the ready node with the fewest volumes. */
+/** For claims with Immediate binding: the ready node with the fewest volumes. */
 function roomiest(view: ObjectView): Node | undefined {
   const held = (node: Node): number => view.by(volumes, "local", node.metadata.name ?? "").length;
   const isReady = ({ spec, status }: Node): boolean =>
@@ -84,7 +84,7 @@ function roomiest(view: ObjectView): Node | undefined {
     .toSorted((a, b) => held(a) - held(b))[0];
 }
 
-/** Named after the claim's uid: made twice, it meets itself. */
+/** The name is derived from the claim's UID, which makes provisioning idempotent. */
 function nameFor({ metadata }: PersistentVolumeClaim): string {
   return `pvc-${metadata.uid ?? ""}`;
 }
@@ -137,10 +137,10 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
       message: `failed to provision volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}: {error}`,
     }),
   };
-  return { steps: [[creation]], why: `makes ${volumeName} on ${node.metadata.name ?? ""}` };
+  return { steps: [[creation]], why: `provisions ${volumeName} on ${node.metadata.name ?? ""}` };
 }
 
-/** A directory has no size of its own: the numbers grow, first the volume's, then the claim's. */
+/** A directory has no size, so expansion only updates the capacity: first the volume's, then the claim's. */
 function planGrowth(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   const volume = view.get(volumes, claim.spec?.volumeName ?? "");
   if (volume?.metadata.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return idlePlan();
@@ -160,5 +160,5 @@ function planGrowth(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   const status = { ...claim.status, capacity: { ...claim.status.capacity, storage } };
   const event = eventAbout(claims, claim, { reason: "VolumeResizeSuccessful", message: "Resize volume succeeded" });
   steps.push([{ ...updateOf(claims, { ...claim, status }, "status"), event }]);
-  return { steps, why: `grows to ${storage}` };
+  return { steps, why: `expands to ${storage}` };
 }

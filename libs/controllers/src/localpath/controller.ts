@@ -1,5 +1,5 @@
-// The provisioner of local directories: claims get a volume on the node that their pod was given, volumes whose claim
-// is gone are deleted. The directory itself is made and removed by that node's kubelet.
+// The local-path provisioner: provisions a volume on the node selected for a claim's pod, and deletes volumes whose
+// claim is gone. That node's kubelet creates and removes the directory.
 import {
   keyOf,
   localPath,

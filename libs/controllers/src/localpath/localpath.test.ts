@@ -1,4 +1,4 @@
-// Proves where a local volume is made, that a claim whose node is gone is placed again, and who deletes the data.
+// Tests where a local volume is provisioned, that a claim whose node is gone is rescheduled, and who deletes the data.
 import {
   localPath,
   volumeAnnotations,

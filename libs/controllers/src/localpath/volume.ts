@@ -1,5 +1,5 @@
-// One local volume: deleted once its claim is gone, if its class says so. The node that holds the data takes its
-// finalizer off when the data is gone; of a node that does not exist there is nothing to wait for.
+// Reclaims a local volume whose claim is gone, if its reclaim policy is Delete. The kubelet removes its finalizer after
+// deleting the data; if the node no longer exists, this controller does.
 import {
   idlePlan,
   localPath,
@@ -14,7 +14,7 @@ import { updateOf } from "../shared/update.ts";
 
 const type = resources.persistentvolumes;
 
-/** One PersistentVolume. */
+/** Reconciles one PersistentVolume. */
 export function planLocalVolume(view: ObjectView, key: ObjectKey): Plan {
   const volume = view.get(type, key);
   if (volume?.metadata.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return idlePlan();

@@ -1,4 +1,4 @@
-// What makes a Namespace worth planning: itself, and, while it terminates, the end of anything in it.
+// Namespace controller: reconciles on changes to a Namespace and, while it terminates, on deletions inside it.
 import { resources, trigger, type ControllerSpec } from "@keelson/api";
 import { isTerminating } from "../shared/pods.ts";
 import { planNamespace, type NamespaceOptions } from "./plan.ts";

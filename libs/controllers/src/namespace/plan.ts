@@ -1,5 +1,5 @@
-// Namespace: while it terminates, everything in it is deleted; when nothing is left, its own finalizer goes. What
-// still stands in the way is written into its conditions, so that nobody has to guess why it is stuck.
+// Namespace deletion: deletes everything in a terminating namespace, then removes its finalizer. Remaining objects and
+// finalizers are reported in its conditions, to show why it is stuck in Terminating.
 import {
   formatTime,
   idlePlan,
@@ -28,11 +28,11 @@ const ownFinalizer = "kubernetes";
 export type NamespaceOptions = {
   /** Namespaced resources that can be listed and deleted and that the view holds. */
   readonly watched: readonly ResourceType[];
-  /** Namespaced resources that are emptied without being looked at (Events). */
+  /** Namespaced resources that are deleted without being watched (Events). */
   readonly unwatched: readonly ResourceType[];
 };
 
-/** One Namespace. */
+/** Reconciles one Namespace. */
 export function planNamespace(options: NamespaceOptions, view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const namespace = view.get(type, key);
   if (namespace === undefined || !isTerminating(namespace)) return idlePlan();
@@ -40,7 +40,7 @@ export function planNamespace(options: NamespaceOptions, view: ObjectView, key: 
     .map((resource) => ({ resource, items: view.list(resource, key) }))
     .filter(({ items }) => items.length > 0);
   const status = statusUpdate(namespace, nextConditions(namespace, content, context.nowMs));
-  // Pods go first: until they have stopped they need their secrets, and the policies that bound them.
+  // Delete pods first: until they have stopped they need their Secrets, and the policies that restrict them.
   const pods = content.filter(({ resource }) => resource === resources.pods);
   const deletions = (pods.length > 0 ? pods : content).flatMap(({ resource, items }) =>
     items.filter((item) => !isGoing(item)).map((item) => deletion(resource, item)),
@@ -59,14 +59,14 @@ export function planNamespace(options: NamespaceOptions, view: ObjectView, key: 
       ...withStatus(status),
       why: `waits for ${content.map(({ resource, items }) => `${items.length} ${resourceId(resource)}`).join(", ")}`,
     };
-  // The view may be behind: ask the server for every resource before saying that nothing is left.
+  // The view may be stale, so check every resource on the server before declaring the namespace empty.
   const sweep: readonly Action[] = [...options.watched, ...options.unwatched].map((resource) => ({
     verb: "deleteCollection",
     type: resource,
     namespace: key,
   }));
   if (!(namespace.spec?.finalizers ?? []).includes(ownFinalizer))
-    return { steps: [], ...withStatus(status), why: "waits for finalizers of others" };
+    return { steps: [], ...withStatus(status), why: "waits for other finalizers" };
   return { steps: [sweep, [finalize(namespace)]], why: "nothing is left in it: finalize" };
 }
 

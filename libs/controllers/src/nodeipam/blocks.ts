@@ -1,4 +1,4 @@
-// The cluster's range of pod addresses, cut into blocks of one size: one for each node. IPv4.
+// Divides the IPv4 cluster CIDR into equal blocks, one pod CIDR per node.
 import { ipFamily, isCidr } from "@keelson/api";
 
 export type Blocks = {
@@ -8,16 +8,16 @@ export type Blocks = {
   readonly count: number;
 };
 
-/** Upstream's bound, too: more blocks than nodes can ever be. */
+/** Upstream's limit; it allows more blocks than a cluster can have nodes. */
 const splitBitsMax = 16;
 
-/** A text says what is wrong. */
+/** Returns an error message if the range is invalid. */
 export function cutIntoBlocks(range: string, prefixLength: number): Blocks | string {
   const [address = "", length = ""] = range.split("/");
   if (!isCidr(range) || ipFamily(address) !== 4) return `must be an IPv4 range such as 10.244.0.0/16, not "${range}"`;
   const splitBits = prefixLength - Number(length);
-  if (splitBits < 0) return `${range} is smaller than the block of one node, /${prefixLength}`;
-  if (splitBits > splitBitsMax) return `${range} would be cut into too many blocks of /${prefixLength}`;
+  if (splitBits < 0) return `${range} is smaller than one node's pod CIDR, /${prefixLength}`;
+  if (splitBits > splitBitsMax) return `${range} would be split into too many /${prefixLength} pod CIDRs`;
   const size = 2 ** (32 - Number(length));
   const start = numberOf(address);
   return { base: start - (start % size), prefixLength, count: 2 ** splitBits };
@@ -29,7 +29,7 @@ export function blockAt({ base, prefixLength }: Blocks, index: number): string {
   return `${[24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".")}/${prefixLength}`;
 }
 
-/** The blocks in which the range has addresses; none for what is no IPv4 range. */
+/** The blocks that overlap the range; none if it is not an IPv4 CIDR. */
 export function blocksWithin({ base, prefixLength, count }: Blocks, range: string): readonly number[] {
   const [address = "", length = ""] = range.split("/");
   if (!isCidr(range) || ipFamily(address) !== 4) return [];

@@ -1,6 +1,6 @@
-// Gives each Node a block of pod addresses of its own. All nodes are one key: two plans at once could give the same block
-// away twice. What a plan gives is first kept in its memory and written by the next one: a write whose answer was lost may
-// still arrive, so its block stays with that node.
+// Node IPAM: allocates a pod CIDR to each Node. All nodes share one key, because concurrent plans could allocate a
+// block twice. An allocation is first recorded in the plan's memory and written by the next plan, so that the block
+// stays reserved if the write's response is lost.
 import {
   resources,
   trigger,
@@ -17,16 +17,16 @@ import { blockAt, type Blocks, blocksWithin } from "./blocks.ts";
 
 export type NodeIpamOptions = {
   readonly blocks: Blocks;
-  /** Addresses of Services: no node gets them. */
+  /** The Service CIDR, which is never allocated to a node. */
   readonly serviceRange: string | undefined;
 };
 
 type Memory = {
-  /** Where the search goes on: a block that was just given back rests. */
+  /** Where the next search starts, so that a released block is not reused immediately. */
   readonly next: number;
-  /** Blocks by the uid of nodes that do not show them yet. */
+  /** Allocated blocks that are not visible on their nodes yet, by node UID. */
   readonly given: ReadonlyMap<string, number>;
-  /** Nodes that were told that nothing is left. */
+  /** Nodes that have already received a CIDRNotAvailable Event. */
   readonly refused: ReadonlySet<string>;
 };
 
@@ -80,7 +80,7 @@ function planBlocks({ blocks, serviceRange }: NodeIpamOptions, view: ObjectView,
     return block === undefined ? [] : [write(node, blockAt(blocks, block))];
   });
   if (writes.length === 0) return { steps: [], events, memory, why: "" };
-  return { steps: [writes], events, memory, why: `${writes.length} nodes had no pod addresses` };
+  return { steps: [writes], events, memory, why: `${writes.length} nodes had no pod CIDR` };
 }
 
 function freeBlock({ count }: Blocks, used: ReadonlySet<number>, from: number): number | undefined {
@@ -89,7 +89,7 @@ function freeBlock({ count }: Blocks, used: ReadonlySet<number>, from: number): 
   return undefined;
 }
 
-/** A node that has a block meanwhile keeps it: the API server refuses another. */
+/** If the node has received a pod CIDR meanwhile, the API server rejects the change. */
 function write(node: Node, podCIDR: string): Action {
   const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs: [podCIDR] } };
   return { verb: "patch", type, key: node.metadata.name ?? "", patchType: "merge", patch };

@@ -1,4 +1,4 @@
-// Proves that each node gets a block of pod addresses that nobody else has, whatever was lost, deleted or full.
+// Tests that each node gets a unique pod CIDR, despite lost writes, deleted nodes and an exhausted range.
 import type { Action, Node, Plan } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, tableView } from "../../test/table-view.ts";
@@ -37,7 +37,7 @@ class Cluster {
     for (let i = 0; i < rounds; i++) this.#carryOut(this.#plan());
   }
 
-  /** Another process leads from now on: it remembers nothing. */
+  /** Simulates a failover: the new leader has no plan memory. */
   restart(): void {
     this.#memory = undefined;
   }
@@ -108,5 +108,5 @@ it("ranges are cut where they can be", () => {
   expect(blocksWithin(blocks, "fd00::/64")).toEqual([]);
   expect(blockAt(blocksOf("192.168.0.0/16", 26), 1023)).toBe("192.168.255.192/26");
   expect(cutIntoBlocks("fd00::/48", 64)).toContain("must be an IPv4 range");
-  expect(cutIntoBlocks("10.0.0.0/8", 28)).toContain("too many blocks");
+  expect(cutIntoBlocks("10.0.0.0/8", 28)).toContain("would be split into too many");
 });

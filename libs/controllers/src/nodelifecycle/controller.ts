@@ -1,4 +1,4 @@
-// What makes a Node worth planning: itself, its Lease, and pods that came to a node that is not ready.
+// Node lifecycle controller: reconciles on changes to a Node or its Lease, and when pods are bound to a NotReady node.
 import { resources, trigger, type ControllerSpec } from "@keelson/api";
 import { podsByNode } from "../shared/indexes.ts";
 import { isReady } from "../shared/pods.ts";
@@ -11,7 +11,7 @@ export function nodeLifecycleController(options: NodeLifecycleOptions): Controll
     indexes: [podsByNode],
     triggers: [
       trigger(resources.nodes, (change) => [change.key]),
-      // A renewal only moves the deadline: the plan that was due finds that out by itself.
+      // A renewal only moves the deadline, which the already scheduled reconcile will notice.
       trigger(resources.leases, (change) => {
         const { namespace, name = "" } = (change.object ?? change.previous).metadata;
         return namespace === "kube-node-lease" && change.kind !== "updated" ? [name] : [];

@@ -1,6 +1,6 @@
-// Node lifecycle: a node that was not heard of for the grace period is Unknown, its pods are not ready, and taints
-// say so; the taints come off as the node recovers. Heard of means: an update of its Lease or status arrived here,
-// measured on our own monotonic clock, so that no clock of a node is trusted.
+// Node lifecycle: a node without a heartbeat for the grace period becomes Unknown, its pods are marked not ready, and
+// it is tainted until it recovers. A heartbeat is an update of its Lease or status, timed on arrival with our own
+// monotonic clock, so that no node's clock is trusted.
 import {
   formatTime,
   idlePlan,
@@ -26,13 +26,13 @@ const type = resources.nodes;
 const leaseNamespace = "kube-node-lease";
 
 export type NodeLifecycleOptions = {
-  /** Silence after which a node's state is unknown. */
+  /** Time without a heartbeat after which a node becomes Unknown. */
   readonly monitorGraceMs: number;
   /** The same for a node that has never reported. */
   readonly startupGraceMs: number;
 };
 
-/** One Node. */
+/** Reconciles one Node. */
 export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const node = view.get(type, key);
   if (node === undefined) return idlePlan();
@@ -55,7 +55,7 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
     steps.push([{ verb: "update", type, object: nextNode, subresource: "status", event: statusEvent(node) }]);
   // The status write makes a new version; the taints follow with the next plan.
   else if (!sameTaints(taints, node.spec?.taints ?? [])) steps.push([taintPatch(node, taints)]);
-  // A kubelet that speaks says itself how its pods are, also when its node is not ready.
+  // A responsive kubelet reports pod readiness itself, even if its node is NotReady.
   const unheard = silent ? view.by(resources.pods, "node", key).filter(isReady) : [];
   const freshMs = (pod: Pod): number =>
     (view.seenMs(resources.pods, keyOf(pod)) ?? -Infinity) + freshReportMs - context.monoMs;
@@ -71,8 +71,8 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
 }
 
 /**
- * When no node is ready, or most of a small cluster is not, it is rather the way to them that is broken: the others
- * could not carry their pods. Upstream: 55 % of at most 50 nodes, and more than two.
+ * Detects a large outage. If no node is ready, or most of a small cluster is not, a network partition is more likely
+ * and the remaining nodes could not take the pods. Upstream's threshold: 55% of at most 50 nodes, and more than two.
  */
 function lostShare(view: ObjectView, key: ObjectKey): LostShare {
   const nodes = view.list(type);
@@ -93,8 +93,8 @@ type StatusFacts = {
 };
 
 /**
- * When a status of the kubelet arrived. Not every change of a node is one: where a Lease tells us more, the status
- * counts only while its heartbeat is recent, so that labels put on a dead node do not keep it alive.
+ * When the kubelet's last status arrived. If the node has a Lease, a Node update counts only while its heartbeat
+ * timestamp is recent, so that labelling a dead node does not keep it alive.
  */
 function statusSeenMs(view: ObjectView, node: Node, { context, options, hasLease }: StatusFacts): number {
   const ready = readyCondition(node);
@@ -179,7 +179,7 @@ function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[
   for (const { condition, status, key, effects } of conditionTaints) {
     if (node.status?.conditions?.find(({ type: name }) => name === condition)?.status === status)
       for (const effect of effects) {
-        // With most nodes lost no more are emptied; those that had begun go on.
+        // During a large outage no new evictions start, but those in progress continue.
         const hasBegun = lost === "most" && present.some((taint) => taint.key === key && taint.effect === effect);
         if (effect !== "NoExecute" || lost === "few" || hasBegun) add(key, effect);
       }
@@ -191,7 +191,7 @@ function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[
   return [...others.map((taint) => (isUndated(taint) ? { ...taint, timeAdded: formatTime(nowMs) } : taint)), ...wanted];
 }
 
-/** As `kubectl taint` sets it: without a time nobody could say how long a pod has tolerated it. */
+/** A NoExecute taint without timeAdded, as `kubectl taint` sets it. tolerationSeconds needs that timestamp. */
 function isUndated({ effect, timeAdded }: Taint): boolean {
   return effect === "NoExecute" && timeAdded === undefined;
 }
@@ -244,7 +244,9 @@ function describe(
     readonly pods: number;
   },
 ): string {
-  const heard = facts.silent ? `silent for ${Math.round(facts.silentMs / 1000)} s` : `Ready=${facts.ready ?? "?"}`;
+  const heard = facts.silent
+    ? `no heartbeat for ${Math.round(facts.silentMs / 1000)} s`
+    : `Ready=${facts.ready ?? "?"}`;
   const taints = facts.taints.map(({ key, effect }) => `${key}:${effect}`).join(" ");
   return `${node.metadata.name ?? ""} ${heard}; taints: ${taints === "" ? "none" : taints}${facts.pods > 0 ? `; ${facts.pods} pods not ready` : ""}`;
 }

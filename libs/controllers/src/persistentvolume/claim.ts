@@ -1,4 +1,4 @@
-// One claim: finds its volume or says who is to make one, and reports what it has.
+// Reconciles a claim: binds it to a volume or requests provisioning, and updates its status.
 import {
   classOfClaim,
   defaultClass,
@@ -27,7 +27,7 @@ import { updateOf } from "../shared/update.ts";
 const type = resources.persistentvolumeclaims;
 const builtIn = "kubernetes.io/";
 
-/** One PersistentVolumeClaim. */
+/** Reconciles one PersistentVolumeClaim. */
 export function planClaim(view: ObjectView, key: ObjectKey): Plan {
   const claim = view.get(type, key);
   if (claim === undefined) return idlePlan();
@@ -35,14 +35,14 @@ export function planClaim(view: ObjectView, key: ObjectKey): Plan {
   return isTerminating(claim) ? idlePlan("is being deleted: gets no volume") : planOpen(view, claim);
 }
 
-/** The claim has had its volume: it keeps that one, or has lost its data. */
+/** The claim is already bound: it keeps that volume, or becomes Lost. */
 function planBound(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   const name = claim.spec?.volumeName ?? "";
   if (name === "")
     return lost(claim, "ClaimLost", "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!");
   const volume = view.get(resources.persistentvolumes, name);
   if (volume === undefined) {
-    // The claim may have arrived here before its volume did.
+    // The claim informer may be ahead of the volume informer.
     const needsRevision = Number(claim.metadata.resourceVersion ?? 0);
     if (view.revision(resources.persistentvolumes) < needsRevision) return { steps: [], why: "", needsRevision };
     return lost(claim, "ClaimLost", "Bound claim has lost its PersistentVolume. Data on the volume is lost!");
@@ -51,7 +51,7 @@ function planBound(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   if (!isClaimedBy(volume, claim))
     return lost(claim, "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly");
   if ((volume.spec.claimRef.uid ?? "") === "") return bind(claim, volume);
-  // What the claim has grown to since is the resizer's to say.
+  // Once the claim is Bound, the resizer owns its capacity.
   const capacity = claim.status?.phase === "Bound" ? claim.status.capacity : volume.spec.capacity;
   const status = report(claim, "Bound", { accessModes: volume.spec.accessModes, capacity });
   return { steps: [], ...status, why: status.status === undefined ? "" : `is bound to ${name}` };
@@ -133,10 +133,10 @@ function provision(claim: PersistentVolumeClaim, className: string, storageClass
     [volumeAnnotations.provisioner]: provisioner,
   };
   const object = { ...claim, metadata: { ...claim.metadata, annotations: asked } };
-  return { steps: [[updateOf(type, object)]], why: `asks ${provisioner} for a volume` };
+  return { steps: [[updateOf(type, object)]], why: `waits for ${provisioner} to provision a volume` };
 }
 
-/** Reserves the volume, then writes it into the claim; whoever comes first gets it, by the volume's version. */
+/** Sets the volume's claimRef, then the claim's volumeName. The volume's resourceVersion decides between rivals. */
 function bind(claim: PersistentVolumeClaim, volume: PersistentVolume): Plan {
   const volumeName = volume.metadata.name ?? "";
   const steps = [reservation(claim, volume), completion(claim, volumeName)];
@@ -172,7 +172,7 @@ function pending(claim: PersistentVolumeClaim, note?: Note): Plan {
   return { steps: [], ...report(claim, "Pending", {}), ...events, why: note?.message ?? "" };
 }
 
-/** Phase, and what goes with it; conditions and the rest are others' to write. */
+/** Updates the phase and related fields. Other controllers own the conditions and the rest of the status. */
 function report(
   claim: PersistentVolumeClaim,
   phase: string,

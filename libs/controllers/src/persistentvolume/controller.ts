@@ -1,5 +1,5 @@
-// The binder of PersistentVolumes: one key per claim (`namespace/name`) and per volume (`name`). Each side writes only
-// what follows from both as they stand, so a binding that was interrupted anywhere is finished by planning again.
+// The PersistentVolume binder, with one key per claim (`namespace/name`) and per volume (`name`). Each side writes only
+// what follows from the current state of both, so the next reconcile completes an interrupted binding.
 import {
   classOfClaim,
   classOfVolume,
@@ -15,16 +15,16 @@ import {
 import { planClaim } from "./claim.ts";
 import { planVolume } from "./volume.ts";
 
-/** Claims that have no volume yet, by class; those that name none, because there was no default, stand under "". */
+/** Unbound claims by storage class; those without a class are under "". */
 export const openClaims = viewIndex(resources.persistentvolumeclaims, "open", (claim) =>
   isFullyBound(claim) ? [] : [classOfClaim(claim) ?? ""],
 );
-/** Volumes by the claim they are kept for. */
+/** Volumes by their claimRef. */
 export const volumesByClaim = viewIndex(resources.persistentvolumes, "claim", (volume) => {
   const key = claimKeyOf(volume);
   return key === undefined ? [] : [key];
 });
-/** Volumes that are kept for nobody, by class. */
+/** Volumes without a claimRef, by storage class. */
 export const freeVolumes = viewIndex(resources.persistentvolumes, "free", (volume) =>
   volume.spec?.claimRef === undefined ? [classOfVolume(volume)] : [],
 );
@@ -50,7 +50,7 @@ export const persistentVolumeBinder: ControllerSpec = {
   plan: (view, key, context) => (key.includes("/") ? planClaim(view, key) : planVolume(view, key, context)),
 };
 
-/** The claim that has the volume, or those that might want it. */
+/** The claim that the volume is bound to, or the claims that might match it. */
 function concerned(view: ObjectView, volume: PersistentVolume): readonly string[] {
   const owner = claimKeyOf(volume);
   return owner === undefined

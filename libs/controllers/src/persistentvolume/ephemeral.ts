@@ -1,4 +1,4 @@
-// Generic ephemeral volumes: claims that are made for one pod, belong to it and go with it.
+// Generic ephemeral volumes: creates claims that are owned by one pod and deleted with it.
 import {
   idlePlan,
   resources,
@@ -37,7 +37,7 @@ export const ephemeralVolumeController: ControllerSpec = {
   plan: planEphemeralClaims,
 };
 
-/** One Pod. */
+/** Reconciles one Pod. */
 export function planEphemeralClaims(view: ObjectView, key: ObjectKey): Plan {
   const pod = view.get(resources.pods, key);
   if (pod === undefined || isTerminating(pod)) return idlePlan();
@@ -48,7 +48,7 @@ export function planEphemeralClaims(view: ObjectView, key: ObjectKey): Plan {
   const foreign = standing.find((claim) => claim !== undefined && !isControlledBy(claim, pod));
   if (foreign !== undefined) {
     const { namespace = "", name = "" } = foreign.metadata;
-    // The scheduler tells the pod.
+    // The scheduler reports this on the pod.
     return idlePlan(`PVC ${namespace}/${name} was not created for pod ${key} (pod is not owner)`);
   }
   const missing = wanted.filter((_, i) => standing[i] === undefined);

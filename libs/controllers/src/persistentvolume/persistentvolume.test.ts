@@ -1,5 +1,4 @@
-// Proves which volume a claim gets and when it has to wait, what becomes of a volume whose claim is gone, and that
-// nothing in use is removed.
+// Tests claim binding, volume reclaim, and that claims and volumes in use are not deleted.
 import {
   volumeAnnotations,
   type Action,
@@ -230,7 +229,7 @@ describe("protection", () => {
     expect(left([leaving, user()])).toBeUndefined();
     expect(left([leaving, user({ nodeName: undefined })])).toEqual(["mine"]);
     expect(left([leaving])).toEqual(["mine"]);
-    expect(left([leaving], 6)).toBeUndefined(); // its pods may not have arrived here yet
+    expect(left([leaving], 6)).toBeUndefined(); // its pods may not be in the cache yet
     expect(left([claim()])).toEqual(["kubernetes.io/pvc-protection"]);
   });
 

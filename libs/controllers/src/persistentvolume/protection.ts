@@ -1,5 +1,5 @@
-// Claims and volumes that are in use are not removed: they stay Terminating, held by a finalizer, until the last pod
-// that was bound with the claim is gone, or the volume's claim is.
+// Storage object in use protection: a finalizer keeps a claim Terminating until no scheduled pod uses it, and a volume
+// until its claim is gone.
 import {
   idlePlan,
   keyOf,
@@ -28,13 +28,13 @@ export const claimProtectionController: ControllerSpec = {
   plan: planClaimProtection,
 };
 
-/** One PersistentVolumeClaim. */
+/** Reconciles one PersistentVolumeClaim. */
 export function planClaimProtection(view: ObjectView, key: ObjectKey): Plan {
   const type = resources.persistentvolumeclaims;
   const claim = view.get(type, key);
   if (claim === undefined) return idlePlan();
   if (!isTerminating(claim)) return protect(type, claim, "kubernetes.io/pvc-protection");
-  // Pods that were bound before the claim was deleted must have arrived here; later ones are refused.
+  // Wait for the pod informer to show pods bound before the claim was deleted; later pods are rejected.
   const needsRevision = Number(claim.metadata.resourceVersion ?? 0);
   if (view.revision(resources.pods) < needsRevision) return { steps: [], why: "", needsRevision };
   const user = view.by(resources.pods, "claim", key).find((pod) => holds(pod, key));
@@ -42,14 +42,14 @@ export function planClaimProtection(view: ObjectView, key: ObjectKey): Plan {
   return letGo(type, claim, "kubernetes.io/pvc-protection");
 }
 
-/** A pod that ended still has its volumes; one that is on no node never had any. */
+/** A finished pod still holds its volumes; an unscheduled one never had any. */
 function holds(pod: Pod, claim: ObjectKey): boolean {
   if ((pod.spec?.nodeName ?? "") === "") return false;
   const isNamed = (pod.spec?.volumes ?? []).some(
     ({ persistentVolumeClaim }) =>
       `${pod.metadata.namespace ?? ""}/${persistentVolumeClaim?.claimName ?? ""}` === claim,
   );
-  // An ephemeral claim goes with its pod, whose own deletion may wait for it: stopped containers are enough.
+  // The pod's deletion may be waiting for its ephemeral claim, so stopped containers are enough to release it.
   return (
     isNamed ||
     !isTerminating(pod) ||
@@ -64,7 +64,7 @@ export const volumeProtectionController: ControllerSpec = {
   plan: planVolumeProtection,
 };
 
-/** One PersistentVolume. */
+/** Reconciles one PersistentVolume. */
 export function planVolumeProtection(view: ObjectView, key: ObjectKey): Plan {
   const type = resources.persistentvolumes;
   const volume = view.get(type, key);
@@ -86,7 +86,7 @@ function letGo(type: ResourceType, object: ObjectLike, finalizer: string): Plan 
     type,
     object,
     finalizers.filter((other) => other !== finalizer),
-    "is being deleted and nobody uses it",
+    "is being deleted and is not in use",
   );
 }
 

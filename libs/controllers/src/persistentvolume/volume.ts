@@ -1,5 +1,5 @@
-// One volume: its phase follows from the claim it is kept for. When that claim is gone the reclaim policy decides;
-// data of a volume that a provisioner made is the provisioner's to delete.
+// Reconciles a volume: its phase follows from its claimRef. When the claim is gone the reclaim policy applies; a
+// dynamically provisioned volume is deleted by its provisioner.
 import {
   formatTime,
   idlePlan,
@@ -16,17 +16,17 @@ import { updateOf } from "../shared/update.ts";
 
 const type = resources.persistentvolumes;
 
-/** One PersistentVolume. */
+/** Reconciles one PersistentVolume. */
 export function planVolume(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const volume = view.get(type, key);
   if (volume === undefined) return idlePlan();
   const ref = volume.spec?.claimRef;
   if (ref === undefined) return enter(volume, "Available", context);
   if ((ref.uid ?? "") === "")
-    return enter(volume, "Available", context, `is kept for ${ref.namespace ?? ""}/${ref.name ?? ""}`);
+    return enter(volume, "Available", context, `is reserved for ${ref.namespace ?? ""}/${ref.name ?? ""}`);
   const claim = view.get(resources.persistentvolumeclaims, `${ref.namespace ?? ""}/${ref.name ?? ""}`);
   if (claim?.metadata.uid !== ref.uid) {
-    // A claim that has not arrived here yet must not cost its data.
+    // Never reclaim a volume whose claim is merely not in the cache yet.
     const needsRevision = Number(volume.metadata.resourceVersion ?? 0);
     if (view.revision(resources.persistentvolumeclaims) < needsRevision) return { steps: [], why: "", needsRevision };
     return planReleased(volume, context);
@@ -40,7 +40,7 @@ export function planVolume(view: ObjectView, key: ObjectKey, context: PlanContex
     : release(volume);
 }
 
-/** Its claim has another volume: whoever reserved it by name keeps that, the rest is undone. */
+/** The claim is bound to another volume: unbind this one, but keep a user's pre-binding by name. */
 function release(volume: PersistentVolume): Plan {
   const { [volumeAnnotations.boundByController]: byController, ...annotations } = volume.metadata.annotations ?? {};
   const { claimRef, ...spec } = volume.spec ?? {};

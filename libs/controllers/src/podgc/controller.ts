@@ -1,5 +1,5 @@
-// Pod garbage: pods of nodes that no longer exist, and terminating pods that were never bound, have no kubelet to
-// finish them, so they are removed here at once.
+// Pod garbage collector: force-deletes pods whose node no longer exists, and terminating pods that were never
+// scheduled. Neither has a kubelet to finish the deletion.
 import {
   formatTime,
   idlePlan,
@@ -30,13 +30,13 @@ export const podGarbageCollector: ControllerSpec = {
   plan: planPodGarbage,
 };
 
-/** It has no node that could look after its end. */
+/** Whether the pod has no kubelet that could finish it. */
 function isAstray(view: ObjectView, pod: Pod): boolean {
   const node = pod.spec?.nodeName ?? "";
   return node === "" ? isTerminating(pod) : view.get(resources.nodes, node) === undefined;
 }
 
-/** One Pod. */
+/** Reconciles one Pod. */
 export function planPodGarbage(view: ObjectView, key: string, context: PlanContext): Plan {
   const pod = view.get(resources.pods, key);
   if (pod === undefined) return idlePlan();
@@ -47,7 +47,7 @@ export function planPodGarbage(view: ObjectView, key: string, context: PlanConte
       : idlePlan();
   }
   if (view.get(resources.nodes, node) !== undefined) return idlePlan();
-  // The node may only be new to us, or about to register again.
+  // The node may not be in the cache yet, or may be about to register again.
   const quietMs = context.monoMs - (view.seenMs(resources.pods, key) ?? context.monoMs);
   if (quietMs < orphanQuarantineMs)
     return { steps: [], wakeAtMs: context.nowMs + orphanQuarantineMs - quietMs, why: "" };

@@ -1,4 +1,4 @@
-// What makes a ReplicaSet worth planning: itself, its pods, and pods without a controller that it might adopt.
+// ReplicaSet controller: reconciles on changes to the ReplicaSet, its pods, and orphaned pods that it might adopt.
 import {
   type Change,
   jsonEqual,
@@ -28,7 +28,7 @@ export const replicaSetController: ControllerSpec = {
 
 const podsOwners = podTrigger(resources.replicasets);
 
-/** Of a pod that stays it counts whether it is there and ready, and whose it is: not, for instance, that it got a node. */
+/** Only a pod's existence, readiness and ownership matter; being scheduled, for example, does not. */
 function isNews(change: Change<Pod>): boolean {
   if (change.kind !== "updated") return true;
   const essence = (pod: Pod): unknown => {

@@ -1,5 +1,5 @@
-// ReplicaSet and ReplicationController: as many pods as wanted, never more writes than the difference. Pods are claimed by label and owner
-// reference; creation starts slowly; deletion takes the least useful pods first.
+// ReplicaSet and ReplicationController: keeps the desired number of pods, never writing more than the difference. Pods
+// are claimed by label and owner reference, created with slow start, and deleted least useful first.
 import {
   idlePlan,
   resources,
@@ -27,13 +27,13 @@ import { afterRefusalsMs } from "../shared/refused.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { podsToDelete } from "./ranking.ts";
 
-/** One ReplicaSet. */
+/** Reconciles one ReplicaSet. */
 export function planReplicaSet(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const set = view.get(resources.replicasets, key);
   return set === undefined ? idlePlan() : planReplicas(view, { type: resources.replicasets, owner: set, context });
 }
 
-/** One ReplicationController: the same with a selector of pairs, by default those of its template. */
+/** Reconciles one ReplicationController. Its selector is a label map that defaults to the template's labels. */
 export function planReplicationController(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const controller = view.get(resources.replicationcontrollers, key);
   if (controller?.spec === undefined) return idlePlan();
@@ -48,12 +48,12 @@ export function planReplicationController(view: ObjectView, key: ObjectKey, cont
   };
 }
 
-/** What a plan leaves that has made pods, for the next one that makes more. */
-const proven = "its pods can be made";
+/** Plan memory which records that pod creation has succeeded, so that the next plan can skip slow start. */
+const proven = "pod creation has succeeded";
 
 type Subject = {
   readonly type: ResourceType<ReplicaSet> | ResourceType<ReplicationController>;
-  /** In the form of a ReplicaSet, whatever it is. */
+  /** A ReplicaSet, or a ReplicationController converted to that shape. */
   readonly owner: ReplicaSet;
   readonly context: PlanContext;
 };
@@ -74,20 +74,21 @@ function planReplicas(view: ObjectView, subject: Subject): Plan {
   const wanted = owner.spec?.replicas ?? 1;
   const { status, wakeAtMs } = nextStatus(owner, active, context);
   const rest = { ...withStatus(statusUpdate(type, owner, status)), ...earliest(wakeAtMs) };
-  if (isTerminating(owner)) return { steps: [], ...rest, why: "is being deleted: makes no pods" };
+  if (isTerminating(owner)) return { steps: [], ...rest, why: "is being deleted: creates no pods" };
   if (claims.actions.length > 0)
     return { steps: [claims.actions], ...rest, why: `${claims.actions.length} pods to adopt or release` };
   const missing = wanted - active.length;
   const againMs = missing > 0 ? afterRefusalsMs(claims.mine) : undefined;
   if (againMs !== undefined && againMs > context.nowMs) {
-    const why = rest.status === undefined ? "" : `its nodes refuse its pods: the next ones at ${formatTime(againMs)}`;
+    const why =
+      rest.status === undefined ? "" : `its pods are rejected by their nodes: retrying at ${formatTime(againMs)}`;
     return { steps: [], ...rest, ...earliest(wakeAtMs, againMs), why };
   }
   const burst = Math.max(burstReplicas, Math.floor(active.length * burstShare));
   if (missing > 0) {
     const count = Math.min(missing, burst);
     const actions = creations(subject, count);
-    // The first pods were made slowly; those that follow them need not prove it again.
+    // Skip slow start if the previous batch succeeded.
     const isProven = context.memory === proven && context.failure === undefined;
     return {
       steps: isProven ? [actions] : slowStart(actions),

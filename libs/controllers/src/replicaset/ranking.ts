@@ -1,4 +1,4 @@
-// Which pods go first when there are too many: the ones whose loss is felt least. Order as upstream's.
+// Ranks pods for scale-down, least useful first, in upstream's order.
 import type { Pod } from "@keelson/api";
 import { createdMs, isReady, podCondition, restarts } from "../shared/pods.ts";
 import { parseTime } from "@keelson/api";
@@ -6,7 +6,7 @@ import { parseTime } from "@keelson/api";
 const deletionCostAnnotation = "controller.kubernetes.io/pod-deletion-cost";
 const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };
 
-/** The `count` pods to delete. `related`: active pods of sibling owners; nodes crowded with them lose first. */
+/** The `count` pods to delete. Pods on nodes with many `related` pods (those of sibling owners) go first. */
 export function podsToDelete(
   active: readonly Pod[],
   related: readonly Pod[],

@@ -1,4 +1,4 @@
-// ClusterRoles that are put together from others: their rules are those of every role that one of their selectors names.
+// ClusterRole aggregation: an aggregated role gets the rules of every role that matches one of its selectors.
 import {
   idlePlan,
   keyOf,

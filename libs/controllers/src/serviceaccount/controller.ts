@@ -1,5 +1,5 @@
-// Every active namespace has the service account `default`, and the cluster's CA in the config map
-// `kube-root-ca.crt`, which pods mount beside their token. Whoever deletes or changes them gets them back.
+// Ensures that every active namespace has the `default` service account and the `kube-root-ca.crt` ConfigMap, which
+// pods mount next to their token. Both are recreated if deleted, and changes to the CA are reverted.
 import {
   resources,
   trigger,
@@ -46,10 +46,10 @@ function planServiceAccount(view: ObjectView, key: string): Plan {
   };
 }
 
-/** How soon each namespace has an authority that was replaced: it counts a year later. */
+/** Resync interval that propagates a rotated CA bundle. A new CA only starts signing about a year later. */
 const lookAgainMs = 60 * 60 * 1_000;
 
-/** Publishes `ca` (PEM) into each namespace; as a function, it may change. */
+/** Publishes `ca` (PEM) to each namespace. Pass a function if the bundle can change. */
 export function rootCaPublisher(ca: string | (() => string)): ControllerSpec {
   return {
     name: "root-ca-certificate-publisher",

@@ -1,4 +1,4 @@
-// Which claims a pod uses: those it names, and those that are made for it alone.
+// The claims that a pod uses, including those of its generic ephemeral volumes.
 import { keyOf, resources, viewIndex, type ObjectKey, type Pod } from "@keelson/api";
 
 /** Keys of the claims behind the pod's volumes. */

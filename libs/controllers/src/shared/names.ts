@@ -1,6 +1,5 @@
-// Generated names: an alphabet without vowels and look-alikes, as upstream's, so that names look familiar and
-// never spell words. Names come from the plan's own randomness, not from the server: a create that is repeated
-// after a lost answer then meets its first copy instead of making a twin.
+// Generated names, using upstream's alphabet without vowels and look-alikes. The plan generates the name rather than
+// the server, so a create that is retried after a lost response fails with AlreadyExists instead of making a duplicate.
 import { jsonEqual } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import { utf8 } from "@keelson/base";
@@ -46,7 +45,7 @@ export function stableJson(value: unknown): string {
   return `{${fields.map(([name, inner]) => `${JSON.stringify(name)}:${stableJson(inner)}`).join(",")}}`;
 }
 
-/** Equal as stored: field order and absent-or-null do not count. */
+/** Compares JSON values, ignoring field order and treating null as absent. */
 export function sameJson(a: unknown, b: unknown): boolean {
   return jsonEqual(a as never, b as never) || stableJson(a) === stableJson(b);
 }

@@ -1,5 +1,5 @@
-// Owner references: whose object this is, and how a controller takes orphans that match its selector and lets go
-// of objects that no longer do.
+// Owner references: finding an object's controller, adopting orphans that match a selector, and releasing objects that
+// no longer match.
 import {
   apiVersionOf,
   keyOf,
@@ -49,7 +49,7 @@ export type ClaimRequest<T> = {
   readonly candidates: readonly T[];
 };
 
-/** Sorts candidates by label and reference; an owner on its way out adopts nothing. */
+/** Adopts and releases candidates by label and owner reference. A terminating owner adopts nothing. */
 export function claim<T extends Owned>(request: ClaimRequest<T>): Claims<T> {
   const { owner, selector, type, candidates } = request;
   const leaving = (owner.metadata?.deletionTimestamp ?? undefined) !== undefined;

@@ -43,7 +43,7 @@ export function podFromTemplate(
   };
 }
 
-/** Creates a pod and tells about it on the owner. */
+/** Creates a pod and records an Event on the owner. */
 export function createPod(maker: PodMaker, pod: Pod): Action {
   return {
     verb: "create",
@@ -58,7 +58,7 @@ export function createPod(maker: PodMaker, pod: Pod): Action {
   };
 }
 
-/** Deletes exactly this pod and tells about it on the owner. */
+/** Deletes exactly this pod and records an Event on the owner. */
 export function deletePod(ownerType: ResourceType, owner: ObjectLike, pod: Pod): Action {
   const { name = "", namespace = "", uid } = pod.metadata;
   return {
@@ -75,7 +75,7 @@ export function deletePod(ownerType: ResourceType, owner: ObjectLike, pod: Pod):
   };
 }
 
-/** Steps of 1, 2, 4, 8 …: a quota or a broken template is found out with one pod, not with hundreds. */
+/** Batches of 1, 2, 4, 8 …, so that an exhausted quota or an invalid template fails once, not hundreds of times. */
 export function slowStart(actions: readonly Action[]): readonly (readonly Action[])[] {
   const steps: (readonly Action[])[] = [];
   for (let at = 0, size = 1; at < actions.length; at += size, size *= 2) {

@@ -1,7 +1,7 @@
-// What controllers ask about pods.
+// Pod predicates and accessors shared by the controllers.
 import { parseTime, type Pod, type PodCondition } from "@keelson/api";
 
-/** Counts towards replicas: neither finished nor on its way out. */
+/** Whether the pod counts towards replicas: it is neither finished nor terminating. */
 export function isActive(pod: Pod): boolean {
   return !isFinished(pod) && !isTerminating(pod);
 }

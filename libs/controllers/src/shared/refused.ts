@@ -1,19 +1,21 @@
-// Pods that their node refused because it has no place for them. Another one at once would fare no better: without a pause a
-// workload that names its node makes pods without end.
+// Backoff for pods that kubelet admission rejected. An immediate replacement would be rejected too, so a workload that
+// sets nodeName would otherwise create pods in a hot loop.
 import type { Pod } from "@keelson/api";
 import { createdMs } from "./pods.ts";
 
 const reasons = /^(NodeAffinity|NodePorts|OutOf.+)$/;
 const firstPauseMs = 1_000;
 const longestPauseMs = 300_000;
-/** A pod with a name of its own has to go first: it stays for so long. */
+/** How long a rejected pod with a fixed name is kept before it is deleted and recreated. */
 const staysMs = 10_000;
 
 function isRefused({ status }: Pod): boolean {
   return status?.phase === "Failed" && reasons.test(status.reason ?? "");
 }
 
-/** When another pod may be made: a second after the first that was refused, doubled with each further one that is still there. */
+/**
+ * When the next pod may be created: one second after a rejection, doubled for each further rejected pod that exists.
+ */
 export function afterRefusalsMs(pods: readonly Pod[]): number | undefined {
   const refused = pods.filter(isRefused);
   if (refused.length === 0) return undefined;
@@ -21,7 +23,7 @@ export function afterRefusalsMs(pods: readonly Pod[]): number | undefined {
   return Math.max(...refused.map(createdMs)) + pauseMs;
 }
 
-/** When a pod that has ended may be replaced by one of the same name; undefined: at once. */
+/** When a finished pod may be replaced by one of the same name; undefined for immediately. */
 export function replaceableAtMs(pod: Pod): number | undefined {
   return isRefused(pod) ? createdMs(pod) + staysMs : undefined;
 }

@@ -40,7 +40,7 @@ export type History = {
 
 type Owner = ObjectLike & { readonly spec?: { readonly selector?: LabelSelector | undefined } | undefined };
 
-/** Takes over what an owner that was deleted without its dependents left behind: its names would be in the way. */
+/** Adopts revisions orphaned by an earlier owner, whose names would otherwise collide. */
 export function claimRevisions(view: ObjectView, ownerType: ResourceType, owner: Owner): readonly Action[] {
   const type = resources.controllerrevisions;
   const candidates = candidatesOf(view, type, owner);
@@ -61,7 +61,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
   const equal = revisions.filter((revision) => sameJson(revision.data, data));
   const present = equal.find(({ revision }) => revision === highest) ?? equal.at(-1);
   let hash = templateHash(template, request.collisionCount);
-  // A DaemonSet and a StatefulSet of one name, or two templates of one hash.
+  // The name can collide: a DaemonSet and a StatefulSet with one name, or two templates with one hash.
   for (let i = (request.collisionCount ?? 0) + 1; present === undefined && isTaken(hash); i++)
     hash = templateHash(template, i);
   const name = `${base}-${hash}`;

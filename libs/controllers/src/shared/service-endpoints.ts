@@ -1,11 +1,11 @@
-// Which pods stand behind a Service, and on which ports: the part that Endpoints and EndpointSlices share.
+// The pods and ports that back a Service; shared by the Endpoints and EndpointSlice controllers.
 import { resources, type ObjectView, type Pod, type Service, type ServicePort, hasLabels } from "@keelson/api";
 import { isReady, isTerminating, isFinished } from "./pods.ts";
 
 export type Backend = {
   readonly pod: Pod;
   readonly addresses: readonly string[];
-  /** The name under which the service's DNS knows it, beside the service's own; may be empty. */
+  /** The pod's DNS hostname under the Service; may be empty. */
   readonly hostname: string;
   readonly ready: boolean;
   readonly serving: boolean;
@@ -31,7 +31,7 @@ export function backendsOf(view: ObjectView, service: Service): readonly Backend
     if (addresses.length === 0 || isFinished(pod)) continue;
     const terminating = isTerminating(pod);
     const serving = isReady(pod);
-    // Only the service that governs the pods gives them names.
+    // A pod has a hostname only in the Service that matches its subdomain.
     const hostname = pod.spec?.subdomain === service.metadata.name ? (pod.spec?.hostname ?? "") : "";
     backends.push({ pod, addresses, hostname, serving, terminating, ready: always || (serving && !terminating) });
   }

@@ -1,8 +1,8 @@
-// Status writes: only when something changed, and only over the version they were computed from.
+// Status updates, written only on change and conditional on the resourceVersion they were computed from.
 import type { Action, ObjectLike, ResourceType } from "@keelson/api";
 import { sameJson } from "./names.ts";
 
-/** Undefined when the status is already so. */
+/** Undefined if the status is unchanged. */
 export function statusUpdate<T extends ObjectLike & { readonly status?: unknown }>(
   type: ResourceType<T>,
   object: T,

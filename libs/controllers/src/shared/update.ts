@@ -1,4 +1,4 @@
-// The write that replaces an object over the version it was made from.
+// An update that is conditional on the object's resourceVersion.
 import type { Action, ObjectLike, ResourceType } from "@keelson/api";
 
 export function updateOf<T extends ObjectLike>(type: ResourceType<T>, object: T, subresource?: "status"): Action {

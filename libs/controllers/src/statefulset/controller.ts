@@ -1,4 +1,4 @@
-// What makes a StatefulSet worth planning: itself, its pods, its revisions.
+// StatefulSet controller: reconciles on changes to the StatefulSet, its pods and its revisions.
 import { resources, trigger, type ControllerSpec } from "@keelson/api";
 import { orphanPods, orphanRevisions } from "../shared/indexes.ts";
 import { ownedTrigger, podTrigger } from "../shared/triggers.ts";

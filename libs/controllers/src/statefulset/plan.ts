@@ -1,5 +1,5 @@
-// StatefulSet: named pods in order. Up from the lowest ordinal, down from the highest, each waiting for the ones
-// before it (unless pods are managed in parallel); updates replace from the highest ordinal down to the partition.
+// StatefulSet: manages pods with stable names. It scales up from the lowest ordinal and down from the highest, one at a
+// time unless podManagementPolicy is Parallel. Updates go from the highest ordinal down to the partition.
 import {
   idlePlan,
   resources,
@@ -34,7 +34,7 @@ type Facts = {
   readonly replicas: number;
 };
 
-/** One StatefulSet. */
+/** Reconciles one StatefulSet. */
 export function planStatefulSet(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const set = view.get(type, key);
   if (set?.spec === undefined) return idlePlan();
@@ -42,7 +42,7 @@ export function planStatefulSet(view: ObjectView, key: ObjectKey, context: PlanC
     (pod) => ordinalOf(set, pod) !== undefined || controllerReferenceOf(pod)?.uid === set.metadata.uid,
   );
   const claims = claim({ ownerType: type, owner: set, selector: set.spec.selector, type: resources.pods, candidates });
-  if (isTerminating(set)) return idlePlan("is being deleted: makes no pods");
+  if (isTerminating(set)) return idlePlan("is being deleted: creates no pods");
   const claimed = [...claims.actions, ...claimRevisions(view, type, set)];
   if (claimed.length > 0) return { steps: [claimed], why: `${claimed.length} pods or revisions to adopt or release` };
   const live = new Set([
@@ -104,7 +104,7 @@ function nextSteps(facts: Facts): Steps {
   return update(facts);
 }
 
-/** Steps of several pods at once keep their order of claims before pods. */
+/** Merges the steps of several pods, keeping claims before pods. */
 function parallel(steps: readonly (readonly Action[])[]): readonly (readonly Action[])[] {
   const of = (want: (action: Action) => boolean): readonly Action[] => steps.flat().filter(want);
   return [of((action) => action.type.resource !== "pods"), of((action) => action.type.resource === "pods")].filter(
@@ -119,7 +119,7 @@ function stepFor(facts: Facts, ordinal: number, pod: Pod | undefined): readonly 
   return [];
 }
 
-/** Below the partition a pod comes back with the template it had. */
+/** A pod below the partition is recreated from the current revision, not the update revision. */
 function revisionFor(
   { set, history, currentRevision, first }: Facts,
   ordinal: number,
@@ -140,8 +140,8 @@ function scaleDown(condemned: readonly Pod[], set: StatefulSet, ordered: boolean
   }
   const [highest] = condemned;
   if (highest === undefined || isTerminating(highest))
-    return { steps: [], why: `waits for ${highest?.metadata.name ?? ""} to go` };
-  // One that is ill may go; where several are, they wait for the lowest to be well again.
+    return { steps: [], why: `waits for ${highest?.metadata.name ?? ""} to terminate` };
+  // One unhealthy pod may be deleted; with several, wait for the lowest to become healthy.
   const ill = condemned.filter((pod) => pod.status?.phase !== "Running" || !isReady(pod));
   if (ill[0] === highest && ill.length > 1)
     return { steps: [], why: `waits for ${ill.at(-1)?.metadata.name ?? ""} to be ready before it removes more` };
@@ -161,7 +161,7 @@ function update(facts: Facts): Steps {
       return { steps: [[deletionOf(set, pod)]], why: `${pod.metadata.name ?? ""} has an older template` };
     if (!isUp(facts, pod)) return { steps: [], why: `waits for ${pod.metadata.name ?? ""} before the next update` };
   }
-  return { steps: [], why: "all pods are as wanted" };
+  return { steps: [], why: "all pods are up to date" };
 }
 
 function isUp({ set, nowMs }: Facts, pod: Pod): boolean {
@@ -187,7 +187,7 @@ function nextStatus(facts: Facts): StatefulSetStatus {
   const ready = pods.filter((pod) => pod.status?.phase === "Running" && isReady(pod)).length;
   const updated = of(history.name);
   const inRange = [...byOrdinal.keys()].filter((ordinal) => ordinal >= first && ordinal < first + replicas).length;
-  // Once every pod has the new template and is ready, it is the one that pods come back with.
+  // Once every pod is updated and ready, the update revision becomes the current revision.
   const complete = updated === replicas && ready === replicas && inRange === byOrdinal.size;
   const current = complete ? history.name : currentRevision;
   return {

@@ -25,7 +25,7 @@ export function ordinalOf(set: StatefulSet, pod: Pod): number | undefined {
   return /^(0|[1-9]\d*)$/.test(digits) ? Number(digits) : undefined;
 }
 
-/** The writes that bring a pod into being: its missing claims, then itself. */
+/** The writes that create a pod: its missing claims, then the pod itself. */
 export function creationOf(
   view: ObjectView,
   set: StatefulSet,

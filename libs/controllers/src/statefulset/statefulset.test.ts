@@ -1,4 +1,4 @@
-// Proves that a StatefulSet that shrinks takes its pods away from the highest down, and stops when several are ill.
+// Tests that a StatefulSet scales down from the highest ordinal, and pauses when several pods are unhealthy.
 import { resources, type Plan, type Pod, type StatefulSet } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";

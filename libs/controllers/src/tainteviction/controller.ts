@@ -1,5 +1,5 @@
-// Taint eviction: a pod on a node with a NoExecute taint it does not tolerate is deleted, at once or when its
-// toleration runs out. A taint that goes in time saves it.
+// Taint eviction: deletes a pod whose node has a NoExecute taint, immediately or when its tolerationSeconds expire.
+// Removing the taint in time cancels the eviction.
 import {
   formatTime,
   idlePlan,
@@ -44,7 +44,7 @@ function nodeOf(view: ObjectView, { spec }: Pod): Node | undefined {
   return spec?.nodeName === undefined ? undefined : view.get(resources.nodes, spec.nodeName);
 }
 
-/** One Pod. */
+/** Reconciles one Pod. */
 export function planEviction(view: ObjectView, key: string, context: PlanContext): Plan {
   const pod = view.get(resources.pods, key);
   const node = pod === undefined ? undefined : nodeOf(view, pod);
@@ -79,10 +79,10 @@ function noExecute(taints: readonly Taint[] | undefined): readonly Taint[] {
   return (taints ?? []).filter((taint) => taint.effect === "NoExecute");
 }
 
-/** When the pod has to go; undefined when it may stay. */
+/** When the pod must be evicted; undefined if it may stay. */
 function evictionTime(taints: readonly Taint[], pod: Pod, nowMs: number): number | undefined {
   const tolerations: readonly Toleration[] = pod.spec?.tolerations ?? [];
-  // A pod that came to the node later has its time from then on.
+  // For a pod scheduled after the taint was added, the toleration starts at scheduling.
   const bound = podCondition(pod, "PodScheduled")?.lastTransitionTime;
   const boundMs = parseTime(bound) ?? createdMs(pod);
   let earliest: number | undefined;
