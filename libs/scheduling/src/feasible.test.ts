@@ -1,4 +1,5 @@
-// Proves: the sample follows upstream's up to 5,000 nodes and is no larger beyond, unless a share is asked for.
+// Tests that the number of nodes to score matches upstream up to 5,000 nodes, and then stops growing unless a
+// percentage is configured.
 import { expect, test } from "vitest";
 import { sampleSize } from "./feasible.ts";
 

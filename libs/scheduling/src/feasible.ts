@@ -1,5 +1,5 @@
-// Where a pod can go. What one node alone decides is known for the pod's class; what other nodes have a say in is asked of
-// those that are left; and room that others wait for is not there.
+// Finds the feasible nodes for a pod. Per-node filter results are cached for the pod's equivalence class, cross-node
+// filters run on the remaining nodes, and resources reserved for nominated pods count as used.
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { ClusterView } from "./cluster/cluster-view.ts";
 import type { NodeState } from "./cluster/node-state.ts";
@@ -31,11 +31,11 @@ export function filterAcross(pod: PodInfo, view: ClusterView, profile: Schedulin
 export type Found = {
   readonly feasible: Int32Array;
   readonly evaluated: number;
-  /** When nothing is feasible. */
+  /** Set when no node is feasible. */
   readonly rejections: Rejections | undefined;
 };
 
-/** Nodes that take the pod: as many as are compared, in the order of names from one by chance on. */
+/** Finds enough feasible nodes to score, visiting nodes in name order from a random start. */
 export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podClass: PodClass): Found {
   const { size } = view.slots;
   const across = filterAcross(pod, view, profile);
@@ -44,16 +44,16 @@ export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podCla
   if (only !== undefined)
     return askOne(view, only, (node) => podClass.ask(node, pod.key) ?? across?.(node.slot) ?? beside?.(node.slot));
   const own = view.node(view.promises.nodeOf(pod.key) ?? "");
-  // For others of its class the node may be out, and have no score.
+  // The nominated node may be rejected for the rest of the class, and so have no cached score.
   if (own !== undefined) podClass.assess(own);
   const reject: SlotFilter = (slot) => {
     const rejection = slot === own?.slot ? podClass.ask(own, pod.key) : podClass.rejectionOf(slot);
-    // What is true of the node as it is comes first.
+    // A rejection that does not depend on nominated pods takes precedence.
     const isAsItIs = rejection !== undefined && rejection.isForOthers !== true;
     return isAsItIs ? rejection : (across?.(slot) ?? rejection ?? beside?.(slot));
   };
   if (podClass.fitsNowhere) {
-    // Only what was promised to it can be left.
+    // Only the pod's nominated node can still be feasible.
     if (own !== undefined && reject(own.slot) === undefined)
       return { feasible: Int32Array.of(own.slot), evaluated: size, rejections: undefined };
     const rejections = new Rejections(
@@ -74,7 +74,7 @@ export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podCla
   return { feasible: feasible.subarray(0, found), evaluated: seen, rejections };
 }
 
-/** The same as `gather` of the pod's class, for a pod that one node means more to than to others of the class. */
+/** Like `PodClass.gather`, for a pod whose nomination makes its results differ from those of its class. */
 function gatherWith(reject: SlotFilter, start: number, into: Int32Array, { slots }: ClusterCache) {
   const { order, size } = slots;
   let [found, seen] = [0, 0];
@@ -85,7 +85,7 @@ function gatherWith(reject: SlotFilter, start: number, into: Int32Array, { slots
   return { found, seen };
 }
 
-/** Of a pod that names its node nobody else is asked. */
+/** Evaluates only the node that the pod is pinned to. */
 function askOne(view: ClusterCache, name: string, ask: (node: NodeState) => Rejection | undefined): Found {
   const node = view.node(name);
   const rejection = node === undefined ? elsewhere : ask(node);
@@ -98,7 +98,7 @@ function askOne(view: ClusterCache, name: string, ask: (node: NodeState) => Reje
   return { feasible: new Int32Array(0), evaluated, rejections };
 }
 
-/** Filters across nodes have to hold beside pods that wait for room on the node, too: it is theirs. */
+/** Cross-node filters must also pass with the node's nominated pods added. */
 function filterBeside(
   pod: PodInfo,
   view: ClusterCache,
@@ -114,7 +114,7 @@ function filterBeside(
   };
 }
 
-/** How many nodes that would do are enough: a share that falls from half to a tenth, as upstream's, where none is asked for. */
+/** Number of feasible nodes to look for. By default the share falls from 50% to 10% with size, as upstream's does. */
 export function sampleSize(nodes: number, percentage: number): number {
   if (nodes <= sampleNodesMin || percentage >= 100) return nodes;
   const counted = percentage > 0 ? nodes : Math.min(nodes, sampleGrowsUntil);

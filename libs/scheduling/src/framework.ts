@@ -1,30 +1,30 @@
-// The extension points of scheduling, with upstream's plug-in names. Plug-ins are pure, and of two sorts. What depends on
-// one node alone is asked once per class of pods, and again only after the node changed. What depends on other nodes too
-// is prepared for each pod, and reads sums that the view keeps.
+// The scheduler's extension points, with upstream's plug-in names. Plug-ins are pure and of two kinds. Per-node
+// plug-ins run once per equivalence class of pods, and again only after the node changes. Cross-node plug-ins are
+// prepared for each pod and read counts that the view maintains.
 import type { ClusterView } from "./cluster/cluster-view.ts";
 import type { NodeView } from "./cluster/node-state.ts";
 import type { PodInfo, PodNeeds } from "./cluster/pod-info.ts";
 
-/** Why a node is out. */
+/** Why a filter rejected a node. */
 export type Rejection = {
   readonly plugin: string;
-  /** One text per missing thing, as `kubectl describe pod` shows it. */
+  /** One message per cause, as shown by `kubectl describe pod`. */
   readonly reasons: readonly string[];
   /** False: removing other pods from the node would not help. */
   readonly resolvable: boolean;
-  /** True: it is about the pod, whatever the node; people read it once instead of once per node. */
+  /** True if the rejection applies to every node; it is then reported once. */
   readonly isOfPod?: boolean | undefined;
-  /** True: there is room, but it is kept for pods that wait for it. */
+  /** True if the pod would fit, but the resources are reserved for nominated pods. */
   readonly isForOthers?: boolean | undefined;
 };
 
 export type NodeFilter = (node: NodeView) => Rejection | undefined;
-/** The same for a node known by its slot. */
+/** A filter that takes the node's slot. */
 export type SlotFilter = (slot: number) => Rejection | undefined;
 
 export type FilterPlugin = {
   readonly name: string;
-  /** Changes of the cluster after which a pod this plug-in rejected is worth another try. */
+  /** Cluster events after which a pod that this plug-in rejected should be retried. */
   readonly helpedBy: readonly ClusterEvent[];
 } & (
   | {
@@ -36,9 +36,11 @@ export type FilterPlugin = {
 
 export type ScorePlugin = { readonly name: string; readonly weight: number } & (
   | {
-      /** Undefined: says nothing about such pods. */
+      /** Returns undefined if the plug-in does not score such pods. */
       readonly ofNode: (needs: PodNeeds) => ((node: NodeView) => number) | undefined;
-      /** `as-is`: 0 … 100. Otherwise amounts that are stretched over the candidates, where most or least is best. */
+      /**
+       * `as-is`: already 0 … 100. Otherwise raw values, normalized over the candidates, where most or least is best.
+       */
       readonly scale: "as-is" | "most" | "least";
     }
   | {

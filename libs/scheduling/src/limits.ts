@@ -1,29 +1,29 @@
 // Bounds of scheduling. Larger clusters are sampled rather than slowed down.
 
-/** Below this many nodes every node is looked at. */
+/** Below this many nodes, every node is evaluated. */
 export const sampleNodesMin = 100;
-/** From so many nodes on the sample grows no more: a pod costs the same in a cluster of any size. */
+/** Beyond this many nodes the sample stops growing, so the cost per pod is constant. */
 export const sampleGrowsUntil = 5_000;
-/** Nodes on which preemption is tried out for one pod. */
+/** Maximum number of preemption candidate nodes for one pod. */
 export const preemptionCandidatesMax = 100;
-/** Reasons kept per decision for people; the counts in the message cover all nodes. */
+/** Per-node reasons kept to explain a decision; the counts in the message cover all nodes. */
 export const explainedNodesMax = 20;
-/** First wait of a pod that could not be placed, doubled up to the maximum. */
+/** Initial backoff of an unschedulable pod, doubled up to the maximum. */
 export const podBackoffMinMs = 1_000;
 export const podBackoffMaxMs = 10_000;
-/** A pod that nothing seems to help is tried again after this long. */
+/** An unschedulable pod is retried after this long even without a relevant cluster event. */
 export const unschedulableRetryMs = 300_000;
 /** Highest score a plugin gives a node. */
 export const nodeScoreMax = 100;
-/** Entries of pods that left the queue, beyond as many again as wait there, before it is tidied. */
+/** Stale heap entries tolerated, on top of one per queued pod, before the heaps are rebuilt. */
 export const staleEntriesMax = 1_024;
-/** Changes of nodes that are remembered; who has not looked since begins anew. */
+/** Length of the node change log; a reader that falls further behind recomputes every slot. */
 export const changesKeptMax = 65_536;
-/** Classes of pods whose answers are kept for each node. */
+/** Equivalence classes whose per-node results are cached. */
 export const podClassesMax = 256;
-/** Texts of rejections that a class of pods keeps; beyond it the class begins anew. */
+/** Distinct rejections cached per equivalence class; beyond this the class's cache is reset. */
 export const rejectionsKeptMax = 10_000;
-/** Topology labels, groups of nodes and kinds of pods that are kept counted. */
+/** Cached topology keys, node groups and pod count queries. */
 export const topologiesMax = 64;
 export const groupsMax = 256;
 export const countsMax = 1_024;

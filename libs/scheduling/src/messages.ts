@@ -1,7 +1,10 @@
-// The texts people see when a pod stays Pending, word for word as upstream's.
+// The messages for a pod that stays Pending, identical to upstream's.
 import type { Rejections } from "./rejections.ts";
 
-/** `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` and, after a try, why preemption is no way out. */
+/**
+ * Builds `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.`, followed by the preemption
+ * result if there is one.
+ */
 export function unschedulableMessage(
   nodes: number,
   { counts }: Pick<Rejections, "counts">,
@@ -15,7 +18,7 @@ export function unschedulableMessage(
   return preemption === undefined ? head : `${head} preemption: ${preemption}`;
 }
 
-/** What preemption found, for nodes by the reason it cannot help there. */
+/** Summarizes why preemption cannot help, with a node count per reason. */
 export function preemptionMessage(nodes: number, unhelpful: number, noVictims: number): string {
   const reasons = histogram([
     ["No preemption victims found for incoming pod", noVictims],

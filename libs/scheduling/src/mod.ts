@@ -1,5 +1,4 @@
-// Scheduling as pure functions: what is known of the cluster, one pod's decision, preemption, and the queue of those
-// that wait.
+// Scheduling as pure functions: the cluster cache, the decision for one pod, preemption and the scheduling queue.
 export type { Amounts } from "./cluster/amounts.ts";
 export { addAmounts, amountsOf, noAmounts, podRequest } from "./cluster/amounts.ts";
 export type { ClusterView } from "./cluster/cluster-view.ts";

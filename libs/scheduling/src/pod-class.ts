@@ -1,5 +1,5 @@
-// Pods that need the same of a node, and what was found out for them: per node why it is out, or what it scores. A node
-// is asked again only after it changed.
+// An equivalence class of pods, with its cached filter result and score for each node. A node is evaluated again only
+// after it changes.
 import type { ObjectKey } from "@keelson/api";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import { type ChangeReader, fitted } from "./cluster/node-slots.ts";
@@ -12,7 +12,7 @@ import type { SchedulingProfile } from "./profile.ts";
 import { stretch } from "./scores/normalize.ts";
 import { Victims } from "./victims.ts";
 
-/** `amounts`, by slot: only what is to be stretched over the candidates, and only once some node has any. */
+/** `amounts` holds raw scores by slot. It exists only for normalized scores, once some node has a non-zero one. */
 type NodeScore = {
   readonly plugin: ScorePlugin;
   readonly scale: "as-is" | "most" | "least";
@@ -20,9 +20,9 @@ type NodeScore = {
   amounts: Int32Array | undefined;
 };
 
-/** The class of a pod, with news of all nodes. */
+/** Returns the pod's equivalence class, brought up to date with all node changes. */
 export function classOf(pod: PodNeeds, cluster: ClusterCache, profile: SchedulingProfile): PodClass {
-  // One node is asked once: there is nothing to keep.
+  // A pod that is pinned to one node is not worth caching.
   if (onlyNode(pod) !== undefined) return new PodClass(pod, cluster, profile);
   const key = `${profile.schedulerName} ${needsKey(pod)}`;
   const podClass = cluster.classes.get(key, () => new PodClass(pod, cluster, profile));
@@ -30,7 +30,7 @@ export function classOf(pod: PodNeeds, cluster: ClusterCache, profile: Schedulin
   return podClass;
 }
 
-/** Verdicts on nodes. Larger ones are indexes of rejections. */
+/** Cached filter results. Larger values are indexes of rejections. */
 const [unknown, fits] = [0, 1];
 
 export class PodClass {
@@ -44,9 +44,9 @@ export class PodClass {
   readonly #numbers = new Map<string, number>();
   /** How many nodes have each verdict. */
   #nodes: number[] = [0, 0];
-  /** By slot, the weighted sum of scores that are as they are. */
+  /** By slot: the weighted sum of the scores that need no normalization. */
   #fixed = new Int32Array(0);
-  /** Every verdict was known once; `#changed`: nodes that changed since. */
+  /** Whether every node has been evaluated once; `#changed` lists those that changed since. */
   #isComplete = false;
   #changed: number[] = [];
   /** What preemption found on nodes that have not changed since. */
@@ -73,8 +73,8 @@ export class PodClass {
   }
 
   /**
-   * Fills `into` with nodes that are right for the class and that `others` lets pass, in the order of names from the
-   * `start`th on; says how many it found, and how many it looked at.
+   * Fills `into` with nodes that are feasible for the class and pass `others`, in name order from position `start`.
+   * Returns how many were found and how many were evaluated.
    */
   gather(start: number, into: Int32Array, others: SlotFilter | undefined): { found: number; seen: number } {
     const { order, size } = this.#cluster.slots;
@@ -91,13 +91,13 @@ export class PodClass {
     return { found, seen };
   }
 
-  /** Why the node is out for every pod of the class, for what is on it or promised on it. */
+  /** Why the node is rejected for the whole class, given its existing and nominated pods. */
   rejectionOf(slot: number): Rejection | undefined {
     const verdict = this.#verdicts[slot] as number;
     return this.#rejections[verdict === unknown ? this.#judge(slot) : verdict];
   }
 
-  /** Why such a pod cannot be on a node with these pods. */
+  /** Runs the per-node filters on this node. */
   filter(node: NodeView): Rejection | undefined {
     for (const filter of this.#filters) {
       const rejection = filter(node);
@@ -106,7 +106,7 @@ export class PodClass {
     return undefined;
   }
 
-  /** Why the pod is kept from the node by what is on it or promised on it. `except`: what was promised to this pod is its own. */
+  /** Runs the per-node filters, counting nominated pods. `except` excludes the pod's own nomination. */
   ask(node: NodeState, except?: ObjectKey): Rejection | undefined {
     const rejection = this.filter(node);
     if (rejection !== undefined || this.#cluster.promises.size === 0) return rejection;
@@ -115,7 +115,7 @@ export class PodClass {
     return beside === undefined ? undefined : { ...beside, isForOthers: true };
   }
 
-  /** No node is left, as far as each alone decides. Known without looking at those that have not changed. */
+  /** Whether the per-node filters reject every node. Only nodes that changed are evaluated. */
   get fitsNowhere(): boolean {
     if (!this.#isComplete || (this.#nodes[fits] as number) > 0) return false;
     for (const slot of this.#changed) if (this.#cluster.at(slot) !== undefined) this.rejectionOf(slot);
@@ -123,13 +123,13 @@ export class PodClass {
     return this.#nodes[fits] === 0;
   }
 
-  /** Every node there is has been asked. */
+  /** Records that every node has been evaluated. */
   noteComplete(): void {
     this.#isComplete = true;
     this.#changed = [];
   }
 
-  /** How many nodes are out for each reason, of those that were asked. */
+  /** Number of evaluated nodes per rejection. */
   get rejected(): ReadonlyMap<Rejection, number> {
     const counts = new Map<Rejection, number>();
     for (const [verdict, rejection] of this.#rejections.entries()) {
@@ -147,19 +147,19 @@ export class PodClass {
     return scores;
   }
 
-  /** What one plug-in that needs no other node gives the node; undefined if it says nothing. */
+  /** One per-node plug-in's score for the node; undefined if it does not score this class. */
   scoreOf(name: string, slot: number): number | undefined {
     const node = this.#cluster.at(slot);
     const score = this.#scores.find(({ plugin, scale }) => plugin.name === name && scale === "as-is");
     return node === undefined ? undefined : score?.of(node);
   }
 
-  /** Scores of a plug-in that compares the candidates. */
+  /** A plug-in's scores, normalized over the candidates. */
   stretched(name: string, nodes: Int32Array): Float64Array | undefined {
     const score = this.#scores.find(({ plugin, scale }) => plugin.name === name && scale !== "as-is");
     if (score === undefined) return undefined;
     const { amounts, scale } = score;
-    // Where nothing speaks against any node, the plug-in has nothing to say.
+    // No node has a penalty, so the plug-in is skipped.
     if (amounts === undefined && scale === "least") return undefined;
     const raw = this.#cluster.room.take(nodes.length);
     let any = 0;
@@ -179,7 +179,7 @@ export class PodClass {
     }
     this.victims.forget(slot);
     if (!this.#isComplete) return;
-    // So many changes that looking at all nodes is no more work.
+    // With this many changes, evaluating all nodes is no more expensive.
     if (this.#changed.push(slot) > this.#cluster.nodeCount) this.#isComplete = false;
   };
 
@@ -194,7 +194,7 @@ export class PodClass {
     return verdict;
   }
 
-  /** Notes what the node scores. */
+  /** Computes and caches the node's scores. */
   assess(node: NodeState): void {
     const { slot } = node;
     let fixed = 0;

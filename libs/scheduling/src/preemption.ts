@@ -1,5 +1,5 @@
-// Preemption: when nothing fits, find the node where removing pods of lower priority does least harm. Victims are
-// tried back in, most important first, so that only those leave whose place is needed.
+// Preemption: when no node fits, finds the node where evicting lower-priority pods does the least harm. Potential
+// victims are added back (reprieved) most important first, so that only the necessary ones are evicted.
 import { type PodDisruptionBudget, labelsMatch } from "@keelson/api";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { NodeState } from "./cluster/node-state.ts";
@@ -20,13 +20,13 @@ export type Preemption =
 export type PreemptionInput = {
   readonly view: ClusterCache;
   readonly pod: PodInfo;
-  /** Of the decision just made on this view. */
+  /** The rejections from the scheduling attempt just made on this view. */
   readonly rejections: Rejections;
   readonly profile: SchedulingProfile;
   readonly budgets: readonly PodDisruptionBudget[];
 };
 
-/** Finds a node and the pods that would have to leave it. */
+/** Finds a node and the victims to evict from it. */
 export function planPreemption(input: PreemptionInput): Preemption {
   const { view, pod, rejections } = input;
   if (pod.pod.spec?.preemptionPolicy === "Never") return { kind: "none", message: preemptionNeverMessage };
@@ -55,7 +55,7 @@ function findCandidates(input: PreemptionInput): Candidate[] {
   const podClass = classOf(pod, view, profile);
   const { victims } = podClass;
   victims.heed(budgets);
-  // What was found on a node holds until the node changes, unless it depends on more than that.
+  // A node's result can be cached until the node changes, unless it depends on other nodes or on a nomination.
   const isLasting = !looksAcross(input) && view.promises.nodeOf(pod.key) === undefined;
   const { order, size } = view.slots;
   for (let i = 0; i < size && candidates.length < preemptionCandidatesMax; i++) {
@@ -70,7 +70,7 @@ function findCandidates(input: PreemptionInput): Candidate[] {
   return candidates;
 }
 
-/** Whether other nodes have a say in where the pod fits. */
+/** Whether any cross-node filter applies to the pod. */
 function looksAcross({ view, pod, profile }: PreemptionInput): boolean {
   return view.promises.anyStated || filterAcross(pod, view, profile) !== undefined;
 }
@@ -106,7 +106,10 @@ function moreImportant(a: PodInfo, b: PodInfo): number {
   return b.priority - a.priority || a.createdMs - b.createdMs;
 }
 
-/** Fewest broken budgets, then the lowest most-important victim, then the smallest sum, the fewest, the youngest. */
+/**
+ * Fewest PodDisruptionBudget violations, then lowest top victim priority, lowest priority sum, fewest victims, and
+ * youngest victims.
+ */
 function leastHarm(a: Candidate, b: Candidate): number {
   const highest = (candidate: Candidate): number => candidate.victims[0]?.priority ?? Number.NEGATIVE_INFINITY;
   const sum = (candidate: Candidate): number =>
@@ -122,7 +125,7 @@ function leastHarm(a: Candidate, b: Candidate): number {
   );
 }
 
-/** Pods beyond what their budgets allow to go, the most important first: they are the first to be spared. */
+/** Pods whose eviction would violate a PodDisruptionBudget, most important first. They are reprieved first. */
 function beyondBudgets(pods: readonly PodInfo[], budgets: readonly PodDisruptionBudget[]): readonly PodInfo[] {
   const left = new Map(budgets.map((budget) => [budget, budget.status?.disruptionsAllowed ?? 0]));
   return [...pods].sort(moreImportant).filter((pod) => {

@@ -16,7 +16,7 @@ export type SchedulingProfile = {
   readonly schedulerName: string;
   readonly filters: readonly FilterPlugin[];
   readonly scores: readonly ScorePlugin[];
-  /** Share of a large cluster that is looked at; 0 lets the size of the cluster decide. */
+  /** Percentage of a large cluster's nodes to score; 0 derives it from the cluster's size. */
   readonly percentageOfNodesToScore: number;
 };
 

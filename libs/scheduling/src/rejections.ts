@@ -1,4 +1,4 @@
-// Why no node takes a pod: counted by reason, for people and for the queue, and by node, for preemption.
+// Why no node fits a pod: counts by reason for messages and the queue, and results by node for preemption.
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { Rejection, SlotFilter } from "./framework.ts";
 
@@ -8,14 +8,14 @@ export class Rejections {
   /** Nodes by reason. */
   readonly counts: ReadonlyMap<Rejection, number>;
 
-  /** `reject` answers as long as the cluster has not changed; `counts`, if known: how many nodes are out for what. */
+  /** `reject` is valid only until the cluster changes. `counts`, if known, is the number of nodes per rejection. */
   constructor(cluster: ClusterCache, reject: SlotFilter, counts?: ReadonlyMap<Rejection, number>) {
     this.#cluster = cluster;
     this.#reject = reject;
     this.counts = counts ?? countAll(cluster, reject);
   }
 
-  /** Nodes. */
+  /** Number of rejected nodes. */
   get size(): number {
     return this.counts.values().reduce((sum, count) => sum + count, 0);
   }
@@ -25,7 +25,7 @@ export class Rejections {
     return [...new Set(this.counts.keys().map(({ plugin }) => plugin))].sort();
   }
 
-  /** Why the node of this name is out. */
+  /** Why the named node was rejected. */
   get(node: string): Rejection | undefined {
     const state = this.#cluster.node(node);
     return state === undefined ? undefined : this.#reject(state.slot);

@@ -1,5 +1,5 @@
-// Proves over random clusters: no node is ever given more than it has, no taint is ignored, every counted sum equals
-// the sum over the pods, and a pod that is refused really fits nowhere.
+// Tests on random clusters that no node is overcommitted, no taint is ignored, every cached total equals the sum over
+// the pods, and an unschedulable pod really fits nowhere.
 import { createPrng, type Prng } from "@keelson/base";
 import { type Node, type Pod, untolerated } from "@keelson/api";
 import { describe, expect, it } from "vitest";

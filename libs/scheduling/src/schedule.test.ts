@@ -1,4 +1,4 @@
-// Proves: each filter rejects exactly what it should with upstream's words, scores spread pods, equal nodes take turns.
+// Tests each filter's rejections and upstream's messages, that scores spread pods, and that ties go round-robin.
 import { createPrng } from "@keelson/base";
 import type { Node, Pod, PodSpec } from "@keelson/api";
 import { describe, expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// The decision: filter, score, pick. Pure: the same view, pod, seed and profile always give the same answer, which
-// is what `keelson replay` compares.
+// One scheduling cycle: filter, score, select. Pure: the same view, pod, seed and profile always give the same result,
+// which `keelson replay` relies on.
 import type { Prng } from "@keelson/base";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
@@ -33,7 +33,7 @@ export type ScheduleInput = {
   readonly view: ClusterCache;
   readonly pod: PodInfo;
   readonly prng: Prng;
-  /** Known by its name: what was found out for pods of one profile is not asked again. */
+  /** Cached results are keyed by the profile's scheduler name. */
   readonly profile: SchedulingProfile;
 };
 
@@ -84,7 +84,7 @@ function scoreNodes(
   return { totals, byPlugin };
 }
 
-/** Highest total; among equals the one that was given a pod longest ago, among those one by chance. */
+/** Selects the highest total. Ties go to the least recently chosen node, and then are broken at random. */
 function pick(nodes: Int32Array, totals: Float64Array, lastChosen: Float64Array, prng: Prng): number {
   let highest = Number.NEGATIVE_INFINITY;
   let oldest = Number.POSITIVE_INFINITY;

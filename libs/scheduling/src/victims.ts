@@ -1,4 +1,4 @@
-// What preemption found out about nodes for one class of pods: who would have to leave, or that it is no use.
+// Caches preemption results per node for one equivalence class: the victims, or that preemption cannot help.
 import type { PodDisruptionBudget } from "@keelson/api";
 import { fitted } from "./cluster/node-slots.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
@@ -7,11 +7,11 @@ export type Candidate = { readonly node: string; readonly victims: readonly PodI
 
 export class Victims {
   readonly #candidates = new Map<number, Candidate>();
-  /** By slot: 1 where no pods can leave that would make room. */
+  /** By slot: 1 if no set of victims would let the pod fit. */
   #useless = new Uint16Array(0);
   #budgets: readonly PodDisruptionBudget[] = [];
 
-  /** Forgets everything when the budgets are not those of the last time. */
+  /** Clears the cache if the PodDisruptionBudgets have changed. */
   heed(budgets: readonly PodDisruptionBudget[]): void {
     if (this.#budgets === budgets) return;
     this.#budgets = budgets;
@@ -28,7 +28,7 @@ export class Victims {
     return this.#useless[slot] === 1;
   }
 
-  /** What was noted for the node, or what `find` finds now. */
+  /** The node's cached result, or else the result of `find`. */
   at(slot: number, find: () => Candidate | undefined): Candidate | undefined {
     const known = this.#candidates.get(slot);
     const candidate = known ?? find();

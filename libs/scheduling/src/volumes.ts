@@ -1,5 +1,5 @@
-// What has to happen to a pod's claims before it can start on a node: volumes to reserve, volumes to be made there.
-// Filter and binding ask the same question, so that what was found feasible is what is then done.
+// Plans what a pod's claims need on a node: existing volumes to bind, and volumes to provision. The filter and the
+// binding step share this plan, so that they cannot disagree.
 import {
   classOfClaim,
   compareQuantity,
@@ -17,11 +17,11 @@ import type { ClusterView } from "./cluster/cluster-view.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
 
 export type VolumePlan = {
-  /** Claims that are to get a volume that stands ready. */
+  /** Claims to bind to an existing volume. */
   readonly reserve: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
-  /** Claims whose volume is to be made on this node; their provisioner is yet to be told. */
+  /** Claims to provision on this node; the selected node is not recorded on them yet. */
   readonly provision: readonly PersistentVolumeClaim[];
-  /** Claims that somebody is already binding. */
+  /** Claims whose binding is already in progress. */
   readonly awaited: readonly PersistentVolumeClaim[];
 };
 
@@ -30,7 +30,7 @@ export type VolumeProblem =
   | "node(s) didn't find available persistent volumes to bind"
   | "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
 
-/** The pod's claims on `node`. All of them exist. */
+/** Plans the pod's claims on `node`. All claims must exist. */
 export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): VolumePlan | VolumeProblem {
   const { volumes } = view;
   const claims = pod.claims.flatMap(({ key }) => volumes.claim(key) ?? []);

@@ -1,5 +1,5 @@
-// Preemption without memory: on every node that may be helped, all less important pods leave, and those come back for whom
-// there is room.
+// Reference implementation of preemption, without caching: on each candidate node it removes all lower-priority pods
+// and adds back those that still fit.
 import type { PodInfo } from "../src/cluster/pod-info.ts";
 import type { PreemptionInput } from "../src/preemption.ts";
 import { refusal, withTrial } from "./plain.ts";

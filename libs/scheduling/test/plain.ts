@@ -1,5 +1,5 @@
-// The decision as it reads in a book: every node and every pod is looked at, nothing is remembered. The scheduler has to
-// decide the same, whatever it has kept.
+// Reference implementation of scheduling: it evaluates every node and pod and caches nothing. The real scheduler must
+// make the same decisions.
 import { hasLabels, type Labels, labelsMatch, type PodAffinityTerm, untolerated } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import type { ClusterCache } from "../src/cluster/cluster-cache.ts";
@@ -58,7 +58,7 @@ export function decidePlainly(
   return { kind: "placed", node: node.name, scores, feasible: feasible.length };
 }
 
-/** Why the pod cannot go there, or not beside pods that wait for room there. */
+/** Why the pod does not fit the node, with or without the node's nominated pods. */
 export function refusal(pod: PodInfo, node: NodeState, world: World): string | undefined {
   const only = onlyNode(pod);
   if (only !== undefined && only !== node.name) return "node(s) didn't satisfy plugin(s) [NodeAffinity]";

@@ -1,4 +1,4 @@
-// Clusters and pods by seed: few names, labels and amounts, so that pods meet each other's constraints often.
+// Generates clusters and pods from a seed. Names, labels and amounts are few, so that constraints often interact.
 import type { Node, Pod, PodAffinityTerm, PodSpec } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 

@@ -1,5 +1,5 @@
-// Proves over random histories of a cluster that the scheduler, which remembers what it found out and renews only what
-// changed, decides as one that looks at every node and every pod each time; and that preemption finds the same victims.
+// Tests on random cluster histories that the incremental scheduler makes the same decisions, and picks the same
+// preemption victims, as the reference implementation.
 import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from "@keelson/api";
 import { createPrng, type Prng } from "@keelson/base";
 import { expect, test } from "vitest";
@@ -27,7 +27,7 @@ class History {
   readonly #pods = new Map<string, Pod>();
   readonly #waiting: PodInfo[] = [];
   #made = 0;
-  /** What the scheduler said in the last step, and what one without memory says. */
+  /** The results of the scheduler and of the reference implementation in the last step. */
   answers: { readonly given: unknown; readonly plain: unknown }[] = [];
 
   constructor(seed: number) {
@@ -116,7 +116,7 @@ class History {
     this.cache.removePod(key);
   }
 
-  /** Labels of a running pod change, or it is on its way out. */
+  /** Changes a running pod's labels, or marks it as terminating. */
   #change(): void {
     if (this.#pods.size === 0) return;
     const pod = this.#pods.get(this.#prng.pick([...this.#pods.keys()])) as Pod;

@@ -1,20 +1,20 @@
-// Terms of pod (anti-)affinity: whom they are about, and the questions about placed pods that follow from them.
+// Pod affinity and anti-affinity terms: which pods they match, and the pod count queries derived from them.
 import { type Labels, labelsMatch, type PodAffinityTerm } from "@keelson/api";
 import type { ClusterView } from "./cluster-view.ts";
 import type { PodQuestion } from "./pod-counts.ts";
 import { podsIn } from "./crowd.ts";
 import type { PodInfo } from "./pod-info.ts";
 
-/** A term as one of the pods that state it has it. All who state the same share its id. */
+/** A term together with one pod that declares it. Pods that declare the same term share its id. */
 export type StatedTerm = {
   readonly id: string;
   readonly owner: PodInfo;
   readonly term: PodAffinityTerm;
-  /** How much its owners want their like near them; undefined: they refuse it. */
+  /** Weight of the preference; undefined for required anti-affinity. */
   readonly weight: number | undefined;
 };
 
-/** A required term also counts as a weak preference for having its like near. */
+/** A required affinity term also scores as a weak preference (upstream's hardPodAffinityWeight). */
 const requiredTermWeight = 1;
 
 export function statedTerms(owner: PodInfo): readonly StatedTerm[] {
@@ -32,7 +32,7 @@ export function statedTerms(owner: PodInfo): readonly StatedTerm[] {
   ];
 }
 
-/** Does `other` match a term that `owner` states? */
+/** Whether `other` matches a term that `owner` declares. */
 export function termMatches(owner: PodInfo, term: PodAffinityTerm, other: PodInfo, view: ClusterView): boolean {
   if (!namespaceMatches(owner, term, other.namespace, view)) return false;
   if (!labelsMatch(term.labelSelector, other.labels)) return false;
@@ -48,13 +48,13 @@ function namespaceMatches(owner: PodInfo, term: PodAffinityTerm, namespace: stri
   return term.namespaceSelector !== undefined && labelsMatch(term.namespaceSelector, labels);
 }
 
-/** Namespaces that the term names, or means by naming none. */
+/** The namespaces that the term lists, or its default when it lists none. */
 export function namespacesOf(owner: PodInfo, term: PodAffinityTerm): readonly string[] {
   const listed = term.namespaces ?? [];
   return listed.length === 0 && term.namespaceSelector === undefined ? [owner.namespace] : listed;
 }
 
-/** Where are pods that match all of the terms? */
+/** Query for pods that match all of the terms. */
 export function matchingPods(
   owner: PodInfo,
   terms: readonly PodAffinityTerm[],
@@ -71,7 +71,7 @@ export function matchingPods(
   };
 }
 
-/** Where are pods that state the term? */
+/** Query for pods that declare the term. */
 export function statingPods({ id, owner, term }: StatedTerm): PodQuestion {
   return {
     key: `state ${id}`,
@@ -85,7 +85,7 @@ export function statingPods({ id, owner, term }: StatedTerm): PodQuestion {
   };
 }
 
-/** What the term reads of its owner's labels. */
+/** The values of the owner's labels that the term depends on. */
 function ownValues({ labels }: PodInfo, term: PodAffinityTerm): readonly (string | undefined)[] | undefined {
   if (term.matchLabelKeys === undefined && term.mismatchLabelKeys === undefined) return undefined;
   return [...(term.matchLabelKeys ?? []), ...(term.mismatchLabelKeys ?? [])].map((key) => labels[key]);

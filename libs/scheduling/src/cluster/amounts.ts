@@ -1,5 +1,5 @@
-// Amounts of resources as plain numbers: CPU in thousandths, everything else in units. What a pod asks for follows
-// upstream's rule: the sum of its containers and sidecars, or its hungriest init step, plus overhead.
+// Resource quantities as plain numbers: CPU in millicores, everything else in base units. A pod's request follows
+// upstream's rule: the larger of its containers plus sidecars and its largest init step, plus overhead.
 import {
   parseQuantity,
   quantityMilliValue,
@@ -43,9 +43,9 @@ export function amountsOf(list: Quantities): Amounts {
 
 const unitsBySuffix: Readonly<Record<string, number>> = { "": 1, Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30 };
 
-/** How many `parts` of a unit the text says, rounded up; undefined when it is no amount. */
+/** Parses a quantity into 1/`parts` units, rounded up; undefined if it is invalid. */
 function amountOf(text: string, parts: 1 | 1_000): number | undefined {
-  // Nearly all pods ask in whole numbers like these, and every event of a pod reads them.
+  // Fast path: nearly all requests have this form, and they are parsed on every pod event.
   const [, digits, suffix = ""] = /^(\d{1,6})(m|Ki|Mi|Gi)?$/.exec(text) ?? [];
   if (digits !== undefined && suffix !== "m") return Number(digits) * (unitsBySuffix[suffix] as number) * parts;
   if (digits !== undefined && parts === 1_000) return Number(digits);
@@ -86,12 +86,12 @@ function combineScalars(
   return out;
 }
 
-/** What one container asks for. */
+/** Returns one container's requests. */
 type AmountsOfContainer = (container: Container) => Amounts;
 
 const requested: AmountsOfContainer = (container) => amountsOf(container.resources?.requests);
 
-/** A container without requests counts as a small one when nodes are compared, or all such pods would pile up. */
+/** For scoring, a container without requests gets small defaults; otherwise such pods would pile up on one node. */
 const atLeastSmall: AmountsOfContainer = (container) => {
   const asked = requested(container);
   const requests = container.resources?.requests ?? {};
@@ -107,7 +107,7 @@ export function podRequest(spec: PodSpec | undefined): Amounts {
   return podAmounts(spec, requested);
 }
 
-/** What a pod weighs when nodes are compared; `request`: what it reserves. */
+/** The pod's non-zero requests, used for scoring. `request` is its actual request. */
 export function podWeight(spec: PodSpec | undefined, request: Amounts): Amounts {
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const saysAll = containers.every(({ resources }) => {
@@ -132,7 +132,7 @@ function podAmounts(spec: PodSpec | undefined, of: AmountsOfContainer): Amounts 
     }
   }
   const total = maxAmounts(addAmounts(running, sidecars), hungriestStep);
-  // What the pod asks for as a whole counts instead of the sum.
+  // Pod-level requests take precedence over the sum of the containers.
   const asked = spec?.resources?.requests;
   const own = amountsOf(asked);
   const whole = {

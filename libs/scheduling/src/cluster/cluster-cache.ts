@@ -1,6 +1,5 @@
-// What the scheduler believes about the cluster: nodes with their pods as the API shows them, plus the pods it has
-// just placed and whose binding is still on its way ("assumed"). Invariant: a pod is counted on at most one node; the
-// API's word replaces the assumption.
+// The scheduler cache: nodes and their pods as the API reports them, plus assumed pods, whose binding is still in
+// flight. Invariant: a pod is counted on at most one node, and the API's state replaces an assumption.
 import { keyOf, type Labels, type Node, type ObjectKey, type Pod } from "@keelson/api";
 import { countsMax, groupsMax, podClassesMax, topologiesMax } from "../limits.ts";
 import type { PodClass } from "../pod-class.ts";
@@ -33,7 +32,7 @@ export class ClusterCache implements ClusterView {
   readonly promises = new PromisedPlaces((node) => this.#note(node));
   readonly #pods = new PodIndex();
   readonly #images = new ImageIndex();
-  /** What was worked out about all nodes, each thing kept up to date from when it was first asked for. */
+  /** Cluster-wide derived data, computed on first use and then updated incrementally. */
   readonly #topologies = new Recent<Topology>(topologiesMax);
   readonly #groups = new Recent<NodeGroup>(groupsMax);
   readonly #counts = new Recent<PodCounts>(countsMax);
@@ -103,7 +102,7 @@ export class ClusterCache implements ClusterView {
     return this.#namespacesChanged;
   }
 
-  /** Labels of a namespace are others than before. */
+  /** Records that a namespace's labels changed. */
   noteNamespaces(): void {
     this.#namespacesChanged++;
   }
@@ -112,12 +111,12 @@ export class ClusterCache implements ClusterView {
     return this.#lookups.volumes;
   }
 
-  /** Pods that wait for room on the node and come before this one. */
+  /** Pods nominated to the node that take precedence over this one. */
   promisedBefore(pod: PodInfo, node: string): readonly PodInfo[] {
     return this.promises.before(pod, node);
   }
 
-  /** Whether some placed pod is less important. */
+  /** Whether any scheduled pod has a lower priority. */
   anyPodBelow(priority: number): boolean {
     return this.#pods.anyBelow(priority);
   }
@@ -152,14 +151,14 @@ export class ClusterCache implements ClusterView {
     this.slots.remove(state);
   }
 
-  /** Takes the API's word for a pod that has a node and still uses it. */
+  /** Adds or updates a pod that the API reports as bound and not finished. */
   setPod(pod: Pod): void {
     const key = keyOf(pod);
     const node = pod.spec?.nodeName ?? "";
     const placement = this.#placements.get(key);
     const renewed = placement?.node === node ? renewedInfo(placement.info, pod) : undefined;
     if (renewed === undefined) return this.#place(podInfo(pod), node, false);
-    // Nothing that anybody reads is new: its status, or that it is bound.
+    // Nothing that plug-ins read has changed: only the status, or the binding was confirmed.
     this.#placements.set(key, { node, info: renewed, assumed: false });
     (this.#states.get(node)?.pods ?? this.#homeless.get(node))?.set(key, renewed);
   }
@@ -178,14 +177,14 @@ export class ClusterCache implements ClusterView {
     this.slots.note(state.slot);
   }
 
-  /** Counts a pod on the node it was just given. */
+  /** Counts a pod on its chosen node before the binding is confirmed. */
   assume(info: PodInfo, node: string): void {
     this.#place(info, node, true);
     const state = this.#states.get(node);
     if (state !== undefined) this.slots.lastChosen[state.slot] = ++this.#choices;
   }
 
-  /** The binding failed: the pod is nowhere. Does nothing once the API has confirmed it, or another has its name. */
+  /** Undoes `assume` after a failed binding. No effect if the API confirmed the pod or another pod has its name. */
   forget(pod: PodInfo): void {
     if (this.isAssumed(pod.key, pod.uid)) this.removePod(pod.key);
   }

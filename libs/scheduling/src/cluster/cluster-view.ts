@@ -1,4 +1,4 @@
-// What plug-ins see of the cluster when more than one node matters. Nodes are named by their slot.
+// The cluster as seen by plug-ins that look at more than one node. Nodes are identified by their slot.
 import type { Labels, ObjectKey } from "@keelson/api";
 import type { StatedTerm } from "./affinity-terms.ts";
 import type { DecisionRoom } from "./decision-room.ts";
@@ -11,15 +11,15 @@ import type { VolumeView } from "./volume-view.ts";
 export interface ClusterView {
   at(slot: number): NodeView | undefined;
   readonly nodeCount: number;
-  /** For numbers that nobody reads after the decision. */
+  /** Scratch buffers, valid until the next scheduling cycle. */
   readonly room: DecisionRoom;
   /** How many pods that match are in each topology domain. */
   count(question: PodQuestion): DomainCounts;
-  /** The nodes with the label that `counts` holds for; `key` says all that it depends on besides the node. */
+  /** The labelled nodes that satisfy `counts`. `key` must identify every input of `counts` except the node. */
   group(key: string, topologyKey: string, counts: (node: NodeView) => boolean): NodeGroup;
-  /** (Anti-)affinity of placed pods that is about this one. */
+  /** Affinity and anti-affinity terms of existing pods that match this pod. */
   termsAbout(pod: PodInfo): readonly StatedTerm[];
-  /** Placed pods that have the claim, with the slots of their nodes. */
+  /** Scheduled pods that use the claim, with the slots of their nodes. */
   usersOf(claim: ObjectKey): ReadonlyMap<ObjectKey, number> | undefined;
   /** Slots of the nodes that have the image, with its size in bytes. */
   nodesWith(image: string): ReadonlyMap<number, number> | undefined;
@@ -27,7 +27,7 @@ export interface ClusterView {
   serviceSelectors(namespace: string, labels: Labels): readonly Labels[];
   /** Undefined for an unknown namespace. */
   namespaceLabels(namespace: string): Labels | undefined;
-  /** Rises when labels of a namespace change. */
+  /** Incremented when a namespace's labels change. */
   readonly namespacesChanged: number;
   readonly volumes: VolumeView;
 }

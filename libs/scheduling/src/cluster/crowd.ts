@@ -1,6 +1,6 @@
-// Pods that belong together, and are therefore looked for together.
+// Index keys for sets of pods that are queried together.
 
-/** Pods of one namespace, or of one controller. */
+/** Identifies the pods of one namespace, or of one controller. */
 export type Crowd = `in ${string}` | `of ${string}`;
 
 export function podsIn(namespace: string): Crowd {

@@ -1,23 +1,23 @@
-// Arrays that decisions use one after the other. Made anew for each, those of a large cluster keep the garbage collector
-// busier than the decision takes.
+// Scratch buffers reused across scheduling cycles. In a large cluster, allocating them for each pod would cost more in
+// garbage collection than the cycle itself.
 
 export class DecisionRoom {
   #slots = new Int32Array(0);
   readonly #numbers: Float64Array[] = [];
   #taken = 0;
 
-  /** The next decision begins: nobody reads any more what was taken before. */
+  /** Starts a new cycle: all buffers handed out earlier may be reused. */
   clear(): void {
     this.#taken = 0;
   }
 
-  /** For slots of nodes; there is one such array. */
+  /** The single buffer for node slots. */
   slots(length: number): Int32Array {
     if (this.#slots.length < length) this.#slots = new Int32Array(length);
     return this.#slots.subarray(0, length);
   }
 
-  /** Zeros. */
+  /** Returns a zero-filled buffer. */
   take(length: number): Float64Array {
     const index = this.#taken++;
     let numbers = this.#numbers[index];

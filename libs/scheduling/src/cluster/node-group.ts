@@ -1,4 +1,4 @@
-// The nodes that count for a question about pods, and in how many topology domains they are.
+// The nodes that are eligible for a pod count query, and the number of topology domains that they span.
 import { type ChangeReader, fitted, type NodeSlots } from "./node-slots.ts";
 import type { NodeView } from "./node-state.ts";
 import type { Topology } from "./topology.ts";
@@ -8,7 +8,7 @@ export class NodeGroup {
   readonly #topology: Topology;
   readonly #counts: (node: NodeView) => boolean;
   readonly #read: ChangeReader;
-  /** By slot, one more than the domain it counts in; 0: it does not count. */
+  /** By slot: the node's domain plus one, or 0 if it is not eligible. */
   #countedIn = new Int32Array(64);
   /** By domain. */
   #nodes = new Int32Array(64);
@@ -21,7 +21,7 @@ export class NodeGroup {
     this.#read = slots.reader();
   }
 
-  /** Domains with a node that counts. */
+  /** Number of domains with an eligible node. */
   get domains(): number {
     return this.#domains;
   }

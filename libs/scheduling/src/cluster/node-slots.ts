@@ -1,5 +1,5 @@
-// Nodes by number. A node keeps its slot as long as it is there, so that what is worked out per node can be kept in arrays.
-// Every change is noted: who keeps something reads on from where it last was, and renews only what changed since.
+// Assigns each node a small integer (its slot) for its lifetime, so that per-node data can be kept in arrays. Changes
+// are appended to a log; each consumer reads on from its last position and recomputes only the slots that changed.
 import { changesKeptMax } from "../limits.ts";
 import type { NodeState } from "./node-state.ts";
 
@@ -12,22 +12,22 @@ export class NodeSlots {
   #order = new Int32Array(64);
   #size = 0;
   #changes: number[] = [];
-  /** How many changes came before those that are kept. */
+  /** Number of changes dropped from the front of the log. */
   #dropped = 0;
-  /** By slot, when the node was last given a pod: a rising number, 0 for never. */
+  /** By slot: sequence number of the last time the node was chosen, 0 for never. */
   lastChosen = new Float64Array(64);
 
-  /** Nodes there are. */
+  /** Number of nodes. */
   get size(): number {
     return this.#size;
   }
 
-  /** Slots are below this. */
+  /** Exclusive upper bound of the slots. */
   get end(): number {
     return this.#states.length;
   }
 
-  /** Slots by the names of their nodes; only the first `size` count. */
+  /** Slots sorted by node name; only the first `size` entries are valid. */
   get order(): Int32Array {
     return this.#order;
   }
@@ -66,7 +66,7 @@ export class NodeSlots {
     this.#dropped += older;
   }
 
-  /** `fromNow`: the present state is known already. */
+  /** With `fromNow` the reader skips the initial pass over all slots. */
   reader(fromNow = false): ChangeReader {
     let next = fromNow ? this.#dropped + this.#changes.length : -1;
     return (renew) => {
@@ -76,10 +76,10 @@ export class NodeSlots {
     };
   }
 
-  /** Where a node of this name is, or belongs, in the order. */
+  /** Position of this node name in the order, or its insertion point. */
   #placeOf(name: string): number {
     let [low, high] = [0, this.#size];
-    // Lists come in order: most nodes belong at the end.
+    // Lists arrive sorted, so most nodes are appended.
     if (high > 0 && this.#nameAt(high - 1) < name) return high;
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -94,7 +94,7 @@ export class NodeSlots {
   }
 }
 
-/** The array, or a longer one with the same beginning and zeros behind it. */
+/** Returns the array, or a longer zero-padded copy of it. */
 export function fitted<T extends Int32Array | Uint16Array | Float64Array>(array: T, length: number): T {
   if (array.length >= length) return array;
   const longer = new (array.constructor as new (length: number) => T)(Math.max(length, 2 * array.length));

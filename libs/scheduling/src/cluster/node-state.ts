@@ -1,5 +1,5 @@
-// A node with what runs on it: sums are kept up to date as pods come and go, so that a filter never adds them up.
-// Only ClusterCache and preemption's trial copies change one.
+// A node and its pods, like upstream's NodeInfo. Totals are updated as pods are added and removed, so filters never
+// recompute them. Only ClusterCache mutates one, and preemption its own copies.
 import { assert } from "@keelson/base";
 import {
   jsonEqual,
@@ -22,13 +22,13 @@ export interface NodeView {
   readonly allocatable: Amounts;
   readonly podsMax: number;
   readonly requested: Amounts;
-  /** Like `requested`, with small amounts assumed for pods that ask for nothing. */
+  /** Like `requested`, with small defaults for pods without requests (upstream's NonZeroRequested). */
   readonly weighed: Amounts;
   readonly pods: ReadonlyMap<ObjectKey, PodInfo>;
   /** Images by every name they have, with their size in bytes. */
   readonly images: ReadonlyMap<string, number>;
   portIsFree(port: HostPort): boolean;
-  /** The same node with these pods on it, too. */
+  /** A copy of the node with these pods added. */
   with(pods: readonly PodInfo[]): NodeView;
 }
 
@@ -41,7 +41,7 @@ export class NodeState implements NodeView {
   requested: Amounts = noAmounts;
   weighed: Amounts = noAmounts;
   images: ReadonlyMap<string, number> = new Map();
-  /** Its number among the nodes of a cluster. */
+  /** The node's slot in the cluster cache. */
   slot = -1;
   readonly pods = new Map<ObjectKey, PodInfo>();
   readonly #ports = new Map<string, number>();
@@ -56,7 +56,7 @@ export class NodeState implements NodeView {
     return this.node.metadata?.name ?? "";
   }
 
-  /** True when something is new that plug-ins read, which a heartbeat is not. */
+  /** Returns true if a field that plug-ins read has changed; false for a heartbeat. */
   update(node: Node): boolean {
     const before = this.node;
     this.node = node;
@@ -99,7 +99,7 @@ export class NodeState implements NodeView {
     }
   }
 
-  /** A port on every address collides with the same port on any address. */
+  /** A port on the wildcard address conflicts with the same port on any address. */
   portIsFree(port: HostPort): boolean {
     if (this.#ports.size === 0) return true;
     const suffix = `/${port.protocol}/${port.port}`;

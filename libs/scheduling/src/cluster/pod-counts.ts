@@ -1,5 +1,5 @@
-// How many pods of a kind are in each topology domain: what spreading and (anti-)affinity ask. Counted once over the pods
-// that may match, and from then on only on nodes that changed.
+// Counts matching pods per topology domain, for topology spread and inter-pod affinity. The candidate pods are counted
+// once; after that only nodes that changed are recounted.
 import type { NodeGroup } from "./node-group.ts";
 import { type ChangeReader, fitted, type NodeSlots } from "./node-slots.ts";
 import type { Crowd } from "./crowd.ts";
@@ -7,10 +7,10 @@ import type { PodInfo } from "./pod-info.ts";
 import type { Topology } from "./topology.ts";
 
 export type PodQuestion = {
-  /** Says all that the answer depends on besides the pods: equal keys share one count. */
+  /** Identifies every input of the query except the pods. Queries with equal keys share one count. */
   readonly key: string;
   readonly topologyKey: string;
-  /** Pods outside of these never count; undefined: any may. */
+  /** Restricts the query to these sets of pods; undefined for all pods. */
   readonly among: readonly Crowd[] | undefined;
   /** How much a pod counts, 0 for not at all. */
   readonly weigh: (pod: PodInfo) => number;
@@ -21,13 +21,13 @@ export type PodQuestion = {
 export interface DomainCounts {
   /** -1: the node has no such label. */
   domainOf(slot: number): number;
-  /** In the node's domain; 0 without one. */
+  /** The count in the node's domain; 0 if it has none. */
   at(slot: number): number;
-  /** Domains with any. */
+  /** Number of domains with a non-zero count. */
   readonly occupied: number;
-  /** In the domain that has fewest, of so many that there are. */
+  /** The smallest count, given the total number of domains. */
   fewest(domains: number): number;
-  /** Reads `at` for many nodes, NaN for those without the label; returns in how many domains they are. */
+  /** Reads `at` for many nodes (NaN for those without the label) and returns the number of domains they span. */
   read(nodes: Int32Array, into: Float64Array): number;
 }
 
@@ -36,12 +36,12 @@ export class PodCounts implements DomainCounts {
   readonly #slots: NodeSlots;
   readonly #topology: Topology;
   readonly #read: ChangeReader;
-  /** By slot: what its pods add up to, and the domain where that is counted. */
+  /** By slot: the node's own count, and the domain that it is added to. */
   #sums = new Uint16Array(64);
   #countedIn = new Int32Array(64);
   /** By domain. */
   #totals = new Int32Array(64);
-  /** Total → domains that have it. */
+  /** Count → number of domains with that count. */
   readonly #levels = new Map<number, number>();
   #lowest = 1;
   #occupied = 0;
@@ -84,7 +84,7 @@ export class PodCounts implements DomainCounts {
     return this.#topology.read(nodes, this.#totals, into);
   }
 
-  /** The same with other pods on one node. */
+  /** The counts as they would be if one node had these pods instead. */
   with(slot: number, pods: Iterable<PodInfo>): DomainCounts {
     const domain = this.#question.group?.has(slot) === false ? -1 : this.#topology.of(slot);
     const more = domain < 0 ? 0 : this.#sumOf(pods) - (this.#sums[slot] as number);

@@ -1,21 +1,21 @@
-// The placed pods by what is asked of them: so that a question walks over those that may matter, and not over all.
+// Indexes of scheduled pods, so that a query visits only the pods that may match.
 import type { ObjectKey } from "@keelson/api";
 import { namespacesOf, termMatches, type StatedTerm } from "./affinity-terms.ts";
 import { type Crowd, podsIn, podsOf } from "./crowd.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import type { PodInfo } from "./pod-info.ts";
 
-/** Something with how often it is there. */
+/** A multiset. */
 type Counted<K> = Map<K, number>;
 type Use = { readonly stated: StatedTerm; pods: number };
 
 export class PodIndex {
-  /** Crowd → slots of the nodes that have pods of it. */
+  /** Pod set → slots of the nodes that run its pods. */
   readonly #slots = new Map<Crowd, Counted<number>>();
   readonly #priorities: Counted<number> = new Map();
   /** Claim → slots of the nodes that have pods with it, by pod. */
   readonly #claims = new Map<ObjectKey, Map<ObjectKey, number>>();
-  /** Place → terms that may be about pods there. */
+  /** Namespace and label → terms that may match pods with them. */
   readonly #terms = new Map<string, Map<string, Use>>();
 
   add(pod: PodInfo, slot: number): void {
@@ -35,12 +35,12 @@ export class PodIndex {
     }
   }
 
-  /** Nodes that have pods of these crowds. */
+  /** Nodes that run pods of these sets. */
   slotsOf(crowds: readonly Crowd[]): ReadonlySet<number> {
     return new Set(crowds.flatMap((crowd) => [...(this.#slots.get(crowd)?.keys() ?? [])]));
   }
 
-  /** Placed pods that have the claim, and where they are. */
+  /** Scheduled pods that use the claim, with the slots of their nodes. */
   usersOf(claim: ObjectKey): ReadonlyMap<ObjectKey, number> | undefined {
     return this.#claims.get(claim);
   }
@@ -50,7 +50,7 @@ export class PodIndex {
     return false;
   }
 
-  /** Terms of placed pods that the pod matches. */
+  /** Terms of existing pods that the pod matches. */
   termsAbout(pod: PodInfo, view: ClusterView): readonly StatedTerm[] {
     if (this.#terms.size === 0) return nothing;
     const found: StatedTerm[] = [];
@@ -68,7 +68,7 @@ export class PodIndex {
     for (const stated of pod.stated) {
       const { owner, term } = stated;
       const namespaces = term.namespaceSelector === undefined ? new Set(namespacesOf(owner, term)) : [anyNamespace];
-      // One of the labels that it asks for is enough to find it.
+      // Indexing the term under one of its required labels is enough to find it.
       const [label = anyLabel] = Object.entries(term.labelSelector?.matchLabels ?? {});
       for (const namespace of namespaces) this.#use(placeOf(namespace, label), stated, by);
     }

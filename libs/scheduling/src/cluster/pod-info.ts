@@ -1,4 +1,4 @@
-// A pod as the scheduler sees it: what plugins ask for again and again, worked out once.
+// A pod as the scheduler sees it, with the values that plug-ins need precomputed.
 import {
   controllerOf,
   jsonEqual,
@@ -46,17 +46,17 @@ export type PodInfo = {
   readonly preferredAffinity: readonly WeightedTerm[];
   readonly preferredAntiAffinity: readonly WeightedTerm[];
   readonly spread: readonly TopologySpreadConstraint[];
-  /** What its (anti-)affinity says of other pods. */
+  /** The pod's affinity and anti-affinity terms. */
   readonly stated: readonly StatedTerm[];
   /** Empty: any node. */
   readonly nodeName: string;
   readonly nodeSelector: Labels | undefined;
-  /** Alternatives; undefined when the pod does not ask. */
+  /** ORed terms; undefined if the pod has no required node affinity. */
   readonly requiredNodeTerms: readonly NodeSelectorTerm[] | undefined;
   readonly preferredNodeTerms: readonly PreferredSchedulingTerm[];
 };
 
-/** All that plug-ins may read of a pod when they look at one node: pods that are equal in this get equal answers. */
+/** The pod fields that per-node plug-ins may read. Pods that are equal in these form one equivalence class. */
 export type PodNeeds = Pick<
   PodInfo,
   | "priority"
@@ -70,7 +70,7 @@ export type PodNeeds = Pick<
   | "preferredNodeTerms"
 >;
 
-/** Equal for equal needs. */
+/** The key of the pod's equivalence class. */
 export function needsKey(needs: PodNeeds): string {
   return JSON.stringify([
     needs.priority,
@@ -125,7 +125,7 @@ export function podInfo(pod: Pod): PodInfo {
   return statesNothing ? info : { ...info, stated: statedTerms(info) };
 }
 
-/** The next version of a placed pod; undefined when something that plug-ins read of it is new. */
+/** Reuses `info` for a new version of a scheduled pod; undefined if a field that plug-ins read has changed. */
 export function renewedInfo(info: PodInfo, pod: Pod): PodInfo | undefined {
   const { metadata, spec } = pod;
   const isSame =
@@ -174,7 +174,7 @@ function hostPortsOf(pod: Pod): readonly HostPort[] {
   );
 }
 
-/** A taint as people read it in messages. */
+/** Formats a taint for messages. */
 export function taintText(taint: Taint): string {
   return `{${taint.key}: ${taint.value ?? ""}}`;
 }

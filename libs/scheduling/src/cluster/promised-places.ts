@@ -1,4 +1,5 @@
-// Places on nodes for pods that wait there for their victims to leave: whoever is less important must not take them.
+// Tracks pods that are nominated to a node while their preemption victims terminate, so that lower-priority pods do not
+// take the freed resources.
 import type { ObjectKey } from "@keelson/api";
 import type { PodInfo } from "./pod-info.ts";
 
@@ -8,7 +9,7 @@ export class PromisedPlaces {
   readonly #onChange: (node: string) => void;
   #stating = 0;
 
-  /** `onChange`: other pods wait for the node than before. */
+  /** `onChange` is called when the set of pods nominated to a node changes. */
   constructor(onChange: (node: string) => void) {
     this.#onChange = onChange;
   }
@@ -17,7 +18,7 @@ export class PromisedPlaces {
     return this.#nodes.size;
   }
 
-  /** Whether any of the pods that wait has something to say about others near it. */
+  /** Whether any nominated pod has affinity or anti-affinity terms. */
   get anyStated(): boolean {
     return this.#stating > 0;
   }
@@ -31,7 +32,7 @@ export class PromisedPlaces {
     this.#onChange(node);
   }
 
-  /** Takes a promise back; returns the node it was for. */
+  /** Removes a pod's nomination and returns the node that it was for. */
   withdraw(key: ObjectKey): string | undefined {
     const node = this.#nodes.get(key);
     if (node === undefined) return undefined;
@@ -44,12 +45,12 @@ export class PromisedPlaces {
     return node;
   }
 
-  /** The node that a pod was promised. */
+  /** The pod's nominated node. */
   nodeOf(key: ObjectKey): string | undefined {
     return this.#nodes.get(key);
   }
 
-  /** Pods whose places on `node` the given one has to leave alone: those that are as important, or more. */
+  /** The other pods nominated to `node` whose priority is at least that of the given pod. */
   before({ key, priority }: Pick<PodInfo, "key" | "priority">, node: string): readonly PodInfo[] {
     const waiting = this.#waiting.get(node);
     if (waiting === undefined) return nobody;

@@ -1,5 +1,4 @@
-// What was worked out and may be asked for again. The key says everything that it depends on; what nobody asked for the
-// longest goes first.
+// An LRU cache of computed values. A key must identify every input of its value.
 
 export class Recent<T> {
   readonly #values = new Map<string, T>();

@@ -1,12 +1,12 @@
-// The values of one node label as numbers: nodes in one topology domain have the same. Numbers of domains without nodes
-// are given again.
+// Maps the values of one node label to small integers, one per topology domain. The numbers of domains that have no
+// nodes left are reused.
 import { type ChangeReader, fitted, type NodeSlots } from "./node-slots.ts";
 
 export class Topology {
   readonly #key: string;
   readonly #slots: NodeSlots;
   readonly #read: ChangeReader;
-  /** By slot, one more than the domain; 0: the node has no such label. */
+  /** By slot: the domain plus one, or 0 if the node lacks the label. */
   #domains = new Int32Array(64);
   readonly #numbers = new Map<string, number>();
   readonly #names: string[] = [];
@@ -14,7 +14,7 @@ export class Topology {
   readonly #free: number[] = [];
   /** Nodes that have the label. */
   #labelled = 0;
-  /** By domain, the count in which it was last seen. */
+  /** By domain: the pass in which it was last seen. */
   #seen = new Float64Array(64);
   #counts = 0;
 
@@ -24,7 +24,7 @@ export class Topology {
     this.#read = slots.reader();
   }
 
-  /** Domains are below this. */
+  /** Exclusive upper bound of the domain numbers. */
   get end(): number {
     return this.#names.length;
   }
@@ -39,7 +39,7 @@ export class Topology {
     return (this.#domains[slot] as number) - 1;
   }
 
-  /** Reads for each node what `totals` has for its domain, NaN without one, and returns in how many domains they are. */
+  /** Copies each node's domain total (NaN without a domain) and returns the number of domains that the nodes span. */
   read(nodes: Int32Array, totals: Int32Array, into: Float64Array): number {
     const domains = this.#domains;
     let labelled = 0;
@@ -48,7 +48,7 @@ export class Topology {
       into[i] = domain < 0 ? Number.NaN : (totals[domain] as number);
       if (domain >= 0) labelled++;
     }
-    // Most often the label is a host's name, and each node is a domain of its own.
+    // Fast path for the hostname label, where each node is its own domain.
     return this.#labelled === this.#numbers.size ? labelled : this.#spanOf(nodes);
   }
 

@@ -1,10 +1,10 @@
-// The cluster as it would be with one node changed: with pods on it that wait for room, or without those that could go.
+// A hypothetical view of the cluster with one node changed: nominated pods added, or preemption victims removed.
 import { termMatches } from "./affinity-terms.ts";
 import type { ClusterCache } from "./cluster-cache.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import type { NodeState } from "./node-state.ts";
 
-/** The same view with `trial` in the place of the node that it was copied from. */
+/** The same view, with a modified copy of a node replacing the original. */
 export function withNode(view: ClusterCache, trial: NodeState): ClusterView {
   const { slot } = trial;
   const present = view.at(slot);

@@ -1,11 +1,11 @@
-// What a decision knows of storage.
+// The scheduler's view of claims, volumes and storage classes.
 import type { ObjectKey, PersistentVolume, PersistentVolumeClaim, StorageClass } from "@keelson/api";
 
 export interface VolumeView {
   claim(key: ObjectKey): PersistentVolumeClaim | undefined;
   volume(name: string): PersistentVolume | undefined;
   storageClass(name: string): StorageClass | undefined;
-  /** Volumes that are kept for the claim, and free ones of its class that no other decision has just taken. */
+  /** Volumes pre-bound to the claim, and available ones of its class that are not assumed for another claim. */
   candidates(claim: PersistentVolumeClaim): readonly PersistentVolume[];
 }
 

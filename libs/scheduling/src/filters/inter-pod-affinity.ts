@@ -1,5 +1,5 @@
-// InterPodAffinity, the hard half: pods that must be near others, pods that must not, and placed pods that will not
-// have this one near. "Near" is an equal value of the term's topology label.
+// The InterPodAffinity filter: the pod's required affinity and anti-affinity, and the required anti-affinity of
+// existing pods. Two nodes are in the same domain if they have the same value for the term's topology key.
 import { matchingPods, statingPods, termMatches } from "../cluster/affinity-terms.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
@@ -16,11 +16,11 @@ export const interPodAffinity: FilterPlugin = {
     const { requiredAffinity, requiredAntiAffinity } = pod;
     const refusals = view.termsAbout(pod).filter(({ weight }) => weight === undefined);
     if (requiredAffinity.length + requiredAntiAffinity.length + refusals.length === 0) return undefined;
-    // Affinity is to a pod that fits the whole description.
+    // An existing pod satisfies the affinity only if it matches all terms.
     const near = requiredAffinity.map(({ topologyKey }) =>
       view.count(matchingPods(pod, requiredAffinity, topologyKey, view)),
     );
-    // The first pod of a group that wants to be near itself has to start somewhere: wherever the label is.
+    // The first pod of a group with affinity to itself may go to any node that has the topology labels.
     const isFirst =
       near.every(({ occupied }) => occupied === 0) &&
       requiredAffinity.every((term) => termMatches(pod, term, pod, view));

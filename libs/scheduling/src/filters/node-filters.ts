@@ -1,4 +1,4 @@
-// Filters that look at the node alone: its name, its switch, its labels, its taints, its ports.
+// Filters that depend on one node only: its name, spec.unschedulable, labels, taints and host ports.
 import { hasLabels, nodeMatchesTerm, tolerates, untolerated } from "@keelson/api";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import { taintText } from "../cluster/pod-info.ts";
@@ -44,7 +44,7 @@ export const taintToleration: FilterPlugin = {
     },
 };
 
-/** The pod names other nodes than this one. */
+/** The pod's node affinity names other nodes. */
 export const elsewhere = reject("NodeAffinity", "node(s) didn't satisfy plugin(s) [NodeAffinity]", false);
 
 /** `spec.nodeSelector` and required node affinity. */
@@ -68,13 +68,13 @@ export function matchesNodeAffinity({ nodeSelector, requiredNodeTerms }: NodeCho
   return requiredNodeTerms === undefined || requiredNodeTerms.some((term) => nodeMatchesTerm(node.node, term));
 }
 
-/** The only node that the pod may go to, as DaemonSets say it. */
+/** The single node that the pod is pinned to, as DaemonSet pods are. */
 export function onlyNode(pod: NodeChoice): string | undefined {
   const named = namedNodes(pod);
   return named?.size === 1 ? [...named][0] : undefined;
 }
 
-/** The nodes a pod names by `matchFields` in every alternative; undefined when it leaves any alternative open. */
+/** The nodes named by `matchFields`; undefined unless every term names nodes. */
 function namedNodes(pod: NodeChoice): ReadonlySet<string> | undefined {
   if (pod.requiredNodeTerms === undefined || pod.requiredNodeTerms.length === 0) return undefined;
   const names = new Set<string>();

@@ -1,4 +1,4 @@
-// Requests against what is left on the node. Limits and actual use play no part.
+// NodeResourcesFit: compares requests with the node's remaining allocatable. Limits and actual usage are ignored.
 import type { Amounts } from "../cluster/amounts.ts";
 import type { NodeView } from "../cluster/node-state.ts";
 import type { FilterPlugin, Rejection } from "../framework.ts";

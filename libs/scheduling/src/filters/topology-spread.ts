@@ -1,5 +1,5 @@
-// PodTopologySpread, the hard half: a placement may not make a topology domain more than maxSkew fuller than the
-// emptiest one. Domains are counted over the nodes that the pod may use.
+// The PodTopologySpread filter: scheduling a pod must not put a topology domain more than maxSkew above the emptiest
+// one. Domains are counted over the nodes that are eligible for the pod.
 import { type LabelSelector, type TopologySpreadConstraint, labelsMatch, type Labels, untolerated } from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { NodeGroup } from "../cluster/node-group.ts";
@@ -38,12 +38,12 @@ export const podTopologySpread: FilterPlugin = {
 
 type SpreadPods = {
   readonly counts: DomainCounts;
-  /** The nodes that count. */
+  /** The eligible nodes. */
   readonly group: NodeGroup;
   readonly selector: LabelSelector | undefined;
 };
 
-/** Pods that the constraint is about, by domain; those on their way out do not count. `keys`: labels that nodes need. */
+/** Counts matching pods by domain, excluding terminating ones. `keys` are the labels that eligible nodes need. */
 export function spreadPods(
   pod: PodInfo,
   constraint: TopologySpreadConstraint,

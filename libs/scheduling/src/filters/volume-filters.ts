@@ -1,5 +1,5 @@
-// VolumeBinding: a node is out when the pod's claims cannot have their volumes there. VolumeRestrictions: a claim for
-// one pod alone. What concerns the pod on every node is said once, without counting nodes.
+// VolumeBinding rejects nodes where the pod's claims cannot be satisfied. VolumeRestrictions enforces ReadWriteOncePod.
+// A problem that applies to every node is reported once, without a node count.
 import { classOfClaim, isFullyBound } from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { PodInfo } from "../cluster/pod-info.ts";
@@ -30,7 +30,7 @@ export const volumeBinding: FilterPlugin = {
   },
 };
 
-/** What keeps the pod from any node. */
+/** A problem that makes the pod unschedulable on every node. */
 function problemOfPod(pod: PodInfo, { volumes }: ClusterView): string | undefined {
   let isUnbound = false;
   for (const { key, isEphemeral } of pod.claims) {
@@ -70,7 +70,7 @@ export const volumeRestrictions: FilterPlugin = {
       .flatMap(({ key }) => [...(view.usersOf(key) ?? [])])
       .filter(([user]) => user !== pod.key);
     if (users.length === 0) return undefined;
-    // Preemption asks again with some of the node's pods gone.
+    // Preemption reruns this filter with some of the node's pods removed.
     return (slot) =>
       users.some(([user, at]) => at !== slot || view.at(slot)?.pods.has(user) === true) ? inUse : undefined;
   },

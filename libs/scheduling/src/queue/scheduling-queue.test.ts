@@ -1,4 +1,4 @@
-// Proves: the order of the queue, back-off times, and that only events that can help bring a refused pod back.
+// Tests the queue's order and backoff, and that only relevant events requeue an unschedulable pod.
 import type { Pod } from "@keelson/api";
 import { describe, expect, it } from "vitest";
 import { podInfo, type PodInfo } from "../cluster/pod-info.ts";

@@ -1,7 +1,7 @@
-// Pods waiting for a node, in four places: active (to be tried now, most important first), backing off (tried again
-// at a known time), unschedulable (tried again when something happens that could help) and expecting (they have a node
-// and wait for their volumes there). Synchronous; time is an
-// argument. Invariant: a pod is in at most one place, and in none while it is being decided on.
+// The scheduling queue. A pending pod is in one of four sub-queues: active (ready, highest priority first), backoff
+// (retried at a known time), unschedulable (retried after a relevant cluster event) or expecting (assumed on a node and
+// waiting for its volumes). Synchronous; time is an argument. Invariant: a pod is in at most one sub-queue, and in none
+// during its scheduling cycle.
 import { MinHeap, assert } from "@keelson/base";
 import type { ObjectKey } from "@keelson/api";
 import type { PodInfo } from "../cluster/pod-info.ts";
@@ -10,9 +10,9 @@ import { podBackoffMaxMs, podBackoffMinMs, staleEntriesMax, unschedulableRetryMs
 
 export type QueuedPod = {
   readonly info: PodInfo;
-  /** Tries so far, this one included once popped. */
+  /** Scheduling attempts so far, including the current one once popped. */
   readonly attempts: number;
-  /** When it first came, for the time-to-schedule figure. */
+  /** When the pod was first queued, for the scheduling latency metric. */
   readonly addedMs: number;
 };
 
@@ -20,7 +20,7 @@ type Entry = {
   info: PodInfo;
   attempts: number;
   readonly addedMs: number;
-  /** Since when it waits for its next try: who failed goes behind those of its priority who were not tried since. */
+  /** When the pod was last queued. A pod that failed goes behind waiting pods of the same priority. */
   queuedMs: number;
   place: Place;
   readonly order: number;
@@ -35,16 +35,16 @@ type Place =
 type Group = { readonly plugins: readonly string[]; readonly entries: Set<Entry> };
 type Due = { readonly entry: Entry; readonly dueMs: number };
 
-/** Which events help a pod that `plugin` rejected. */
+/** By plug-in, the events that requeue the pods that it rejected (queueing hints). */
 export type HelpTable = ReadonlyMap<string, readonly ClusterEvent[]>;
 
 export class SchedulingQueue {
   readonly #entries = new Map<ObjectKey, Entry>();
-  /** Both heaps may hold entries that have moved on, which do not count; `#tidy` bounds them. */
+  /** Both heaps may hold stale entries, which are skipped; `#tidy` bounds their number. */
   #active = new MinHeap<Entry>(mostUrgent);
   #due = new MinHeap<Due>((a, b) => a.dueMs - b.dueMs);
   readonly #groups = new Map<string, Group>();
-  /** Those that have claims. */
+  /** Entries of pods that have PersistentVolumeClaims. */
   readonly #claiming = new Set<Entry>();
   readonly #help: HelpTable;
   #order = 0;
@@ -61,7 +61,7 @@ export class SchedulingQueue {
     return this.#entries.has(key);
   }
 
-  /** Pods per place, for metrics. */
+  /** Pods per sub-queue, for metrics. */
   counts(): { readonly active: number; readonly backoff: number; readonly unschedulable: number } {
     const counts = { active: 0, backoff: 0, unschedulable: 0 };
     for (const { place } of this.#entries.values())
@@ -69,7 +69,7 @@ export class SchedulingQueue {
     return counts;
   }
 
-  /** A new pod, or a newer version of one that waits. */
+  /** Adds a pod, or updates one that is already queued. */
   put(info: PodInfo, nowMs: number): void {
     const present = this.#entries.get(info.key);
     if (present !== undefined && present.info.uid === info.uid) {
@@ -91,7 +91,7 @@ export class SchedulingQueue {
     if (entry !== undefined) this.#drop(entry);
   }
 
-  /** The most important pod to try now; it stays known until `done`, `giveUp` or `retryLater`. */
+  /** Returns the highest-priority active pod. It stays tracked until `done`, `giveUp` or `retryLater`. */
   pop(nowMs: number): QueuedPod | undefined {
     for (let due = this.#nextDue(); due !== undefined && due.dueMs <= nowMs; due = this.#nextDue())
       this.#move(due.entry, { kind: "active" });
@@ -103,17 +103,17 @@ export class SchedulingQueue {
     return { info: entry.info, attempts: entry.attempts, addedMs: entry.addedMs };
   }
 
-  /** The pod has a node, or is gone. What comes after a pod of the same name took its place is not about that one. */
+  /** Removes a pod that was bound or deleted. Ignored if another pod with the same name has replaced it. */
   done(pod: PodInfo): void {
     const entry = this.#entryOf(pod);
     if (entry !== undefined) this.#drop(entry);
   }
 
-  /** No node fits; waits for an event that could help one of `plugins`. */
+  /** Marks the pod unschedulable until an event occurs that is relevant to one of `plugins`. */
   giveUp(pod: PodInfo, plugins: readonly string[], nowMs: number): void {
     const entry = this.#entryOf(pod);
     if (entry === undefined) return;
-    assert(entry.place.kind === "deciding", "only a pod being decided on is given up", {
+    assert(entry.place.kind === "deciding", "only a popped pod can be marked unschedulable", {
       key: pod.key,
       place: entry.place.kind,
     });
@@ -124,7 +124,7 @@ export class SchedulingQueue {
     this.#move(entry, { kind: "unschedulable", sinceMs: nowMs, dueMs: nowMs + unschedulableRetryMs, group });
   }
 
-  /** The try failed for a reason that may pass by itself (a refused binding). */
+  /** Backs off after a failure that may be transient, such as a rejected binding. */
   retryLater(pod: PodInfo, nowMs: number): void {
     const entry = this.#entryOf(pod);
     if (entry?.place.kind !== "deciding") return;
@@ -132,20 +132,20 @@ export class SchedulingQueue {
     this.#move(entry, { kind: "backoff", dueMs: nowMs + backoffMs(entry.attempts) });
   }
 
-  /** The pod has a node, where its volumes are yet to come: it is tried again when one of its claims changes. */
+  /** Parks a pod that is assumed on a node and waits for its volumes, until one of its claims changes. */
   expect(pod: PodInfo, nowMs: number): void {
     const entry = this.#entryOf(pod);
     if (entry?.place.kind !== "deciding") return;
     this.#move(entry, { kind: "expecting", dueMs: nowMs + unschedulableRetryMs });
   }
 
-  /** The pod is decided on again at once. */
+  /** Returns the pod to the active queue immediately. */
   again(pod: PodInfo): void {
     const entry = this.#entryOf(pod);
     if (entry?.place.kind === "deciding") this.#move(entry, { kind: "active" });
   }
 
-  /** A claim changed: pods that have it and wait for it go on, those that could not be placed for it may. */
+  /** Requeues the pods that use a changed claim, whether they are waiting for volumes or unschedulable. */
   onClaim(claim: ObjectKey, nowMs: number): void {
     for (const entry of this.#claiming) {
       if (!entry.info.claims.some(({ key }) => key === claim)) continue;
@@ -154,7 +154,7 @@ export class SchedulingQueue {
     }
   }
 
-  /** Something changed: pods that it may help go back, after what is left of their back-off. */
+  /** Requeues the unschedulable pods that the event may help, after their remaining backoff. */
   onEvent(event: ClusterEvent, nowMs: number): void {
     for (const { plugins, entries } of this.#groups.values()) {
       if (entries.size === 0 || !this.#helps(event, plugins)) continue;
@@ -163,13 +163,13 @@ export class SchedulingQueue {
     }
   }
 
-  /** After what is left of its back-off. */
+  /** Requeues the pod after its remaining backoff. */
   #reconsider(entry: Entry, sinceMs: number, nowMs: number): void {
     const dueMs = sinceMs + backoffMs(entry.attempts);
     this.#move(entry, dueMs <= nowMs ? { kind: "active" } : { kind: "backoff", dueMs });
   }
 
-  /** When `pop` could have something although nothing is put or happens; undefined for never. */
+  /** When the next backoff or retry timer expires; undefined if there is none. */
   nextWakeMs(): number | undefined {
     return this.#nextActive() === undefined ? this.#nextDue()?.dueMs : 0;
   }
@@ -180,7 +180,7 @@ export class SchedulingQueue {
   }
 
   #helps(event: ClusterEvent, plugins: readonly string[]): boolean {
-    // Without a named plug-in nobody knows what would help: anything may.
+    // If no plug-in is recorded, any event may help.
     return plugins.length === 0 || plugins.some((plugin) => this.#help.get(plugin)?.includes(event) ?? true);
   }
 
@@ -216,7 +216,7 @@ export class SchedulingQueue {
     return undefined;
   }
 
-  /** A standby never pops: what others have scheduled would stay for ever. */
+  /** Drops stale entries. A standby never pops, so pods that the leader scheduled would otherwise accumulate. */
   #tidy(): void {
     const most = 2 * this.#entries.size + staleEntriesMax;
     if (this.#active.size > most) {
@@ -244,7 +244,7 @@ function mostUrgent(a: Entry, b: Entry): number {
   return b.info.priority - a.info.priority || a.queuedMs - b.queuedMs || a.order - b.order;
 }
 
-/** What a waiting pod may change and filters read. */
+/** The mutable fields of a pending pod that filters read. */
 function essenceOf({ pod }: PodInfo): string {
   return JSON.stringify([pod.metadata?.labels, pod.spec?.tolerations, pod.spec?.schedulingGates]);
 }

@@ -1,5 +1,5 @@
-// InterPodAffinity, the soft half: preferred terms of the pod, and those of placed pods about it. A required term of
-// a placed pod counts as a weak preference for having its like near.
+// The InterPodAffinity score: the pod's preferred terms, and the terms of existing pods that match it. An existing
+// pod's required affinity counts as a weak preference.
 import { matchingPods, statingPods } from "../cluster/affinity-terms.ts";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";

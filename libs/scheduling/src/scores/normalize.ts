@@ -1,4 +1,4 @@
-// Stretching raw scores to 0 … 100, in place.
+// Normalizes raw scores to 0 … 100, in place.
 import { nodeScoreMax } from "../limits.ts";
 
 /** Largest becomes 100; with `reverse` the largest becomes 0. All zero: all 0, or all 100 reversed. */

@@ -1,4 +1,4 @@
-// What pods would rather have: preferred node affinity, taints that are only discouraging, images already there.
+// Scores for preferred node affinity, PreferNoSchedule taints and image locality.
 import { nodeMatchesTerm, tolerates } from "@keelson/api";
 import type { ScorePlugin } from "../framework.ts";
 import { nodeScoreMax } from "../limits.ts";
@@ -33,7 +33,7 @@ export const discouragingTaints: ScorePlugin = {
 const imageBytesMin = 23 * 1024 * 1024;
 const imageBytesMaxPerContainer = 1000 * 1024 * 1024;
 
-/** Large images that are there count more; those that few nodes have count less, or one node would draw all pods. */
+/** Larger images score higher. Images on few nodes are discounted, or one node would attract all pods. */
 export const imageLocality: ScorePlugin = {
   name: "ImageLocality",
   weight: 1,

@@ -1,4 +1,4 @@
-// Where a pod leaves the most room (LeastAllocated), and where it leaves CPU and memory used in equal parts
+// Scores that prefer nodes with the most free resources (LeastAllocated) and with even CPU and memory utilization
 // (BalancedAllocation).
 import type { NodeView } from "../cluster/node-state.ts";
 import type { ScorePlugin } from "../framework.ts";

@@ -1,5 +1,5 @@
-// PodTopologySpread, the soft half: pods of one kind keep apart. Pods that state no constraints get the cluster's
-// default ones (over hosts and zones) if a Service selects them or a controller owns them.
+// The PodTopologySpread score. A pod without constraints gets the default ones (hostname and zone) if a Service selects
+// it or a controller owns it.
 import { hasLabels } from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
@@ -27,7 +27,7 @@ export const spread: ScorePlugin = {
       const domainWeight = Math.log(counts.read(nodes, sums) + 2);
       for (let i = 0; i < nodes.length; i++) {
         const sum = sums[i] as number;
-        // A node that lacks a label which the pod names is no place to spread to.
+        // Nodes that lack a topology key of the pod's explicit constraints are not scored.
         if (sum >= 0 || states) raw[i] = (raw[i] as number) + sum * domainWeight + (maxSkew - 1);
       }
     }
@@ -58,7 +58,7 @@ function defaultRules(pod: PodInfo, view: ClusterView): readonly Rule[] {
   return [rule(hostLabel, 3), rule(zoneLabel, 5)];
 }
 
-/** Smallest becomes 100; what is no number gets 0 and does not count. */
+/** The smallest value becomes 100. NaN entries get 0 and are ignored. */
 function reverseRange(raw: Float64Array): Float64Array {
   let smallest = Number.POSITIVE_INFINITY;
   let largest = Number.NEGATIVE_INFINITY;
