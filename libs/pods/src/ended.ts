@@ -1,10 +1,10 @@
-// When a container that has ended is to stay so.
+// Decides whether an exited container stays terminated.
 import type { Container, Pod } from "@keelson/api";
 import type { PodMemory } from "./memory.ts";
 import { restartsAfter } from "./pod-spec.ts";
 import type { RuntimeContainer } from "./runtime-view.ts";
 
-/** True for one that ended and will not run again; what was stopped to be restarted runs again whatever its exit code. */
+/** True if the container exited and will not run again. One stopped for a restart runs again whatever its exit code. */
 export function hasEndedForGood(
   { pod, memory }: { readonly pod: Pod; readonly memory: PodMemory },
   container: Container,

@@ -1,4 +1,4 @@
-// A name for a text: 128 bits that differ when the text does. Against accidents, not against people.
+// A 128-bit non-cryptographic hash of a string. It detects accidental changes, not deliberate collisions.
 
 export function fingerprint(text: string): string {
   const lanes = [0x811c9dc5, 0x050c5d1f, 0xc2b2ae35, 0x27d4eb2f];

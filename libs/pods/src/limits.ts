@@ -1,30 +1,30 @@
-// Bounds and times of a pod's life on a node, as upstream's kubelet has them.
+// Limits and intervals of the pod lifecycle, matching upstream's kubelet.
 
-/** First wait before a container that ended is started again for the second time, doubled up to the maximum. */
+/** Initial CrashLoopBackOff delay, applied from the second restart and doubled up to the maximum. */
 export const crashBackoffMinMs = 10_000;
 export const crashBackoffMaxMs = 300_000;
-/** A container that ran this long after its last restart starts over with the first wait. */
+/** The backoff resets once a container has run for this long. */
 export const crashBackoffForgetMs = 600_000;
-/** Waits between attempts to pull an image. */
+/** Backoff between image pull attempts. */
 export const pullBackoffMinMs = 10_000;
 export const pullBackoffMaxMs = 300_000;
 /** A failed pull is shown as ErrImagePull for this long, then as ImagePullBackOff. */
 export const pullErrorShownMs = 2_000;
-/** Waits between attempts to set up a sandbox or to create a container. */
+/** Backoff between attempts to create a sandbox or a container. */
 export const setupRetryMinMs = 1_000;
 export const setupRetryMaxMs = 60_000;
-/** Between looks whether a node has room for a pod that asks for more. */
+/** Retry interval of a deferred in-place resize. */
 export const resizeRetryMs = 10_000;
-/** Dead containers kept per container of a pod, beside the newest: their state is what `lastState` shows. */
+/** Exited containers kept in addition to the newest, per container name. They provide `lastState`. */
 export const deadContainersKept = 1;
-/** A stored log line; runtimes cut at 16 KiB unless they are told otherwise. */
+/** Longest stored log line. Runtimes split lines at 16 KiB by default. */
 export const logLineBytesMax = 4 * 1024 * 1024;
-/** Grace of a pod that does not say. */
+/** Default of terminationGracePeriodSeconds. */
 export const gracePeriodDefaultSeconds = 30;
-/** What is read of the file that a container may write before it ends. */
+/** Bytes read from a container's termination message file. */
 export const terminationFileBytesMax = 4_096;
-/** What is taken of its log instead. */
+/** Limits on the log tail used for FallbackToLogsOnError. */
 export const terminationLogLinesMax = 80;
 export const terminationLogBytesMax = 2_048;
-/** Of all containers of a pod together. */
+/** Total size of the termination messages of a pod's containers. */
 export const terminationMessagesBytesMax = 12_288;

@@ -1,5 +1,5 @@
-// What a pod's worker remembers and the runtime does not: pulls, waits, what is being stopped, what probes said. Plain
-// data with one function per thing that can happen; losing it (a kubelet restart) only makes waits start over.
+// A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
+// results. It is plain data with one function per transition. Losing it in a kubelet restart only resets the backoffs.
 import {
   crashBackoffForgetMs,
   crashBackoffMaxMs,
@@ -13,7 +13,7 @@ import type { RuntimePod } from "./runtime-view.ts";
 
 /** `image` is the name that the container's spec had. */
 export type ImageState =
-  /** `lastDelayMs` and `failures` are those of the attempts before: another failure waits longer. */
+  /** `lastDelayMs` and `failures` carry the backoff over from earlier attempts. */
   | { readonly kind: "pulling"; readonly image: string; readonly failures: number; readonly lastDelayMs: number }
   | { readonly kind: "ready"; readonly image: string; readonly imageRef: string }
   | {
@@ -38,23 +38,23 @@ export type SetupFailure = {
 export type RestartWait = { readonly delayMs: number; readonly finishedMs: number };
 
 export type ProbeView = {
-  /** Undefined: no readiness probe has spoken. */
+  /** Undefined until the readiness probe has a result. */
   readonly ready?: boolean | undefined;
   readonly started?: boolean | undefined;
-  /** Message of the probe that wants the container restarted. */
+  /** Failure message of the probe that requires a restart. */
   readonly failedLiveness?: string | undefined;
 };
 
-/** The node has decided that the pod is over, whatever its containers do. */
+/** The kubelet's decision to fail a pod (rejection or eviction), regardless of its containers' state. */
 export type Verdict = {
-  /** `Evicted`, `NodePorts`, …: what the status gives as reason. */
+  /** The status reason, such as `Evicted` or `NodePorts`. */
   readonly reason: string;
   readonly message: string;
-  /** What the Event says, where that is not `message`. */
+  /** The Event's message, if it differs from `message`. */
   readonly told?: string;
-  /** Instead of the pod's own, where there is no time. */
+  /** Overrides the pod's grace period. */
   readonly graceSeconds?: number;
-  /** The pod did nothing wrong: who made it may make another. */
+  /** Whether this is a disruption rather than the pod's own failure, so that its controller may replace it. */
   readonly isDisruption?: boolean;
 };
 
@@ -67,13 +67,13 @@ export type PodMemory = {
   readonly restarts: ReadonlyMap<string, RestartWait>;
   readonly setup: ReadonlyMap<string, SetupFailure>;
   readonly sandbox: SetupFailure | undefined;
-  /** By container id: stops that were asked for, with the pod's grace in seconds at that time. */
+  /** Requested stops by container ID, with the pod's grace period in seconds at the time. */
   readonly stopping: ReadonlyMap<string, number>;
   /** Ids of containers that were stopped to be started again. */
   readonly restarting: ReadonlySet<string>;
   /** By container id. */
   readonly probes: ReadonlyMap<string, ProbeView>;
-  /** By container id: requests and limits that it was given since it was made, as text. */
+  /** Serialized requests and limits of containers resized since their creation, by container ID. */
   readonly resized: ReadonlyMap<string, string>;
 };
 
@@ -92,7 +92,7 @@ export function newMemory(acceptedMs: number): PodMemory {
   };
 }
 
-/** The first verdict stands. */
+/** Records the decision to fail the pod. The first one wins. */
 export function condemned(memory: PodMemory, verdict: Verdict): PodMemory {
   return memory.verdict === undefined ? { ...memory, verdict } : memory;
 }
@@ -100,7 +100,7 @@ export function condemned(memory: PodMemory, verdict: Verdict): PodMemory {
 /** A container and the image it is to run. */
 export type Imaged = { readonly name: string; readonly image?: string | undefined };
 
-/** What is known of the image that the container wants now; nothing that was found out about another one. */
+/** The pull state of the container's current image; ignores the state of a previous image. */
 export function imageState(memory: PodMemory, { name, image = "" }: Imaged): ImageState | undefined {
   const known = memory.images.get(name);
   return known?.image === image ? known : undefined;
@@ -115,7 +115,7 @@ export function pullStarted(memory: PodMemory, container: Imaged): PodMemory {
 
 export function pullDone(memory: PodMemory, container: Imaged, imageRef: string): PodMemory {
   const { name, image = "" } = container;
-  if (imageState(memory, container) === undefined) return memory; // the container wants another one by now
+  if (imageState(memory, container) === undefined) return memory; // the container's image has changed since
   return { ...memory, images: set(memory.images, name, { kind: "ready", image, imageRef }) };
 }
 
@@ -137,7 +137,7 @@ export function pullFailed(
   };
 }
 
-/** A container runs; `replaced` is when the one before it ended. */
+/** Records a container start; `replacedFinishedMs` is when its predecessor exited. */
 export function containerStarted(
   memory: PodMemory,
   container: string,
@@ -163,7 +163,7 @@ export function containerFailed(
   return { ...memory, setup: set(memory.setup, container, setupFailure(memory.setup.get(container), failure)) };
 }
 
-/** The container exists and could not be started: that is an end like any other, and the next start waits after it. */
+/** The container was created but failed to start. This counts as an exit for the restart backoff. */
 export function startFailed(
   memory: PodMemory,
   container: string,
@@ -189,7 +189,7 @@ export function sandboxFailed(
   return { ...memory, sandbox: setupFailure(memory.sandbox, failure) };
 }
 
-/** The pod cannot run here as it is: all its containers say why. */
+/** The pod cannot run on this node as specified; every container reports the reason. */
 export function podRefused(
   memory: PodMemory,
   containers: readonly { readonly name: string }[],
@@ -210,12 +210,12 @@ export function stopAsked(
   };
 }
 
-/** The stop did not work out: it is to be asked for again. */
+/** The stop failed and must be requested again. */
 export function stopFailed(memory: PodMemory, containerId: string): PodMemory {
   return { ...memory, stopping: without(memory.stopping, containerId) };
 }
 
-/** The runtime has given other resources to a container that runs. */
+/** Records an in-place resize of a running container. */
 export function containerResized(
   memory: PodMemory,
   container: { readonly id: string; readonly name: string },
@@ -228,7 +228,7 @@ export function containerResized(
   };
 }
 
-/** Forgets what concerns containers that have ended or are gone. */
+/** Drops the state of containers that have exited or been removed. */
 export function settled(memory: PodMemory, runtime: RuntimePod): PodMemory {
   if (memory.stopping.size + memory.probes.size + memory.restarting.size + memory.resized.size === 0) return memory;
   const isKnown = (id: string): boolean => runtime.containers.some((container) => container.id === id);

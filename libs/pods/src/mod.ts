@@ -1,4 +1,4 @@
-// Pods on a node as pure functions: what to do next, which status to report, how CRI wants to be asked.
+// The kubelet's pod logic as pure functions: next actions, pod status and CRI configs.
 export type { CgroupDriver, Cgroups } from "./config/cgroup-parent.ts";
 export { cgroupName, cgroupParent, podCgroupPath } from "./config/cgroup-parent.ts";
 export type { ContainerUser, ImageUser } from "./config/container-user.ts";

@@ -15,12 +15,12 @@ export function mainContainers(pod: Pod): readonly Container[] {
   return pod.spec?.containers ?? [];
 }
 
-/** Added to a running pod to look around in it; they run once. */
+/** Debug containers added to a running pod. They are never restarted. */
 export function ephemeralContainers(pod: Pod): readonly Container[] {
   return pod.spec?.ephemeralContainers?.map((container) => ({ ...container, name: container.name ?? "" })) ?? [];
 }
 
-/** The container whose processes an ephemeral one is to see. */
+/** The container whose PID namespace an ephemeral container joins. */
 export function targetContainer(pod: Pod, { name }: Container): string | undefined {
   const own = pod.spec?.ephemeralContainers?.find((container) => container.name === name)?.targetContainerName;
   return own === "" ? undefined : own;
@@ -30,7 +30,7 @@ export function restartPolicy(pod: Pod): string {
   return pod.spec?.restartPolicy ?? "Always";
 }
 
-/** Should a container that ended with this code run again? Its first rule that fits decides, then its policy. */
+/** Whether a container restarts after this exit code. The first matching restart rule decides, then its policy. */
 export function restartsAfter(pod: Pod, container: Container, exitCode: number): boolean {
   const policy = policyOf(pod, container);
   const rule = container.restartPolicyRules?.find(({ exitCodes }) => {
@@ -40,7 +40,7 @@ export function restartsAfter(pod: Pod, container: Container, exitCode: number):
   return rule !== undefined || policy === "Always" || (policy === "OnFailure" && exitCode !== 0);
 }
 
-/** The policy of one container: its own, or the pod's; init containers of a pod that always runs run until they succeed. */
+/** A container's restart policy: its own or the pod's. In an Always pod, init containers run until they succeed. */
 export function policyOf(pod: Pod, container: Container): string {
   const own = restartPolicy(pod);
   if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name) === true) return "Never";
@@ -48,7 +48,7 @@ export function policyOf(pod: Pod, container: Container): string {
   return initContainers(pod).includes(container) && own === "Always" ? "OnFailure" : own;
 }
 
-/** True where the pod, or the Job it belongs to, goes on only after the container has ended. */
+/** Whether the pod, or its Job, can only proceed once the container has exited. */
 export function mustEnd(pod: Pod, container: Container): boolean {
   if (initContainers(pod).includes(container)) return !isSidecar(container);
   return pod.metadata?.ownerReferences?.some(({ kind }) => kind === "Job") === true;
@@ -62,7 +62,7 @@ export function isTerminalPhase(phase: string | undefined): boolean {
   return phase === "Succeeded" || phase === "Failed";
 }
 
-/** Seconds between the polite and the hard stop. */
+/** Seconds between the stop signal and SIGKILL. */
 export function graceSeconds(pod: Pod): number {
   const asked = isTerminating(pod) ? pod.metadata?.deletionGracePeriodSeconds : undefined;
   return asked ?? pod.spec?.terminationGracePeriodSeconds ?? gracePeriodDefaultSeconds;
@@ -73,7 +73,7 @@ export function podLabel(pod: Pod): string {
   return `${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})`;
 }
 
-/** A short fingerprint of what makes a running container wrong when it changes: its image. */
+/** A short hash of the fields whose change requires a restart: the image. */
 export function specHash(container: Container): string {
   const text = JSON.stringify([container.name, container.image]);
   let hash = 0x811c9dc5;

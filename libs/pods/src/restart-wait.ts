@@ -1,12 +1,12 @@
-// How long a container that ended waits before it runs again. What the node ended itself (a failed liveness probe, a lost
-// sandbox) runs again at once unless the run before it had ended shortly before: upstream counts the same way.
+// The restart backoff (CrashLoopBackOff). A container that the kubelet stopped itself (failed liveness probe, lost
+// sandbox) restarts immediately unless its previous run also exited recently, as upstream.
 import { crashBackoffForgetMs } from "./limits.ts";
 import type { PodMemory } from "./memory.ts";
 import type { RuntimePod } from "./runtime-view.ts";
 
 type Known = { readonly memory: PodMemory; readonly runtime: RuntimePod };
 
-/** When the run ended that the next start waits after; undefined when there is none. */
+/** The exit time from which the backoff is measured; undefined if there is none. */
 export function countedEndMs({ memory, runtime }: Known, container: string): number | undefined {
   const [newest, before] = runtime.containers.filter(({ name }) => name === container);
   const counted = newest !== undefined && memory.restarting.has(newest.id) ? before : newest;

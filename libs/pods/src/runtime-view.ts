@@ -1,4 +1,4 @@
-// What a container runtime holds of one pod, as read through CRI. The kubelet refreshes it; planners only read.
+// One pod's state in the container runtime, as read through CRI. The kubelet refreshes it; planners only read it.
 
 export type ContainerPhase = "created" | "running" | "exited" | "unknown";
 
@@ -6,7 +6,7 @@ export type RuntimeContainer = {
   readonly id: string;
   readonly sandboxId: string;
   readonly name: string;
-  /** 0 for the first start, one more per restart: what people see as restartCount. */
+  /** 0 for the first start, incremented on each restart; reported as restartCount. */
   readonly attempt: number;
   readonly phase: ContainerPhase;
   readonly createdMs: number;
@@ -20,7 +20,7 @@ export type RuntimeContainer = {
   readonly imageId: string;
   /** Fingerprint of the container's spec when it was created. */
   readonly specHash: string;
-  /** Requests and limits that it was made with, as text; nothing when that is not known. */
+  /** Serialized requests and limits at creation, if known. */
   readonly resources?: string | undefined;
 };
 

@@ -1,4 +1,4 @@
-// Proves that a file of a node becomes a pod with the API's defaults, and that its mirror follows each change of it.
+// Tests that a manifest becomes a defaulted static pod, and that its mirror pod follows each change.
 import { utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";

@@ -1,12 +1,12 @@
-// Pods that a node runs because a file on it says so, whether or not there is an API server. In the API each is shown by
-// a mirror: a pod that nobody runs and whose status is that of the real one.
+// Static pods, which a node runs from local manifests with or without an API server. Each is represented in the API by
+// a mirror pod, which is never run and carries the static pod's status.
 import { builtinKinds, decodeBody, formatTime, pageOf, type Pod } from "@keelson/api";
 import { fingerprint } from "./fingerprint.ts";
 
 const sourceAnnotation = "kubernetes.io/config.source";
 const hashAnnotation = "kubernetes.io/config.hash";
 const seenAnnotation = "kubernetes.io/config.seen";
-/** Holds the fingerprint of the static pod that a mirror shows. */
+/** Holds the hash of the static pod that a mirror pod represents. */
 export const mirrorAnnotation = "kubernetes.io/config.mirror";
 
 export type StaticPod = { readonly ok: true; readonly pod: Pod } | { readonly ok: false; readonly problem: string };
@@ -47,7 +47,7 @@ export function staticPod({ manifest, path, nodeName, nowMs }: StaticPodInput): 
       containers: [],
       ...read.spec,
       nodeName,
-      // A node in trouble keeps what it runs by itself.
+      // Static pods are not evicted by NoExecute taints.
       tolerations: [...(read.spec?.tolerations ?? []), { operator: "Exists", effect: "NoExecute" }],
     },
   };
@@ -59,22 +59,22 @@ export function staticPod({ manifest, path, nodeName, nowMs }: StaticPodInput): 
     : { ok: false, problem: `${problem.field}: ${problem.message}` };
 }
 
-/** True for a pod that a file of the node asks for. */
+/** Whether the pod comes from a local manifest. */
 export function isStatic(pod: Pod): boolean {
   return pod.metadata?.annotations?.[sourceAnnotation] === "file" && !isMirror(pod);
 }
 
-/** True for a pod of the API that only shows a static one. */
+/** Whether the pod is the API's mirror of a static pod. */
 export function isMirror(pod: Pod): boolean {
   return pod.metadata?.annotations?.[mirrorAnnotation] !== undefined;
 }
 
-/** True when the mirror shows this static pod as it is now. */
+/** Whether the mirror pod matches the current version of the static pod. */
 export function mirrors(mirror: Pod, pod: Pod): boolean {
   return mirror.metadata?.annotations?.[mirrorAnnotation] === pod.metadata?.uid;
 }
 
-/** The object to create in the API; it belongs to its node and goes with it. */
+/** The mirror pod to create. It is owned by the Node, and deleted with it. */
 export function mirrorOf(pod: Pod, node: { readonly name: string; readonly uid: string } | undefined): Pod {
   const { name, namespace, labels, annotations, uid = "" } = pod.metadata ?? {};
   return {

@@ -1,4 +1,4 @@
-// Proves that a pod is refused by the name of the field that its node cannot honour.
+// Tests that a pod with an unsupported field is rejected, and that the message names the field.
 import type { PodSpec } from "@keelson/api";
 import { expect, test } from "vitest";
 import { refusalOf } from "./unsupported.ts";

@@ -1,8 +1,9 @@
-// Fields that no node can honour yet. A pod that sets one is refused by name; it never runs without what it asked for.
+// Pod fields that the kubelet does not support. A pod that sets one is rejected with the field's name, rather than run
+// without it.
 import type { Container, Pod } from "@keelson/api";
 import { initContainers, mainContainers } from "./pod-spec.ts";
 
-/** In words that name the field. Undefined: a node with real containers can run the pod. */
+/** A message that names the unsupported field; undefined if a real node can run the pod. */
 export function refusalOf(pod: Pod): string | undefined {
   const field = unsupportedField(pod);
   return field === undefined ? undefined : `${field} is not supported by this node`;

@@ -1,4 +1,4 @@
-// Proves that pods land in upstream's branch for their class, under both ways of naming control groups.
+// Tests that pods get upstream's cgroup parent for their QoS class, with both cgroup drivers.
 import type { Pod } from "@keelson/api";
 import { expect, test } from "vitest";
 import { cgroupParent } from "./cgroup-parent.ts";

@@ -1,17 +1,17 @@
-// The control group that a pod's containers run in, as the runtime wants it named: a path, or a systemd slice. Upstream's
-// tree: one branch for each class of service, so that a node can favour what was promised most.
+// A pod's cgroup parent, as a cgroupfs path or a systemd slice. The hierarchy is upstream's, with one branch per QoS
+// class.
 import { qosClassOf, type Pod } from "@keelson/api";
 
-/** Who makes the groups: the runtime itself, or systemd on its behalf. */
+/** Whether the runtime manages cgroups directly or through systemd. */
 export type CgroupDriver = "cgroupfs" | "systemd";
 
 export type Cgroups = {
   readonly driver: CgroupDriver;
-  /** Group that `kubepods` lies in, without a slash at its end; empty for the root. */
+  /** The parent cgroup of `kubepods`, without a trailing slash; empty for the root. */
   readonly root: string;
 };
 
-/** Names from the root to the pod; guaranteed pods stand directly below `kubepods`. */
+/** Path from the root to the pod's cgroup. Guaranteed pods are directly below `kubepods`. */
 export function podCgroupPath(pod: Pod): readonly string[] {
   const branch = { Guaranteed: [], Burstable: ["burstable"], BestEffort: ["besteffort"] }[qosClassOf(pod)] ?? [];
   return ["kubepods", ...branch, `pod${pod.metadata?.uid ?? ""}`];
@@ -21,7 +21,7 @@ export function cgroupParent(pod: Pod, cgroups: Cgroups): string {
   return cgroupName(podCgroupPath(pod), cgroups);
 }
 
-/** The group at a path of names below the root. */
+/** The name of the cgroup at this path below the root. */
 export function cgroupName(path: readonly string[], { driver, root }: Cgroups): string {
   if (driver === "cgroupfs") return `${root}/${path.join("/")}`;
   // A slice's name spells out its parents, joined by dashes; dashes of its own become underscores.

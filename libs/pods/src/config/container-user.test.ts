@@ -1,4 +1,4 @@
-// Proves that no container runs as root where the pod forbids it, and that a group gets the image's user beside it.
+// Tests that runAsNonRoot is enforced, and that runAsGroup alone is combined with the image's user.
 import type { Pod } from "@keelson/api";
 import { expect, test } from "vitest";
 import { asksForImageUser, containerUser } from "./container-user.ts";

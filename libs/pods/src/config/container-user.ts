@@ -1,21 +1,21 @@
-// Who a container runs as, where that depends on its image: a group alone needs the image's user beside it, and
-// `runAsNonRoot` forbids an image that would run as root.
+// Resolves a container's user where that depends on its image: runAsGroup alone needs the image's UID, and runAsNonRoot
+// rejects an image that would run as root.
 import type { Container, Pod } from "@keelson/api";
 
-/** The user that an image names: by number, or by a name that only the image itself can resolve. */
+/** An image's user: a UID, or a name that can only be resolved inside the image. */
 export type ImageUser = { readonly uid: number | undefined; readonly username: string };
 
 export type ContainerUser =
   | { readonly ok: true; readonly imageUid: number | undefined }
   | { readonly ok: false; readonly message: string };
 
-/** True when the image has to be asked before the container can be made. */
+/** Whether the image's user must be looked up before the container can be created. */
 export function asksForImageUser(pod: Pod, container: Container): boolean {
   const { group, nonRoot, user } = identityOf(pod, container);
   return user === undefined && (group !== undefined || nonRoot);
 }
 
-/** The messages are upstream's: people search for them. */
+/** Error messages are upstream's, since users search for them. */
 export function containerUser(pod: Pod, container: Container, image: ImageUser): ContainerUser {
   const { nonRoot, user } = identityOf(pod, container);
   const where = `(pod: "${pod.metadata?.name}_${pod.metadata?.namespace}(${pod.metadata?.uid})", container: ${container.name})`;

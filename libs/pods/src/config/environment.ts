@@ -15,7 +15,7 @@ export type EnvironmentInput = {
   readonly pod: Pod;
   readonly container: Container;
   readonly references: References;
-  /** Those of the Services; what the container says counts more. */
+  /** Service environment variables; the container's own take precedence. */
   readonly services: ReadonlyMap<string, string>;
   readonly allocatable: Allocatable;
   readonly hostIps: readonly string[];
@@ -130,7 +130,7 @@ export function fieldValue(input: Pick<EnvironmentInput, "pod" | "hostIps" | "po
   }
 }
 
-/** Secret data is validated on the way in; what is not base64 all the same reads as empty. */
+/** Secret data is validated on write; invalid base64 is read as empty. */
 function decodedText(base64: string): string {
   const decoded = decodeBase64(base64);
   return decoded.ok ? text(decoded.bytes) : "";

@@ -1,5 +1,5 @@
-// The labels and annotations by which kubelets find their sandboxes and containers again, and where logs lie. The
-// names are upstream's, so that crictl, log collectors and monitoring understand a node.
+// The labels and annotations by which the kubelet identifies its sandboxes and containers, and the log paths. The names
+// are upstream's, so that crictl, log collectors and monitoring work.
 
 export const podNameLabel = "io.kubernetes.pod.name";
 export const podNamespaceLabel = "io.kubernetes.pod.namespace";
@@ -15,7 +15,7 @@ export const gracePeriodAnnotation = "io.kubernetes.pod.terminationGracePeriod";
 /** Requests and limits that a container was made with. */
 export const resourcesAnnotation = "keelson.dev/resources";
 
-/** `true` on containers that others wait for: simulated runtimes let a program that they do not know end. */
+/** `true` on containers that must run to completion. A simulated runtime lets an unknown program in them exit. */
 export const runsToEndAnnotation = "keelson.dev/runs-to-end";
 
 /** `<root>/<namespace>_<name>_<uid>`. */

@@ -1,4 +1,5 @@
-// How a pod asks for names: `dnsPolicy` and `dnsConfig` over what the cluster and the node have, as upstream combines them.
+// A pod's DNS configuration: combines `dnsPolicy` and `dnsConfig` with the cluster's and the node's settings, as
+// upstream does.
 import type { Pod } from "@keelson/api";
 
 /** The lines of a resolv.conf(5). */
@@ -10,7 +11,7 @@ export type DnsSettings = {
 };
 
 export type PodDnsInput = {
-  /** Of the cluster's own DNS; none: pods use what their node uses. */
+  /** The cluster DNS servers; if empty, pods use the node's. */
   readonly servers: readonly string[];
   readonly domain: string;
   readonly node: DnsSettings;
@@ -18,7 +19,7 @@ export type PodDnsInput = {
 
 export const noDns: DnsSettings = { servers: [], searches: [], options: [] };
 
-/** What resolvers read: more is left out. */
+/** Resolver limits; entries beyond them are dropped. */
 const serversMax = 3;
 const searchesMax = 32;
 const searchCharactersMax = 2_048;
@@ -45,7 +46,7 @@ function baseOf({ metadata, spec }: Pod, { servers, domain, node }: PodDnsInput)
   return { servers, searches, options: ["ndots:5"] };
 }
 
-/** Reads a resolv.conf as resolvers do: the last `search` counts, whatever is unknown does not. */
+/** Parses a resolv.conf as resolvers do: the last `search` wins, and unknown lines are ignored. */
 export function parseResolvConf(text: string): DnsSettings {
   const servers: string[] = [];
   const options: string[] = [];

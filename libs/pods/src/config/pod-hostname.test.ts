@@ -1,4 +1,4 @@
-// Proves what a pod is called where it says so itself.
+// Tests a pod's hostname and domain when its spec sets them.
 import type { PodSpec } from "@keelson/api";
 import { expect, it } from "vitest";
 import { kernelHostname, podDomain } from "./pod-hostname.ts";

@@ -1,4 +1,4 @@
-// What a pod is called: by itself, and by the cluster's DNS.
+// A pod's hostname and DNS domain.
 import type { Pod } from "@keelson/api";
 
 const hostnameLengthMax = 63;
@@ -9,13 +9,13 @@ export function podHostname({ metadata, spec }: Pod): string {
   return name.length <= hostnameLengthMax ? name : name.slice(0, hostnameLengthMax).replace(/[-.]+$/, "");
 }
 
-/** Empty for a pod without `subdomain`, and for one whose hostname is all that it is called. */
+/** Empty for a pod without `subdomain`, and for one whose hostname is its full name. */
 export function podDomain({ metadata, spec }: Pod, clusterDomain: string): string {
   const subdomain = spec?.hostnameOverride === undefined ? (spec?.subdomain ?? "") : "";
   return subdomain === "" ? "" : `${subdomain}.${metadata?.namespace}.svc.${clusterDomain}`;
 }
 
-/** What `hostname` says in the pod: with `setHostnameAsFQDN`, the whole name. */
+/** The output of `hostname` in the pod: the FQDN if `setHostnameAsFQDN` is set. */
 export function kernelHostname(pod: Pod, clusterDomain: string): string {
   const domain = pod.spec?.setHostnameAsFQDN === true ? podDomain(pod, clusterDomain) : "";
   return domain === "" ? podHostname(pod) : `${podHostname(pod)}.${domain}`;

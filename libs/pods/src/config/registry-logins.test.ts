@@ -1,4 +1,4 @@
-// Proves that a registry is shown the logins that are meant for it, the closest one first, and no other.
+// Tests that a registry receives only the credentials that match it, the most specific first.
 import type { Secret } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// Which of a pod's pull secrets a registry is shown. Secrets hold what `docker login` writes: logins by address, where an
-// address may be a host, a URL, a path below a host, or a pattern for one part of a host name.
+// Selects registry credentials from a pod's image pull secrets. The secrets hold Docker configs, keyed by a host, a
+// URL, a host with a path, or a host name with wildcards.
 import type { Secret } from "@keelson/api";
 import { decodeBase64Loose, text } from "@keelson/base";
 
@@ -7,7 +7,7 @@ export type RegistryLogin = { readonly username: string; readonly password: stri
 
 type Entry = { readonly address: string; readonly login: RegistryLogin };
 
-/** Logins that fit the image, the most specific address first; to be tried in this order. */
+/** Credentials that match the image, in the order to try them: most specific address first. */
 export function registryLogins(image: string, secrets: readonly Secret[]): readonly RegistryLogin[] {
   const wanted = addressOf(image);
   return secrets
@@ -17,7 +17,7 @@ export function registryLogins(image: string, secrets: readonly Secret[]): reado
     .map(({ login }) => login);
 }
 
-/** `registry/path` of an image; one without a registry comes from Docker's. */
+/** An image's `registry/path`; the default registry is Docker Hub. */
 function addressOf(image: string): string {
   const [first = "", ...rest] = image
     .replace(/@.*$/, "")
@@ -37,7 +37,7 @@ function entriesOf({ type, data = {} }: Secret): readonly Entry[] {
   });
 }
 
-/** Without scheme, version path and slash at the end; Docker's own registry has several names. */
+/** Strips the scheme, API version path and trailing slash, and normalizes Docker Hub's aliases. */
 function plainAddress(address: string): string {
   const plain = address
     .trim()
@@ -59,7 +59,7 @@ function fits(wanted: string, address: string): boolean {
   return path.every((part, i) => wantedPath[i] === part);
 }
 
-/** `*` stands for any number of characters of one part. */
+/** `*` matches any characters within one DNS label. */
 function partFits(wanted: string, pattern: string): boolean {
   const pieces = pattern.split("*");
   if (pieces.length === 1) return wanted === pattern;
@@ -92,7 +92,7 @@ function parse(base64: string): Readonly<Record<string, unknown>> {
     const value: unknown = JSON.parse(decoded(base64));
     return isRecord(value) ? value : {};
   } catch {
-    return {}; // a secret that holds something else opens no registry
+    return {}; // a malformed secret provides no credentials
   }
 }
 

@@ -1,4 +1,4 @@
-// Requests and limits of a container as the downward API tells them to its programs, in variables and in files.
+// Resolves resourceFieldRef: a container's requests and limits for downward API variables and files.
 import {
   parseQuantity,
   quantityValue,
@@ -8,14 +8,14 @@ import {
   type ResourceFieldSelector,
 } from "@keelson/api";
 
-/** What the node gives to pods, by resource name: a container without a limit may use all of it. */
+/** The node's allocatable resources, which are the default for a container without a limit. */
 export type Allocatable = Readonly<Record<string, string>>;
 
 export type ResourceValue =
   | { readonly ok: true; readonly value: string }
   | { readonly ok: false; readonly message: string };
 
-/** `own` is meant where the reference names no container. */
+/** `own` is used if the reference has no containerName. */
 export function resourceValue(
   pod: Pod,
   own: Container | undefined,

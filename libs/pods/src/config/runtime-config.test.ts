@@ -1,4 +1,4 @@
-// Proves which containers a runtime is told to be ones that end by themselves: those for whose end others wait.
+// Tests which containers are annotated as running to completion.
 import type { Container, Pod } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
 import { expect, test } from "vitest";

@@ -1,5 +1,5 @@
-// A pod's spec as CRI wants it: the sandbox and each container. Labels and annotations carry what is needed to adopt
-// them again after a restart.
+// Converts a pod spec into CRI sandbox and container configs. Their labels and annotations let a restarted kubelet
+// adopt them.
 import type { Init } from "@keelson/base";
 import type { AppArmorProfile, Container, Pod, SELinuxOptions } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
@@ -32,11 +32,11 @@ export type SandboxConfigInput = {
   readonly attempt: number;
   /** Empty: no log files. */
   readonly logRoot: string;
-  /** Undefined: the runtime puts the pod where it likes. */
+  /** If undefined, the runtime chooses the cgroup parent. */
   readonly cgroups?: Cgroups;
-  /** Of the cluster's own DNS. */
+  /** The cluster DNS settings. */
   readonly dns: Omit<PodDnsInput, "node">;
-  /** What the node itself asks for names; undefined: pods that ask the same get what the runtime gives them. */
+  /** The node's DNS settings. If undefined, pods that inherit them get the runtime's default. */
   readonly nodeDns?: DnsSettings;
 };
 
@@ -119,9 +119,9 @@ export type ContainerConfigInput = {
   readonly variables: ReadonlyMap<string, string>;
   readonly mounts: readonly Init<criv1.Mount>[];
   readonly memoryCapacityBytes: number;
-  /** Id of the container whose processes this one is to see. */
+  /** ID of the container whose PID namespace this one joins. */
   readonly targetId?: string | undefined;
-  /** User of the image, where the pod names only a group: runtimes take no group without one. */
+  /** The image's UID, needed if the pod sets only runAsGroup: runtimes reject a group without a user. */
   readonly imageUid?: number | undefined;
 };
 
@@ -161,7 +161,7 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
   };
 }
 
-/** Requests and limits in the kernel's words; sent when a container is made, and when it is resized. */
+/** Requests and limits as CRI Linux resources; sent on creation and on resize. */
 export function linuxResources(container: Container, memoryCapacityBytes: number): Init<criv1.LinuxContainerResources> {
   const { cpuRequest, cpuLimit, memoryRequestBytes, memoryLimitBytes } = amountsOfContainer(container);
   return {
@@ -172,7 +172,7 @@ export function linuxResources(container: Container, memoryCapacityBytes: number
   };
 }
 
-/** Guaranteed containers are killed last, those without any request first. */
+/** The oom_score_adj: Guaranteed containers are killed last, BestEffort ones first. */
 function oomScore(
   memoryRequest: number,
   memoryLimit: number,
@@ -186,7 +186,7 @@ function oomScore(
   return Math.min(999, Math.max(3, 1000 - share));
 }
 
-/** What a container must not see of the kernel, as upstream's kubelet asks for it. Runtimes add nothing by themselves. */
+/** Upstream's default masked paths. Runtimes do not add any themselves. */
 const maskedPaths = [
   "/proc/asound",
   "/proc/acpi",
@@ -240,7 +240,7 @@ function securityOf({
   };
 }
 
-/** Where nodes keep profiles, as upstream has it. */
+/** Upstream's directory for Localhost seccomp profiles. */
 const seccompRoot = "/var/lib/kubelet/seccomp";
 
 function seccompOf(
@@ -252,7 +252,7 @@ function seccompOf(
   return { profileType: profile?.type === "RuntimeDefault" ? RuntimeDefault : Unconfined, localhostRef: "" };
 }
 
-/** In both forms: older runtimes know only the text. A machine without AppArmor refuses the container. */
+/** Sets both fields, since older runtimes read only the string. A node without AppArmor rejects the container. */
 function appArmorOf(
   profile: AppArmorProfile | undefined,
 ): Pick<Init<criv1.LinuxContainerSecurityContext>, "apparmor" | "apparmorProfile"> {

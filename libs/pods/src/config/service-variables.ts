@@ -1,9 +1,9 @@
-// Variables that tell a container where the Services are, as upstream's kubelet makes them.
+// Service environment variables, as upstream's kubelet generates them.
 import type { Pod, Service } from "@keelson/api";
 
 /**
- * `FOO_SERVICE_HOST` and the like, with the variables of old container links, for the Services of the pod's namespace and
- * always for `kubernetes`, without which programs in pods do not find the API server.
+ * `FOO_SERVICE_HOST` and the Docker link variables, for the Services in the pod's namespace and always for
+ * `kubernetes`, which in-cluster clients need to find the API server.
  */
 export function serviceVariables(pod: Pod, services: readonly Service[]): ReadonlyMap<string, string> {
   const variables = new Map<string, string>();
@@ -12,7 +12,7 @@ export function serviceVariables(pod: Pod, services: readonly Service[]): Readon
     metadata?.namespace === "default" && metadata.name === "kubernetes";
   const linked =
     pod.spec?.enableServiceLinks === false ? [] : services.filter((one) => one.metadata?.namespace === namespace);
-  // The pod's own Service of the name `kubernetes` comes after the master's, and counts.
+  // A Service named `kubernetes` in the pod's namespace comes last, so it overrides the default one.
   for (const service of [...services.filter(isMaster), ...linked.filter((one) => !isMaster(one))]) {
     const address = service.spec?.clusterIP ?? "";
     if (address !== "" && address !== "None") addService(variables, service, address);

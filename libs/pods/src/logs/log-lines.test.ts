@@ -1,4 +1,4 @@
-// Proves: CRI log files read as their containers wrote them, however the file is cut into pieces.
+// Tests that CRI log files yield the containers' original output, however the file is chunked.
 import { text, utf8 } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { LogLines, TailFinder } from "./log-lines.ts";
@@ -76,7 +76,7 @@ describe("log options", () => {
     });
     expect(parseLogOptions(new Map([["tailLines", "x"]]), 0)).toEqual({
       ok: false,
-      problem: 'tailLines: must be a whole number, not "x"',
+      problem: 'tailLines: must be an integer, not "x"',
     });
   });
 });

@@ -1,5 +1,5 @@
-// Container log files in CRI's format: `<time> <stream> <F|P> <text>` per line, P for a part that the next line
-// continues. Bytes in, the bytes a reader wants out; text is never decoded, so that binary output survives.
+// Parses CRI log files: `<time> <stream> <F|P> <text>` per line, where P marks a partial line. The text is never
+// decoded, so binary output is preserved.
 import { concatBytes, emptyBytes, text } from "@keelson/base";
 import { parseTime } from "@keelson/api";
 import { logLineBytesMax } from "../limits.ts";
@@ -11,7 +11,7 @@ const partialTag = 80;
 
 type Wanted = Pick<LogOptions, "timestamps" | "sinceMs" | "limitBytes">;
 
-/** Turns file contents, in any pieces, into output. */
+/** Converts file chunks of any size into log output. */
 export class LogLines {
   readonly #options: Wanted;
   #rest: Uint8Array = emptyBytes;
@@ -36,12 +36,12 @@ export class LogLines {
       out.push(this.#line(bytes.subarray(start, end)));
       start = end + 1;
     }
-    // No runtime writes lines of this length: whatever it is, it is not gathered.
+    // No runtime writes lines this long; drop the data instead of buffering it.
     this.#rest = bytes.length - start > logLineBytesMax ? emptyBytes : bytes.slice(start);
     return this.#limit(concatBytes(out));
   }
 
-  /** What a writer that died left of its last line. */
+  /** Flushes an unterminated last line. */
   end(): Uint8Array {
     const rest = this.#rest;
     this.#rest = emptyBytes;
@@ -70,7 +70,7 @@ export class LogLines {
   }
 }
 
-/** Counts newlines from the end of plain text, piece by piece, to find where its last `lines` lines begin. */
+/** Scans plain text backwards, chunk by chunk, to find where its last `lines` lines begin. */
 export class TailFinder {
   #missing: number;
 
@@ -80,7 +80,7 @@ export class TailFinder {
     this.#missing = lines + 1;
   }
 
-  /** Takes the piece before those taken so far; the offset in it where the tail begins, or undefined to go on. */
+  /** Takes the preceding chunk. Returns the tail's offset in it, or undefined if more is needed. */
   push(piece: Uint8Array): number | undefined {
     for (let at = piece.length - 1; at >= 0; at--) {
       if (piece[at] === newline && --this.#missing === 0) return at + 1;

@@ -1,4 +1,4 @@
-// What a reader of container logs may ask for, as `kubectl logs` puts it into the query.
+// Options for reading container logs, as `kubectl logs` sends them in the query.
 import { parseTime } from "@keelson/api";
 
 export type LogOptions = {
@@ -22,7 +22,7 @@ export function parseLogOptions(query: ReadonlyMap<string, string>, nowMs: numbe
   const integers = ["tailLines", "sinceSeconds", "limitBytes"].map((name) => [name, query.get(name)] as const);
   for (const [name, text] of integers) {
     if (text !== undefined && !/^\d{1,15}$/.test(text))
-      return { ok: false, problem: `${name}: must be a whole number, not "${text}"` };
+      return { ok: false, problem: `${name}: must be an integer, not "${text}"` };
   }
   const [tailLines, sinceSeconds, limitBytes] = integers.map(([, text]) =>
     text === undefined ? undefined : Number(text),
@@ -30,7 +30,7 @@ export function parseLogOptions(query: ReadonlyMap<string, string>, nowMs: numbe
   const sinceTime = query.get("sinceTime");
   const stated = sinceTime === undefined ? undefined : parseTime(sinceTime);
   if (sinceTime !== undefined && stated === undefined)
-    return { ok: false, problem: `sinceTime: "${sinceTime}" is not a time` };
+    return { ok: false, problem: `sinceTime: "${sinceTime}" is not a valid timestamp` };
   return {
     ok: true,
     options: {

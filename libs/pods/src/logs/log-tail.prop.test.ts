@@ -1,5 +1,5 @@
-// Proves that the last lines of a log are found as their container wrote them, whatever parts they were stored in and
-// however the file is read.
+// Tests that the tail of a log is counted in the container's own lines, however they were split into partial records
+// and however the file is chunked.
 import { concatBytes, text, utf8 } from "@keelson/base";
 import fc from "fast-check";
 import { expect, test } from "vitest";

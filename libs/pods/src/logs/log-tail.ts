@@ -1,5 +1,5 @@
-// Where the last lines of a log begin, found from its end: a line is what its container wrote, in however many parts it was
-// stored. Pieces are pushed from the last to the first.
+// Finds where the last lines of a CRI log begin by scanning backwards. A line is one that the container wrote, which
+// may span several partial records. Chunks are pushed from last to first.
 import { concatBytes, emptyBytes } from "@keelson/base";
 
 const newline = 10;
@@ -12,11 +12,11 @@ export class LogTail {
   readonly #wanted: number;
   /** Bytes pushed so far. */
   #seen = 0;
-  /** The first bytes of what was pushed: the head of a line may go on in them. */
+  /** The first bytes of the previous chunk, into which a record's header may extend. */
   #head: Uint8Array = emptyBytes;
-  /** Where the stored line ends whose beginning is searched for, counted from the end of the log. */
+  /** End of the record whose start is being searched for, as an offset from the end of the log. */
   #lineEnd: number | undefined;
-  /** Written lines after `#lineEnd`; undefined before the first end of one. */
+  /** Complete lines after `#lineEnd`; undefined until the first line end is found. */
   #linesAfter: number | undefined;
 
   /** `lines` at least 1. */
@@ -24,7 +24,7 @@ export class LogTail {
     this.#wanted = lines;
   }
 
-  /** Takes the piece before those taken so far. How many bytes from the end the tail begins; undefined to go on. */
+  /** Takes the preceding chunk. Returns the tail's offset from the end, or undefined if more is needed. */
   push(piece: Uint8Array): number | undefined {
     for (let at = piece.lastIndexOf(newline); at >= 0; at = at === 0 ? -1 : piece.lastIndexOf(newline, at - 1)) {
       const found = this.#beginsAt(piece, at + 1);
@@ -36,12 +36,12 @@ export class LogTail {
     return undefined;
   }
 
-  /** Nothing is before what was pushed. */
+  /** Signals that the start of the log has been reached. */
   begin(): number | undefined {
     return this.#beginsAt(emptyBytes, 0);
   }
 
-  /** A stored line begins here. If it is whole, or the last part of a written one, a written line ends where it ends. */
+  /** Handles a record that starts here. A full (F) record ends one of the container's lines. */
   #beginsAt(piece: Uint8Array, start: number): number | undefined {
     if (this.#lineEnd === undefined || isPartial(this.#from(piece, start))) return undefined;
     this.#linesAfter = this.#lineEnd === 0 ? 0 : (this.#linesAfter ?? 0) + 1;

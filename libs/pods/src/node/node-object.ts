@@ -1,7 +1,7 @@
 // The Node as its kubelet describes it: labels, capacity, addresses, conditions, system information. Pure.
 import { canonicalQuantity, formatTime, localPath, type Node, type NodeCondition, type NodeStatus } from "@keelson/api";
 
-/** What the host says about itself. */
+/** Facts about the host. */
 export type Machine = {
   readonly hostname: string;
   readonly cpus: number;
@@ -20,7 +20,7 @@ export type Machine = {
 export type RuntimeHealth = {
   readonly name: string;
   readonly version: string;
-  /** Undefined: fine. Otherwise what to say. */
+  /** The runtime's error message; undefined if it is healthy. */
   readonly problem: string | undefined;
 };
 
@@ -30,16 +30,16 @@ export type NodeDescription = {
   readonly machine: Machine;
   readonly health: RuntimeHealth;
   readonly podsMax: number;
-  /** Amounts that replace what the machine has. */
+  /** Overrides of the machine's capacity. */
   readonly capacity: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];
-  /** Where it keeps volumes that are directories of its own; undefined: it keeps none. */
+  /** Directory of local-path volumes; undefined if the node has none. */
   readonly localVolumes: string | undefined;
   readonly podCidr: string | undefined;
   readonly providerId: string | undefined;
   readonly unschedulable: boolean;
-  /** What the node is short of. */
+  /** The node's pressure conditions. */
   readonly pressure: { readonly memory: boolean; readonly disk: boolean };
   /** Port of the kubelet's own API, 0 for none. */
   readonly port: number;
@@ -125,12 +125,12 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
   };
 }
 
-/** What others wrote into the node's capacity, such as `example.com/gpu`: pods can have all of it. */
+/** Extended resources that others added to the node's capacity, such as `example.com/gpu`. All are allocatable. */
 function extendedResources(node: Node | undefined): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(node?.status?.capacity ?? {}).filter(([name]) => name.includes("/")));
 }
 
-/** The status as a patch, which takes away what pods could have and the node has no longer. */
+/** The status as a patch, which also removes allocatable resources that the node no longer has. */
 export function statusPatch(status: NodeStatus, previous: Node | undefined): object {
   const names = Object.keys(previous?.status?.allocatable ?? {});
   const gone = names.filter((name) => status.capacity?.[name] === undefined).map((name) => [name, null] as const);
@@ -205,7 +205,7 @@ export function statusDiffers(a: NodeStatus | undefined, b: NodeStatus): boolean
   return essence(a) !== essence(b);
 }
 
-/** As the API writes them: `100Gi` for `102400Mi`. */
+/** Canonicalizes quantities as the API server does: `102400Mi` becomes `100Gi`. */
 function amounts(record: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(record).map(([name, text]) => [name, canonicalQuantity(text) ?? text]));
 }

@@ -1,6 +1,6 @@
-// The heart of the kubelet: from what the API wants, what the runtime holds and what the worker remembers, the next
-// steps of one pod. Pure and level-based: it never assumes that an earlier step was carried out, so a restarted
-// kubelet that finds a pod's containers running plans nothing and adopts them.
+// The core of the kubelet: computes a pod's next actions from its spec, the runtime's state and the worker's memory.
+// Pure and level-triggered: it never assumes that an earlier action was executed, so a restarted kubelet that finds a
+// pod's containers running adopts them and does nothing.
 import type { Container, Pod } from "@keelson/api";
 import { deadContainersKept, resizeRetryMs } from "../limits.ts";
 import { hasEndedForGood } from "../ended.ts";
@@ -33,7 +33,7 @@ export type PodAction =
   | { readonly kind: "run-sandbox"; readonly attempt: number }
   | { readonly kind: "stop-sandbox"; readonly sandboxId: string }
   | { readonly kind: "remove-sandbox"; readonly sandboxId: string }
-  /** Makes sure the image is there; runs beside other steps. */
+  /** Ensures that the image is present; runs concurrently with other actions. */
   | { readonly kind: "pull"; readonly container: Container; readonly policy: string }
   /** Creates and starts. */
   | {
@@ -45,19 +45,19 @@ export type PodAction =
       /** When the container that this one replaces ended. */
       readonly replacesFinishedMs: number | undefined;
     }
-  /** Polite stop, hard after the grace; runs beside other steps. */
+  /** Stops gracefully, and kills after the grace period; runs concurrently with other actions. */
   | {
       readonly kind: "stop";
       readonly container: RuntimeContainer;
-      /** What the container gets. */
+      /** The grace period for this container. */
       readonly graceSeconds: number;
-      /** What the pod has: when that becomes shorter, the stop is asked for again. */
+      /** The pod's grace period. If it is shortened later, the stop is requested again. */
       readonly podGraceSeconds: number;
-      /** It is to run again, whatever its exit code. */
+      /** The container will be restarted, whatever its exit code. */
       readonly restarts: boolean;
       readonly message: string;
     }
-  /** Gives a container that runs the resources that its spec has now. */
+  /** Resizes a running container to the resources in its spec. */
   | { readonly kind: "resize"; readonly container: Container; readonly containerId: string }
   | { readonly kind: "remove-container"; readonly containerId: string };
 
@@ -75,7 +75,7 @@ export type PlanInput = {
   readonly runtime: RuntimePod;
   readonly memory: PodMemory;
   readonly nowMs: number;
-  /** Why the node cannot give the pod what it asks for now; undefined: it can. */
+  /** Why the requested resize is not possible now; undefined if it is. */
   readonly resizeVerdict?: ResizeVerdict | undefined;
 };
 
@@ -85,18 +85,18 @@ export function planPod(input: PlanInput): PodPlan {
   if (isTerminating(pod)) return planEnd(input, "the pod is being deleted");
   if (isTerminalPhase(pod.status?.phase)) return planEnd(input, `the pod is ${pod.status?.phase}`);
   const { verdict } = input.memory;
-  if (verdict !== undefined) return planEnd(input, `the node has ended the pod: ${verdict.reason}`);
+  if (verdict !== undefined) return planEnd(input, `the kubelet has failed the pod: ${verdict.reason}`);
   const deadlineMs = activeDeadlineMs(input);
   if (deadlineMs !== undefined && deadlineMs <= nowMs) return planEnd(input, "the pod's active deadline has passed");
   const plan = planRun(input);
   return deadlineMs === undefined ? plan : { ...plan, wakeAtMs: Math.min(plan.wakeAtMs ?? deadlineMs, deadlineMs) };
 }
 
-/** What to do for a pod the API no longer knows: end it and leave nothing behind. */
+/** Plans the termination and cleanup of a pod that no longer exists in the API. */
 export function planRemoval(runtime: RuntimePod, memory: PodMemory, grace: number): PodPlan {
   const ending = stopAll(runtime, memory, { podGraceSeconds: grace });
   if (ending !== undefined)
-    return { actions: ending, wakeAtMs: undefined, finished: false, why: "the API does not know the pod" };
+    return { actions: ending, wakeAtMs: undefined, finished: false, why: "the pod no longer exists in the API" };
   const sandboxes = runtime.sandboxes.flatMap(({ id, ready }): PodAction[] => [
     ...(ready ? [{ kind: "stop-sandbox" as const, sandboxId: id }] : []),
     { kind: "remove-sandbox", sandboxId: id },
@@ -106,11 +106,11 @@ export function planRemoval(runtime: RuntimePod, memory: PodMemory, grace: numbe
     actions: [...containers, ...sandboxes],
     wakeAtMs: undefined,
     finished: sandboxes.length + containers.length === 0,
-    why: "what is left of the pod is removed",
+    why: "removing the pod's remaining containers and sandboxes",
   };
 }
 
-/** When the pod has been active for too long. */
+/** When activeDeadlineSeconds expires. */
 export function activeDeadlineMs({ pod, memory }: Pick<PlanInput, "pod" | "memory">): number | undefined {
   const seconds = pod.spec?.activeDeadlineSeconds;
   return seconds === undefined ? undefined : startMs(pod, memory) + seconds * 1000;
@@ -137,15 +137,15 @@ function planEnd(input: PlanInput, why: string): PodPlan {
 
 type Ending = {
   readonly podGraceSeconds: number;
-  /** In the order of their start: they end after all others, the last one first. */
+  /** Sidecars in start order. They stop after all other containers, in reverse order. */
   readonly sidecars?: readonly string[];
-  /** What is left of the grace when it is their turn. */
+  /** The grace period that remains for the sidecars. */
   readonly sidecarGraceSeconds?: number;
   /** Whether a container is to run again afterwards; none when undefined. */
   readonly restarts?: (container: string) => boolean;
 };
 
-/** At least so long may a container take that had to wait for others. */
+/** Minimum grace period of a sidecar that had to wait for other containers. */
 const sidecarGraceMinSeconds = 2;
 
 function endingOf({ pod, memory, nowMs }: Pick<PlanInput, "pod" | "memory" | "nowMs">): Ending {
@@ -159,7 +159,7 @@ function endingOf({ pod, memory, nowMs }: Pick<PlanInput, "pod" | "memory" | "no
   return { podGraceSeconds, sidecars, sidecarGraceSeconds };
 }
 
-/** Undefined when nothing lives; empty while stops are under way. */
+/** Undefined if nothing is running; empty while stops are in progress. */
 function stopAll(runtime: RuntimePod, memory: PodMemory, ending: Ending): readonly PodAction[] | undefined {
   const { podGraceSeconds, restarts, sidecars = [], sidecarGraceSeconds = podGraceSeconds } = ending;
   const living = livingContainers(runtime);
@@ -186,7 +186,7 @@ function planRun(input: PlanInput): PodPlan {
   const sandbox = currentSandbox(runtime);
   if (sandbox === undefined) return planSandbox(input);
   if (isOver(input, sandbox)) {
-    // Only sidecars may be left. They are not started again, though the pod is over only when they have ended too.
+    // Only sidecars can remain. They are not restarted, and the pod finishes once they have stopped.
     const ending = stopAll(runtime, memory, endingOf(input));
     const why = "all containers have ended";
     return { actions: [...tidy(runtime), ...(ending ?? [])], wakeAtMs: undefined, finished: ending === undefined, why };
@@ -265,12 +265,12 @@ function planContainer(input: PlanInput, sandbox: RuntimeSandbox, container: Con
   const everBefore = newestContainer(runtime, container.name);
   switch (newest?.phase) {
     case undefined:
-      // Its sandbox was lost after its work was done.
+      // The container had already finished before the sandbox was lost.
       if (!initContainers(pod).includes(container) && hasEndedForGood(input, container, everBefore))
         return { actions: [] };
       return startNext(input, sandbox, container, everBefore);
     case "created": {
-      // Left over from a start that did not happen: make it anew.
+      // Created but never started: recreate it.
       const again = start(input, sandbox, container, { attempt: newest.attempt, finishedMs: undefined });
       const leaves = again.actions.some((action) => action.kind === "start");
       return leaves
@@ -299,7 +299,7 @@ function planContainer(input: PlanInput, sandbox: RuntimeSandbox, container: Con
   }
 }
 
-/** The next run, in whatever sandbox the one before it was. */
+/** Starts the container's next run, even if the previous one was in another sandbox. */
 function startNext(
   input: PlanInput,
   sandbox: RuntimeSandbox,
@@ -307,7 +307,7 @@ function startNext(
   before: RuntimeContainer | undefined,
 ): Step {
   const atMs = restartAtMs(input, container.name);
-  if (atMs > input.nowMs) return { actions: [], wakeAtMs: atMs, why: `${container.name} waits before its next start` };
+  if (atMs > input.nowMs) return { actions: [], wakeAtMs: atMs, why: `${container.name} is in restart backoff` };
   const attempt = before === undefined ? attemptAfterLoss(input.pod, container) : before.attempt + 1;
   return start(input, sandbox, container, { attempt, finishedMs: countedEndMs(input, container.name) });
 }
@@ -321,7 +321,7 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
     const how = { graceSeconds: grace, podGraceSeconds, restarts: isRestart };
     return { actions: [{ kind: "stop", container: running, ...how, message }] };
   };
-  // Whatever the policy is: the container as it was meant has not run yet.
+  // Restart regardless of the restart policy, since the new definition has not run yet.
   if (running.specHash !== "" && running.specHash !== specHash(container))
     return stop("definition changed", podGraceSeconds, true);
   const failed = memory.probes.get(running.id)?.failedLiveness;
@@ -338,7 +338,7 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
 }
 
 function planResize({ memory, nowMs, resizeVerdict }: PlanInput, container: Container, { id }: RuntimeContainer): Step {
-  const why = `${container.name} is to get other resources`;
+  const why = `${container.name} needs to be resized`;
   if (resizeVerdict !== undefined) return { actions: [], wakeAtMs: nowMs + resizeRetryMs, why };
   const retryAtMs = setupRetryAtMs(memory.setup.get(container.name));
   if (retryAtMs > nowMs) return { actions: [], wakeAtMs: retryAtMs, why };
@@ -369,7 +369,7 @@ function start(
           replacesFinishedMs: finishedMs,
         },
       ],
-      why: `${container.name} is to be started`,
+      why: `${container.name} needs to be started`,
     };
   }
   const pullAtMs = image === undefined ? nowMs : image.sinceMs + image.delayMs;
@@ -380,14 +380,14 @@ function start(
   };
 }
 
-/** A runtime that lost its containers does not make them new: the count goes on from what was reported. */
+/** If the runtime has lost its containers, the restart count continues from the last reported status. */
 function attemptAfterLoss({ status }: Pod, { name }: Container): number {
   const reported = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   const before = reported.find((item) => item.name === name);
   return before?.containerID === undefined || before.containerID === "" ? 0 : before.restartCount + 1;
 }
 
-/** Every main container has ended for good, or the init containers have failed for good. */
+/** Whether all main containers have terminated permanently, or an init container has failed permanently. */
 function isOver(input: PlanInput, sandbox: RuntimeSandbox): boolean {
   const { pod, runtime } = input;
   const ended = (container: Container): boolean =>
@@ -404,7 +404,7 @@ function isOver(input: PlanInput, sandbox: RuntimeSandbox): boolean {
   return initFailed || (mainContainers(pod).length > 0 && mainContainers(pod).every(ended));
 }
 
-/** Removes dead containers beyond those whose end is still shown. */
+/** Removes exited containers that are no longer needed for the status. */
 function tidy(runtime: RuntimePod): readonly PodAction[] {
   const seen = new Map<string, number>();
   const actions: PodAction[] = [];

@@ -1,4 +1,4 @@
-// Proves when a node counts as short of something, and who is asked to leave first.
+// Tests the eviction thresholds and the order in which pods are evicted.
 import type { Pod } from "@keelson/api";
 import { expect, test } from "vitest";
 import type { ContainerUsage, NodeUsage } from "../stats/usage.ts";

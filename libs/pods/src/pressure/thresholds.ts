@@ -1,5 +1,5 @@
-// When a node is short of something, by upstream's rules: `memory.available<100Mi`, `nodefs.available<10%`. Each signal
-// has one threshold and stands for one condition of the Node.
+// Node-pressure eviction thresholds in upstream's syntax: `memory.available<100Mi`, `nodefs.available<10%`. Each signal
+// has one threshold and maps to one Node condition.
 import { parseQuantity, quantityValue } from "@keelson/api";
 import type { NodeUsage } from "../stats/usage.ts";
 
@@ -16,7 +16,7 @@ export type PressureSignal = (typeof pressureSignals)[number];
 export type Threshold = { readonly bytes: number } | { readonly share: number };
 export type Thresholds = Readonly<Partial<Record<PressureSignal, Threshold>>>;
 
-/** Upstream's for Linux. */
+/** Upstream's defaults for Linux. */
 export const defaultThresholds =
   "memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,imagefs.available<15%,imagefs.inodesFree<5%";
 
@@ -33,7 +33,9 @@ export function parseThresholds(items: readonly string[]): ParsedThresholds {
     const signal = pressureSignals.find((known) => known === name);
     const threshold = thresholdIn(amount);
     if (signal === undefined || threshold === undefined)
-      problems.push(`"${item}" is no threshold such as memory.available<100Mi or nodefs.available<10%`);
+      problems.push(
+        `"${item}" is not a valid threshold; expected a form such as memory.available<100Mi or nodefs.available<10%`,
+      );
     else thresholds[signal] = threshold;
   }
   return problems.length === 0 ? { ok: true, thresholds } : { ok: false, problems };
@@ -57,7 +59,7 @@ export function shortages(node: NodeUsage, thresholds: Thresholds): readonly Sho
   return pressureSignals.flatMap((signal) => {
     const threshold = thresholds[signal];
     const [available, capacity] = measured(node, signal);
-    // Some file systems count no inodes.
+    // Some file systems report no inodes.
     if (threshold === undefined || capacity === 0) return [];
     const least = "bytes" in threshold ? threshold.bytes : threshold.share * capacity;
     return available < least ? [{ signal, available, threshold: least }] : [];

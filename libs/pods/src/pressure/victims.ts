@@ -1,15 +1,15 @@
-// Whom a node that is short of something asks to leave first: who uses more than it asked for, then who matters least,
-// then who uses most beyond its request. What a node cannot be without is never asked.
+// Ranks pods for node-pressure eviction: first by whether usage exceeds requests, then by priority, then by usage above
+// requests. Critical pods are never evicted.
 import { parseQuantity, quantityValue, type Pod } from "@keelson/api";
 import { isStatic } from "../static-pod.ts";
 import type { ContainerUsage } from "../stats/usage.ts";
 
-/** Priority of `system-cluster-critical`; upstream's kubelet evicts nothing from there on. */
+/** Priority of `system-cluster-critical`; upstream's kubelet never evicts pods at or above it. */
 const criticalPriority = 2_000_000_000;
 
 export type Resource = "memory" | "ephemeral-storage";
 
-/** Pods in the order in which they are to go. */
+/** Pods in eviction order. */
 export function victims(pods: readonly Pod[], usage: readonly ContainerUsage[], resource: Resource): readonly Pod[] {
   const ranked = pods
     .filter((pod) => !isStatic(pod) && (pod.spec?.priority ?? 0) < criticalPriority)

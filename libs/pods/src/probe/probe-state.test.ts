@@ -1,4 +1,4 @@
-// Proves: verdicts turn after as many equal results as the probe says, and only liveness and startup end containers.
+// Tests successThreshold and failureThreshold, and that only liveness and startup probes restart containers.
 import { describe, expect, it } from "vitest";
 import { afterProbe, initialProbeState, probePort, wantsRestart, type ProbeKind } from "./probe-state.ts";
 

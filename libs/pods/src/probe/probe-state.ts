@@ -1,17 +1,17 @@
-// What a series of probe results means: one success or failure says little, a row of them turns the verdict. Pure.
+// Tracks probe results against successThreshold and failureThreshold. Pure.
 import type { Container, Probe } from "@keelson/api";
 
 export type ProbeKind = "liveness" | "readiness" | "startup";
 
 export type ProbeState = {
-  /** Equal results in a row. */
+  /** Number of consecutive equal results. */
   readonly streak: number;
   readonly last: boolean | undefined;
-  /** What counts at the moment. */
+  /** The probe's current effective result. */
   readonly passing: boolean;
 };
 
-/** Readiness and startup have to be earned; liveness is assumed. */
+/** Readiness and startup probes start as failing; liveness probes start as passing. */
 export function initialProbeState(kind: ProbeKind): ProbeState {
   return { streak: 0, last: undefined, passing: kind === "liveness" };
 }
@@ -23,7 +23,7 @@ export function afterProbe(state: ProbeState, passed: boolean, probe: Probe): Pr
   return { streak, last: passed, passing: streak >= needed ? passed : state.passing };
 }
 
-/** True when a failing state has to end the container. */
+/** Whether the failures require the container to be restarted. */
 export function wantsRestart(kind: ProbeKind, state: ProbeState, probe: Probe): boolean {
   if (kind === "readiness" || state.last !== false) return false;
   return state.streak >= (probe.failureThreshold ?? 3);

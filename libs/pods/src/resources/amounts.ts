@@ -1,9 +1,9 @@
-// What containers and pods ask for, and may use at most, in the kernel's units.
+// Requests and limits of containers and pods, in millicores and bytes.
 import { parseQuantity, quantityMilliValue, quantityValue, type Container, type Pod } from "@keelson/api";
 import { initContainers, isSidecar, mainContainers } from "../pod-spec.ts";
 
 export type ResourceAmounts = {
-  /** Thousandths of a processor. */
+  /** Millicores. */
   readonly cpuRequest: number;
   /** 0: no limit. */
   readonly cpuLimit: number;
@@ -24,7 +24,7 @@ export function amountsOfContainer({ resources }: Pick<Container, "resources">):
   };
 }
 
-/** Its containers and sidecars together, or its hungriest init step, as upstream counts. */
+/** The larger of the containers plus sidecars and the largest init step, as upstream computes it. */
 export function amountsOfPod(pod: Pod): ResourceAmounts {
   const main = mainContainers(pod).map(amountsOfContainer);
   const init = initContainers(pod).map((container) => ({
@@ -39,10 +39,10 @@ export function amountsOfPod(pod: Pod): ResourceAmounts {
     }
     return Math.max(sidecars + main.reduce((sum, amounts) => sum + amounts[name], 0), hungriest);
   };
-  // One container without a limit may use everything, and so may its pod.
+  // If any container has no limit, the pod has none.
   const limit = (name: keyof ResourceAmounts): number =>
     [...main, ...init].some((amounts) => amounts[name] === 0) ? 0 : total(name);
-  // What the pod asks for as a whole counts instead of the sum.
+  // Pod-level resources take precedence over the sum of the containers.
   const whole = amountsOfContainer({ resources: pod.spec?.resources });
   return {
     cpuRequest: whole.cpuRequest || total("cpuRequest"),

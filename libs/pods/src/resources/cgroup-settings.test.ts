@@ -1,4 +1,4 @@
-// Proves that the groups above containers say what the pods ask for, in the words of both kernel interfaces and of systemd.
+// Tests the pod and QoS cgroup settings for cgroup v1, cgroup v2 and systemd.
 import type { Container, Pod } from "@keelson/api";
 import { expect, test } from "vitest";
 import { classGroupSettings, groupFiles, podGroupSettings, sliceProperties } from "./cgroup-settings.ts";

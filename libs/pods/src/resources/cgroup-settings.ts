@@ -1,23 +1,23 @@
-// What the control groups above a pod's containers are set to: the pod's own, and those of the classes of service, so that
-// processors are shared as pods asked for them. One list for each version of the kernel's interface, one for systemd.
+// Computes the settings of the pod-level and QoS-level cgroups, so that CPU is shared according to requests. Renders
+// them for cgroup v1, cgroup v2 and systemd.
 import { qosClassOf, type Pod } from "@keelson/api";
 import { amountsOfPod, type ResourceAmounts } from "./amounts.ts";
 
 export type GroupSettings = {
   readonly cpuShares: number;
-  /** Thousandths of a processor; 0: no limit. */
+  /** Millicores; 0 means no limit. */
   readonly cpuLimit: number;
   /** 0: no limit. */
   readonly memoryLimitBytes: number;
 };
 
-/** A file of a control group; in version 1 each controller has a tree of its own. */
+/** A cgroup file. In cgroup v1 each controller has its own hierarchy. */
 export type GroupFile = { readonly controller: "cpu" | "memory"; readonly name: string; readonly text: string };
 
 export const cpuSharesMin = 2;
 const sharesOfOneCpu = 1024;
 export const cpuPeriodUs = 100_000;
-/** The kernel refuses less. */
+/** The kernel's minimum. */
 const cpuQuotaMinUs = 1_000;
 const sharesMax = 262_144;
 const weightMax = 10_000;
@@ -35,14 +35,14 @@ export function podGroupSettings(pod: Pod): GroupSettings {
   return { cpuShares: cpuShares(cpuRequest), cpuLimit, memoryLimitBytes };
 }
 
-/** Settings of the groups of burstable pods and of those that ask for nothing, with all pods of the node. */
+/** Settings of the Burstable and BestEffort QoS cgroups, given all pods of the node. */
 export function classGroupSettings(pods: readonly Pod[]): Readonly<Record<"burstable" | "besteffort", GroupSettings>> {
   const burstable = pods.filter((pod) => qosClassOf(pod) === "Burstable").map((pod) => amountsOfPod(pod).cpuRequest);
   const shared = (milli: number): GroupSettings => ({ cpuShares: cpuShares(milli), cpuLimit: 0, memoryLimitBytes: 0 });
   return { burstable: shared(burstable.reduce((sum, milli) => sum + milli, 0)), besteffort: shared(0) };
 }
 
-/** Files of control groups, version 1 or 2 (cgroups(7)). */
+/** The files to write for cgroup v1 or v2 (cgroups(7)). */
 export function groupFiles(version: 1 | 2, settings: GroupSettings): readonly GroupFile[] {
   const { cpuLimit, memoryLimitBytes } = settings;
   const quota = cpuLimit === 0 ? undefined : cpuQuotaUs(cpuLimit);
@@ -61,7 +61,7 @@ export function groupFiles(version: 1 | 2, settings: GroupSettings): readonly Gr
   ];
 }
 
-/** Properties of a slice (systemd.resource-control(5)): who writes its files behind systemd's back loses them again. */
+/** Slice properties (systemd.resource-control(5)). systemd would overwrite direct writes to the cgroup files. */
 export function sliceProperties({ cpuLimit, cpuShares: shares, memoryLimitBytes }: GroupSettings): readonly string[] {
   return [
     `CPUWeight=${cpuWeight(shares)}`,

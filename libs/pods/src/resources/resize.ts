@@ -1,4 +1,4 @@
-// Resizing a container where it runs: what it was made with, what it is to have now, and whether its node has room.
+// In-place resize: a container's actual and desired resources, and whether the node can fit the change.
 import type { Container, Pod, ResourceRequirements } from "@keelson/api";
 import { parseQuantity, quantityMilliValue, quantityValue } from "@keelson/api";
 import type { Allocatable } from "../config/resource-value.ts";
@@ -7,15 +7,15 @@ import type { PodMemory } from "../memory.ts";
 import { runningContainer, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
 import { amountsOfContainer, amountsOfPod } from "./amounts.ts";
 
-/** `Infeasible`: the node is too small; `Deferred`: other pods have to leave first. */
+/** `Infeasible`: the node is too small. `Deferred`: it would fit once other pods free resources. */
 export type ResizeVerdict = "Infeasible" | "Deferred";
 
-/** How a container's requests and limits are kept at it, for a kubelet that comes later. */
+/** Serializes a container's requests and limits for an annotation that survives kubelet restarts. */
 export function resourcesText({ resources }: Container): string {
   return JSON.stringify({ limits: resources?.limits ?? {}, requests: resources?.requests ?? {} });
 }
 
-/** What a container that runs has now; undefined when nobody knows. */
+/** A running container's actual resources; undefined if unknown. */
 export function actualResources(
   memory: PodMemory,
   { id, resources }: RuntimeContainer,
@@ -24,7 +24,7 @@ export function actualResources(
   return text === "" ? undefined : (JSON.parse(text) as ResourceRequirements);
 }
 
-/** `update`: the runtime can change it while it runs; `restart`: its policy asks for a new run. */
+/** `update`: resize in place. `restart`: its resizePolicy requires a restart. */
 export function resizeOf(
   memory: PodMemory,
   container: Container,
@@ -46,7 +46,7 @@ export function resizeOf(
   return restarts === true ? "restart" : "update";
 }
 
-/** Whether a container of the pod runs with other resources than it is to have. */
+/** Whether any running container's resources differ from its spec. */
 export function isResizing(pod: Pod, runtime: RuntimePod, memory: PodMemory): boolean {
   return mainContainers(pod).some((container) => {
     const running = runningContainer(runtime, container.name);
@@ -54,7 +54,7 @@ export function isResizing(pod: Pod, runtime: RuntimePod, memory: PodMemory): bo
   });
 }
 
-/** Undefined: the node has room for what the pod asks for now, beside its other pods. */
+/** Undefined if the pod's new requests fit on the node alongside the other pods. */
 export function resizeVerdict(pod: Pod, others: readonly Pod[], allocatable: Allocatable): ResizeVerdict | undefined {
   const own = amountsOfPod(pod);
   const taken = others.filter(({ status }) => !isTerminalPhase(status?.phase)).map(amountsOfPod);

@@ -1,4 +1,4 @@
-// `/metrics/resource` of a kubelet: what the Metrics API is fed from, as Prometheus text with the time of measurement.
+// The kubelet's `/metrics/resource`, which feeds the Metrics API: Prometheus text with sample timestamps.
 import { sum } from "./summary.ts";
 import type { Usage, UsageReport } from "./usage.ts";
 
@@ -30,10 +30,10 @@ export function resourceMetrics({ node, containers }: UsageReport): string {
     family(
       "container_start_time_seconds",
       "gauge",
-      "Start of the container, seconds since 1970.",
+      "Start time of the container in seconds since the Unix epoch.",
       each.map(({ labels, usage }) => ({ labels, value: usage.startedMs / 1000, atMs: usage.atMs })),
     ),
-    family("resource_scrape_error", "gauge", "1 when the numbers could not be had.", [
+    family("resource_scrape_error", "gauge", "1 if there was an error while getting metrics, otherwise 0.", [
       { labels: {}, value: 0, atMs: node.atMs },
     ]),
   ].join("");

@@ -1,4 +1,4 @@
-// Proves that what was measured reaches collectors under upstream's names, pods as the sum of their containers.
+// Tests that usage is exposed under upstream's names, and that a pod's usage is the sum of its containers'.
 import { expect, test } from "vitest";
 import { resourceMetrics } from "./resource-metrics.ts";
 import { statsSummary } from "./summary.ts";

@@ -1,13 +1,13 @@
-// What a node and its containers use, as measured; the forms that clients read are made from it beside this file.
+// Measured resource usage of a node and its containers. The summary and metrics endpoints are derived from it.
 
 /** CPU and memory at one moment. */
 export type Usage = {
   readonly atMs: number;
-  /** Since the start, in nanoseconds of one core. */
+  /** Cumulative CPU time, in core-nanoseconds. */
   readonly cpuNanoseconds: number;
-  /** Now, in billionths of a core; undefined until there are two measurements. */
+  /** Current CPU usage in nanocores; undefined until there are two samples. */
   readonly nanoCores: number | undefined;
-  /** What would have to be there for it to go on: usage without file pages nobody asks for. */
+  /** Memory usage minus inactive file pages. */
   readonly workingSetBytes: number;
   readonly rssBytes: number;
 };
@@ -24,7 +24,7 @@ export type ContainerUsage = Usage & {
   readonly name: string;
   readonly id: string;
   readonly startedMs: number;
-  /** Of its writable layer. */
+  /** Size of the container's writable layer. */
   readonly writtenBytes: number;
 };
 
@@ -32,9 +32,9 @@ export type NodeUsage = Usage & {
   readonly name: string;
   readonly startedMs: number;
   readonly availableBytes: number;
-  /** Where pods and their logs are. */
+  /** The file system of pods and logs (nodefs). */
   readonly disk: Space;
-  /** Where images are, and how much of it they take. */
+  /** The file system of images (imagefs), and the space that they use. */
   readonly images: Space & { readonly usedBytes: number };
 };
 

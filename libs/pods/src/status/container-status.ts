@@ -57,7 +57,7 @@ export function containerStatus(input: StatusInput, container: Container): Conta
   };
 }
 
-/** What the container has, and what its node keeps for it; nothing where it asks for nothing. */
+/** The container's actual and allocated resources; empty if it specifies none. */
 function resourcesOf(
   { memory }: StatusInput,
   { resources: wanted }: Container,
@@ -73,7 +73,7 @@ function resourcesOf(
   };
 }
 
-/** What was last reported of a container that the runtime does not have (any more). */
+/** The last reported status of a container that the runtime does not have. */
 function lastReport({ status }: Pod, { name }: Container): ContainerStatus | undefined {
   const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status ?? {};
   return [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(
@@ -81,7 +81,7 @@ function lastReport({ status }: Pod, { name }: Container): ContainerStatus | und
   );
 }
 
-/** The id of a lost container stays until there is another: it tells that the next start is not the first. */
+/** Keeps a lost container's ID until it is replaced, which marks the next start as a restart. */
 function containerId(
   input: StatusInput,
   newest: RuntimeContainer | undefined,
@@ -95,7 +95,7 @@ function isInit(pod: Pod, container: Container): boolean {
   return (pod.spec?.initContainers ?? []).includes(container);
 }
 
-/** When a container that waits is to be shown with another reason: what went wrong is shown as a back-off after a moment. */
+/** When a waiting reason next changes: an error is shown briefly, then as a backoff. */
 export function waitsChangeMs(memory: PodMemory, nowMs: number): number {
   const pulls = [...memory.images.values()].flatMap((image) =>
     image.kind === "failed" ? image.sinceMs + pullErrorShownMs : [],
@@ -106,7 +106,7 @@ export function waitsChangeMs(memory: PodMemory, nowMs: number): number {
 
 type Waiting = { readonly reason: string; readonly message?: string };
 
-/** Why the container does not run although it should; undefined when it runs or has ended as it should. */
+/** The container's waiting state; undefined if it is running or has terminated permanently. */
 function waitingState(
   input: StatusInput,
   container: Container,
@@ -115,7 +115,7 @@ function waitingState(
   const { memory, nowMs, pod, runtime } = input;
   if (newest?.phase === "running" || newest?.phase === "unknown") return undefined;
   const sandbox = currentSandbox(runtime);
-  // Init containers run anew in a new sandbox; what the others have done stays done.
+  // Init containers run again in a new sandbox; other finished containers stay finished.
   const isThere = !isInit(pod, container) || sandbox === undefined || newest?.sandboxId === sandbox.id;
   if (isThere && hasEndedForGood(input, container, newest)) return undefined;
   const image = imageState(memory, container);
@@ -143,7 +143,7 @@ function waitingState(
   return { reason: firstReason(pod) };
 }
 
-/** What a container without any history waits for. */
+/** The waiting reason of a container that has never run. */
 function firstReason(pod: Pod): string {
   return (pod.spec?.initContainers ?? []).length > 0 ? "PodInitializing" : "ContainerCreating";
 }

@@ -1,4 +1,4 @@
-// Proves what is told of containers that joined a running pod, and of a pod that its node refused.
+// Tests the status of ephemeral containers, and of a pod that the kubelet rejected.
 import type { Container, Pod } from "@keelson/api";
 import { expect, it } from "vitest";
 import { condemned, newMemory, type PodMemory } from "../memory.ts";
@@ -59,6 +59,6 @@ it("a pod that its node refused has failed, and says why", () => {
   expect(status).toMatchObject({ phase: "Failed", reason: "NodePorts", message: "Pod was rejected: no port" });
   // `kubectl get` would show what a container waits for in place of the reason.
   expect(status.containerStatuses).toBeUndefined();
-  // A kubelet that comes later has not refused it, and says the same.
+  // A restarted kubelet, which did not reject the pod itself, reports the same.
   expect(statusOf({ ...pod, status }, []).containerStatuses).toBeUndefined();
 });

@@ -47,11 +47,11 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const verdict = isTerminating(pod) ? undefined : (memory.verdict ?? (isLate ? tooLate : undefined));
   const found = phaseOf(input, initStatuses, statuses, verdict !== undefined);
   const stated = pod.status?.phase;
-  // A pod is over when nothing of it runs any more: only then may others take its place.
+  // Report a terminal phase only once nothing is running, because controllers then replace the pod.
   const isEarly = isTerminalPhase(found) && !isTerminalPhase(stated) && livingContainers(runtime).length > 0;
   const phase = isEarly ? (stated ?? "Running") : found;
   const ips = podIps(input);
-  // Of a pod that its node refused there are no containers, and never will be.
+  // A rejected pod has no container statuses.
   const isRefused =
     phase === "Failed" && runtime.containers.length + (pod.status?.containerStatuses ?? []).length === 0;
   const { generation } = pod.metadata;
@@ -120,7 +120,7 @@ function phaseOf(
   const running = statuses.filter((status) => status.state?.running !== undefined);
   const neverRan =
     statuses.length - running.length - ended.filter((status) => status.state?.running === undefined).length;
-  // A pod on its way out that never ran everything has failed: nothing will start any more.
+  // A terminating pod starts nothing more, so it has failed unless all containers succeeded.
   if (isTerminating(pod) && !living) return allSucceeded(statuses) ? "Succeeded" : "Failed";
   // What ran once does not become Pending again when the runtime loses it.
   if (neverRan > 0) return stated === "Running" ? "Running" : "Pending";
@@ -130,7 +130,7 @@ function phaseOf(
   return allSucceeded(statuses) ? "Succeeded" : "Failed";
 }
 
-/** How a container ended that will not run again. */
+/** The outcome of a container that will not run again. */
 function isOver(pod: Pod, container: Container, status: ContainerStatus | undefined): "done" | "failed" | undefined {
   const exitCode = status?.state?.terminated?.exitCode;
   if (exitCode === undefined || restartsAfter(pod, container, exitCode)) return undefined;
@@ -148,7 +148,7 @@ type Facts = {
   readonly initialized: boolean;
 };
 
-/** The kubelet's conditions; those of others (PodScheduled, readiness gates) stay as they are. */
+/** Sets the kubelet's conditions and preserves the others (PodScheduled, readiness gates). */
 function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodCondition[] {
   const { pod, runtime } = input;
   const { verdict } = input.memory;

@@ -1,14 +1,14 @@
-// What an ended container says of its end: the file that it may have written, or the end of its log.
+// A container's termination message: the file that it wrote, or the tail of its log.
 import { text, utf8 } from "@keelson/base";
 import { LogLines, TailFinder } from "../logs/log-lines.ts";
 import { terminationLogBytesMax, terminationLogLinesMax, terminationMessagesBytesMax } from "../limits.ts";
 
 export type LastWords = {
-  /** Of the runtime itself; empty in most cases. */
+  /** The runtime's own message; usually empty. */
   readonly runtimeMessage: string;
-  /** End of the container's own file. */
+  /** Tail of the termination message file. */
   readonly file: Uint8Array;
-  /** End of its log file in CRI's format, where the container asks for that; may begin in the middle of a line. */
+  /** Tail of the CRI log file, for FallbackToLogsOnError; may begin mid-line. */
   readonly log: Uint8Array | undefined;
 };
 
@@ -17,12 +17,12 @@ export function terminationMessage({ runtimeMessage, file, log }: LastWords): st
   return runtimeMessage === "" || own === "" ? `${runtimeMessage}${own}` : `${runtimeMessage}: ${own}`;
 }
 
-/** `FallbackToLogsOnError`: only a container that failed is asked for its log. */
+/** Whether to use the log: the policy is `FallbackToLogsOnError` and the container failed. */
 export function asksForLog(policy: string | undefined, exitCode: number): boolean {
   return policy === "FallbackToLogsOnError" && exitCode !== 0;
 }
 
-/** The messages of all containers of a pod share what a status may hold of them. */
+/** Truncates a message to its share of the pod's total limit. */
 export function shortened(message: string, containers: number): string {
   const bytes = utf8(message);
   const bytesMax = Math.floor(terminationMessagesBytesMax / Math.max(1, containers));

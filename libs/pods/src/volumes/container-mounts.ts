@@ -1,4 +1,4 @@
-// What a container sees of its pod's volumes: each `volumeMounts` entry with the place on the node that it comes from.
+// Resolves each of a container's `volumeMounts` to a mount plan.
 import type { Container, Pod, VolumeMount } from "@keelson/api";
 import { cleanPath } from "./layout.ts";
 
@@ -6,13 +6,13 @@ export type Propagation = "private" | "host-to-container" | "bidirectional";
 
 export type MountPlan = {
   readonly volume: string;
-  /** Place in `volumeMounts`. */
+  /** Index in `volumeMounts`. */
   readonly index: number;
   readonly containerPath: string;
   /** Inside the volume; empty: all of it. */
   readonly subPath: string;
   readonly readOnly: boolean;
-  /** Read-only with all that is mounted inside. */
+  /** Whether submounts are read-only too. */
   readonly recursive: boolean;
   readonly propagation: Propagation;
 };
@@ -26,7 +26,7 @@ export type MountInput = {
   readonly container: Container;
   /** The container's environment, for `subPathExpr`. */
   readonly variables: ReadonlyMap<string, string>;
-  /** The runtime can make mounts read-only with all that is inside. */
+  /** Whether the runtime supports recursive read-only mounts. */
   readonly recursiveReadOnly: boolean;
 };
 
@@ -44,7 +44,7 @@ export function containerMounts(input: MountInput): MountPlans {
     const recursive = recursiveReadOnly(mount, input.recursiveReadOnly);
     if (typeof recursive === "string") return { ok: false, message: recursive };
     const { configMap, secret, downwardAPI, projected, persistentVolumeClaim } = volume;
-    // What the kubelet writes is for reading: an update would undo what a program wrote there.
+    // Volumes that the kubelet writes are read-only, since an update would overwrite a container's changes.
     const isManaged = [configMap, secret, downwardAPI, projected].some((source) => source !== undefined);
     mounts.push({
       volume: mount.name,
@@ -88,7 +88,7 @@ function subPathOf(
   return cleanPath(path);
 }
 
-/** False, true, or why it cannot be had. */
+/** Whether the mount is recursively read-only, or an error. */
 function recursiveReadOnly(
   { recursiveReadOnly: wish = "Disabled", ...mount }: VolumeMount,
   supported: boolean,

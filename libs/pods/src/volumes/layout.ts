@@ -1,13 +1,13 @@
-// Where a kubelet keeps what belongs to a pod. The names are upstream's: tools that look into a node know them.
+// The kubelet's per-pod directory layout. It is upstream's, so that node tools work.
 import { AppError } from "@keelson/base";
 
 export function podsDirectory(root: string): string {
   return `${root}/pods`;
 }
 
-/** Throws AppError `pod.uid` for what is no name: this is a directory that will be deleted. */
+/** Throws AppError `pod.uid` if the UID is not a safe path segment, since this directory is later deleted. */
 export function podDirectory(root: string, uid: string): string {
-  if (!/^[\w-][\w.-]*$/.test(uid)) throw new AppError("pod.uid", `a pod's uid cannot be ${JSON.stringify(uid)}`);
+  if (!/^[\w-][\w.-]*$/.test(uid)) throw new AppError("pod.uid", `invalid pod UID ${JSON.stringify(uid)}`);
   return `${podsDirectory(root)}/${uid}`;
 }
 
@@ -21,12 +21,12 @@ export function hostsFilePath(podPath: string): string {
   return `${podPath}/etc-hosts`;
 }
 
-/** Files of one container's runs, by id: their termination messages. */
+/** Holds the termination message files of one container's runs, by ID. */
 export function containerDirectory(podPath: string, container: string): string {
   return `${podPath}/containers/${container}`;
 }
 
-/** Where a part of a volume is mounted before it is handed to a container. */
+/** Where a subPath is bind-mounted before it is passed to a container. */
 export function subPathDirectory(podPath: string, volume: string, container: string): string {
   return `${podPath}/volume-subpaths/${volume}/${container}`;
 }
@@ -34,7 +34,7 @@ export function subPathDirectory(podPath: string, volume: string, container: str
 const pathLengthMax = 4096;
 const nameLengthMax = 255;
 
-/** Why a file may not be put at `path` in a volume; undefined when it may. Names that begin with `..` are the writer's. */
+/** Validates a file path inside a volume. Names that begin with `..` are reserved for the atomic writer. */
 export function filePathProblem(path: string): string | undefined {
   if (path === "") return 'invalid path: must not be empty: ""';
   if (path.startsWith("/")) return `invalid path: must be relative path: ${path}`;

@@ -2,7 +2,7 @@
 
 export type MountEntry = { readonly target: string; readonly type: string };
 
-/** In the order in which things were mounted; the later of two at one place lies on top. */
+/** Entries are in mount order; a later mount on the same target hides an earlier one. */
 export function parseMountTable(text: string): readonly MountEntry[] {
   return text.split("\n").flatMap((line) => {
     const [place = "", filesystem = ""] = line.split(" - ");

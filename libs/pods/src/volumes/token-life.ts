@@ -1,17 +1,17 @@
-// When a service account's token is to be replaced, read from the token itself: so a kubelet that starts anew goes on with
-// the tokens it finds in its pods' volumes.
+// Reads the expiry and refresh time from a service account token, so that a restarted kubelet can reuse the tokens in
+// its pods' volumes.
 import { decodeBase64Loose, text } from "@keelson/base";
 
 export type TokenLife = {
   readonly expiresMs: number;
-  /** After 80 % of its life, or a day. */
+  /** After 80% of the token's lifetime, or one day if that is sooner. */
   readonly refreshMs: number;
 };
 
 const lifeShare = 0.8;
 const ageMaxMs = 24 * 3_600_000;
 
-/** Undefined when it is no token with a beginning and an end. */
+/** Undefined unless the token is a JWT with `iat` and `exp`. */
 export function tokenLife(token: string): TokenLife | undefined {
   const claims = decodeBase64Loose(token.split(".")[1] ?? "");
   if (claims === undefined || claims.length === 0) return undefined;

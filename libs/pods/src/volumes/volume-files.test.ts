@@ -1,4 +1,4 @@
-// Proves which files each source of a volume becomes, with which modes, and that what is missing is said as upstream says it.
+// Tests the files and modes produced by each volume source, and upstream's messages for missing objects and keys.
 import { describe, expect, it } from "vitest";
 import type { ConfigMap, PodSpec, Secret, Volume } from "@keelson/api";
 import { encodeBase64, text, utf8 } from "@keelson/base";

@@ -1,5 +1,5 @@
-// The files of a ConfigMap, Secret, downward API or projected volume: from the volume's source and the objects it names
-// to paths, contents and modes, or to the words in which upstream's kubelet says why not.
+// Computes the paths, contents and modes of a ConfigMap, Secret, downward API or projected volume. Error messages are
+// those of upstream's kubelet.
 import type {
   ConfigMap,
   DownwardAPIVolumeFile,
@@ -29,7 +29,7 @@ export type VolumeFilesResult =
   | { readonly ok: true; readonly files: VolumeFiles }
   | { readonly ok: false; readonly message: string };
 
-/** A volume that is made of files, whatever its type: its sources in order, later ones over earlier ones. */
+/** The sources of a file-based volume, in order; later ones override earlier ones. */
 export type FilesSource = {
   readonly sources: readonly VolumeProjection[];
   readonly defaultMode: number;
@@ -60,7 +60,7 @@ export function filesSource({ configMap, secret, downwardAPI, projected }: Volum
     : { sources: projected.sources ?? [], defaultMode: projected.defaultMode ?? modeDefault };
 }
 
-/** All files of the volume, or everything that is in their way. */
+/** All files of the volume, or all errors. */
 export function volumeFiles(input: VolumeFilesInput): VolumeFilesResult {
   const files = new Map<string, VolumeFile>();
   const problems = new Set<string>();
@@ -122,7 +122,7 @@ function secretData(secret: Secret | undefined): ReadonlyMap<string, Uint8Array>
   return new Map(Object.entries(secret?.data ?? {}).map(([key, value]) => [key, decoded(value)]));
 }
 
-/** Validated on the way in; what is not base64 all the same reads as empty. */
+/** Data is validated on write; invalid base64 is read as empty. */
 function decoded(base64: string): Uint8Array {
   const found = decodeBase64(base64);
   return found.ok ? found.bytes : new Uint8Array(0);
@@ -143,7 +143,7 @@ function downwardFiles(input: VolumeFilesInput, items: readonly DownwardAPIVolum
   return files;
 }
 
-/** Readable to whom the containers run as and to nobody else, when that is one user or a group was asked for. */
+/** The token file is not world-readable if all containers run as one user, or if fsGroup is set. */
 function tokenFile(input: VolumeFilesInput, request: ServiceAccountTokenProjection): Found {
   const found = input.token(request);
   if ("problem" in found) return `failed to fetch token: ${found.problem}`;
@@ -153,7 +153,7 @@ function tokenFile(input: VolumeFilesInput, request: ServiceAccountTokenProjecti
   return [[request.path, { bytes: utf8(found.token), mode, uid }]];
 }
 
-/** The user that all containers run as; undefined when one does not say or they differ. */
+/** The UID that all containers run as; undefined if any is unset or they differ. */
 export function commonUser({ spec }: Pod): number | undefined {
   const users = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(
     ({ securityContext }) => securityContext?.runAsUser ?? spec?.securityContext?.runAsUser,

@@ -1,5 +1,5 @@
-// What a node has to do for each of a pod's volumes. A type that nodes cannot serve is refused by the name of its field:
-// a pod never runs without what it asked for.
+// Plans the setup of each of a pod's volumes. An unsupported volume type is rejected by field name, so a pod never runs
+// without a volume that it asked for.
 import {
   localPath,
   parseQuantity,
@@ -14,7 +14,7 @@ import { podMemoryLimitBytes, type Allocatable } from "../config/resource-value.
 import { filesSource, type FilesSource } from "./volume-files.ts";
 
 export type VolumeSetup =
-  /** A directory of the pod's own; `kind` names it on disk. `memory`: a tmpfs of at most `sizeBytes` (0: no bound). */
+  /** A per-pod directory. With `memory` it is a tmpfs of at most `sizeBytes` (0 for unlimited). */
   | {
       readonly kind: "own";
       readonly directory: string;
@@ -22,29 +22,29 @@ export type VolumeSetup =
       readonly sizeBytes: number;
       readonly files: FilesSource | undefined;
     }
-  /** What the machine has at this path; `type` says what that must be. `owned`: the pod's fsGroup is applied to it. */
+  /** A host path, which must be of the given `type`. With `owned` the pod's fsGroup is applied to it. */
   | {
       readonly kind: "path";
       readonly path: string;
       readonly type: string;
       readonly owned: boolean;
-      /** Permissions of a directory that is yet to be made; default: 0o755. */
+      /** Mode of the directory if it has to be created; default 0o755. */
       readonly mode?: number;
     }
   | { readonly kind: "claim"; readonly name: string; readonly ephemeral: boolean }
   | { readonly kind: "refused"; readonly message: string };
 
-/** As events say it. */
+/** Formats the message of a FailedMount Event. */
 export function mountProblem(volume: string, why: string): { readonly message: string } {
   return { message: `MountVolume.SetUp failed for volume "${volume}" : ${why}` };
 }
 
-/** `allocatable`: what a volume in memory may take at most. */
+/** `allocatable` caps the size of memory-backed volumes. */
 export function volumeSetup(pod: Pod, volume: Volume, allocatable: Allocatable): VolumeSetup {
   const files = filesSource(volume);
   const tmpfsBytes = (limit?: string): number => memoryBytes(pod, allocatable, limit);
   if (files !== undefined) {
-    // Only ConfigMaps may be written to a disk: the others are, or may hold, secrets.
+    // Only ConfigMaps are written to disk; the other sources may contain secrets.
     const memory = volume.configMap === undefined;
     return { kind: "own", directory: filesDirectory(volume), memory, sizeBytes: memory ? tmpfsBytes() : 0, files };
   }
@@ -65,7 +65,7 @@ export function volumeSetup(pod: Pod, volume: Volume, allocatable: Allocatable):
   return { kind: "refused", message: `volume type ${field ?? "(none)"} is not supported by this node` };
 }
 
-/** A bound PersistentVolume: nodes serve those that are directories of the machine. */
+/** Plans a bound PersistentVolume. Only volumes that are directories on the node are supported. */
 export function persistentVolumeSetup({ metadata, spec }: PersistentVolume): VolumeSetup {
   if (spec?.volumeMode === "Block")
     return {
@@ -74,7 +74,7 @@ export function persistentVolumeSetup({ metadata, spec }: PersistentVolume): Vol
     };
   if (spec?.hostPath !== undefined) {
     const setup = hostPathSetup(spec.hostPath);
-    // Whoever the pod's program runs as finds a new volume writable.
+    // A newly provisioned volume is writable by any user.
     const isNew = metadata?.annotations?.[volumeAnnotations.provisionedBy] === localPath.provisioner;
     return isNew && setup.kind === "path" ? { ...setup, mode: 0o777 } : setup;
   }
@@ -87,7 +87,7 @@ export function persistentVolumeSetup({ metadata, spec }: PersistentVolume): Vol
   };
 }
 
-/** Upstream leaves the owner of host paths alone, also behind a claim. */
+/** As upstream, fsGroup is not applied to host paths, even through a claim. */
 function hostPathSetup({ path, type = "" }: HostPathVolumeSource): VolumeSetup {
   if (path.split("/").includes(".."))
     return { kind: "refused", message: `invalid HostPath \`${path}\`: must not contain '..'` };
@@ -100,7 +100,7 @@ function filesDirectory({ configMap, secret, downwardAPI }: Volume): string {
   return downwardAPI === undefined ? "projected" : "downward-api";
 }
 
-/** A memory-backed volume takes what the pod may use at most, and no more than its own limit. */
+/** The size of a memory-backed volume: the smallest of the pod's memory limit, allocatable and its sizeLimit. */
 function memoryBytes(pod: Pod, allocatable: Allocatable, limit: string | undefined): number {
   const bounds = [bytesOf(allocatable["memory"]), podMemoryLimitBytes(pod), bytesOf(limit)];
   return bounds.reduce<number>((least, bound) => {

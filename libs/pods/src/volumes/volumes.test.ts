@@ -1,4 +1,4 @@
-// Proves what a node is to do for each type of volume, how containers see it, and what is refused by name.
+// Tests the setup and mounts of each volume type, and that unsupported ones are rejected by name.
 import { describe, expect, it } from "vitest";
 import type { Pod, Service, VolumeMount } from "@keelson/api";
 import { utf8 } from "@keelson/base";
