@@ -1,4 +1,4 @@
-// What a controller stands on: a client of the API, local copies of objects, a loop that runs plans, and leadership.
+// Building blocks of controllers: API client, informers, reconcile loop and leader election.
 export type {
   ApiClient,
   ApiFailure,

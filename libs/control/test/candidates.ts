@@ -1,5 +1,5 @@
-// Candidates for one Lease in virtual time: each on a machine of its own that can be slow, stand still or be cut off,
-// all on one API server in memory.
+// Test fixture: candidates for one Lease in virtual time, sharing an in-memory API server. Each runs on its own
+// machine, which can be slow, paused or partitioned.
 import { createPrng, AppError } from "@keelson/base";
 import type { Clock, Lifelines, Logger, OnBeat, OwnedScope } from "@keelson/ports";
 import { createMemoryApi, createVirtualClock, type MemoryApi, type VirtualClock } from "@keelson/sim";
@@ -10,11 +10,11 @@ import { createScope } from "@keelson/process";
 
 const silent: Logger = { log: () => undefined, with: () => silent };
 
-/** What a process stands on: its own view of time, and its way to the API. */
+/** A process's clock and its connection to the API. */
 export class Machine {
   readonly clock: Clock;
   readonly client: ApiClient;
-  /** How long the next request takes, there and back. */
+  /** Round-trip time of the next request. */
   answerMs: () => number = () => 0;
   /** Requests are never answered. */
   isCutOff = false;
@@ -51,7 +51,7 @@ export class Machine {
     this.#held ??= [];
   }
 
-  /** SIGCONT: all that has come meanwhile is done now. */
+  /** SIGCONT: runs everything that became due during the pause. */
   resume(): void {
     const held = this.#held ?? [];
     this.#held = undefined;
@@ -63,7 +63,7 @@ export class Machine {
     else this.#held.push(callback);
   }
 
-  /** A request that takes too long is given up by its sender, and takes effect all the same. */
+  /** A request that times out for the client is still applied. */
   async #request(serve: () => unknown, options: unknown): Promise<unknown> {
     const { timeoutMs = 10_000 } = (options ?? {}) as { readonly timeoutMs?: number };
     const tookMs = this.answerMs();
@@ -130,12 +130,12 @@ export class Election {
     return candidate;
   }
 
-  /** Who acts now. */
+  /** Candidates that are currently acting as leader. */
   get acting(): readonly Candidate[] {
     return this.candidates.filter((one) => one.acting());
   }
 
-  /** Terms that all of them together have begun. */
+  /** Total number of terms begun by all candidates. */
   get terms(): number {
     return this.candidates.reduce((sum, { terms }) => sum + terms.length, 0);
   }
@@ -150,7 +150,7 @@ export class Election {
 
 type Held = { readonly ended: () => void; readonly beat: OnBeat };
 
-/** Lifelines of processes in a test: `die` proves the end of one to all who hold on to it. */
+/** Fake lifelines: `die` reports a process's exit to everyone connected to it. */
 export class Lives {
   readonly #held = new Map<string, Set<Held>>();
 
@@ -175,7 +175,7 @@ export class Lives {
     for (const { ended } of [...(this.#held.get(identity) ?? [])]) ended();
   }
 
-  /** The connections break, and nobody can be reached again. */
+  /** Breaks the connections and prevents reconnecting. */
   cut(identity: string): void {
     const all = [...(this.#held.get(identity) ?? [])];
     this.#held.get(identity)?.clear();

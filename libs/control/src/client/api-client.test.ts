@@ -1,5 +1,5 @@
-// Proves what the client sends and how it treats answers, dead servers and lost answers: safe requests go to the
-// next server, unsafe writes are never sent twice. The HttpClient port is scripted; time is virtual.
+// Tests what the client sends and how it handles responses, dead servers and lost responses: idempotent requests fail
+// over to the next server, other writes are never sent twice. The HttpClient port is scripted; time is virtual.
 import { resources } from "@keelson/api";
 import { AppError, text, utf8 } from "@keelson/base";
 import type { HttpClient, HttpClientRequest, HttpClientResponse } from "@keelson/ports";

@@ -1,4 +1,4 @@
-// The API client over the HttpClient port. Every loop of scheduler, controllers and nodes talks through this.
+// The API client, built on the HttpClient port. The scheduler, the controllers and the kubelet all use it.
 import { keyOf, type ObjectLike, type PatchType, type ResourceType } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpClientResponse } from "@keelson/ports";
@@ -28,7 +28,7 @@ export type ApiClientOptions = {
   readonly config: ClientConfig;
   /** Program name and version, e.g. `keelson-scheduler/0.1.0`. */
   readonly userAgent: string;
-  /** Which of the servers is asked first, modulo their number; spreads clients. Default 0. */
+  /** Index of the server to try first, modulo the number of servers; spreads clients across them. Default 0. */
   readonly preferredServer?: number | undefined;
 };
 
@@ -80,7 +80,7 @@ function writes(
       const target = withQuery(collectionPath(type, object.metadata?.namespace), {
         fieldManager: options?.fieldManager,
       });
-      // With a name of its own a second copy is refused as AlreadyExists; with generateName it would be a twin.
+      // A repeated create of a named object fails with AlreadyExists; with generateName it would create a duplicate.
       const repeatable = object.metadata?.name !== undefined && object.metadata.name !== "";
       return (await callJson(exchange, {
         method: "POST",
@@ -101,7 +101,7 @@ function writes(
         method: "POST",
         target: objectPath(type, key, subresource),
         ...jsonBody(body),
-        // A binding that is already there is refused; a token or an eviction may have happened.
+        // A repeated binding is rejected, so it is safe to retry. A token request or an eviction is not.
         repeatable: subresource === "binding",
         options,
       })) as ApiOutcome<Answer>,
@@ -124,7 +124,7 @@ function writes(
         force: options.force,
       });
       const body = utf8(JSON.stringify(patch));
-      // Merging the same fields twice ends in the same object; a JSON patch may not.
+      // Merge patches are idempotent; a JSON patch may not be.
       const repeatable = options.type !== "json";
       return (await callJson(exchange, {
         method: "PATCH",
@@ -203,7 +203,7 @@ async function listAll<T extends ObjectLike>(
       const object = withKind(type, options.withoutOwners === true ? dropOwners(item) : item);
       items.push(options.transform?.(object) ?? object);
     }
-    // Every page is of the same revision; the first one that names it counts.
+    // All pages are at the same revision; take it from the first page that reports one.
     if (revision === 0) revision = Number(page.metadata?.resourceVersion ?? 0);
     next = page.metadata?.continue;
     if (next === undefined || next === "") return { ok: true, object: { items, revision } };

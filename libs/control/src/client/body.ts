@@ -1,11 +1,11 @@
-// Answers of the API server: whole JSON bodies, and lines of a watch stream.
+// Reads API server responses: whole JSON bodies, and the lines of a watch stream.
 import { AppError, concatBytes, messageOf, text } from "@keelson/base";
 import type { HttpClientResponse } from "@keelson/ports";
 import type { ApiFailure } from "./contract.ts";
 import { withoutOwners } from "./field-owners.ts";
 import { answerBytesMax, watchLineBytesMax } from "./limits.ts";
 
-/** Reads and parses the whole answer. Throws AppError `api.malformed` or what the connection throws. */
+/** Reads and parses the whole response. Throws AppError `api.malformed`, or the connection's error. */
 export async function readJson(response: HttpClientResponse): Promise<unknown> {
   const bytes = await readAll(response);
   if (bytes.length === 0) return undefined;
@@ -21,7 +21,7 @@ async function readAll(response: HttpClientResponse): Promise<Uint8Array> {
     length += part.length;
     if (length > answerBytesMax) {
       response.cancel();
-      throw new AppError("api.malformed", `answer larger than ${answerBytesMax} bytes`);
+      throw new AppError("api.malformed", `response is larger than ${answerBytesMax} bytes`);
     }
     parts.push(part);
   }
@@ -59,7 +59,7 @@ function parseJson(json: string): unknown {
   }
 }
 
-/** The failure that an answer with an error status means, whether its body is a Status or plain text. */
+/** Converts an error response to an ApiFailure, whether its body is a Status or plain text. */
 export function failureOf(httpStatus: number, body: unknown, retryAfter: string | undefined): ApiFailure {
   const fields = typeof body === "object" && body !== null ? (body as Readonly<Record<string, unknown>>) : {};
   const details = fields["details"];

@@ -1,11 +1,11 @@
-// What the command lines of all clients of the API server have in common.
+// Command-line flags shared by all API server clients.
 import { parseFlags, type FlagSources, type FlagSpec, type FlagValues } from "@keelson/process";
 
 export const clientFlags = {
   kubeconfig: {
     kind: "string",
     default: undefined,
-    help: "how to reach the API server and as whom; credentials may be renewed",
+    help: "kubeconfig file with the API server's address and the credentials; rotated credentials are reloaded",
   },
 } as const satisfies FlagSpec;
 
@@ -13,15 +13,15 @@ export type ClientFlags<Spec extends FlagSpec> =
   | {
       readonly ok: true;
       readonly values: FlagValues<Spec>;
-      /** Empty where none is needed. */
+      /** Empty if no kubeconfig is needed. */
       readonly kubeconfigFile: string;
       readonly warnings: readonly string[];
-      /** Found so far; the caller adds those of its own flags, so that people see all at once. */
+      /** Problems found so far. The caller appends its own, so that all are reported together. */
       readonly problems: string[];
     }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads the flags of `spec`, which holds `clientFlags`. `$KUBECONFIG` stands in for the flag. */
+/** Parses the flags of `spec`, which must include `clientFlags`. `$KUBECONFIG` is the fallback for the flag. */
 export function parseClientFlags<const Spec extends typeof clientFlags & FlagSpec>(
   spec: Spec,
   sources: FlagSources,

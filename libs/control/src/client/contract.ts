@@ -1,10 +1,10 @@
-// The API client as loops see it: typed objects in, outcomes out. A refusal by the server is a value (`ok: false`);
-// only a failure of the world throws: AppError `api.unreachable` (nothing was sent, or the request was safe to
-// repeat and every server was tried), `api.uncertain` (a write was sent and its answer is lost).
+// The API client's interface: typed objects in, outcomes out. A rejection by the server is a value (`ok: false`). Only
+// transport failures throw: AppError `api.unreachable` (nothing was sent, or the request was idempotent and every
+// server was tried) and `api.uncertain` (a write was sent and its response was lost).
 import type { ObjectKey, ObjectLike, PatchType, ResourceType } from "@keelson/api";
 import type { TraceParent } from "@keelson/ports";
 
-/** A refusal, as the server's Status says it. */
+/** A rejected request, as described by the server's Status. */
 export type ApiFailure = {
   /** HTTP status code. */
   readonly code: number;
@@ -19,22 +19,22 @@ export type ApiOutcome<T> =
   | { readonly ok: true; readonly object: T }
   | { readonly ok: false; readonly status: ApiFailure };
 
-/** What led to a request; sent along so that the store keeps it with the revision. */
+/** What caused a request. It is sent with the request and stored with the resulting revision. */
 export type RequestCause = {
   readonly traceparent?: TraceParent | undefined;
   /** Revision of the object that the writer acted on. */
   readonly parentRevision?: number | undefined;
-  /** Its reason, in words: kept with the revision. */
+  /** Human-readable reason, stored with the revision. */
   readonly why?: string | undefined;
 };
 
-/** The right of a leader to write. */
+/** A leader's permission to write. */
 export type Authority = {
-  /** Asked before every attempt. Once it says no nothing more is sent, and the call throws `api.unreachable`. */
+  /** Checked before every attempt. Once it is false nothing more is sent, and the call throws `api.unreachable`. */
   readonly holds: () => boolean;
   /**
-   * Lease, term and holder as `namespace/name/leaseTransitions/holderIdentity`: the write takes effect only while the
-   * Lease says so, however late it arrives. Otherwise it is refused with `Conflict`.
+   * Fencing token, `namespace/name/leaseTransitions/holderIdentity`. The write takes effect only if the Lease still
+   * matches it, however late the write arrives. Otherwise it is rejected with `Conflict`.
    */
   readonly fence: string;
 };
@@ -43,7 +43,7 @@ export type CallOptions = {
   readonly cause?: RequestCause | undefined;
   /** For the whole call including retries; default 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** Of a sender that may only write while it leads. */
+  /** Set by callers that may only write while they are the leader. */
   readonly authority?: Authority | undefined;
 };
 
@@ -54,9 +54,9 @@ export type ListOptions<T = never> = CallOptions & {
   readonly fieldSelector?: string | undefined;
   /** Objects per page; all pages are fetched at one revision. Default 500. */
   readonly pageSize?: number | undefined;
-  /** Each page loses metadata.managedFields as it comes, so that those of all objects are never in memory together. */
+  /** Drops metadata.managedFields from each page as it arrives, to limit peak memory. */
   readonly withoutOwners?: boolean | undefined;
-  /** What to keep of each object, also as its page comes. */
+  /** Reduces each object to what should be kept; applied as each page arrives. */
   readonly transform?: ((object: T) => T) | undefined;
   readonly resourceVersion?: string | undefined;
   readonly resourceVersionMatch?: "Exact" | "NotOlderThan" | undefined;
@@ -86,9 +86,9 @@ export type WatchOptions = {
   readonly namespace?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
-  /** Events after this revision; absent: the state first, then events from now. */
+  /** Start after this revision. If absent, the watch begins with the current state. */
   readonly revision?: number | undefined;
-  /** How long the server should keep the stream; it ends normally after that. */
+  /** How long the server keeps the stream open before ending it normally. */
   readonly timeoutSeconds?: number | undefined;
 };
 
@@ -137,9 +137,9 @@ export interface ApiClient {
     patch: unknown,
     options: PatchOptions,
   ): Promise<ApiOutcome<T>>;
-  /** The answer is the object (still there, terminating) or a Status of success. */
+  /** Returns the object if it still exists (terminating), otherwise a success Status. */
   delete(type: ResourceType, key: ObjectKey, options?: DeleteOptions): Promise<ApiOutcome<unknown>>;
-  /** Deletes everything of a resource in a namespace; answers with what was there. */
+  /** Deletes all objects of a resource in a namespace and returns them. */
   deleteCollection(
     type: ResourceType,
     namespace: string,

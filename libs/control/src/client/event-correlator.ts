@@ -1,5 +1,5 @@
-// Which Events are worth a write, as Kubernetes' own recorders decide it: many that differ in nothing but their message
-// become one that is counted, and an object that causes Events without end gets one now and then. Pure.
+// Aggregates and rate-limits Events like client-go's event correlator: Events that differ only in their message are
+// combined into one with a count, and each object has a limited Event rate. Pure.
 import type { EventNote } from "@keelson/api";
 import {
   eventMemoryMax,
@@ -22,7 +22,7 @@ export class EventCorrelator {
   readonly #similar = new Map<string, Similar>();
   readonly #budgets = new Map<string, Budget>();
 
-  /** Undefined: it is not written. */
+  /** Returns undefined if the Event is dropped. */
   take(note: EventNote, component: string, nowMs: number): Correlated | undefined {
     const { subject } = note;
     const about = [component, subject.kind, subject.namespace, subject.name, subject.uid];
@@ -53,7 +53,7 @@ export class EventCorrelator {
   }
 }
 
-/** Puts an entry at the end: the first is the one not used for longest, and goes when there are too many. */
+/** Marks an entry as most recently used, and evicts the least recently used one when the map is full. */
 export function refresh<Value>(entries: Map<string, Value>, key: string, value: Value): void {
   entries.delete(key);
   entries.set(key, value);

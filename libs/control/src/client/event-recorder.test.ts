@@ -1,5 +1,4 @@
-// Proves what becomes of many Events: those that differ only in their message are counted as one, an object that causes them
-// without end is heard of now and then, and a burst is written at a steady pace. Virtual time, in-memory API.
+// Tests Event aggregation, the per-object rate limit and the pacing of bursts. Virtual time, in-memory API.
 import type { EventNote } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createScope } from "@keelson/process";

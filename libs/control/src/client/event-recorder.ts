@@ -1,6 +1,5 @@
-// Records core/v1 Events: best effort, in the background, merged. An equal Event that comes again raises the count
-// of the first instead of making another one, as people know it from `kubectl describe`. Under load Events are the first
-// thing to be late, and then to be left out.
+// Records core/v1 Events in the background, best effort. A repeated Event increments the count of the first one, as
+// shown by `kubectl describe`. Under load Events are delayed, and then dropped.
 import { objectKey, resourceType, type EventNote, type ObjectLike } from "@keelson/api";
 import { AppError, Deque, type Prng } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
@@ -18,7 +17,7 @@ export type EventRecorderOptions = {
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
-  /** Writers stop with it; what is still waiting is dropped. */
+  /** The writers stop with this scope; queued Events are dropped. */
   readonly scope: Scope;
   /** Node name, for Events of nodes. */
   readonly host?: string | undefined;
@@ -33,7 +32,7 @@ type Series = {
   readonly firstTimestamp: string;
   count: number;
   written: boolean;
-  /** What waits to be written of it: the newest, which says all. */
+  /** The newest unwritten occurrence; it supersedes earlier ones. */
   pending: Pending | undefined;
 };
 type Pending = { readonly series: Series; readonly component: string; note: EventNote; at: string };
@@ -56,7 +55,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
     }
     writers--;
     if (writers > 0 || dropped === 0) return;
-    options.logger.log("warn", "events left out: there were more than are written", { count: dropped });
+    options.logger.log("warn", "dropped events: the event queue is full", { count: dropped });
     dropped = 0;
   };
 
@@ -82,17 +81,17 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   };
 }
 
-/** When the next Event may be written. */
+/** Rate limiter for Event writes. */
 class Pace {
   readonly #clock: Clock;
-  /** Moment at which all of the burst is to be had again. */
+  /** Time at which the full burst is available again. */
   #fullMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Takes a turn, and returns how long it is until then. */
+  /** Reserves the next write and returns the delay until it is allowed. */
   next(): number {
     const now = this.#clock.monoMs();
     const periodMs = 1_000 / eventWritesPerSecond;
@@ -112,7 +111,7 @@ function newSeries({ subject }: EventNote, at: string, options: EventRecorderOpt
   };
 }
 
-/** Sixteen hex digits, as upstream's nanosecond stamps look, unique by chance rather than by clock. */
+/** Sixteen hex digits, like upstream's nanosecond timestamps, but made unique with random digits. */
 function suffix({ clock, prng }: EventRecorderOptions): string {
   const milliseconds = Math.floor(clock.wallMs()).toString(16).padStart(11, "0").slice(-11);
   return `${milliseconds}${(prng.u32() & 0xfffff).toString(16).padStart(5, "0")}`;
@@ -129,9 +128,9 @@ async function write(options: EventRecorderOptions, pending: Pending): Promise<v
       if (patched.ok || patched.status.code !== 404) return;
     }
     const created = await client.create(events, eventObject(pending, options.host));
-    // The name is of this recorder's own drawing: who has it is an earlier attempt whose answer was lost.
+    // This recorder generated the name, so AlreadyExists means an earlier attempt succeeded and its response was lost.
     series.written = created.ok || created.status.reason === "AlreadyExists";
-    // A namespace that is going away takes no more Events; nobody misses them.
+    // A terminating or deleted namespace rejects Events; that is not worth a warning.
     if (!created.ok && !series.written && created.status.code !== 403 && created.status.code !== 404) {
       logger.log("warn", "event refused", { reason: created.status.message });
     }

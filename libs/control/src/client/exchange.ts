@@ -1,6 +1,6 @@
-// One request, answered by whichever API server can. Repeats are decided here: a request that was never sent, or
-// that is safe to repeat, goes to the next server; a write whose answer was lost is `api.uncertain`, because only
-// its caller can find out what became of it.
+// Sends one request, with failover between API servers. A request that was never sent, or is idempotent, is retried on
+// the next server. A write whose response was lost throws `api.uncertain`, because only the caller can find out whether
+// it was applied.
 import { AppError } from "@keelson/base";
 import type { Clock, HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import { failureOf, readJson } from "./body.ts";
@@ -20,7 +20,7 @@ export type Call = {
   readonly target: string;
   readonly body?: Uint8Array;
   readonly contentType?: string;
-  /** Sending it twice does no harm: it reads, or its preconditions catch the second. */
+  /** Safe to send twice: it is a read, or its preconditions reject the second attempt. */
   readonly repeatable: boolean;
   readonly options?: CallOptions | undefined;
 };
@@ -28,11 +28,11 @@ export type Call = {
 export type Exchange = {
   readonly servers: Servers;
   readonly clock: Clock;
-  /** User agent, authorization: a token may change. */
+  /** User agent and authorization; a function because the token may be rotated. */
   readonly headers: () => HttpHeaders;
 };
 
-/** Sends until there is an answer, reads it whole. */
+/** Retries until a server responds, and reads the whole response. */
 export async function callJson(exchange: Exchange, call: Call): Promise<ApiOutcome<unknown>> {
   return await withRetries(exchange, call, async (server, timeoutMs) => {
     const response = await server.origin.request(requestOf(exchange, server, call, timeoutMs));
@@ -43,7 +43,7 @@ export async function callJson(exchange: Exchange, call: Call): Promise<ApiOutco
   });
 }
 
-/** Sends until a server answers with a stream; a refusal is read whole. */
+/** Retries until a server responds with a stream. An error response is read in full. */
 export async function openStream(exchange: Exchange, call: Call): Promise<ApiOutcome<HttpClientResponse>> {
   return await withRetries(exchange, call, async (server, timeoutMs) => {
     const response = await server.origin.request(requestOf(exchange, server, call, timeoutMs));
@@ -54,7 +54,7 @@ export async function openStream(exchange: Exchange, call: Call): Promise<ApiOut
   });
 }
 
-/** An answer that stops half way is none. */
+/** A response that stalls part-way counts as no response. */
 async function readWhole({ clock }: Exchange, response: HttpClientResponse, timeoutMs: number): Promise<unknown> {
   let late = false;
   const timer = clock.after(timeoutMs, () => {
@@ -70,7 +70,7 @@ async function readWhole({ clock }: Exchange, response: HttpClientResponse, time
   } finally {
     timer.cancel();
   }
-  throw new AppError("net.timeout", `the answer was not complete after ${timeoutMs} ms`, { retryable: true });
+  throw new AppError("net.timeout", `the response was not complete after ${timeoutMs} ms`, { retryable: true });
 }
 
 async function withRetries<T>(
@@ -86,7 +86,7 @@ async function withRetries<T>(
     for (const server of exchange.servers.order()) {
       const leftMs = deadline - clock.monoMs();
       if (leftMs <= 0) break;
-      if (call.options?.authority?.holds() === false) throw givenUp(call, "its sender may not act any more", last);
+      if (call.options?.authority?.holds() === false) throw givenUp(call, "the sender is no longer the leader", last);
       const timeoutMs = Math.min(Math.ceil(leftMs), attemptTimeoutMs);
       try {
         const outcome = await attempt(server, timeoutMs);
@@ -98,9 +98,13 @@ async function withRetries<T>(
         last = error;
         exchange.servers.failed(server, error.code === "net.timeout" && timeoutMs === attemptTimeoutMs);
         if (error.code !== "net.unreachable" && !call.repeatable) {
-          throw new AppError("api.uncertain", `${call.method} ${call.target}: the answer was lost (${error.message})`, {
-            cause: error,
-          });
+          throw new AppError(
+            "api.uncertain",
+            `${call.method} ${call.target}: the response was lost (${error.message})`,
+            {
+              cause: error,
+            },
+          );
         }
       }
     }
@@ -116,7 +120,7 @@ function givenUp({ method, target }: Call, why: string, cause: unknown): AppErro
   return new AppError("api.unreachable", `${method} ${target}: ${why}`, { retryable: true, cause });
 }
 
-/** How long the server asked to wait before the same request is sent again; undefined when the answer is final. */
+/** The delay that the server requested before a retry; undefined if the response is final. */
 function busyFor(outcome: ApiOutcome<unknown>): number | undefined {
   if (outcome.ok) return undefined;
   const { code, retryAfterSeconds } = outcome.status;

@@ -1,4 +1,4 @@
-// Proves that exactly metadata.managedFields goes, wherever it stands and whatever the texts around it look like.
+// Tests that only metadata.managedFields is removed, wherever it appears and whatever the surrounding strings contain.
 import { expect, it } from "vitest";
 import { withoutOwners } from "./field-owners.ts";
 

@@ -1,8 +1,8 @@
-// Cuts metadata.managedFields out of the JSON of an object before it is parsed. No controller asks who owns which field, and it is
-// half of what a copy of a pod would take: memory, and the time to make and to collect it.
+// Strips metadata.managedFields from an object's JSON before parsing. No controller reads field ownership, and it
+// accounts for half of a cached pod's cost in memory, parsing and garbage collection.
 import type { ObjectLike } from "@keelson/api";
 
-/** How API servers begin an object, also in an event of a watch. */
+/** The prefix with which API servers serialize an object, alone or inside a watch event. */
 const head = /^(?:\{"type":"[A-Z]*","object":)?\{"kind":"[^"\\]*","apiVersion":"[^"\\]*","metadata":\{/;
 const owners = '"managedFields":[';
 
@@ -10,25 +10,25 @@ const quote = 0x22;
 const backslash = 0x5c;
 const comma = 0x2c;
 
-/** The same text when there are none, or it begins otherwise. */
+/** Returns the text unchanged if it has no managedFields or an unexpected prefix. */
 export function withoutOwners(json: string): string {
   const begin = head.exec(json)?.[0].length;
   if (begin === undefined) return json;
   const from = findOwners(json, begin);
   if (from === undefined) return json;
   const to = endOfValue(json, from + owners.length - 1);
-  // One of the commas around it goes, too.
+  // Also remove one adjacent comma.
   if (json.charCodeAt(to) === comma) return json.slice(0, from) + json.slice(to + 1);
   return json.slice(0, json.charCodeAt(from - 1) === comma ? from - 1 : from) + json.slice(to);
 }
 
-/** The same for an object that has been parsed. */
+/** Removes managedFields from a parsed object. */
 export function dropOwners<T extends ObjectLike>(object: T): T {
   const { managedFields, ...metadata } = (object.metadata ?? {}) as { readonly managedFields?: unknown };
   return managedFields === undefined ? object : { ...object, metadata };
 }
 
-/** Where the field begins, among those of the object that begins before `at`. */
+/** Offset of the managedFields key among the fields that start at `begin`. */
 function findOwners(json: string, begin: number): number | undefined {
   for (let at = begin; at < json.length;) {
     if (json.startsWith(owners, at)) return at;
@@ -39,7 +39,7 @@ function findOwners(json: string, begin: number): number | undefined {
   return undefined;
 }
 
-/** Behind the value that begins at `from`. */
+/** Offset just past the value that starts at `from`. */
 function endOfValue(json: string, from: number): number {
   let depth = 0;
   for (let at = from; at < json.length; at++) {
@@ -47,7 +47,7 @@ function endOfValue(json: string, from: number): number {
     if (code === quote) at = endOfString(json, at) - 1;
     else if (code === 0x7b || code === 0x5b) depth++;
     else if (code === 0x7d || code === 0x5d) {
-      if (depth === 0) return at; // of what it stands in
+      if (depth === 0) return at; // end of the enclosing object or array
       depth--;
       if (depth === 0) return at + 1;
       continue;
@@ -57,7 +57,7 @@ function endOfValue(json: string, from: number): number {
   return json.length;
 }
 
-/** Behind the string that begins at `from`. */
+/** Offset just past the string that starts at `from`. */
 function endOfString(json: string, from: number): number {
   for (let at = json.indexOf('"', from + 1); at >= 0; at = json.indexOf('"', at + 1)) {
     let before = at - 1;

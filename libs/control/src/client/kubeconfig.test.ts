@@ -1,5 +1,5 @@
-// Proves that kubeconfig files give the servers, credentials and namespace that kubectl would use, that further
-// clusters of the same CA are alternatives, and that each defect is named.
+// Tests that a kubeconfig yields the servers, credentials and namespace that kubectl would use, that other clusters
+// with the same CA become failover addresses, and that each defect is reported.
 import { describe, expect, it } from "vitest";
 import { parseKubeconfig } from "./kubeconfig.ts";
 
@@ -48,12 +48,12 @@ describe("parseKubeconfig", () => {
     const text = config(`clusters: [{name: one, cluster: {server: "https://h:1", proxy-url: "http://p"}}]
 users: [{name: u, user: {exec: {command: login}}}]
 `);
-    expect(() => parseKubeconfig(text, noFiles)).toThrow('cluster "one" asks for what is not supported: proxy-url');
+    expect(() => parseKubeconfig(text, noFiles)).toThrow('cluster "one" uses unsupported settings: proxy-url');
     const plain = text.replace(', proxy-url: "http://p"', ", insecure-skip-tls-verify: false");
-    expect(() => parseKubeconfig(plain, noFiles)).toThrow('user "u" asks for what is not supported: exec');
+    expect(() => parseKubeconfig(plain, noFiles)).toThrow('user "u" uses unsupported settings: exec');
     const careless = text.replace('proxy-url: "http://p"', "insecure-skip-tls-verify: true, tls-server-name: other");
     expect(() => parseKubeconfig(careless, noFiles)).toThrow(
-      'cluster "one" asks for what is not supported: insecure-skip-tls-verify, tls-server-name',
+      'cluster "one" uses unsupported settings: insecure-skip-tls-verify, tls-server-name',
     );
   });
 

@@ -5,8 +5,8 @@ import { AppError, decodeBase64Loose, text as decodeText } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 
 /**
- * How to reach and whom to be. PEM texts, read at each use: they may be renewed. `servers` has at least one
- * `https://host:port`, the current one first.
+ * API server addresses and credentials. Read the PEM fields on each use, since they may be rotated. `servers` has at
+ * least one `https://host:port`, the current context's first.
  */
 export type ClientConfig = {
   readonly servers: readonly string[];
@@ -57,10 +57,10 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   };
 }
 
-/** What would change whom or how this process asks, and is not done here: better no request than a wrong one. */
+/** Rejects unsupported settings that would change the client's identity or connection, rather than ignoring them. */
 function refuse(fields: Fields, owner: string, names: readonly string[]): void {
   const asked = names.filter((name) => fields[name] !== undefined && fields[name] !== false && fields[name] !== "");
-  if (asked.length > 0) throw invalid(`${owner} asks for what is not supported: ${asked.join(", ")}`);
+  if (asked.length > 0) throw invalid(`${owner} uses unsupported settings: ${asked.join(", ")}`);
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
-// Proves that renewed credentials of a kubeconfig are used without a restart, in the file or beside it, and never half of
-// a pair.
+// Tests that rotated credentials, inline or in referenced files, are used without a restart, and that a mismatched
+// certificate and key are never used.
 import { AppError } from "@keelson/base";
 import { beforeEach, expect, test } from "vitest";
 import { LiveKubeconfig } from "./live-kubeconfig.ts";
@@ -33,7 +33,7 @@ test("a certificate is taken with its key, and not before", () => {
   const config = follow();
   expect(config.reload()).toBe(false);
   files.set("crt", "certificate 2");
-  expect(() => config.reload()).toThrow("the key is not that of the certificate");
+  expect(() => config.reload()).toThrow("the private key does not match the certificate");
   expect([config.certificate, config.key]).toEqual(["certificate 1", "key 1"]);
   files.set("key", "key 2");
   expect(config.reload()).toBe(true);

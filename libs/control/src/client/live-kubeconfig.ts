@@ -1,4 +1,4 @@
-// A kubeconfig whose credentials are renewed while the process runs, in the file itself or in those it names.
+// A kubeconfig whose credentials, inline or in referenced files, are reloaded while the process runs.
 import { AppError } from "@keelson/base";
 import type { Secrets } from "@keelson/ports";
 import { LiveFiles, type TlsWatchOptions, watchCertificates } from "@keelson/process";
@@ -6,7 +6,7 @@ import { type ClientConfig, parseKubeconfig, type ReadFile } from "./kubeconfig.
 
 type Credentials = Pick<ClientConfig, "ca" | "certificate" | "key" | "token">;
 
-/** Other servers or another namespace are taken at the next start. */
+/** Changes to the servers or the namespace take effect only after a restart. */
 export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConfig {
   readonly servers: readonly string[];
   readonly namespace: string | undefined;
@@ -25,9 +25,9 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
     this.servers = servers;
     this.namespace = namespace;
     this.onChange(() => {
-      // Half of a pair would fail each request from now on: the old one stays until the other half is there.
+      // A mismatched pair would fail every request, so keep the old pair until both files have been updated.
       if (this.certificate !== undefined && !secrets.isPair(this.certificate, this.key ?? ""))
-        throw new AppError("kubeconfig.invalid", "kubeconfig: the key is not that of the certificate");
+        throw new AppError("kubeconfig.invalid", "kubeconfig: the private key does not match the certificate");
     });
   }
 
@@ -48,7 +48,7 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
   }
 }
 
-/** What `parse` makes of files, again only when one that it read has changed. Throws what it throws. */
+/** Memoizes `parse`: it runs again only when a file that it read has changed. Its errors propagate. */
 function unlessSame<Value>(readFile: ReadFile, parse: (readFile: ReadFile) => Value): () => Value {
   let known: { readonly files: ReadonlyMap<string, string>; readonly value: Value } | undefined;
   return () => {
@@ -69,7 +69,7 @@ export type KubeconfigWorld = Omit<TlsWatchOptions, "certificates" | "secrets"> 
   readonly readFile: ReadFile;
 };
 
-/** Reads a kubeconfig, and again every few seconds until the scope stops. Throws as `LiveKubeconfig`. */
+/** Reads a kubeconfig and reloads it every few seconds until the scope stops. Throws like `LiveKubeconfig`. */
 export function followKubeconfig(world: KubeconfigWorld, path: string): LiveKubeconfig {
   const config = new LiveKubeconfig(path, world.readFile, world.secrets);
   watchCertificates({ ...world, certificates: [{ port: "api", tls: config }] });

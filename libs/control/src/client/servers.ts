@@ -1,22 +1,22 @@
-// Which API server gets the next request. One is preferred and kept while it answers, so that a client reads its
-// own writes from one watch cache; one that could not be reached rests for a moment.
+// Chooses the API server for the next request. The client sticks to one server while it responds, so that it reads its
+// own writes from one watch cache. An unreachable server is briefly tried last.
 import type { ClientTls, Clock, HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
 import { serverRestMs } from "./limits.ts";
 
 export type Server = {
   readonly url: string;
-  /** Before every path: a server may be one of many behind a proxy, `https://proxy/clusters/a`. */
+  /** Path prefix, for a server behind a proxy such as `https://proxy/clusters/a`. */
   readonly path: string;
   readonly origin: HttpOrigin;
 };
 
 export interface Servers {
-  /** All of them, the most promising first. */
+  /** All servers, in the order in which to try them. */
   order(): readonly Server[];
   answered(server: Server): void;
-  /** `silent`: it had time enough. Then its open streams say nothing either, and are ended: they go on elsewhere. */
+  /** `silent` means that the request timed out. The server's open streams are then closed, to reconnect elsewhere. */
   failed(server: Server, silent: boolean): void;
-  /** The same stream, known as one of the server's until it ends. */
+  /** Wraps a stream so that it is tracked as belonging to the server until it ends. */
   streams(server: Server, stream: HttpClientResponse): HttpClientResponse;
   close(): void;
 }
@@ -26,7 +26,7 @@ export type ServersOptions = {
   readonly clock: Clock;
   readonly urls: readonly string[];
   readonly tls: ClientTls | undefined;
-  /** Which one is preferred at first, modulo their number: spreads clients. */
+  /** Index of the initially preferred server, modulo the number of servers; spreads clients across them. */
   readonly preferred: number;
 };
 

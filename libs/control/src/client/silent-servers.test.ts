@@ -1,5 +1,5 @@
-// Proves what becomes of answers and streams of an API server that stands still while its kernel keeps the connections:
-// an answer that stops half way is none, and watches go on elsewhere once a request has told that nobody is there.
+// Tests an API server that hangs while its connections stay open: a stalled response counts as no response, and watches
+// move to another server once a request has timed out.
 import { resources } from "@keelson/api";
 import { AppError, utf8 } from "@keelson/base";
 import type { HttpClient, HttpClientResponse } from "@keelson/ports";
@@ -20,7 +20,7 @@ const config = {
 
 const bookmark = '{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"5"}}}\n';
 
-/** An answer that ends after `text`, or says nothing more until it is cancelled. */
+/** A response that ends after `text`, or hangs until it is cancelled. */
 function answer(text: string, ends: boolean): HttpClientResponse {
   const cancelled = Promise.withResolvers<void>();
   const body = async function* (): AsyncGenerator<Uint8Array> {

@@ -1,4 +1,4 @@
-// Proves that a plan gets answers to what it asks, refusals and silence too, and that asking comes to an end.
+// Tests that a plan receives the results of its live reads, including errors and timeouts, and that reads are bounded.
 import type { ApiAnswer, Plan } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { expect, it } from "vitest";
@@ -31,5 +31,5 @@ it("does nothing for a plan that never stops asking", async () => {
   let asked = 0;
   const plan = await withAnswers({ read }, asking("/0"), () => asking(`/${++asked}`));
   expect(asked).toBe(8);
-  expect(plan).toMatchObject({ steps: [], why: "too much was asked for" });
+  expect(plan).toMatchObject({ steps: [], why: "the plan requested too many API reads" });
 });

@@ -1,11 +1,11 @@
-// Reads what a plan asks for, and lets it decide again with the answers. What is read is a fact of that moment: it is not
-// kept for the next plan.
+// Performs the live API reads that a plan requests, then plans again with the results. Results are not cached for later
+// reconciles.
 import { idlePlan, type ApiAnswer, type Plan } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "../client/contract.ts";
 import { askRoundsMax, asksMax } from "./limits.ts";
 
-/** The first plan that has nothing left to ask. `decide` is called again with everything answered so far. */
+/** Returns the first plan that requests no further reads. `decide` is called with all results so far. */
 export async function withAnswers(
   client: Pick<ApiClient, "read">,
   first: Plan,
@@ -20,7 +20,7 @@ export async function withAnswers(
     for (const [at, path] of asks.entries()) answers.set(path, read[at] as ApiAnswer);
     plan = decide(answers);
   }
-  return (plan.asks ?? []).length === 0 ? plan : idlePlan("too much was asked for");
+  return (plan.asks ?? []).length === 0 ? plan : idlePlan("the plan requested too many API reads");
 }
 
 async function ask(client: Pick<ApiClient, "read">, path: string): Promise<ApiAnswer> {

@@ -1,7 +1,7 @@
-// The one loop that runs every controller: it turns changes into keys, keys into plans, plans into writes.
+// Types of the reconcile loop, which turns changes into keys, keys into plans and plans into writes.
 import type { ObjectKey } from "@keelson/api";
 
-/** What was decided for a key and how it went; kept in a bounded ring for `why`. */
+/** What was decided for a key, and the outcome; kept in a bounded ring for `why`. */
 export type Decision = {
   /** Wall clock. */
   readonly atMs: number;

@@ -1,6 +1,6 @@
-// The loop that runs every controller: changes become keys, keys become plans, plans become writes. It holds no
-// opinion about any kind; what makes it safe to kill at any moment is that plans are recomputed from the view and
-// every write carries its preconditions.
+// The reconcile loop that runs every controller: changes become keys, keys become plans, plans become writes. It is
+// independent of any kind. It can be killed at any moment, because plans are recomputed from the informer caches (the
+// view) and every write carries preconditions.
 import {
   type Action,
   type ControllerSpec,
@@ -42,7 +42,10 @@ export type ControlLoopWorld = {
   readonly informers: Informers;
   readonly recorder: EventRecorder;
   readonly decisions: DecisionLog;
-  /** Asked before every step, and carried by every write; it ends when leadership may have passed on, even if nobody stopped the scope yet. */
+  /**
+   * Checked before every step and sent with every write. It lapses as soon as leadership may have been lost, even if
+   * the scope is still running.
+   */
   readonly authority?: Authority | undefined;
 };
 
@@ -61,7 +64,7 @@ function resourcesOf(spec: ControllerSpec): readonly ResourceType[] {
   return [...spec.triggers.map(({ type }) => type), ...(spec.reads ?? [])];
 }
 
-/** How one planning of a key ended. */
+/** The result of reconciling a key once. */
 type Ending = {
   readonly outcome: Decision["outcome"];
   readonly detail?: string;
@@ -81,7 +84,7 @@ class ControlLoop {
   readonly #failures = new Map<ObjectKey, PlanFailure>();
   readonly #memories = new Map<ObjectKey, unknown>();
   readonly #settling = new Set<ObjectKey>();
-  /** Keys that cannot be decided before the view reaches a revision. */
+  /** Keys that cannot be reconciled until the view reaches the given revision. */
   readonly #lacking = new Map<ObjectKey, number>();
   #isAsking = false;
   #plans = 0;
@@ -99,7 +102,7 @@ class ControlLoop {
 
   run(scope: Scope): void {
     const { informers, telemetry } = this.#world;
-    const depth = telemetry.metrics.gauge("workqueue_depth", "Keys waiting in the queue of a controller");
+    const depth = telemetry.metrics.gauge("workqueue_depth", "Number of keys waiting in a controller's work queue");
     const labels = { name: this.#spec.name };
     const forget = telemetry.metrics.onCollect(() => depth.set(this.#queue.depth, labels));
     const subscriptions = this.#spec.triggers.map((trigger) =>
@@ -126,7 +129,7 @@ class ControlLoop {
   async #work(scope: Scope): Promise<void> {
     for (let item = await this.#queue.take(); item !== undefined; item = await this.#queue.take()) {
       try {
-        // A leader that could not renew in time rests: what it would fail at now must not count against the key.
+        // Pause while the Lease is not renewed: failures during that time must not increase the key's backoff.
         while (!scope.stopped && !this.#mayAct()) await scope.sleep(restMs);
         await this.#process(scope, item);
       } catch (error) {
@@ -137,7 +140,7 @@ class ControlLoop {
     }
   }
 
-  /** Until then the queue gathers what comes for the key; no worker waits. */
+  /** Releases the key after its pacing delay. Meanwhile the queue merges its changes and no worker is blocked. */
   #release(scope: Scope, key: ObjectKey): void {
     const pauseMs = this.#pacing.pauseMs(key, this.#world.clock.monoMs());
     if (pauseMs === 0 || scope.stopped) return this.#queue.done(key);
@@ -147,10 +150,10 @@ class ControlLoop {
     });
   }
 
-  /** One object that a controller stumbles over must not keep it from all others. */
+  /** An error on one object must not stop the controller from reconciling the others. */
   #survive(key: ObjectKey, error: unknown): void {
-    if (error instanceof AssertionFailure) throw error; // nobody knows the state any more
-    this.#world.telemetry.logger.log("error", "a plan failed", { controller: this.#spec.name, key, cause: error });
+    if (error instanceof AssertionFailure) throw error; // the process state can no longer be trusted
+    this.#world.telemetry.logger.log("error", "reconcile failed", { controller: this.#spec.name, key, cause: error });
     this.#queue.retry(key, { baseMs: retryBaseMs, maxMs: retryMaxMs });
   }
 
@@ -202,7 +205,7 @@ class ControlLoop {
     });
   }
 
-  /** The wait does not hold a worker; the key comes back with the cause it had. */
+  /** Requeues the key, with its original cause, when its expectations may be met. Does not block a worker. */
   #settleLater(scope: Scope, { key, cause }: QueueItem): void {
     if (this.#settling.has(key)) return;
     this.#settling.add(key);
@@ -213,14 +216,14 @@ class ControlLoop {
     });
   }
 
-  /** The keys wait together: streams that are silent are asked once for all of them. */
+  /** Waiting keys are batched, so that idle watches are asked for progress once for all of them. */
   #planAgainAt(scope: Scope, key: ObjectKey, revision: number): void {
     this.#lacking.set(key, revision);
     if (this.#isAsking) return;
     this.#isAsking = true;
     scope.run("ask for news", async () => {
       while (this.#lacking.size > 0 && !scope.stopped) {
-        await scope.sleep(newsPauseMs); // what a server does not serve never gets there: no key may spin
+        await scope.sleep(newsPauseMs); // an unserved resource never catches up: avoid a hot loop
         const waiting = [...this.#lacking];
         this.#lacking.clear();
         await this.#world.informers.reached(scope, Math.max(...waiting.map(([, needed]) => needed)));
@@ -311,7 +314,7 @@ class ControlLoop {
     decisions.add(decision);
     const labels = { controller: decision.controller, outcome: decision.outcome };
     telemetry.metrics
-      .counter("keelson_controller_plans_total", "Plans that found something to do or to say")
+      .counter("keelson_controller_plans_total", "Number of reconciles that produced actions or something to report")
       .add(1, labels);
     const level = decision.outcome === "refused" || decision.outcome === "failed" ? "warn" : "debug";
     telemetry.logger.log(level, decision.why, { ...decision, why: undefined });
@@ -321,7 +324,7 @@ class ControlLoop {
 function endingOf(action: Action, result: Exclude<ActionResult, { kind: "done" }>): Ending {
   if (result.kind === "lost") return { outcome: "failed", detail: result.error.message };
   if (isRace(result.failure)) return { outcome: "conflict", detail: result.failure.message };
-  // Gone between the view and the write: the view is about to say so.
+  // The object was deleted after the view was read; the informer is about to see that.
   if (result.failure.code === 404 && action.verb !== "create")
     return { outcome: "conflict", detail: result.failure.message };
   return { outcome: "refused", detail: result.failure.message, failure: failureOf(action, result.failure) };

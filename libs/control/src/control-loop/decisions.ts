@@ -1,4 +1,4 @@
-// The last decisions of all control loops of a process: what `why` and debugging pages read.
+// The most recent decisions of all controllers in a process, read by `why` and the debug endpoints.
 import type { ObjectKey } from "@keelson/api";
 import { Deque } from "@keelson/base";
 import type { Decision } from "./contract.ts";

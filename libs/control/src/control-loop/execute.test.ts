@@ -1,4 +1,4 @@
-// Proves what counts as done although the API server refused it, so that no controller tries it again and again.
+// Tests which API server rejections count as success, so that controllers do not retry them forever.
 import { resources, type Action } from "@keelson/api";
 import { expect, it } from "vitest";
 import type { ApiClient, ApiFailure } from "../client/contract.ts";

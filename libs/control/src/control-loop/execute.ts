@@ -1,4 +1,4 @@
-// Carries out the actions of a plan through the API client, and says what each one came to.
+// Executes a plan's actions through the API client and reports the result of each.
 import {
   apiVersionOf,
   keyOf,
@@ -17,9 +17,9 @@ import { stepWritesMax } from "./limits.ts";
 export type Expectation = {
   readonly type: ResourceType;
   readonly key: ObjectKey;
-  /** Revision of the write; undefined for a delete whose revision the answer does not say. */
+  /** Revision of the write; undefined for a delete whose response has none. */
   readonly revision: number | undefined;
-  /** The object that is to be gone or terminating. */
+  /** UID of the object that must be gone or terminating. */
   readonly deletedUid: string | undefined;
 };
 
@@ -32,7 +32,7 @@ export type Executor = {
   readonly client: ApiClient;
   readonly recorder: EventRecorder;
   readonly component: string;
-  /** Carried by every write. */
+  /** Sent with every write. */
   readonly authority?: Authority | undefined;
 };
 
@@ -54,7 +54,7 @@ export async function executeStep(
   return results;
 }
 
-/** One write. Deleting what is already gone counts as done, and so does creating what would go with its namespace. */
+/** Executes one write. Deleting a missing object counts as done, as does a create in a terminating namespace. */
 export async function execute(executor: Executor, action: Action, cause: RequestCause): Promise<ActionResult> {
   try {
     const outcome = await send(executor, action, cause);
@@ -63,7 +63,7 @@ export async function execute(executor: Executor, action: Action, cause: Request
       note(executor, action.event, written?.metadata?.name ?? "");
       return { kind: "done", expectation: expectationOf(action, written) };
     }
-    // Nothing is left of what is not there, nor of a resource that nobody serves any more.
+    // The object is already gone, or its resource is no longer served.
     if ((action.verb === "delete" || action.verb === "deleteCollection") && outcome.status.code === 404)
       return { kind: "done", expectation: expectationOf(action, undefined) };
     if (action.verb === "create" && isNamespaceEnding(outcome.status)) return { kind: "done", expectation: undefined };
@@ -80,14 +80,14 @@ export async function execute(executor: Executor, action: Action, cause: Request
   }
 }
 
-/** Whether the action may have taken effect all the same, or may yet. */
+/** Whether the outcome is unknown: the action may have been applied, or may still be. */
 export function isUnanswered(result: ActionResult): boolean {
   return result.kind === "lost" || (result.kind === "refused" && result.failure.code >= 500);
 }
 
 /**
- * Of a creation that met its name: most likely an earlier attempt whose answer was lost. Planned again before the view
- * shows it, it would be made twice.
+ * Looks up the object after a create failed with AlreadyExists. It is most likely from an earlier attempt whose
+ * response was lost; reconciling again before the view shows it would create a duplicate.
  */
 async function whatStands(
   { client }: Executor,
@@ -99,7 +99,7 @@ async function whatStands(
   return standing.ok ? expectationOf(action, standing.object) : undefined;
 }
 
-/** The view was behind: not a refusal worth telling people about. */
+/** The write failed only because the view was stale, which is not worth reporting. */
 export function isRace(failure: ApiFailure): boolean {
   return failure.code === 409 && (failure.reason === "Conflict" || failure.reason === "AlreadyExists");
 }

@@ -1,6 +1,6 @@
-// Names under which something may still be created. A creation that nobody answered can take effect seconds later;
-// were the same thing then planned again under a new name, there would be two of it. So the next creation takes the
-// name that is open, and of the two the later one is refused as AlreadyExists.
+// Generated names whose create has an unknown outcome. Such a create can still be applied seconds later, so retrying
+// under a new name could produce a duplicate. The next create reuses the pending name instead, and whichever of the two
+// arrives second fails with AlreadyExists.
 import { resourceId, type Action, type ObjectKey } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import { openNameMs } from "./limits.ts";
@@ -9,14 +9,14 @@ type OpenName = { readonly family: string; readonly name: string; readonly until
 
 export class OpenNames {
   readonly #clock: Clock;
-  /** In the order in which keys last got one. */
+  /** Ordered by when each key last received a pending name. */
   readonly #names = new Map<ObjectKey, readonly OpenName[]>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** `action`, planned for `key`, may take effect or not. */
+  /** Records that the outcome of `action`, planned for `key`, is unknown. */
   keep(key: ObjectKey, action: Action): void {
     const family = familyOf(action);
     if (family === undefined || action.verb !== "create") return;
@@ -27,7 +27,7 @@ export class OpenNames {
     this.#names.set(key, [...others, open]);
   }
 
-  /** The same step, its creations under the names that are open for `key`; those are closed by it. */
+  /** Returns the step with its creates renamed to the pending names of `key`, which are consumed. */
   take(key: ObjectKey, step: readonly Action[]): readonly Action[] {
     const open = [...(this.#names.get(key) ?? [])];
     if (open.length === 0) return step;
@@ -52,7 +52,7 @@ export class OpenNames {
   }
 }
 
-/** Creations of one family differ in nothing but a name drawn by chance; undefined: the name is part of the plan. */
+/** Creates in one family differ only in their generated name. Undefined if the plan chose the name. */
 function familyOf(action: Action): string | undefined {
   if (action.verb !== "create" || action.subresource !== undefined) return undefined;
   const { generateName = "", namespace = "" } = action.object.metadata ?? {};

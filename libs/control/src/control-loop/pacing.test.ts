@@ -1,4 +1,4 @@
-// Proves that only a key whose plans keep being slow waits, and not for long.
+// Tests that only a key with consistently slow plans is delayed, and that the delay is bounded.
 import { expect, test } from "vitest";
 import { Pacing } from "./pacing.ts";
 

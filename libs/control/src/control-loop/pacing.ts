@@ -1,13 +1,13 @@
-// How long a key rests after a plan that took long. A workload of ten thousand pods would be planned again for every few of them that
-// change, each time over all: with a pause the changes gather, and planning takes a bounded share of the time.
+// Delays a key after a slow plan. A workload with ten thousand pods would otherwise be planned in full for every few
+// pod changes. The delay batches changes and bounds the share of time spent planning.
 import type { ObjectKey } from "@keelson/api";
 import { planPauseMsMax, planShareMax, slowKeysMax, slowPlanMs } from "./limits.ts";
 
 export class Pacing {
-  /** Of keys whose last plan was slow. */
+  /** Keys whose last plan was slow. */
   readonly #slow = new Map<ObjectKey, { readonly tookMs: number; readonly nextMs: number }>();
 
-  /** One slow plan may be the collector's or the machine's doing: the shorter of the last two counts. */
+  /** One slow plan may be due to garbage collection or machine load, so the faster of the last two is used. */
   planned(key: ObjectKey, { beganMs, endedMs }: { readonly beganMs: number; readonly endedMs: number }): void {
     const tookMs = endedMs - beganMs;
     if (tookMs < slowPlanMs) return void this.#slow.delete(key);
@@ -16,7 +16,7 @@ export class Pacing {
     if (this.#slow.size > slowKeysMax) this.#slow.delete(this.#slow.keys().next().value as ObjectKey);
   }
 
-  /** What is left of the key's pause. */
+  /** The key's remaining delay. */
   pauseMs(key: ObjectKey, nowMs: number): number {
     return Math.max(0, (this.#slow.get(key)?.nextMs ?? nowMs) - nowMs);
   }

@@ -1,5 +1,5 @@
-// A key is not planned again before the view shows what its last plan wrote; otherwise a controller would count
-// its own new objects as missing and make them twice.
+// Controller expectations: a key is not reconciled again until the view shows the writes of its last plan. Otherwise a
+// controller would consider its new objects missing and create them twice.
 import type { ObjectKey, ObjectLike, ResourceType } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { Informer, Informers } from "../informer/contract.ts";
@@ -37,7 +37,7 @@ export class Expectations {
     return unmet.length === 0;
   }
 
-  /** Resolves when one of the informers concerned has moved on so that `settled` is worth asking again. */
+  /** Resolves when a relevant informer has advanced, so that `settled` may have changed. */
   async moved(key: ObjectKey): Promise<void> {
     const first = this.#unmet(key)[0];
     if (first !== undefined) await this.#informer(first.expectation.type).until(() => this.#met(first));

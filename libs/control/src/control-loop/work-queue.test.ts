@@ -1,5 +1,5 @@
-// Proves that keys merge, that no key is worked on twice at once, that delays and back-off hold, and that closing
-// frees the workers. Virtual time.
+// Tests that keys are deduplicated, that no key is processed concurrently, that delays and backoff apply, and that
+// closing releases the workers. Virtual time.
 import { createPrng } from "@keelson/base";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { describe, expect, it } from "vitest";

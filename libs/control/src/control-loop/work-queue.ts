@@ -1,11 +1,11 @@
-// A queue of keys for level-based loops. A key that is added twice is worked on once; a key added while it is
-// being worked on is worked on again afterwards; a key can be due later; failures back off exponentially.
+// A work queue for level-triggered loops. A key added twice is processed once, and a key added while it is being
+// processed is processed again afterwards. Keys can be delayed, and failures back off exponentially.
 import type { ObjectKey } from "@keelson/api";
 import { Deque, MinHeap, type Prng } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import { queueKeysMax } from "./limits.ts";
 
-/** What led to a key; the latest wins when keys merge, earlier traces become links. */
+/** What caused a key to be queued. When keys are merged the latest cause wins, and earlier traces become links. */
 export type KeyCause = {
   readonly traceparent?: string | undefined;
   readonly parentRevision?: number | undefined;
@@ -57,7 +57,7 @@ export class WorkQueue {
     return true;
   }
 
-  /** Due in `delayMs`; of several due times the earliest holds. */
+  /** Adds the key after `delayMs`. If it is already scheduled, the earlier time wins. */
   addAfter(key: ObjectKey, delayMs: number): void {
     if (this.#closed) return;
     if (delayMs <= 0) return void this.add(key);
@@ -68,7 +68,7 @@ export class WorkQueue {
     this.#arm();
   }
 
-  /** Adds the key after its next back-off pause, with up to a half of it as jitter. */
+  /** Adds the key after its next backoff, with up to 50% jitter. */
   retry(key: ObjectKey, terms: BackoffTerms): void {
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
@@ -76,7 +76,7 @@ export class WorkQueue {
     this.addAfter(key, pauseMs * (1 + this.#prng.float() / 2));
   }
 
-  /** The key succeeded: its next failure pauses shortly again. */
+  /** Resets the key's backoff after a success. */
   forget(key: ObjectKey): void {
     this.#failures.delete(key);
   }
@@ -126,7 +126,7 @@ export class WorkQueue {
     const now = this.#clock.monoMs();
     for (let next = this.#later.peek(); next !== undefined && next.atMs <= now; next = this.#later.peek()) {
       this.#later.pop();
-      // An entry whose key became due earlier is a leftover.
+      // Skip stale entries: the key was rescheduled to an earlier time.
       if (this.#due.get(next.key) !== next.atMs) continue;
       this.#due.delete(next.key);
       this.add(next.key);

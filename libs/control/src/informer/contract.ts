@@ -1,5 +1,5 @@
-// Local, always current copies of API resources. An informer lists once, then follows every change in order and
-// without gaps; its `revision` says how far. Objects it hands out are shared and must not be changed; they come without
+// Informers: local caches of API resources. An informer lists once, then applies every change in order and without
+// gaps; `revision` is its progress. The objects it returns are shared and must not be mutated. They have no
 // managedFields.
 import type { Change, ObjectKey, ObjectLike, ObjectView, ResourceType } from "@keelson/api";
 import type { Scope } from "@keelson/ports";
@@ -9,11 +9,11 @@ export type InformerOptions<T> = {
   readonly fieldSelector?: string | undefined;
   readonly labelSelector?: string | undefined;
   readonly namespace?: string | undefined;
-  /** `watch`: never from the event log (secrets are not on it). Default: from wherever changes come soonest. */
+  /** `watch`: never use the event log (Secrets are not published there). Default: the fastest source. */
   readonly source?: "watch" | undefined;
   /** What to keep of each object; it must keep the metadata. */
   readonly transform?: ((object: T) => T) | undefined;
-  /** Named lookups beside the built-in `namespace` and `owner` (uid of the controlling owner). */
+  /** Indexes in addition to the built-in `namespace` and `owner` (UID of the controller owner). */
   readonly indexes?: Readonly<Record<string, (object: T) => readonly string[]>> | undefined;
 };
 
@@ -22,7 +22,7 @@ export interface Informer<T extends ObjectLike> {
   readonly options: InformerOptions<T>;
   /** True once the first list is in the store. */
   readonly synced: boolean;
-  /** Every change of this resource up to here is in the store. */
+  /** The store reflects every change to this resource up to this revision. */
   readonly revision: number;
   readonly size: number;
   get(key: ObjectKey): T | undefined;
@@ -30,13 +30,13 @@ export interface Informer<T extends ObjectLike> {
   list(namespace?: string): readonly T[];
   by(index: string, value: string): readonly T[];
   /**
-   * Runs synchronously after each change; first for every object already there, in the order in which they were last
-   * changed: who takes over a backlog begins with what has waited longest. Returns the way to unsubscribe.
+   * Calls the handler synchronously after each change. Existing objects are replayed first, least recently changed
+   * first, so that a new leader starts with what has waited longest. Returns a function that unsubscribes.
    */
   onChange(handler: (change: Change<T>) => void): () => void;
   /** Resolves when `revision` has been reached. */
   reached(revision: number): Promise<void>;
-  /** Resolves once `check` is true; it is asked now and after every change. */
+  /** Resolves once `check` is true; it is evaluated now and after every change. */
   until(check: () => boolean): Promise<void>;
 }
 
@@ -47,15 +47,14 @@ export type InformerSource = "log" | "watch" | "none";
 export interface Informers extends ObjectView {
   /** The informer of a resource; the first call decides the options. Before or after `start`. */
   of<T extends ObjectLike>(type: ResourceType<T>, options?: InformerOptions<T>): Informer<T>;
-  /** A custom resource goes on at another version: its informer asks for that one from its next list on. */
+  /** Switches a custom resource to another version, starting with its informer's next list. */
   moved(type: ResourceType): void;
-  /** Begins to follow; ends with the scope. */
+  /** Starts the informers; they stop with the scope. */
   start(scope: Scope): void;
   /** Resolves when every informer known at the call has its first list, or the scope stops. */
   synced(): Promise<void>;
-  /** Resolves when every informer holds everything up to `revision`, or the scope stops. Streams that are silent are asked. */
+  /** Resolves when every informer has reached `revision`, or the scope stops. Idle watches are asked for progress. */
   reached(scope: Scope, revision: number): Promise<void>;
-  /** Every informer there is. */
   all(): readonly Informer<ObjectLike>[];
   /** Resources that are not in sync yet. */
   unsynced(): readonly string[];

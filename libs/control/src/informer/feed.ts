@@ -1,5 +1,5 @@
-// Between the event log and informers: stored bytes to objects, and the API server's watch as the source that
-// repairs a feed with a gap.
+// Connects the event log to informers: decodes stored bytes into objects, and uses the API server's watch to fill gaps
+// in a feed.
 import {
   apiVersionOf,
   convertTo,
@@ -18,7 +18,7 @@ import { revisionPauseMs } from "./limits.ts";
 import { objectKeyOf, storageKey } from "./storage-key.ts";
 import { followWatch, keptWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
 
-/** Of what an API server encrypted, and of what Kubernetes' own wrote in its binary form. */
+/** Prefixes of values that are encrypted at rest, or stored in upstream's protobuf encoding. */
 const othersPrefixes = [utf8("k8s:enc:"), utf8("k8s\0")];
 
 export type FeedChange<T> = { readonly key: ObjectKey; readonly object: T | undefined; readonly origin: ChangeOrigin };
@@ -45,12 +45,12 @@ export function decodeFeedEvent<T extends ObjectLike>(
   return { key, object: convertTo(object as KubeObject, type) as ObjectLike as T, origin };
 }
 
-/** What only API servers can read. */
+/** Whether the value is encrypted or protobuf-encoded, so that only an API server can decode it. */
 export function isSealed({ value }: ResourceEvent): boolean {
   return othersPrefixes.some((prefix) => startsWithBytes(value, prefix));
 }
 
-/** Undefined for what is no object: anybody with the store's credentials can write anything under such a key. */
+/** Undefined if the value is not an object: any client of the store can write arbitrary bytes under these keys. */
 function storedObject(value: Uint8Array): ObjectLike | undefined {
   try {
     const parsed = JSON.parse(withoutOwners(text(value))) as unknown;
@@ -60,7 +60,7 @@ function storedObject(value: Uint8Array): ObjectLike | undefined {
   }
 }
 
-/** The repair source of a feed: one watch per resource, translated into revisions. Watches are in `open` while they are. */
+/** A feed's repair source: one watch per resource, grouped into revisions. Active watches are tracked in `open`. */
 export function apiRepairSource(
   world: WatchWorld,
   types: ReadonlyMap<string, ResourceType>,
@@ -96,7 +96,7 @@ export function apiRepairSource(
   };
 }
 
-/** One transaction may change several objects: their events belong into one record, or all but the first look repeated. */
+/** Groups the events of one transaction into one record; otherwise all but the first would look like duplicates. */
 class WholeRevisions {
   readonly #clock: Clock;
   readonly #sink: RepairSink;

@@ -1,5 +1,5 @@
-// One resource's local copy: store, revision, subscribers. It does not know where changes come from; a follower
-// (informers.ts) feeds it in revision order.
+// The cache of one resource: store, revision and event handlers. It is independent of the source of changes;
+// informers.ts feeds it in revision order.
 import {
   keyOf,
   type Change,
@@ -13,20 +13,20 @@ import type { Informer, InformerOptions } from "./contract.ts";
 import { ObjectStore } from "./store.ts";
 
 export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
-  /** At the version that is asked for; a custom resource may go on at another one. */
+  /** The version being requested; it can change for a custom resource. */
   type: ResourceType<T>;
   readonly options: InformerOptions<T>;
   readonly #store: ObjectStore<T>;
-  /** The store has another list after every change. */
+  /** Keyed by the store's list, which is a new array after every change. */
   readonly #presentOf = new WeakMap<readonly T[], readonly Change<T>[]>();
   readonly #handlers = new Set<(change: Change<T>) => void>();
   #waiting: { readonly check: () => boolean; readonly resolve: () => void }[] = [];
-  /** How far the source of changes says this resource is complete. */
+  /** The revision up to which the source reports this resource as complete. */
   #watermark: () => number = () => 0;
   #revision = 0;
   #synced = false;
 
-  /** `monoMs`: the clock that arrivals are stamped with. */
+  /** `monoMs` is the clock used to timestamp arrivals. */
   constructor(type: ResourceType<T>, options: InformerOptions<T>, monoMs: () => number) {
     this.#store = new ObjectStore<T>(monoMs);
     this.type = type;
@@ -46,7 +46,7 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
     return this.#synced ? Math.max(this.#revision, this.#watermark()) : 0;
   }
 
-  /** From now on the source knows better than the last event how far the copy reaches. */
+  /** Takes progress from the source's watermark, which can be ahead of the last event. */
   useWatermark(watermark: () => number): void {
     this.#watermark = watermark;
   }
@@ -90,14 +90,14 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
     return new Promise((resolve) => void this.#waiting.push({ check, resolve }));
   }
 
-  /** A complete list of revision `revision`, with no more of each object than is to be kept. */
+  /** Replaces the contents with a complete list at `revision`. The items must already be transformed. */
   replace(items: readonly T[], revision: number): void {
     for (const change of this.#store.replace(items, revision)) this.#tell(change);
     this.#synced = true;
     this.#advance(revision);
   }
 
-  /** The resource is not served: nothing is known of it, which does not mean that nothing is there. */
+  /** The resource is not served: its objects are unknown, which is not the same as deleted. */
   lose(): void {
     for (const change of this.#store.lose(this.#revision)) this.#tell(change);
     this.#synced = true;
@@ -121,7 +121,7 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
     if (this.#synced && revision > this.#revision) this.#advance(revision);
   }
 
-  /** Every object as added, oldest first. Controllers start together, and each of them asks. */
+  /** Every object as an add event, oldest first. Cached, because all controllers request it when they start. */
   #present(): readonly Change<T>[] {
     const objects = this.#store.list();
     let changes = this.#presentOf.get(objects);

@@ -1,5 +1,5 @@
-// Proves that informers list once, follow every change in order, survive broken streams without a new list, take a
-// new list when history is gone, and do the same over the event log's feed. Virtual time, in-memory API.
+// Tests that informers list once, apply every change in order, resume broken watches without a relist, relist after
+// compaction, and do the same over the event log. Virtual time, in-memory API.
 import { resources, type ConfigMap, type ResourceType } from "@keelson/api";
 import { createPrng, utf8 } from "@keelson/base";
 import type { Logger, OwnedScope } from "@keelson/ports";

@@ -1,6 +1,6 @@
-// The informers of one process. Each lists its resource once at revision R, then takes every change after R: from
-// the event log's resource feed where there is one (which repairs itself through the API server's watch), else
-// from that watch directly. A list is taken again only when the server no longer has the history in between.
+// The shared informers of one process. Each lists its resource once at revision R, then applies every change after R.
+// Changes come from the event log's resource feed if there is one (gaps are filled from the API server's watch),
+// otherwise from that watch directly. An informer relists only when the history it needs has been compacted.
 import { resourceId, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, assert, type Prng } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
@@ -13,7 +13,7 @@ import { listTimeoutMs, reachedPollMs, retryBaseMs, retryMaxMs, unservedRetryMs 
 import { logResource } from "./storage-key.ts";
 import { followWatch, keptWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
 
-/** What a resource feed is made with; see the event log's contract. */
+/** Callbacks used to create a resource feed; see the event log's contract. */
 export type FeedHooks = {
   readonly resources: readonly string[];
   readonly repair: RepairSource;
@@ -42,7 +42,7 @@ class SharedInformers implements Informers {
   /** Informers fed by the log, by the log's name of their resource. */
   readonly #fed = new Map<string, ResourceInformer<ObjectLike>>();
   readonly #relists = new Map<string, () => void>();
-  /** Open watches: of informers that follow one, and those that repair the feed. */
+  /** Open watches, both those that feed informers and those that repair the feed. */
   readonly #watches = new Set<WatchFollower>();
   readonly #unserved = new Set<ResourceInformer<ObjectLike>>();
   #feed: ResourceFeed | undefined;
@@ -158,7 +158,7 @@ class SharedInformers implements Informers {
       repair: apiRepairSource(this.#world, types, this.#watches),
       onEvent: (event) => this.#takeFeedEvent(event),
       onRelist: (resource, why) => {
-        this.#world.logger.log("info", "history is gone: listing again", { resource, reason: why });
+        this.#world.logger.log("info", "watch history has expired: relisting", { resource, reason: why });
         this.#relists.get(resource)?.();
       },
     });
@@ -177,7 +177,7 @@ class SharedInformers implements Informers {
     else informer.put(change.key, change.object, change.origin);
   }
 
-  /** The log holds this resource encrypted: the API server's watch is the only source from now on. */
+  /** The resource is encrypted in the event log, so use only the API server's watch from now on. */
   #leaveFeed(resource: string, informer: ResourceInformer<ObjectLike>): void {
     this.#fed.delete(resource);
     informer.useWatermark(() => 0);
@@ -201,12 +201,12 @@ class SharedInformers implements Informers {
       const fed = this.#fed.get(logResource(informer.type)) === informer ? this.#feed : undefined;
       if (fed === undefined) await this.#followWatch(scope, informer, revision);
       else await this.#followFeed(scope, fed, { informer, revision });
-      // A server that has no history right after its own list must not be asked in a tight loop.
+      // Back off, in case the server keeps reporting expired history right after its own list.
       pauseMs = clock.monoMs() - startedMs > retryMaxMs ? 0 : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
     }
   }
 
-  /** Lists until it works; undefined when the scope stopped. */
+  /** Retries the list until it succeeds; undefined if the scope stopped. */
   async #list(scope: Scope, informer: ResourceInformer<ObjectLike>): Promise<number | undefined> {
     const { namespace, labelSelector, fieldSelector, transform } = informer.options;
     let pauseMs = retryBaseMs;
@@ -221,15 +221,15 @@ class SharedInformers implements Informers {
           timeoutMs: listTimeoutMs,
         });
         if (outcome.ok) {
-          // The previous stream may have been ahead of a server that answers from an older copy.
+          // The previous watch may have been ahead of a server that lists from a stale cache.
           if (outcome.object.revision >= informer.revision) {
             this.#unserved.delete(informer);
             informer.replace(outcome.object.items, outcome.object.revision);
             return outcome.object.revision;
           }
         } else if (outcome.status.code === 404) {
-          // Not served (yet): as good as empty, and nobody should wait for it. What was there may live on at another
-          // version: if it counted as gone, everything that it owns would be garbage.
+          // The resource is not served (yet): treat it as empty and synced. Its objects may still exist at another
+          // version, so they must not count as deleted, or the garbage collector would delete their dependents.
           this.#unserved.add(informer);
           informer.lose();
           pauseMs = unservedRetryMs;

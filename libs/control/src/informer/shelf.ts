@@ -1,10 +1,10 @@
-// Objects by key, listed in key order. The order is kept, not made: a controller asks for ten thousand pods again after each
-// change, of which hardly one moves a key.
+// A map of objects that lists them in key order. The order is maintained incrementally, because a controller may list
+// ten thousand pods after every change, and few changes add or remove a key.
 import type { ObjectKey } from "@keelson/api";
 
 export class Shelf<T> {
   readonly #objects = new Map<ObjectKey, T>();
-  /** In order; some may be gone, others are still among the new ones. */
+  /** Sorted. May include deleted keys, and lacks those added since the last list. */
   #keys: readonly ObjectKey[] = [];
   readonly #added = new Set<ObjectKey>();
   #hasGaps = false;

@@ -1,5 +1,5 @@
-// Which keys of the store hold a resource, and back. The event log speaks of keys, informers of resources; the
-// layout and its exceptions are those of Kubernetes' own registry.
+// Maps between resources and their keys in the store, since the event log uses keys and informers use resources. The
+// layout, including its exceptions, is that of Kubernetes' registry.
 import { builtinKinds, objectKey, splitKey, type ObjectKey, type ResourceType } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
 

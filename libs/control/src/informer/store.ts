@@ -14,7 +14,7 @@ export class ObjectStore<T extends ObjectLike> {
   readonly #gone = new Set<string>();
   readonly #monoMs: () => number;
 
-  /** `monoMs`: the clock that arrivals are stamped with. */
+  /** `monoMs` is the clock used to timestamp arrivals. */
   constructor(monoMs: () => number) {
     this.#monoMs = monoMs;
     this.addIndex("namespace", (object) => [object.metadata?.namespace ?? ""]);
@@ -44,7 +44,7 @@ export class ObjectStore<T extends ObjectLike> {
     return this.#objects.get(key);
   }
 
-  /** When the present version of an object arrived. */
+  /** When the current version of an object arrived. */
   seenMs(key: ObjectKey): number | undefined {
     return this.#seenMs.get(key);
   }
@@ -80,7 +80,7 @@ export class ObjectStore<T extends ObjectLike> {
       : { kind: "updated", key, object, previous, ...origin };
   }
 
-  /** Undefined when it was not there. `isLost`: nobody knows whether it is gone. */
+  /** Undefined if the key was absent. `isLost` means that the object is not known to have been deleted. */
   delete(key: ObjectKey, origin: ChangeOrigin, isLost = false): Change<T> | undefined {
     const previous = this.#objects.get(key);
     if (previous === undefined) return undefined;
@@ -91,7 +91,7 @@ export class ObjectStore<T extends ObjectLike> {
     return { kind: "deleted", key, object: undefined, previous, ...origin };
   }
 
-  /** Remembers that `previous` is gone, unless the object that takes its place is the same one. */
+  /** Records a tombstone for `previous`, unless it is replaced by an object with the same UID. */
   #bury(previous: T | undefined, uidNow: string | undefined): void {
     const uid = previous?.metadata?.uid;
     if (uid === undefined || uid === uidNow) return;
@@ -99,7 +99,7 @@ export class ObjectStore<T extends ObjectLike> {
     if (this.#gone.size > tombstonesMax) this.#gone.delete(this.#gone.values().next().value as string);
   }
 
-  /** Forgets everything without taking it for gone. */
+  /** Drops all objects without recording them as deleted. */
   *lose(revision: number): Generator<Change<T>> {
     for (const key of [...this.#objects.keys()]) {
       const lost = this.delete(key, { revision }, true);
@@ -107,13 +107,13 @@ export class ObjectStore<T extends ObjectLike> {
     }
   }
 
-  /** What has to change so that exactly `items` are there; applied one by one. */
+  /** Applies and yields, one at a time, the changes that make the store equal to `items`. */
   *replace(items: readonly T[], revision: number): Generator<Change<T>> {
     const wanted = new Map(items.map((item) => [keyOf(item), item]));
     for (const key of [...this.#objects.keys()]) {
       const present = this.#objects.get(key);
       const next = wanted.get(key);
-      // The same name with another uid is another object: say that the first is gone.
+      // The same name with a different UID is a different object: emit a delete for the old one.
       if (next !== undefined && next.metadata?.uid === present?.metadata?.uid) continue;
       const gone = this.delete(key, { revision });
       if (gone !== undefined) yield gone;
@@ -136,7 +136,7 @@ function insert<T>(index: Index<T>, values: readonly string[], key: ObjectKey, o
   }
 }
 
-/** From all buckets but those of `staying`. */
+/** Removes the key from all buckets except those in `staying`. */
 function remove<T>(index: Index<T>, key: ObjectKey, object: T, staying: readonly string[]): void {
   for (const value of index.values(object)) {
     const bucket = staying.includes(value) ? undefined : index.buckets.get(value);

@@ -1,5 +1,5 @@
-// One resource's changes from the API server's watch, kept going: a stream that ends or breaks is opened again
-// after the last event that was delivered. Only history or a resource that the server no longer has ends it for good.
+// A self-resuming watch of one resource. When the stream ends or breaks it is reopened after the last delivered event.
+// It ends permanently only if the history has expired or the resource is no longer served.
 import { keyOf, type ObjectKey, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Logger, Timer } from "@keelson/ports";
@@ -19,7 +19,7 @@ export type WatchSink<T> = {
   delete(key: ObjectKey, last: T, revision: number): void;
   /** Everything up to `revision` has been delivered. */
   progress(revision: number): void;
-  /** The server has no history after the revision asked for, or no such resource. Nothing follows. */
+  /** The requested revision has been compacted, or the resource is not served. No further calls follow. */
   expired(): void;
 };
 
@@ -39,8 +39,8 @@ export type WatchSelection = {
 export interface WatchFollower {
   close(): void;
   /**
-   * Somebody waits for `revision`. A stream that has no news is opened again, because a server begins with a bookmark;
-   * where it does not (Kubernetes promises it to nobody), the stream ends as expired: a list tells how far it is.
+   * Signals that a caller is waiting for `revision`. An idle watch is reopened, because the server starts with a
+   * bookmark. If none arrives (Kubernetes does not guarantee one), the watch ends as expired, which causes a relist.
    */
   want(revision: number): void;
   readonly ended: Promise<void>;
@@ -56,7 +56,7 @@ export function followWatch<T extends ObjectLike>(
   return { close: () => stream.close(), want: (revision) => stream.want(revision), ended: stream.run() };
 }
 
-/** Resolves when the stream ends; until then it is one of `open`. */
+/** Keeps the watch in `open` until it ends, then resolves. */
 export async function keptWhileOpen(stream: WatchFollower, open: Set<WatchFollower>): Promise<void> {
   open.add(stream);
   try {
@@ -74,10 +74,10 @@ class WatchStream<T extends ObjectLike> {
   #revision: number;
   #closed = false;
   #wanted = 0;
-  /** Until then the open stream may still be about to say how far it is. */
+  /** Until this time the open stream may still deliver its first bookmark. */
   #patientUntilMs = 0;
   #reopening = false;
-  /** Times in a row that a stream was opened again and said nothing. */
+  /** Consecutive reopens that delivered nothing. */
   #unanswered = 0;
   #open: ApiWatch<T> | undefined;
   #wakeUp: (() => void) | undefined;
@@ -121,10 +121,10 @@ class WatchStream<T extends ObjectLike> {
       const end = await this.#once();
       if (this.#closed) return;
       if (end === "expired" || this.#unanswered > reopensMax) return this.#sink.expired();
-      // Asked for once more, it answers at once; a server that is behind is not asked in a tight loop.
+      // The first reopen is immediate; further ones back off, so that a lagging server is not polled in a hot loop.
       const moved = this.#revision > before || (this.#reopening && pauseMs === 0);
       this.#reopening = false;
-      // Spread, so that the clients of a server that died do not come back in one wave.
+      // Jitter avoids a thundering herd when a server dies.
       pauseMs = moved ? this.#world.prng.below(retryBaseMs) : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
     }
   }

@@ -1,6 +1,6 @@
-// Who of several equal processes acts. Built on coordination.k8s.io Leases with short terms: a standby watches the
-// Lease and holds on to the holder's lifeline, so a release and a death hand over at once, silence after the lease
-// duration. Timing is monotonic.
+// Leader election on short coordination.k8s.io Leases. A standby watches the Lease and keeps a connection to the
+// holder's process (its lifeline), so failover is immediate after a release or a crash, and takes the lease duration if
+// the holder hangs. All timing uses the monotonic clock.
 import type { Scope } from "@keelson/ports";
 import type { Authority } from "../client/contract.ts";
 
@@ -9,43 +9,43 @@ export type LeadershipOptions = {
   readonly name: string;
   /** Written as holderIdentity; unique per process. */
   readonly identity: string;
-  /** How long a silent holder stays the holder where answers are fast; longer where they are slow (`lease-length.ts`). */
+  /** How long an unresponsive holder keeps the Lease. Extended when API latency is high (`lease-length.ts`). */
   readonly leaseDurationMs: number;
-  /** A holder that could not renew for so long stops writing. Less than `leaseDurationMs`, and grows with it. */
+  /** A holder that has not renewed for this long stops writing. Less than `leaseDurationMs`, and scales with it. */
   readonly renewDeadlineMs: number;
-  /** Between renewals. */
+  /** Interval between renewals. */
   readonly retryPeriodMs: number;
-  /** Gives the lease up on stop, so that a standby continues at once. */
+  /** Releases the Lease on shutdown, so that a standby takes over immediately. */
   readonly releaseOnCancel: boolean;
 };
 
 /**
- * What a leader does. `revision` is that of the Lease in which the term began: whatever the leader before had seen
- * when it sent its last write is older. A view that has not got there may miss what was decided already.
+ * The leader's work. `revision` is that of the Lease write that began the term; everything the previous leader had seen
+ * at its last write is older. A view behind `revision` may miss earlier decisions.
  */
 export type Lead = (scope: Scope, revision: number) => Promise<void>;
 
 export interface Leadership {
   readonly leading: boolean;
-  /** What the writes of a leader carry. */
+  /** The fencing information sent with the leader's writes. */
   readonly authority: Authority;
   /** Identity in the Lease as last seen. */
   readonly holder: string | undefined;
   /**
-   * Campaigns until the scope stops. Each time leadership is won, `lead` runs in a scope of its own that stops when
-   * somebody else has won it; the next campaign starts after `lead` has returned. While the Lease could not be renewed
-   * the scope goes on, but `authority` does not hold.
+   * Campaigns until the scope stops. Each time the election is won, `lead` runs in a child scope that stops when
+   * another process takes the Lease. The next campaign starts after `lead` returns. While the Lease cannot be renewed
+   * the scope keeps running, but `authority` does not hold.
    */
   start(scope: Scope, lead: Lead): void;
 }
 
 /**
- * Terms for a cluster whose store answers in milliseconds. A holder whose process has ended is not waited for: its
- * lifeline proves it. The lease's length matters only for one that stands still or is cut off: it is replaced within
- * four seconds. Every write of it is a revision of the store: there is one in two seconds at most, and while the standbys hear
- * the holder's beats three a minute.
+ * Timings for a cluster whose store responds within milliseconds. A crashed holder is detected through its lifeline, so
+ * the lease duration matters only for one that hangs or is partitioned: it is replaced within four seconds. Every Lease
+ * write creates a store revision: at most one every two seconds, and three a minute while the standbys receive the
+ * holder's heartbeats.
  */
 export const defaultLeadershipTerms = { leaseDurationMs: 3_800, renewDeadlineMs: 3_400, retryPeriodMs: 2_000 } as const;
 
-/** Annotation of the Lease: address, boot and, where it is known, network of the holder's lifeline, between spaces. */
+/** Lease annotation that locates the holder's lifeline: address, boot ID and optional network, space-separated. */
 export const lifelineAnnotation = "keelson.dev/lifeline";

@@ -1,8 +1,9 @@
-// Holds on to the lifeline of whoever the Lease names, and knows when that process has ended or beats no longer. The
-// elector asks it before it waits for a lease to run out; the takeover itself is still decided by the Lease's resourceVersion.
+// Monitors the Lease holder's lifeline to detect that its process has exited or stopped sending heartbeats. The elector
+// uses this to avoid waiting for the Lease to expire. The takeover itself is still guarded by the Lease's
+// resourceVersion.
 import type { Clock, Lifelines } from "@keelson/ports";
 
-/** A silence of `patienceMs` after it says that the holder does not lead any more. */
+/** A heartbeat. If no other follows within `patienceMs`, the holder is no longer acting as leader. */
 export type Beat = { readonly atMs: number; readonly patienceMs: number };
 
 export class HolderLife {
@@ -15,7 +16,7 @@ export class HolderLife {
   #ended = false;
   #beat: Beat | undefined;
 
-  /** `onNews` is called when the holder has ended, and at each of its beats. */
+  /** `onNews` is called on every heartbeat and when the holder's process exits. */
   constructor(lifelines: Lifelines | undefined, clock: Clock, onNews: (isEnd: boolean) => void) {
     this.#lifelines = lifelines;
     this.#clock = clock;
@@ -27,12 +28,12 @@ export class HolderLife {
     return this.#ended;
   }
 
-  /** The last one; undefined: its beats are not heard. */
+  /** The last heartbeat; undefined if none are being received. */
   get beat(): Beat | undefined {
     return this.#beat;
   }
 
-  /** The lifeline that the Lease now names; undefined: none, or our own. */
+  /** Follows the lifeline in the Lease's annotation. Pass undefined if there is none or it is our own. */
   of(annotation: string | undefined): void {
     if (annotation === this.#followed) return;
     this.close();

@@ -1,5 +1,5 @@
-// Proves that at most one process acts at a time, that silence hands over within the lease duration and a release
-// at once, and that a holder cut off from the API stops writing before another can start. Virtual time.
+// Tests that at most one process acts at a time, that failover takes at most the lease duration and is immediate after
+// a release, and that a partitioned holder stops writing before another can start. Virtual time.
 import { resources } from "@keelson/api";
 import { describe, expect, it } from "vitest";
 import { type Candidate, Election, Lives } from "../../test/candidates.ts";
@@ -100,7 +100,7 @@ describe("leadership", () => {
     expect([first.acting(), second.acting()]).toEqual([true, false]);
     first.machine.isCutOff = true;
     lives.die("a");
-    await election.clock.advance(60); // its last renewal may have been under way
+    await election.clock.advance(60); // its last renewal may have been in flight
     expect(second.acting()).toBe(true);
     await election.clock.advance(5000);
     expect(second.acting()).toBe(true);

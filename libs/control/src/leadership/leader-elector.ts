@@ -1,10 +1,13 @@
-// Campaigns for a Lease, holds it, gives it up. Safety does not rest on it: writes carry preconditions, so two
-// processes that both believe they lead for a moment cannot undo each other. Renewal time counts from before the
-// request was sent, and only the monotonic clock decides who is late; a holder whose process is proven to have ended
-// is not waited for. A holder that could not renew in time stops writing, but its term goes on: it ends when somebody
-// else has taken the Lease, so that a slow renewal costs a pause and not the work under way.
-// Every write of the Lease is a revision that everybody hears of. A holder whose lifeline the standbys hold on to writes it
-// seldom: in between it reads that the Lease is still its own, and tells them by a beat.
+// Acquires, renews and releases a Lease. Safety does not depend on the election: writes carry preconditions, so two
+// processes that briefly both believe they lead cannot undo each other's work. A renewal counts from before its request
+// was sent, and only the monotonic clock decides expiry. A holder whose process is known to have exited is replaced
+// immediately.
+//
+// A holder that misses its renew deadline stops writing, but its term ends only when another process takes the Lease,
+// so a slow renewal pauses the work in progress instead of discarding it.
+//
+// Every Lease write is a revision that all watchers receive. While standbys are connected to its lifeline, the holder
+// therefore writes rarely: in between it reads the Lease to confirm that it still holds it, and sends a heartbeat.
 import { apiVersionOf, objectKey, resourceType, type ObjectLike } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
@@ -19,7 +22,7 @@ export type LeadershipWorld = {
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
-  /** Undefined: a dead holder is known by its silence only. */
+  /** If undefined, a dead holder is detected only by lease expiry. */
   readonly lifelines?: Lifelines | undefined;
 };
 
@@ -36,13 +39,13 @@ type LeaseSpec = {
 };
 type Lease = ObjectLike & { readonly spec?: LeaseSpec | undefined };
 
-/** Between an attempt that failed and the next one, unless the terms say less. */
+/** Delay after a failed attempt, unless the retry period is shorter. */
 const attemptPauseMaxMs = 250;
-/** The same for the succession of a holder that has ended. */
+/** Delay after a failed attempt to replace a holder whose process has exited. */
 const successionRetryMs = 20;
-/** Less is no time for an answer. */
+/** Lower bound of a request's timeout. */
 const requestTimeoutMinMs = 100;
-/** What is still refused after so many is refused for another reason. */
+/** After this many fast retries, the failure is not a race with the dead holder's last renewal. */
 const successionAttemptsMax = 50;
 
 const leases = resourceType<Lease>("coordination.k8s.io", "v1", "leases", "Lease", true);
@@ -55,23 +58,23 @@ class LeaderElector implements Leadership {
   #seen: { readonly lease: Lease; readonly atMs: number } | undefined;
   /** Monotonic time until which the holder may act; 0 for a standby. */
   #actsUntilMs = 0;
-  /** When our newest successful write of the Lease was sent, or the question whether it is still ours. */
+  /** When our last successful renewal (a write, or a confirming read) was sent. */
   #renewedMs = 0;
-  /** When the Lease as we wrote it runs out. */
+  /** When the Lease that we last wrote expires. */
   #writtenUntilMs = 0;
-  /** Standbys that heard our last beat. */
+  /** Number of standbys that received our last heartbeat. */
   #followers = 0;
-  /** Of our renewals while we hold the Lease; of the last question before a takeover while another does. */
+  /** As leader, the latency of our renewals; as standby, that of the last read before a takeover. */
   readonly #answerTime = new AnswerTime();
-  /** A standby's last question was not answered. */
+  /** Whether the standby's last read of the Lease failed. */
   #isApiAway = false;
   /** Monotonic time before which a living holder is not replaced, whatever its Lease says. */
   #notBeforeMs = 0;
   /** Counts the terms that have ended. */
   #term = 0;
-  /** Ends the present term: somebody else has the Lease. */
+  /** Ends the current term because another process holds the Lease. */
   #onDeposed: (() => void) | undefined;
-  /** The transitions that our own newest term is known by; no two terms have the same. */
+  /** The leaseTransitions value of our latest term; unique per term. */
   #transitions = -1;
   #wakeUp: (() => void) | undefined;
   readonly #life: HolderLife;
@@ -81,7 +84,7 @@ class LeaderElector implements Leadership {
     this.#options = options;
     this.#life = new HolderLife(world.lifelines, world.clock, (isEnd) => {
       const which = { lease: options.name, holder: this.holder ?? "" };
-      if (isEnd) world.logger.log("info", "the holder's process has ended", which);
+      if (isEnd) world.logger.log("info", "the leader's process has exited", which);
       else this.#answerTime.is(0);
       this.#wakeUp?.();
     });
@@ -119,7 +122,7 @@ class LeaderElector implements Leadership {
         logger.log("info", "became leader", { lease: name, identity, revision });
         const term = scope.child("leading");
         const deposed = new Promise<"deposed">((resolve) => (this.#onDeposed = () => resolve("deposed")));
-        // Who cannot do the work must not keep it from others.
+        // A leader whose work fails must release the Lease.
         const failed = new Promise<"failed">((resolve) => {
           term.run("lead", () =>
             lead(term, revision).catch((error: unknown) => {
@@ -128,7 +131,7 @@ class LeaderElector implements Leadership {
             }),
           );
         });
-        // A renewal that hangs must not keep the term alive: the watch may know its end first.
+        // A hanging renewal must not prolong the term: the watch may see the takeover first.
         const held = this.#hold(term);
         const ending = await Promise.race([held, deposed, failed]);
         this.#onDeposed = undefined;
@@ -136,7 +139,7 @@ class LeaderElector implements Leadership {
         this.#term++;
         logger.log(scope.stopped ? "info" : "warn", "leadership ended", { lease: name, identity });
         await term.stop();
-        if (ending === "failed") await held; // what its last renewal wrote is what is released
+        if (ending === "failed") await held; // the release must follow the last renewal
         if ((scope.stopped && this.#options.releaseOnCancel) || ending === "failed") await this.#release();
         if (ending === "failed") await scope.sleep(this.#options.retryPeriodMs);
       }
@@ -150,7 +153,7 @@ class LeaderElector implements Leadership {
       if (this.#mustWaitMs() <= 0 && (await this.#isOverdue()) && (await this.#tryWrite())) return;
       const waitMs = this.#mustWaitMs();
       if (!this.#life.ended) refused = 0;
-      // The last renewal of a dead holder may have been under way: no reason to wait for a whole period.
+      // The attempt may have conflicted with the dead holder's last renewal, so retry quickly.
       const isSuccession = this.#life.ended && refused++ < successionAttemptsMax;
       const attemptPauseMs = isSuccession ? successionRetryMs : this.#attemptPauseMs;
       await this.#pause(
@@ -161,8 +164,8 @@ class LeaderElector implements Leadership {
   }
 
   /**
-   * Asked before a silent holder is replaced that may be alive: an answer that takes long here takes long there too,
-   * and then its renewal is only late.
+   * Re-reads the Lease before replacing a holder that may be alive. If this read is slow, the holder's requests are
+   * probably slow too, and its renewal is only late.
    */
   async #isOverdue(): Promise<boolean> {
     if (!this.#heldByOther() || this.#life.ended) return true;
@@ -171,7 +174,7 @@ class LeaderElector implements Leadership {
     const wasAway = this.#isApiAway;
     this.#isApiAway = !(await this.#attempt(() => this.#look()));
     if (this.#isApiAway) return false;
-    // Nobody could renew: the holder is the first to be heard again.
+    // The API was unavailable, so give the holder the first chance to renew.
     if (wasAway) this.#notBeforeMs = clock.monoMs() + this.#options.retryPeriodMs;
     if (this.#seen !== undefined && this.#seen.atMs < askedMs) this.#answerTime.is(clock.monoMs() - askedMs);
     return this.#mustWaitMs() <= 0;
@@ -190,7 +193,7 @@ class LeaderElector implements Leadership {
     }
   }
 
-  /** Where answers are slow, everybody has to know from the Lease how long it is. */
+  /** Whether heartbeats can replace writes. Not when latency is high: the extended duration must be in the Lease. */
   get #isBeaten(): boolean {
     return this.#followers > 0 && this.#lengthMs() <= this.#options.leaseDurationMs;
   }
@@ -219,24 +222,24 @@ class LeaderElector implements Leadership {
     return holder !== "" && holder !== this.#options.identity;
   }
 
-  /** In a term: whether the Lease tells of another one. A Lease that was deleted tells of none. */
+  /** During a term, whether the Lease shows a different term. A deleted Lease does not count. */
   #isDeposed(): boolean {
     const spec = this.#seen?.lease.spec;
     if (this.#seen === undefined) return false;
     return spec?.holderIdentity !== this.#options.identity || spec.leaseTransitions !== this.#transitions;
   }
 
-  /** How long the present holder is to be left alone. */
+  /** How long to wait before the current holder may be replaced. */
   #mustWaitMs(): number {
     if (this.#seen === undefined || !this.#heldByOther() || this.#life.ended) return 0;
     const seconds = this.#seen.lease.spec?.leaseDurationSeconds ?? 0;
     const own = this.#options.leaseDurationMs;
-    // The Lease says whole seconds; a holder with our configuration means our milliseconds.
+    // The Lease stores whole seconds. If they match our configuration, assume our exact duration.
     const saidMs = seconds === wholeSeconds(own) ? own : seconds * 1000;
     const grownMs = this.#lengthMs() > own ? this.#lengthMs() : 0;
     let untilMs = this.#seen.atMs + Math.max(saidMs, grownMs);
     const { beat } = this.#life;
-    // A holder whose answers are slow writes every renewal, and is late with its beats: then the Lease alone counts.
+    // A holder with high latency writes every renewal and its heartbeats are late; then only the Lease counts.
     if (beat !== undefined && saidMs >= beatenLeaseMs)
       untilMs = Math.min(untilMs, Math.max(beat.atMs, this.#seen.atMs) + Math.max(beat.patienceMs, grownMs));
     return Math.max(this.#notBeforeMs, untilMs) - this.#world.clock.monoMs();
@@ -246,7 +249,7 @@ class LeaderElector implements Leadership {
     return leaseLengthMs(this.#options, this.#answerTime.ms);
   }
 
-  /** Takes or renews the Lease, which was to be done at `dueMs`; true when that worked. */
+  /** Acquires or renews the Lease; `dueMs` is when that was due. Returns true on success. */
   async #tryWrite(dueMs = this.#world.clock.monoMs()): Promise<boolean> {
     const { clock, logger } = this.#world;
     const { leaseDurationMs, renewDeadlineMs } = this.#options;
@@ -258,19 +261,19 @@ class LeaderElector implements Leadership {
       this.#answerTime.note(startedMs - dueMs);
       const lengthMs = this.#lengthMs();
       const actsUntilMs = startedMs + (lengthMs * renewDeadlineMs) / leaseDurationMs;
-      // Others may go by a shorter length before we hear that it was written.
+      // Standbys may see a shortened duration before we receive the response.
       if (this.#inTerm) this.#actsUntilMs = Math.min(this.#actsUntilMs, actsUntilMs);
       const writtenMs = this.#isBeaten ? Math.max(lengthMs, beatenLeaseMs) : lengthMs;
       const spec = this.#nextSpec(writtenMs);
       const outcome = await this.#write(this.#seen?.lease, spec);
       if (!outcome.ok) {
-        // Someone else wrote in between: look again before the next attempt.
+        // Another process wrote in between: re-read before the next attempt.
         if (outcome.status.code === 409 || outcome.status.code === 404) await this.#look();
         else logger.log("warn", "lease refused", { lease: this.#key, reason: outcome.status.message });
         return false;
       }
       this.#see(outcome.object);
-      // An answer that outlived its term gives no right to act.
+      // A response that arrives after its term has ended grants nothing.
       if (term !== this.#term) return false;
       this.#answerTime.note(clock.monoMs() - dueMs);
       this.#transitions = spec.leaseTransitions;
@@ -281,7 +284,7 @@ class LeaderElector implements Leadership {
     });
   }
 
-  /** What `ask` says; false when the API does not answer. */
+  /** Returns the result of `ask`, or false if the API is unreachable. */
   async #attempt(ask: () => Promise<boolean>): Promise<boolean> {
     try {
       return await ask();
@@ -296,7 +299,7 @@ class LeaderElector implements Leadership {
     return this.#actsUntilMs > 0;
   }
 
-  /** A term that was lost and won again is another one, though its holder is the same: what belonged to the first is late. */
+  /** Regaining a lost Lease starts a new term even for the same holder, so that the old term's writes are fenced. */
   #nextSpec(lengthMs: number): LeaseSpec & { readonly leaseTransitions: number } {
     const before = this.#seen?.lease.spec;
     const now = microTime(this.#world.clock.wallMs());
@@ -328,7 +331,7 @@ class LeaderElector implements Leadership {
     );
   }
 
-  /** Reads the Lease; false when the API did not tell. */
+  /** Reads the Lease; false if the read failed. */
   async #look(): Promise<boolean> {
     const outcome = await this.#world.client.get(leases, this.#key, { timeoutMs: this.#timeoutMs() });
     if (outcome.ok) this.#see(outcome.object);
@@ -336,7 +339,7 @@ class LeaderElector implements Leadership {
     return outcome.ok || outcome.status.code === 404;
   }
 
-  /** Of one request: another server must get its turn before the holder has to pause. */
+  /** Request timeout, short enough to fail over to another server before the renew deadline. */
   #timeoutMs(): number {
     const leftMs = this.#actsUntilMs - this.#world.clock.monoMs();
     return Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#lengthMs()) / 2));
@@ -409,7 +412,7 @@ class LeaderElector implements Leadership {
       await this.#write(seen, spec);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", "lease could not be released; it runs out by itself", {
+      this.#world.logger.log("warn", "failed to release the lease; it will expire", {
         lease: this.#key,
         reason: error.message,
       });

@@ -1,9 +1,9 @@
-// Flags of services of which several run and one acts: upstream's names, plus the event log's address.
+// Flags of leader-elected services: upstream's leader election flags, plus those of the event log.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { clientFlags, parseClientFlags } from "../client/client-flags.ts";
 import { defaultLeadershipTerms, type LeadershipOptions } from "./contract.ts";
 
-/** The part of a configuration that every such service has. */
+/** The configuration shared by all leader-elected services. */
 export type LeaderConfig = {
   readonly kubeconfigFile: string;
   readonly leaderElect: boolean;
@@ -15,27 +15,36 @@ export type LeaderConfig = {
   };
 };
 
-/** The flags of a service that others call `who`, and whose Lease is `leaseName`. */
+/** Flags for a service described as `who` in help texts, whose Lease is named `leaseName`. */
 export function leaderFlags(who: string, leaseName: string) {
   return {
     ...clientFlags,
-    "leader-elect": { kind: "bool", default: true, help: `of several ${who}s only the holder of the Lease acts` },
+    "leader-elect": {
+      kind: "bool",
+      default: true,
+      help: `use leader election, so that only one ${who} is active at a time`,
+    },
     "leader-elect-lease-duration": {
       kind: "duration",
       default: defaultLeadershipTerms.leaseDurationMs,
-      help: "how long a silent leader stays the leader; up to 30s where answers are slow",
+      help: "how long an unresponsive leader keeps the Lease; extended up to 30s when API latency is high",
     },
     "leader-elect-renew-deadline": {
       kind: "duration",
       default: defaultLeadershipTerms.renewDeadlineMs,
-      help: "a leader that could not renew for this long stops writing; grows with the lease",
+      help: "the leader stops writing if it cannot renew the Lease for this long; scales with the lease duration",
     },
     "leader-elect-retry-period": {
       kind: "duration",
       default: defaultLeadershipTerms.retryPeriodMs,
-      help: "time between renewals",
+      help: "interval between renewals of the Lease",
     },
-    "leader-elect-resource-lock": { kind: "string", default: "leases", oneOf: ["leases"], help: "kind of the lock" },
+    "leader-elect-resource-lock": {
+      kind: "string",
+      default: "leases",
+      oneOf: ["leases"],
+      help: "type of the resource used as the lock",
+    },
     "leader-elect-resource-namespace": { kind: "string", default: "kube-system", help: "namespace of the Lease" },
     "leader-elect-resource-name": { kind: "string", default: leaseName, help: "name of the Lease" },
     "event-log-servers": {
@@ -64,8 +73,8 @@ export type LeaderFlagsResult<Spec extends FlagSpec> =
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /**
- * Reads the flags of `spec`, which holds `leaderFlags`, from the command line and the environment. `check` adds problems
- * of the service's own flags; all come at once.
+ * Parses the flags of `spec`, which must include `leaderFlags`, from the command line and the environment. `check`
+ * validates the service's own flags; all problems are reported together.
  */
 export function parseLeaderFlags<const Spec extends LeaderFlags & FlagSpec>(
   spec: Spec,

@@ -1,5 +1,4 @@
-// A service of which several run and one acts. All of them follow the cluster all the time, so that taking over costs one
-// write of the Lease and no list.
+// A leader-elected service. Standbys keep their informers running, so a takeover needs one Lease write and no relist.
 import { createPrng, toHex, type Prng } from "@keelson/base";
 import { createResourceFeed } from "@keelson/feeds";
 import type { Clock, Entropy, EventBus, HttpClient, Lifelines, OwnedScope, Scope, Telemetry } from "@keelson/ports";
@@ -20,32 +19,32 @@ export type LeaderWorld = {
   readonly scope: OwnedScope;
   readonly telemetry: Telemetry;
   readonly httpClient: HttpClient;
-  /** Where the API servers are, and who this process is to them. */
+  /** API server addresses and this process's credentials. */
   readonly api: ClientConfig;
   /** Undefined: changes come from the API server's watch. */
   readonly eventBus: EventBus | undefined;
-  /** Undefined: a dead leader is known by its silence only. */
+  /** If undefined, a dead leader is detected only by lease expiry. */
   readonly lifelines?: Lifelines | undefined;
   /** Unique per process. */
   readonly identity: string;
 };
 
-/** What it sees and whether it leads is for those who look at a running service from outside. */
+/** Exposes the informers and the leadership state for inspection from outside. */
 export type LeaderService = Service & { readonly informers: Informers; readonly leadership: Leadership };
 
-/** What the work of a leader is made of. */
+/** The dependencies handed to the leader's work. */
 export type LeaderTools = {
   readonly client: ApiClient;
   readonly informers: Informers;
   readonly recorder: EventRecorder;
-  /** What the writes of a leader carry; undefined where there is no election. */
+  /** Fencing information for the leader's writes; undefined if leader election is disabled. */
   readonly authority: Authority | undefined;
   readonly prng: Prng;
 };
 
 /**
- * A service that campaigns for its Lease. `prepare` declares what it follows, and gives the work it does while it leads:
- * by then its view holds everything that the leader before had seen.
+ * Creates a service that campaigns for its Lease. `prepare` declares the informers and returns the work to run as
+ * leader. That work starts once the view contains everything the previous leader had seen.
  */
 export function createLeaderService(
   world: LeaderWorld,
@@ -65,7 +64,7 @@ export function createLeaderService(
       preferredServer: prng.below(64),
     });
   const client = connect();
-  // Connections of its own: a renewal must not queue behind lists at the start or a burst of writes.
+  // Separate connections, so that a renewal does not queue behind the initial lists or a burst of writes.
   const electionClient = connect();
   const informers = createInformers({
     client,
@@ -81,7 +80,7 @@ export function createLeaderService(
     { client: electionClient, clock, prng: prng.fork("leadership"), logger, lifelines: world.lifelines },
     { ...config.lease, identity: world.identity, releaseOnCancel: true },
   );
-  const master = metrics.gauge("leader_election_master_status", "1 while this process leads.");
+  const master = metrics.gauge("leader_election_master_status", "1 if this process is the leader, otherwise 0.");
   metrics.onCollect(() => master.set(!config.leaderElect || leadership.leading ? 1 : 0, { name: config.lease.name }));
   const act = prepare({
     client,
@@ -100,7 +99,7 @@ export function createLeaderService(
     start: () => {
       informers.start(scope);
       scope.run("campaign", async () => {
-        // Only a warm copy may take over: a cold one would hold the lease and do nothing.
+        // Campaign only with synced caches; otherwise we would hold the Lease without being able to act.
         await informers.synced();
         if (scope.stopped) return;
         if (config.leaderElect) leadership.start(scope, lead);

@@ -1,23 +1,23 @@
-// How long a Lease has to be. It is short, so that a holder that stands still is soon replaced, and grows with the
-// time that answers take: where everything is slow, the next holder would be as slow as this one, and a change of
-// the lead only loses the work under way. Holder and standby use the same rule, each on what it measured itself.
+// Adapts the lease duration to API latency. It is normally short, so that a hung holder is replaced quickly, and grows
+// when responses are slow: the next holder would be just as slow, and a failover would only lose the work in progress.
+// Holder and standby apply the same rule to their own measurements.
 
 export type LeaseTerms = {
   readonly leaseDurationMs: number;
   readonly retryPeriodMs: number;
 };
 
-/** Answers as slow as the slowest recent one that a Lease outlasts, besides the pause between renewals. */
+/** The Lease covers the retry period plus this many times the slowest recent latency. */
 const slowAnswersOutlasted = 5;
-/** No Lease grows beyond this. */
+/** Upper bound of the extended duration. */
 export const grownLeaseMaxMs = 30_000;
-/** What the Lease says while beats tell the standbys the same sooner, and what must be left of it when it is not written. */
+/** The duration written while heartbeats are in use, and the remaining time below which it is written again. */
 export const beatenLeaseMs = 30_000;
 export const beatenLeaseLeftMs = 10_000;
-/** What is left of the memory of a slow answer after each further one. */
+/** Decay applied to the peak latency on each new sample. */
 const memoryPerAnswer = 0.95;
 
-/** The slowest recent answer. */
+/** The decaying peak of recent API latencies. */
 export class AnswerTime {
   #ms = 0;
 
@@ -25,25 +25,25 @@ export class AnswerTime {
     return this.#ms;
   }
 
-  /** One that took `tookMs`, or has already taken so long. */
+  /** Records a request that took `tookMs`, or has been pending for that long. */
   note(tookMs: number): void {
     this.#ms = Math.max(tookMs, this.#ms * memoryPerAnswer);
   }
 
-  /** Forgets all others. */
+  /** Resets the estimate to this sample. */
   is(tookMs: number): void {
     this.#ms = tookMs;
   }
 }
 
-/** The configured length while it is enough; longer ones are whole seconds, as the Lease says them. */
+/** The configured duration if it is long enough, otherwise a longer one in whole seconds. */
 export function leaseLengthMs({ leaseDurationMs, retryPeriodMs }: LeaseTerms, answerMs: number): number {
   const neededSeconds = wholeSeconds(retryPeriodMs + slowAnswersOutlasted * answerMs);
   if (neededSeconds <= wholeSeconds(leaseDurationMs)) return leaseDurationMs;
   return Math.max(leaseDurationMs, Math.min(grownLeaseMaxMs, neededSeconds * 1000));
 }
 
-/** As the Lease says durations. */
+/** Rounds up to whole seconds, the unit of leaseDurationSeconds. */
 export function wholeSeconds(ms: number): number {
   return Math.max(1, Math.ceil(ms / 1000));
 }

@@ -1,5 +1,5 @@
-// Proves that a slow leader stays the leader, on a slow machine and on a slow API server, with several standbys and
-// beside instances of the version before; and that one which stands still is replaced all the same. Virtual time.
+// Tests that a slow leader keeps the Lease (slow machine or slow API server, several standbys, standbys of the previous
+// version), and that a hung leader is still replaced. Virtual time.
 import { resources, type ObjectLike } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { expect, test } from "vitest";
@@ -17,7 +17,7 @@ async function leaseOf(election: Election): Promise<Lease["spec"]> {
   return found.ok ? (found.object as Lease).spec : undefined;
 }
 
-/** Three candidates, of which one leads; what they have in common becomes slow from one moment to the next. */
+/** Three candidates, one of them the leader, whose shared dependency suddenly becomes slow. */
 async function three(lives?: Lives): Promise<readonly [Election, Candidate]> {
   const election = new Election();
   for (const name of ["a", "b", "c"]) election.add(name, lives?.of(name));
@@ -52,7 +52,7 @@ test("a leader stays on a machine whose answers take anything from nothing to fo
   for (const seed of [1, 2, 3, 4, 5]) {
     const [election, leader] = await three();
     const prng = createPrng(seed);
-    // It becomes slow by and by, as when programs are started beside it.
+    // Latency rises gradually, as when other programs start on the machine.
     const startedMs = election.clock.monoMs();
     const worstMs = (): number => Math.min(4_000, 500 + (election.clock.monoMs() - startedMs) / 10);
     for (const { machine } of election.candidates) machine.answerMs = () => prng.float() ** 2 * worstMs();
@@ -100,7 +100,7 @@ test("a leader that stands still is replaced, by one of two standbys, within its
   expect(election.clock.monoMs() - pausedMs).toBeLessThan(defaultLeadershipTerms.leaseDurationMs + 100);
   const [successor] = election.acting;
   leader.machine.resume();
-  expect(election.acting).toEqual([successor]); // it knows by its own clock that its time is over
+  expect(election.acting).toEqual([successor]); // its own clock tells it that the deadline has passed
   await election.clock.advance(60_000);
   expect(election.acting).toEqual([successor]);
   expect(election.terms).toBe(2);
@@ -121,7 +121,7 @@ test("a leader that stands still where answers are slow is replaced within what 
   await election.stop();
 });
 
-/** A standby of the version before: it goes by the Lease alone, and takes three seconds for three of its own. */
+/** A standby of the previous version: it uses only the Lease, and does not extend the duration. */
 function oldStandby(election: Election, identity: string): { readonly took: () => number } {
   let seenMs = 0;
   let lease: Lease | undefined;

@@ -1,8 +1,8 @@
-// How often a published Service is looked at.
+// Intervals for reconciling a published Service.
 
-/** Between two looks when all is in place. */
+/** Resync interval after a success. */
 export const lookAgainMs = 15_000;
-/** Between two tries when it is not. */
+/** Retry interval after a failure. */
 export const retryMs = 1_000;
-/** How long a stop waits for the address to be taken back. */
+/** How long shutdown waits for the endpoint to be removed. */
 export const withdrawTimeoutMs = 1_500;

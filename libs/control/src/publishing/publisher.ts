@@ -1,6 +1,6 @@
-// How a process outside the pod network becomes reachable as a Service: it keeps the Service there, and an EndpointSlice
-// of its own that holds its address. Instances side by side share the Service; each has its slice, under a name that
-// outlives a restart. Whatever others change or delete is put back with the next look.
+// Exposes a process outside the pod network as a Service, by maintaining the Service and an EndpointSlice with the
+// process's address. Instances share the Service; each has its own slice, whose name is stable across restarts. Changes
+// and deletions by others are reverted at the next resync.
 import {
   type EndpointSlice,
   ipFamily,
@@ -18,18 +18,18 @@ import { lookAgainMs, retryMs, withdrawTimeoutMs } from "./limits.ts";
 export type PublishedPort = {
   readonly name: string;
   readonly protocol: "TCP" | "UDP";
-  /** Of the Service. */
+  /** The Service port. */
   readonly port: number;
-  /** Where this process listens. */
+  /** The target port, on which this process listens. */
   readonly realPort: number;
 };
 
 export type Publication = {
   readonly namespace: string;
-  /** Of the Service. */
+  /** Name of the Service. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Undefined: whatever the cluster gives it. */
+  /** If undefined, the cluster allocates one. */
   readonly clusterIp?: string | undefined;
   readonly externalIps?: readonly string[] | undefined;
   readonly ports: readonly PublishedPort[];
@@ -42,9 +42,9 @@ export type Publication = {
 export type PublisherWorld = { readonly client: ApiClient; readonly clock: Clock; readonly logger: Logger };
 
 export type Publisher = {
-  /** Whether the last look found everything in place. */
+  /** Whether the last resync succeeded. */
   readonly isPublished: boolean;
-  /** Takes the address back; new connections go to other instances from now on. Gives up after a moment. */
+  /** Removes this instance's endpoint, so that new connections go to other instances. Has a short timeout. */
   withdraw(): Promise<void>;
 };
 
@@ -75,7 +75,7 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
         await world.client.delete(resources.endpointslices, key, { timeoutMs: withdrawTimeoutMs });
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        world.logger.log("warn", "the address could not be taken back", { reason: error.message });
+        world.logger.log("warn", "failed to remove this instance's endpoint", { reason: error.message });
       }
     },
   };
@@ -99,7 +99,7 @@ async function tryToPublish(client: ApiClient, publication: Publication): Promis
   }
 }
 
-/** Instances on other machines lead there from addresses of their own, which stay. */
+/** Preserves the external IPs that instances on other machines have added. */
 async function withOthers(client: ApiClient, publication: Publication): Promise<Publication> {
   const { namespace, name, externalIps } = publication;
   if (externalIps === undefined) return publication;
@@ -108,7 +108,7 @@ async function withOthers(client: ApiClient, publication: Publication): Promise<
   return { ...publication, externalIps: [...new Set([...known, ...externalIps])] };
 }
 
-/** Creates the object, or changes it where it says something else than `wanted`; other fields stay as they are. */
+/** Creates the object, or updates the fields that differ from `wanted`. Other fields are preserved. */
 async function keep<T extends ObjectLike>(client: ApiClient, type: ResourceType<T>, wanted: T): Promise<ApiOutcome<T>> {
   const key = objectKey(wanted.metadata?.namespace, wanted.metadata?.name ?? "");
   const present = await client.get(type, key);
@@ -119,7 +119,7 @@ async function keep<T extends ObjectLike>(client: ApiClient, type: ResourceType<
   return !created.ok && created.status.reason === "AlreadyExists" ? client.get(type, key) : created;
 }
 
-/** Whether everything that `wanted` says is so; of lists, that each item holds what the wanted one says. */
+/** Whether `wanted` is a subset of `present`; list items are compared the same way. */
 function holds(present: unknown, wanted: unknown): boolean {
   if (typeof wanted !== "object" || wanted === null) return present === wanted;
   if (typeof present !== "object" || present === null) return false;
