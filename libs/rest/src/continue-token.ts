@@ -1,5 +1,5 @@
-// Tokens of paged lists: base64url of `{"v":"meta.k8s.io/v1","rv":N,"start":"ns/name\0"}`. A token from another
-// server of the same kind is accepted; anything else is refused without being looked up.
+// Continue tokens for paginated lists: base64url of `{"v":"meta.k8s.io/v1","rv":N,"start":"ns/name\0"}`. Any API server
+// accepts another's tokens; a malformed token is rejected before the store is read.
 import { decodeBase64Loose, encodeBase64Url, strictText, utf8 } from "@keelson/base";
 
 export type ContinueToken = {

@@ -1,11 +1,11 @@
-// The query of a list or watch, and what combinations of its parameters mean. Texts and codes follow upstream.
+// Parses and validates the query of a list or watch. Messages and status codes follow upstream.
 import { badRequest, type FailureStatus, type FieldProblem, invalid } from "@keelson/api";
 import { first, flag, type Query } from "./query.ts";
 
 export type ListOptions = {
   readonly labelSelector: string;
   readonly fieldSelector: string;
-  /** 0: everything in one answer. */
+  /** 0 means no limit. */
   readonly limit: number;
   readonly continue: string;
   /** Undefined when unset; 0: any. */

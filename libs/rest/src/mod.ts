@@ -1,5 +1,5 @@
-// The verbs of the API as pure functions, and the words they are asked in. No clock, no I/O: time, ids and stored
-// objects are arguments.
+// The API verbs as pure functions, and request parsing. No clock and no I/O: time, IDs and stored objects are
+// arguments.
 export type { ContinueToken } from "./continue-token.ts";
 export { decodeContinue, encodeContinue } from "./continue-token.ts";
 export type { ListOptions, Parsed } from "./list-options.ts";
@@ -18,7 +18,7 @@ export { mayProxyTo, parseProxyName } from "./proxy/proxy-name.ts";
 export { isMutating, parseRequestInfo } from "./request-info.ts";
 export type { DeleteOptions, PropagationPolicy, WriteOptions } from "./write-options.ts";
 export { parseDeleteOptions, parseWriteOptions } from "./write-options.ts";
-// rbac: who may do what
+// RBAC
 export type { Binding, Decision, RbacSource, RoleRef, Subject } from "./rbac/authorize.ts";
 export { forbiddenMessage, rbacAuthorize, rbacAuthorizeAny, rulesFor } from "./rbac/authorize.ts";
 export { bootstrapRoleBindings, bootstrapRoles } from "./rbac/bootstrap-namespaced.ts";
@@ -27,7 +27,7 @@ export type { BootstrapBinding, BootstrapRole } from "./rbac/bootstrap-rule.ts";
 export type { Attributes, PolicyRule, UserInfo } from "./rbac/rules.ts";
 export { missingRights } from "./rbac/missing-rights.ts";
 export { firstUncovered, resourceAttributes, ruleAllows } from "./rbac/rules.ts";
-// verbs: new objects and decisions
+// Verbs
 export type { VerbResult } from "./verbs/create.ts";
 export { bindToPath, finishCreate, nameForCreate } from "./verbs/create.ts";
 export type { DeleteDecision } from "./verbs/delete.ts";

@@ -1,5 +1,5 @@
-// What form of an answer a client asks for with Accept. Clauses are tried in their order, as apiserver does it;
-// quality values are not used by any client of this API and are ignored, apart from q=0.
+// Content negotiation for the Accept header. Clauses are tried in order, as upstream does. Quality values are ignored
+// except for q=0, since no client of this API uses them.
 
 export type Shape =
   | { readonly kind: "object" }

@@ -1,5 +1,5 @@
-// Query strings without a URL class: pure floors have none. `+` is a space and malformed escapes stay as they are,
-// as Go's parser has it for values that reach handlers.
+// Query string parsing without the URL class, which pure layers lack. `+` is a space and malformed escapes are kept as
+// they are, matching the values that Go's handlers receive.
 
 export type Query = ReadonlyMap<string, readonly string[]>;
 
@@ -40,7 +40,7 @@ export function decodeSegment(segment: string): string | undefined {
   }
 }
 
-/** More than fit into a request's head: no word of a command to run in a container is lost. */
+/** More pairs than fit in a request's headers, so that no argument of an exec command is dropped. */
 const pairsMax = 8_192;
 
 function decode(text: string): string {

@@ -1,4 +1,4 @@
-// Proves that paths and methods are read as apiserver reads them, and that no name can leave its place in the key space.
+// Tests that paths and methods are parsed as upstream does, and that no name can escape its segment of a store key.
 import { describe, expect, it } from "vitest";
 import { parseQuery } from "./query.ts";
 import { parseRequestInfo } from "./request-info.ts";

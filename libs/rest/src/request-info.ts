@@ -1,5 +1,5 @@
-// From method, path and query to what is asked: the words that authorization, audit and routing share. Follows
-// apiserver's RequestInfo. Whether the resource exists and has that scope is for the router to check.
+// Parses method, path and query into the RequestInfo that authorization, audit and routing share, as upstream does. The
+// router checks whether the resource exists and has that scope.
 import { parseFieldTerms, pathSegmentProblems, requiredValue } from "@keelson/api";
 import { decodeSegment, first, flag, type Query } from "./query.ts";
 
@@ -17,7 +17,7 @@ export type RequestInfo = {
   readonly resource: string;
   readonly subresource: string;
   readonly name: string;
-  /** Of a list or watch: the node whose pods alone are asked for; empty: not only one's. */
+  /** For a list or watch that selects the pods of one node, that node; otherwise empty. */
   readonly nodeName: string;
   /** What follows a proxy subresource; no slash at its start. */
   readonly rest: string;
@@ -99,8 +99,8 @@ function resourceInfo(base: RequestInfo, method: string, parts: readonly string[
 }
 
 /**
- * A list or watch of one named object, or of one node's pods, is authorized by that name. The selector is read by the
- * same parser that later filters: a term inside another one's escaped value names nothing.
+ * A list or watch of one named object, or of one node's pods, is authorized by that name. The selector is parsed by the
+ * same parser that later filters, so a term hidden in another term's escaped value has no effect.
  */
 function namedBySelector(parsed: ReturnType<typeof parseFieldTerms>, field: string): string {
   const name = parsed.ok ? requiredValue(parsed.selector, field) : undefined;

@@ -1,4 +1,4 @@
-// Links of a web page that is reached through the API server: what pointed to the root of its own server has to point
+// Rewrites the links of a web page served through the API server's proxy, so that links to the backend's root point
 // below the proxy path. Follows upstream's proxy transport.
 
 export type LinkPlace = {
@@ -6,7 +6,7 @@ export type LinkPlace = {
   readonly prefix: string;
   /** `host:port` of the server behind the proxy. */
   readonly serverHost: string;
-  /** The Host header of the request: what the client calls the API server. */
+  /** The request's Host header, i.e. the API server's name as the client knows it. */
   readonly clientHost: string;
 };
 
@@ -22,7 +22,7 @@ export function proxiedLink(link: string, { prefix, serverHost, clientHost }: Li
 /** Scheme with its colon, authority with its slashes, path, query with fragment. */
 const form = /^([a-z][a-z0-9+.-]*:)?(\/\/[^/?#]*)?([^?#]*)(.*)$/is;
 
-/** Rewrites the links of an HTML document that comes in pieces. Bytes of any encoding that holds ASCII pass unharmed. */
+/** Rewrites the links of a streamed HTML document. Works with any ASCII-compatible encoding. */
 export class HtmlLinks {
   readonly #place: LinkPlace;
   #held = "";
@@ -34,13 +34,13 @@ export class HtmlLinks {
   push(piece: Uint8Array): Uint8Array {
     const text = this.#held + oneCharEach(piece);
     const open = text.lastIndexOf("<");
-    // A tag that is not over yet waits for its rest, unless that is too long for a tag.
+    // Buffer an incomplete tag until the rest arrives, unless it exceeds the maximum tag length.
     const isOpen = open >= 0 && !text.includes(">", open) && text.length - open < tagLengthMax;
     this.#held = isOpen ? text.slice(open) : "";
     return oneByteEach(this.#rewrite(isOpen ? text.slice(0, open) : text));
   }
 
-  /** What was held at the end. */
+  /** Flushes the buffered remainder. */
   end(): Uint8Array {
     const last = oneByteEach(this.#held);
     this.#held = "";

@@ -12,8 +12,8 @@ export function parseProxyName(text: string): ProxyName | undefined {
 }
 
 /**
- * False for addresses that mean something else to a server than to who asks it: its own, link-local ones (cloud metadata
- * among them), groups, none.
+ * False for addresses that the API server must not proxy to: loopback, link-local (including cloud metadata), multicast
+ * and unspecified.
  */
 export function mayProxyTo(address: string): boolean {
   const ip = address.toLowerCase().replace(/^::ffff:(?=\d+\.)/, "");

@@ -1,5 +1,5 @@
-// Proves that names in front of /proxy are understood, that no server is led to itself, and that web pages keep working
-// behind the proxy however their bytes arrive.
+// Tests parsing of proxy target names, that the API server does not proxy to itself, and link rewriting for any
+// chunking of the page.
 import { concatBytes, text, utf8 } from "@keelson/base";
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -35,7 +35,7 @@ export function rbacAuthorize(asked: Attributes, source: RbacSource): Decision {
   return { allowed: false, reason: "" };
 }
 
-/** The decision about objects of every name; undefined where it depends on the name. */
+/** Decides a request for all object names at once; undefined if the result depends on the name. */
 export function rbacAuthorizeAny(asked: Attributes, source: RbacSource): Decision | undefined {
   for (const grant of grants(asked.user, asked.namespace, source)) {
     for (const rule of grant.rules) {
@@ -98,7 +98,7 @@ function describeSubject(subject: Subject): string {
     : `${subject.kind} "${subject.name}"`;
 }
 
-/** Why a request was refused, as upstream's Forbidden status words it. */
+/** The message of upstream's Forbidden status. */
 export function forbiddenMessage(asked: Attributes): string {
   const user = JSON.stringify(asked.user.name);
   if (!asked.isResource) return `User ${user} cannot ${asked.verb} path ${JSON.stringify(asked.path)}`;

@@ -1,5 +1,5 @@
-// One role per controller of the controller manager. The manager here runs as one user whose certificate names it,
-// so every one of these roles is also bound to that user by the API server's bootstrap.
+// One role per controller. The controller manager runs all controllers as a single user, so the API server's bootstrap
+// also binds each of these roles to that user.
 import { type BootstrapRole, events, on, read, readWrite } from "./bootstrap-rule.ts";
 import type { PolicyRule } from "./rules.ts";
 
@@ -204,7 +204,7 @@ export const controllerRoles: readonly BootstrapRole[] = [
     "certificate-controller",
     on("delete get list watch", "certificates.k8s.io", "certificatesigningrequests"),
     on("update", "certificates.k8s.io", "certificatesigningrequests/approval certificatesigningrequests/status"),
-    // Upstream approves no serving certificates; here that can be switched on.
+    // Upstream never approves kubelet serving certificates; here that can be enabled.
     on("approve", "certificates.k8s.io", "signers", [kubeletClient, kubeletServing]),
     on("sign", "certificates.k8s.io", "signers", [
       "kubernetes.io/kube-apiserver-client",

@@ -1,11 +1,10 @@
-// Roles that hold in one namespace of the system, with upstream's names. Manifests of API servers behind this one bind the
-// first of them.
+// Bootstrap Roles in the system namespaces, with upstream's names. Manifests of aggregated API servers bind the first.
 import { type BootstrapBinding, type BootstrapRole, events, on, read } from "./bootstrap-rule.ts";
 import type { Subject } from "./authorize.ts";
 
 type NamespacedRole = BootstrapRole & {
   readonly namespace: string;
-  /** Default: the role's. */
+  /** Defaults to the role's name. */
   readonly binding?: string;
   readonly subjects: readonly Subject[];
 };

@@ -1,5 +1,5 @@
-// The roles and bindings that every cluster has from the start, as upstream names them (WIRE 8.1). Data only; the API
-// server creates and reconciles them.
+// The bootstrap ClusterRoles and bindings, with upstream's names. Data only; the API server creates and reconciles
+// them.
 import { controllerRoles } from "./bootstrap-controllers.ts";
 import { type BootstrapBinding, type BootstrapRole, events, on, read, readWrite } from "./bootstrap-rule.ts";
 import type { Subject } from "./authorize.ts";
@@ -201,7 +201,7 @@ const componentRoles: readonly BootstrapRole[] = [
     rules: [on("list watch", "core", "endpoints services"), on("list watch", "discovery.k8s.io", "endpointslices")],
   },
   {
-    // For what runs outside the pod network and is reached as a Service.
+    // For components that run outside the pod network and publish their own Service.
     name: "system:publisher",
     rules: [
       on("create", "core", "services"),
@@ -351,7 +351,7 @@ export const bootstrapClusterRoleBindings: readonly BootstrapBinding[] = [
   },
   { name: "system:kube-scheduler", role: "system:kube-scheduler", subjects: [user("system:kube-scheduler")] },
   { name: "system:volume-scheduler", role: "system:volume-scheduler", subjects: [user("system:kube-scheduler")] },
-  // No subjects: nodes are authorized one by one, by what runs on them.
+  // No subjects: the node authorizer authorizes each node according to its pods.
   { name: "system:node", role: "system:node", subjects: [] },
   {
     name: "system:service-account-issuer-discovery",

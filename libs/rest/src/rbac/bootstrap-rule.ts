@@ -1,10 +1,10 @@
-// The words that the tables of bootstrap roles are written in.
+// Types and helpers for the tables of bootstrap roles.
 import type { Subject } from "./authorize.ts";
 import type { PolicyRule } from "./rules.ts";
 
 export type BootstrapRole = {
   readonly name: string;
-  /** Where the role is; absent: a ClusterRole. */
+  /** The role's namespace; absent for a ClusterRole. */
   readonly namespace?: string;
   readonly rules: readonly PolicyRule[];
   readonly labels?: Readonly<Record<string, string>>;
@@ -14,10 +14,10 @@ export type BootstrapRole = {
 export type BootstrapBinding = {
   readonly name: string;
   readonly role: string;
-  /** Of the role; absent: a ClusterRole. */
+  /** Kind of the referenced role; absent for a ClusterRole. */
   readonly kind?: "Role";
   readonly subjects: readonly Subject[];
-  /** Where the role holds; absent: everywhere. */
+  /** The binding's namespace; absent for a ClusterRoleBinding. */
   readonly namespace?: string;
 };
 
@@ -38,5 +38,5 @@ export function on(
   };
 }
 
-/** To tell what happened. */
+/** Permission to record Events. */
 export const events = on("create patch update", "core events.k8s.io", "events");

@@ -1,8 +1,8 @@
-// Rights that somebody wants to grant and does not hold, as people read them in a refusal: one line for each resource, as
-// upstream writes rules.
+// Formats the permissions that a user tries to grant without holding them, for the privilege escalation error: one line
+// per resource, in upstream's rule notation.
 import { uncovered, type PolicyRule } from "./rules.ts";
 
-/** A refusal names no more. */
+/** Maximum number of permissions listed in the error. */
 const namedMax = 100;
 
 /** One line per rule, in order; empty when everything is held. */

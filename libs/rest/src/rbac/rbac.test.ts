@@ -1,5 +1,5 @@
-// Proves that RBAC allows exactly what a bound rule covers, words refusals as clients print them, and lets nobody grant
-// what they lack.
+// Tests that RBAC allows exactly what a bound rule covers, uses upstream's denial messages, and prevents privilege
+// escalation.
 import { describe, expect, it } from "vitest";
 import { type Binding, forbiddenMessage, rbacAuthorize, type RbacSource } from "./authorize.ts";
 import { bootstrapClusterRoleBindings, bootstrapClusterRoles } from "./bootstrap-roles.ts";

@@ -9,7 +9,7 @@ export type PolicyRule = {
   readonly nonResourceURLs?: readonly string[];
 };
 
-/** Who asks. */
+/** The authenticated user. */
 export type UserInfo = {
   readonly name: string;
   readonly uid: string;
@@ -17,7 +17,7 @@ export type UserInfo = {
   readonly extra: Readonly<Record<string, readonly string[]>>;
 };
 
-/** What is asked, as authorizers see it. */
+/** A request's authorization attributes. */
 export type Attributes = {
   readonly user: UserInfo;
   readonly verb: string;
@@ -28,12 +28,12 @@ export type Attributes = {
   readonly subresource: string;
   readonly namespace: string;
   readonly name: string;
-  /** The node whose pods alone a list or watch asks for. */
+  /** Set if a list or watch selects only the pods of this node. */
   readonly nodeName?: string | undefined;
   readonly path: string;
 };
 
-/** Asks for a resource; what is not said is empty. */
+/** Attributes of a resource request; omitted fields are empty. */
 export function resourceAttributes(
   asked: Pick<Attributes, "user" | "verb" | "resource"> & Partial<Attributes>,
 ): Attributes {
@@ -60,7 +60,7 @@ export function* uncovered(held: readonly PolicyRule[], wanted: readonly PolicyR
   }
 }
 
-/** The first of them, or undefined when all are covered: nobody may grant what they lack. */
+/** The first uncovered permission, or undefined if there is none. Used to prevent privilege escalation. */
 export function firstUncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule | undefined {
   for (const single of uncovered(held, wanted)) return single;
   return undefined;

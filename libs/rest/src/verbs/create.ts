@@ -40,7 +40,7 @@ export function nameForCreate(object: KubeObject, suffix: string): string {
     : `${generateName.slice(0, generatedPrefixMax)}${suffix}`;
 }
 
-/** Gives a new object its identity and validates it; after admission changed it. */
+/** Fills in the system fields of a new object and validates it. Runs after mutating admission. */
 export function finishCreate(object: KubeObject, target: VerbTarget, strategy: Strategy, drawn: Drawn): VerbResult {
   if ((object.metadata.resourceVersion ?? "") !== "") {
     return { ok: false, status: badRequest("resourceVersion should not be set on objects to be created") };
@@ -56,7 +56,7 @@ export function finishCreate(object: KubeObject, target: VerbTarget, strategy: S
     selfLink: undefined,
     generation: strategy.hasGeneration ? 1 : undefined,
   });
-  // Kinds may derive from the identity: a Job selects its pods by its uid.
+  // The strategy may use the system fields: a Job's selector contains its UID.
   const created = strategy.prepareForCreate(identified);
   const problems: FieldProblem[] = [];
   if (name === "")

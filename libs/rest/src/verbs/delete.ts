@@ -1,5 +1,5 @@
-// DELETE as a decision: gone at once, marked and waiting (grace period, finalizers), or refused. Follows
-// rest.BeforeDelete and the store's finalizer handling.
+// Decides a DELETE: remove the object now, mark it as terminating (grace period, finalizers), or reject the request.
+// Follows rest.BeforeDelete and the store's finalizer handling.
 import { formatTime, conflict, type FailureStatus, type Kind, type KubeObject } from "@keelson/api";
 import { child, numberAt, textAt, withField, withMeta } from "../object.ts";
 import type { DeleteOptions } from "../write-options.ts";
@@ -9,9 +9,9 @@ import type { VerbTarget } from "./strategy.ts";
 export type DeleteDecision =
   /** Remove the key. */
   | { readonly kind: "remove"; readonly object: KubeObject }
-  /** Store this marked object and answer with it. */
+  /** Store this terminating object and return it. */
   | { readonly kind: "mark"; readonly object: KubeObject }
-  /** It already waits; nothing to store. */
+  /** The object is already terminating; nothing to store. */
   | { readonly kind: "pending"; readonly object: KubeObject }
   | { readonly kind: "refuse"; readonly status: FailureStatus };
 
@@ -27,7 +27,7 @@ export function decideDelete(
 ): DeleteDecision {
   const refused = checkDeletePreconditions(stored, target, options);
   if (refused !== undefined) return { kind: "refuse", status: refused };
-  // Who does not say how long it may take has nothing against the time that it has.
+  // A request without a grace period does not change the one already running.
   const waits = (stored.metadata.deletionTimestamp ?? null) !== null;
   if (waits && (stored.metadata.deletionGracePeriodSeconds ?? 0) > 0 && options.gracePeriodSeconds === undefined)
     return { kind: "pending", object: stored };
@@ -36,7 +36,7 @@ export function decideDelete(
   const withPolicy = withMeta(marked ?? stored, { finalizers: finalizersFor(stored, target.kind, options) });
   const finalizersChanged = !sameNames(withPolicy.metadata.finalizers, stored.metadata.finalizers);
   if (graceSeconds > 0) {
-    // Somebody else (the kubelet) finishes it with grace 0.
+    // The kubelet completes the deletion later, with a grace period of 0.
     if (marked === undefined && !finalizersChanged) return { kind: "pending", object: stored };
     return { kind: "mark", object: withPolicy };
   }
@@ -67,7 +67,7 @@ function checkDeletePreconditions(
   return undefined;
 }
 
-/** Only pods end gracefully; one that never ran or is over goes at once. */
+/** Only pods are deleted gracefully; one that never ran or has finished is removed immediately. */
 function graceOf(stored: KubeObject, kind: Kind, options: DeleteOptions): number {
   if (kind.group !== "" || kind.resource !== "pods") return 0;
   const spec = child(stored, "spec");
@@ -77,7 +77,7 @@ function graceOf(stored: KubeObject, kind: Kind, options: DeleteOptions): number
   return asked < 0 ? 1 : asked;
 }
 
-/** The object with its deletion time; undefined when it is marked already and this delete does not hasten it. */
+/** Sets the deletionTimestamp; undefined if the object is already terminating and this delete does not shorten that. */
 function markForDeletion(stored: KubeObject, kind: Kind, graceSeconds: number, nowMs: number): KubeObject | undefined {
   const { deletionTimestamp, deletionGracePeriodSeconds } = stored.metadata;
   const generation = stored.metadata.generation;

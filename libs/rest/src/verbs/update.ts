@@ -18,7 +18,7 @@ export type UpdateResult =
   | {
       readonly ok: true;
       readonly object: KubeObject;
-      /** Its last finalizer went: it must be deleted. */ readonly finished: boolean;
+      /** The last finalizer was removed, so the object must now be deleted. */ readonly finished: boolean;
     }
   | { readonly ok: false; readonly status: FailureStatus };
 
@@ -74,7 +74,7 @@ export function checkPreconditions(
   return resourceVersion === stored.metadata.resourceVersion ? undefined : modifiedConflict(resource, target.name);
 }
 
-/** Finishes an update of `stored` to `wanted`, which admission has already seen. */
+/** Completes an update from `stored` to `wanted`. Runs after mutating admission. */
 export function finishUpdate(
   wanted: KubeObject,
   stored: KubeObject,
@@ -117,7 +117,7 @@ export function hasFinalizers(object: KubeObject): boolean {
   return (spec?.finalizers ?? []).length > 0;
 }
 
-/** Everything but metadata and status counts as the desired state; so does a status that has no endpoint of its own. */
+/** Everything except metadata and status counts as spec; so does status if the kind has no status subresource. */
 function specChanged(next: KubeObject, stored: KubeObject): boolean {
   const names = new Set([...Object.keys(next), ...Object.keys(stored)]);
   for (const name of names) {
@@ -127,7 +127,7 @@ function specChanged(next: KubeObject, stored: KubeObject): boolean {
   return false;
 }
 
-/** While an object is being deleted, finalizers may only go. */
+/** While an object is being deleted, finalizers may only be removed. */
 function finalizerProblems(next: KubeObject, stored: KubeObject): FieldProblem[] {
   if (stored.metadata.deletionTimestamp === undefined || stored.metadata.deletionTimestamp === null) return [];
   const before = new Set(stored.metadata.finalizers ?? []);

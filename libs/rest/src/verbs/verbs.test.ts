@@ -1,5 +1,5 @@
-// Proves the life of an object through the pure verbs: identity on create, what an update may change, when a delete
-// removes, marks, waits or refuses.
+// Tests the pure verbs: system fields on create, what an update may change, and when a delete removes, marks, waits or
+// is rejected.
 import { builtinKinds, type KubeObject } from "@keelson/api";
 import { must } from "@keelson/base";
 import { describe, expect, it } from "vitest";
