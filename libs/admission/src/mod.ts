@@ -1,6 +1,6 @@
-// Decisions of admission: pure functions from a request and what is known to a changed object or a refusal.
+// Admission control as pure functions: from a request and cluster state to a mutated object or a denial.
 
-// webhooks: whom to ask, the question, the answer
+// Webhooks: matching, AdmissionReview requests and responses
 export type { Operation, Target } from "./webhooks/rule.ts";
 export { matchedKind, ruleMatches } from "./webhooks/rule.ts";
 export type { Selectable, Selectors } from "./webhooks/selection.ts";
@@ -11,7 +11,7 @@ export type { Verdict, VerdictResult } from "./webhooks/verdict.ts";
 export { readVerdict } from "./webhooks/verdict.ts";
 export { Rounds } from "./webhooks/rounds.ts";
 
-// policies: expressions that decide
+// Admission policies (CEL)
 export type { ConditionMatch, Conditions } from "./policies/conditions.ts";
 export { compileConditions } from "./policies/conditions.ts";
 export { expressionProblems } from "./policies/expression-problems.ts";
@@ -24,7 +24,7 @@ export { typeWarnings } from "./policies/type-warnings.ts";
 export type { PolicyFinding, PolicyOutcome } from "./policies/validating.ts";
 export { CompiledPolicy } from "./policies/validating.ts";
 
-// resources: amounts that namespaces bound
+// LimitRange and ResourceQuota
 export type { Amounts } from "./resources/amounts.ts";
 export { addAmounts, amountsOf, subtractAmounts, textsOf } from "./resources/amounts.ts";
 export { claimRangeProblems, podRangeProblems, withDefaultResources } from "./resources/limit-range.ts";
@@ -34,7 +34,7 @@ export { quotaTotal } from "./resources/quota-total.ts";
 export type { Counted } from "./resources/quota-usage.ts";
 export { countName, isInScopes, usageOf } from "./resources/quota-usage.ts";
 
-// pod security: levels that namespaces ask for with labels
+// Pod Security Standards
 export type { SecurityLevel, SecurityPolicies, SecurityPolicy } from "./pod-security/policy.ts";
 export {
   describeViolations,

@@ -1,5 +1,5 @@
-// The controls of the level "baseline": nothing that is known to lead out of a container. Values and texts follow
-// upstream's policy; `minor` is the version of the policy that a namespace asks for.
+// The controls of the "baseline" level, which prevents known privilege escalations. Values and messages follow
+// upstream. `minor` is the policy version that the namespace selects.
 import type { Container } from "@keelson/api";
 import { type Control, isInUserNamespace } from "./control.ts";
 import { containersOf, nameContainers, plural, quoted, setters, sorted } from "./subject.ts";
@@ -22,7 +22,7 @@ const defaultCapabilities: ReadonlySet<string> = new Set([
   "SYS_CHROOT",
 ]);
 
-/** Sysctls that concern only the pod, and the version since when they are known to. */
+/** Safe sysctls, with the policy version in which each was allowed. */
 const safeSysctls: Readonly<Record<string, number>> = {
   "kernel.shm_rmid_forced": 0,
   "net.ipv4.ip_local_port_range": 0,
@@ -44,7 +44,7 @@ export function isSafeProfile(type: string | undefined): boolean {
   return type === "RuntimeDefault" || type === "Localhost";
 }
 
-/** By id, which is the order of findings. */
+/** Sorted by ID, which is the order in which violations are reported. */
 export const baselineControls: readonly Control[] = [
   {
     id: "appArmorProfile",
@@ -211,7 +211,7 @@ export const baselineControls: readonly Control[] = [
   },
 ];
 
-/** Both levels forbid it; "restricted" also inside of a user namespace. */
+/** Both levels forbid it; "restricted" does so even in a user namespace. */
 export const unmaskedProc: Control = {
   id: "procMount_restricted",
   since: 35,

@@ -5,12 +5,12 @@ export type Control = {
   readonly id: string;
   /** First minor version of the policy with this control; default all. */
   readonly since?: number;
-  /** Weaker controls of "baseline" that need not run beside this one. */
+  /** Baseline controls that this stricter one supersedes. */
   readonly replaces?: readonly string[];
   readonly check: (pod: SecuredPod, minor: number) => Violation | undefined;
 };
 
-/** Root in there is nobody outside. */
+/** Whether the pod has its own user namespace, in which root is unprivileged on the host. */
 export function isInUserNamespace({ spec }: SecuredPod): boolean {
   return spec.hostUsers === false;
 }

@@ -1,4 +1,4 @@
-// Proves the controls of the Pod Security Standards: what each forbids at which level and version, in upstream's words.
+// Tests what each Pod Security control forbids at each level and version, with upstream's messages.
 import { expect, it } from "vitest";
 import { describeViolations, securityPoliciesOf, securityViolations } from "./policy.ts";
 import type { SecuredPod } from "./subject.ts";

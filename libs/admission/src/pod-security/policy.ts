@@ -1,4 +1,4 @@
-// The Pod Security Standards that a namespace asks for with its labels, and what they say about a pod.
+// Reads a namespace's Pod Security labels and evaluates pods against them.
 import type { FieldProblem } from "@keelson/api";
 import { baselineControls } from "./baseline.ts";
 import { restrictedControls } from "./restricted.ts";
@@ -18,7 +18,7 @@ export type SecurityPolicies = {
 const levels: readonly string[] = ["privileged", "baseline", "restricted"] satisfies readonly SecurityLevel[];
 const prefix = "pod-security.kubernetes.io/";
 
-/** Reads the labels of a namespace. A level that cannot be read enforces the strictest one, and neither warns nor notes. */
+/** Parses a namespace's labels. An invalid level means "restricted" for enforce, and is ignored for warn and audit. */
 export function securityPoliciesOf(labels: Readonly<Record<string, string>> | undefined): {
   readonly policies: SecurityPolicies;
   readonly problems: readonly FieldProblem[];
@@ -45,7 +45,7 @@ export function securityPoliciesOf(labels: Readonly<Record<string, string>> | un
   };
   const standard: SecurityPolicy = { level: "privileged", minor: undefined };
   const enforce = read("enforce", standard);
-  // Whoever enforces a level without saying more wants to be warned about it too.
+  // The warn level defaults to the enforce level.
   const isEnforced = levels.includes(labels?.[`${prefix}enforce`] ?? "") && labels?.[`${prefix}warn`] === undefined;
   const audit = read("audit", standard);
   const warn = read("warn", isEnforced ? enforce : standard);
@@ -65,7 +65,7 @@ export function formatSecurityPolicy({ level, minor }: SecurityPolicy): string {
   return `${level}:${minor === undefined ? "latest" : `v1.${minor}`}`;
 }
 
-/** What a pod does that the policy forbids, weaker level first. `latest` is the newest minor version of the policy. */
+/** The pod's violations of the policy, baseline first. `latest` is the newest policy minor version. */
 export function securityViolations(pod: SecuredPod, policy: SecurityPolicy, latest: number): readonly Violation[] {
   if (policy.level === "privileged") return [];
   const minor = Math.min(policy.minor ?? latest, latest);

@@ -1,4 +1,4 @@
-// The controls that the level "restricted" adds: pods give up what they do not need.
+// The controls that the "restricted" level adds to "baseline".
 import type { Container, Volume } from "@keelson/api";
 import { isSafeProfile, unmaskedProc } from "./baseline.ts";
 import { type Control, isForWindows, isInUserNamespace } from "./control.ts";
@@ -20,7 +20,7 @@ function typeOfVolume(volume: Volume): string {
   return Object.entries(volume).find(([name, value]) => name !== "name" && value !== undefined)?.[0] ?? "unknown";
 }
 
-/** By id, which is the order of findings. */
+/** Sorted by ID, which is the order in which violations are reported. */
 export const restrictedControls: readonly Control[] = [
   {
     id: "allowPrivilegeEscalation",

@@ -1,10 +1,10 @@
-// A pod as the controls of the Pod Security Standards look at it, and the phrases that their findings share.
+// The pod as seen by Pod Security controls, and message fragments that they share.
 import type { Container, ObjectMeta, PodSpec, SecurityContext } from "@keelson/api";
 
 /** The metadata and spec of a pod or of a pod template. */
 export type SecuredPod = { readonly metadata: ObjectMeta; readonly spec: PodSpec };
 
-/** `reason` is short, `detail` says who and what. */
+/** `reason` is a short name; `detail` lists the containers and values. */
 export type Violation = { readonly reason: string; readonly detail: string };
 
 /** Init containers first, ephemeral ones last. */
@@ -26,7 +26,7 @@ export function nameContainers(containers: readonly Container[]): string {
   return `${plural(containers.length, "container")} ${quoted(containers.map(({ name }) => name))}`;
 }
 
-/** Each once, in order. */
+/** Deduplicates and sorts. */
 export function sorted(values: Iterable<string>): readonly string[] {
   return [...new Set(values)].sort();
 }
@@ -36,7 +36,7 @@ type Shared = Pick<
   "appArmorProfile" | "runAsNonRoot" | "runAsUser" | "seLinuxOptions" | "seccompProfile" | "windowsOptions"
 >;
 
-/** Who sets a field that pods and containers both have to something that `isBad`: `pod and container "a"`. */
+/** Names where a pod-level or container-level field has a bad value, e.g. `pod and container "a"`. */
 export function setters(
   pod: SecuredPod,
   isBad: (context: Shared) => boolean,

@@ -1,5 +1,5 @@
-// Match conditions: all must hold for a webhook or policy to look at a request. One that is false decides, even when
-// another one fails.
+// Match conditions: a webhook or policy applies only if all are true. A false condition takes precedence over an error
+// in another.
 import { Cel, type CelProgram } from "@keelson/cel";
 import type { MatchCondition } from "@keelson/api";
 import { conditionVariables, once } from "./subject-values.ts";
@@ -12,7 +12,7 @@ export type Conditions = (values: Values) => ConditionMatch;
 
 const webhookCel = once(() => new Cel(conditionVariables));
 
-/** Compiles conditions over `cel`; one that cannot be compiled fails when it is asked. */
+/** Compiles conditions with `cel`. A compile error is reported on evaluation. */
 export function compileConditions(conditions: readonly MatchCondition[], cel: Cel = webhookCel()): Conditions {
   const compiled = conditions.map(({ name, expression }) => ({
     name,

@@ -1,4 +1,4 @@
-// Mistakes in the expressions of admission's own configurations, found when these are written.
+// Validates the CEL expressions of admission policies and webhook configurations when they are written.
 import { Cel, type CelType } from "@keelson/cel";
 import type {
   FieldProblem,
@@ -14,7 +14,7 @@ import { conditionVariables, policyVariables } from "./subject-values.ts";
 
 type Kinds = readonly CelType["kind"][];
 
-/** Problems of admission policies and webhook configurations; of other kinds none. */
+/** Returns no problems for other kinds. */
 export function expressionProblems(object: KubeObject): readonly FieldProblem[] {
   switch (object.kind) {
     case "ValidatingAdmissionPolicy":
@@ -62,7 +62,7 @@ function commonProblems(
       { structs },
     );
   const problems = [...conditionProblems(new Cel(declared), spec.matchConditions ?? [], "spec")];
-  // A variable may name those before it.
+  // A variable may reference earlier ones.
   for (const [index, { name, expression }] of (spec.variables ?? []).entries()) {
     problems.push(...problemOf(celNow(), expression, undefined, `spec.variables[${index}].expression`));
     fields[name] = { kind: "dyn" };

@@ -5,7 +5,7 @@ import { isSelected, type Selectable } from "../webhooks/selection.ts";
 
 type Versioned = Pick<Target, "group" | "version" | "resource">;
 
-/** The kind under which the request is seen; undefined when it is not matched. Without rules everything is. */
+/** The kind as which the request matches; undefined if it does not. Without rules, every request matches. */
 export function kindInResources<K extends Versioned>(
   match: MatchResources | undefined,
   target: Target,

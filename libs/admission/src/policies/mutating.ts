@@ -1,4 +1,4 @@
-// MutatingAdmissionPolicy: expressions that say what is to be changed, as a configuration to apply or as a JSON patch.
+// MutatingAdmissionPolicy: evaluates mutations, which yield an apply configuration or a JSON patch.
 import { Cel, type CelType, celValueOf, expressionsCostMax, jsonOfCelValue } from "@keelson/cel";
 import { applyFields, isJsonObject, jsonPatch, type KubeObject, type MutatingAdmissionPolicySpec } from "@keelson/api";
 import { compileConditions, type Conditions } from "./conditions.ts";
@@ -42,7 +42,7 @@ export class CompiledMutation {
     });
   }
 
-  /** Changes `object`, one mutation after the other. `subjectFor` gives the values of expressions for an object. */
+  /** Applies the mutations in order. `subjectFor` provides the CEL variables for each intermediate object. */
   mutate(
     object: KubeObject,
     subjectFor: (object: KubeObject) => Values,

@@ -1,5 +1,5 @@
-// What expressions of admission may name: the object before and after, the request, the namespace, the parameters and who
-// asks. Values are made when an expression first wants them, and only once for all expressions of a request.
+// The CEL variables of admission: object, oldObject, request, namespaceObject, params and authorizer. Each is computed
+// lazily, once per request.
 import { CelAuthorizer, CelResourceCheck, type AuthorizerSource, type CelType, celValueOf } from "@keelson/cel";
 import type { KubeObject } from "@keelson/api";
 import type { ReviewSubject } from "../webhooks/review.ts";

@@ -1,10 +1,9 @@
-// Expressions of a policy against the fields of the kinds that its rules name: what would never work is told in the policy's
-// status, before any request meets it.
+// Type-checks a policy's expressions against the kinds that its rules match. The warnings go into the policy's status.
 import { Cel, type CelType, typeOfDefinition } from "@keelson/cel";
 import type { ExpressionWarning, Kind, ValidatingAdmissionPolicySpec } from "@keelson/api";
 import { policyVariables } from "./subject-values.ts";
 
-/** Kinds that are looked at; a rule for everything says nothing about fields. */
+/** Maximum number of kinds checked. Wildcard rules are not checked. */
 const kindsMax = 10;
 
 /** Warnings for every validation and message; `kinds` are those that are served. */

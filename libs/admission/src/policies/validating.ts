@@ -1,4 +1,4 @@
-// ValidatingAdmissionPolicy: its expressions compiled once, and what they say about a request.
+// ValidatingAdmissionPolicy: compiles its expressions once and evaluates them for each request.
 import { Cel, type CelProgram, type CelType, celValueOf, expressionsCostMax } from "@keelson/cel";
 import type { KubeObject, ValidatingAdmissionPolicySpec } from "@keelson/api";
 import { compileConditions, type Conditions } from "./conditions.ts";
@@ -10,7 +10,7 @@ export type PolicyFinding = {
   readonly message: string;
   /** Reason of the Status; `Invalid` where the policy names none. */
   readonly reason: string;
-  /** Place in `validations`; undefined for failures of the policy as a whole. */
+  /** Index in `validations`; undefined for errors of the policy as a whole. */
   readonly index: number | undefined;
   /** True when the policy itself failed: failurePolicy decides then. */
   readonly isError: boolean;
@@ -34,7 +34,7 @@ type Rule = {
 
 const passed: PolicyOutcome = { matches: true, findings: [], annotations: {} };
 
-/** A policy's expressions; `evaluate` is asked once for each parameter object. */
+/** A compiled policy. Call `evaluate` once per parameter object. */
 export class CompiledPolicy {
   readonly #conditions: Conditions;
   readonly #variables: readonly NamedProgram[];

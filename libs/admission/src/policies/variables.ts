@@ -1,4 +1,4 @@
-// `variables.x` of a policy: each is evaluated when it is first named, once, and may name those before it.
+// A policy's `variables`: each is evaluated lazily, once, and may reference earlier ones.
 import type { Cel } from "@keelson/cel";
 import { EvaluationFailure } from "@keelson/cel";
 

@@ -1,5 +1,5 @@
-// Lists of resource amounts, and what a whole pod asks for: the sum of its containers and sidecars, or its hungriest init
-// step, plus overhead. Amounts are exact, because people read them back.
+// Resource lists, and a pod's totals: the larger of its containers plus sidecars and its largest init step, plus
+// overhead. Arithmetic is exact, because the results are shown to users.
 import {
   addQuantity,
   compareQuantity,
@@ -69,10 +69,10 @@ export function podAmounts(spec: PodSpec | undefined, kind: "requests" | "limits
     hungriest = larger(hungriest, isSidecar ? sidecars : addAmounts(sidecars, own));
   }
   const total = new Map(larger(addAmounts(running, sidecars), hungriest));
-  // What the pod asks for as a whole counts instead of the sum.
+  // Pod-level resources take precedence over the sum of the containers.
   for (const [name, amount] of amountsOf(spec?.resources?.[kind])) total.set(name, amount);
   const overhead = amountsOf(spec?.overhead);
-  // Overhead raises only limits that there are.
+  // Overhead is added only to limits that are set.
   return kind === "requests"
     ? addAmounts(total, overhead)
     : addAmounts(total, new Map([...overhead].filter(([name]) => total.has(name))));

@@ -1,5 +1,5 @@
-// LimitRanger: requests and limits that containers leave out, and the bounds that a namespace sets for containers, pods and
-// claims. Texts are upstream's.
+// LimitRanger: applies default requests and limits, and enforces a namespace's constraints on containers, pods and
+// claims. Messages are upstream's.
 import {
   compareQuantity,
   type Container,

@@ -1,4 +1,4 @@
-// Whether a quota has room for what a request adds. Texts are upstream's.
+// Checks a request's additional usage against a ResourceQuota. Messages are upstream's.
 import {
   compareQuantity,
   formatQuantity,
@@ -10,11 +10,11 @@ import {
 import { addAmounts, type Amounts, amountsOf, textsOf } from "./amounts.ts";
 
 export type ChargeResult =
-  /** `used` is what the quota's status says from now on; undefined when nothing changes. */
+  /** `used` is the quota's new status.used; undefined if it is unchanged. */
   | { readonly ok: true; readonly used: Readonly<Record<string, string>> | undefined }
   | { readonly ok: false; readonly problem: string };
 
-/** Adds `delta` to what `quota` counts; `counted` is what is there already, for resources without a status yet. */
+/** Adds `delta` to the quota's usage. `counted` provides the current usage of resources missing from its status. */
 export function charge(quota: ResourceQuota, delta: Amounts, counted: () => Amounts): ChargeResult {
   const hard = amountsOf(quota.spec?.hard);
   const asked = new Map([...delta].filter(([name, amount]) => hard.has(name) && amount.nanos !== 0n));
@@ -24,7 +24,7 @@ export function charge(quota: ResourceQuota, delta: Amounts, counted: () => Amou
   const all = missing ? counted() : known;
   const used = new Map([...hard.keys()].map((name) => [name, known.get(name) ?? all.get(name) ?? zeroQuantity]));
   const next = addAmounts(used, asked);
-  // Who gives back is never refused, even where more is used than there is room for.
+  // A decrease is always allowed, even if the quota is already exceeded.
   const over = [...asked].filter(([name, amount]) => {
     const [wanted, most] = [next.get(name), hard.get(name)];
     return amount.nanos > 0n && wanted !== undefined && most !== undefined && compareQuantity(wanted, most) > 0;
@@ -52,7 +52,7 @@ const perContainer: ReadonlySet<string> = new Set([
   "requests.memory",
 ]);
 
-/** Where CPU or memory is counted, every container has to say what it wants. */
+/** If the quota tracks CPU or memory, every container must specify them. */
 export function missingAmounts(quota: ResourceQuota, object: KubeObject): string | undefined {
   const { spec } = object as Pod;
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];

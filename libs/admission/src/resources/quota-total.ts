@@ -1,9 +1,9 @@
-// What a namespace uses of everything that a quota bounds, counted anew from the objects that are there.
+// Recomputes a namespace's usage of a quota's resources from the existing objects.
 import { type Kind, type KubeObject, type ResourceQuota, zeroQuantity } from "@keelson/api";
 import { addAmounts, type Amounts, amountsOf, nothing } from "./amounts.ts";
 import { countName, isInScopes, usageOf } from "./quota-usage.ts";
 
-/** Kinds that are counted by more than their number. */
+/** Kinds with usage beyond an object count. */
 const detailed: ReadonlySet<string> = new Set(["persistentvolumeclaims", "pods", "services"]);
 const bare: ReadonlySet<string> = new Set(["configmaps", "replicationcontrollers", "resourcequotas", "secrets"]);
 

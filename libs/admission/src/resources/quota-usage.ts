@@ -1,4 +1,4 @@
-// What one object takes from a quota, under every name that a quota may count it by; and which quotas look at it.
+// Computes one object's quota usage under every applicable resource name, and matches quota scopes.
 import {
   type KubeObject,
   type PersistentVolumeClaim,
@@ -34,7 +34,7 @@ const bareNames: ReadonlySet<string> = new Set([
 
 const one = quantityFromValue(1);
 
-/** Usage of one object by resource name. A pod that is over keeps only its place in the store. */
+/** One object's usage by resource name. A finished pod counts only towards the object count. */
 export function usageOf(kind: Counted, object: KubeObject, nowMs: number): Amounts {
   const usage = new Map([[countName(kind), one]]);
   if (kind.group !== "") return usage;
@@ -59,7 +59,7 @@ function isOver({ metadata, status }: Pod, nowMs: number): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
   if (deletionTimestamp === undefined || deletionTimestamp === null || deletionGracePeriodSeconds === undefined)
     return false;
-  // The time of deletion already includes the grace period; a node that is gone never says that the pod is.
+  // A pod on a lost node never reports a terminal phase, so stop counting it after its grace period.
   return nowMs > (parseTime(deletionTimestamp) ?? nowMs) + 1000 * (deletionGracePeriodSeconds ?? 0);
 }
 

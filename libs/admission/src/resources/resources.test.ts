@@ -1,4 +1,4 @@
-// Proves what namespaces bound: defaults and bounds of containers, pods and claims, and what quotas count of each object.
+// Tests LimitRange defaults and constraints for containers, pods and claims, and each object's quota usage.
 import type { KubeObject, LimitRange, PersistentVolumeClaim, Pod, ResourceQuota } from "@keelson/api";
 import { expect, it } from "vitest";
 import { textsOf } from "./amounts.ts";

@@ -1,4 +1,4 @@
-// AdmissionReview, the question that a webhook is asked. Versions v1 and v1beta1 have the same fields.
+// Builds the AdmissionReview request sent to a webhook. Versions v1 and v1beta1 have the same fields.
 import type { GroupVersionKind, GroupVersionResource, JsonObject, KubeObject } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { Operation } from "./rule.ts";
@@ -7,10 +7,10 @@ export type ReviewVersion = "v1" | "v1beta1";
 
 export type ReviewSubject = {
   readonly uid: string;
-  /** As the webhook sees the objects. */
+  /** The kind in which the objects are sent to the webhook. */
   readonly kind: GroupVersionKind;
   readonly resource: GroupVersionResource;
-  /** As the client named them. */
+  /** The kind of the original request. */
   readonly requestKind: GroupVersionKind;
   readonly requestResource: GroupVersionResource;
   readonly subresource: string;
@@ -24,12 +24,12 @@ export type ReviewSubject = {
   readonly options: JsonObject | undefined;
 };
 
-/** The first version of the list that this server speaks; undefined when there is none. */
+/** The first listed version that this server supports; undefined if there is none. */
 export function reviewVersionOf(offered: readonly string[]): ReviewVersion | undefined {
   return offered.find((version): version is ReviewVersion => version === "v1" || version === "v1beta1");
 }
 
-/** The body of the question. */
+/** The request body. */
 export function admissionReview(version: ReviewVersion, about: ReviewSubject): object {
   const { subresource, name, namespace, user } = about;
   return {

@@ -1,5 +1,5 @@
-// Who is called again when a mutating webhook changed the object: after the first round all built-in plug-ins run once
-// more, and those webhooks with reinvocationPolicy IfNeeded that had been called before a change.
+// Tracks webhook reinvocation. If a mutating webhook changed the object, all built-in plug-ins run a second time, as do
+// the webhooks with reinvocationPolicy IfNeeded that were called before a change.
 import { jsonEqual, type KubeObject } from "@keelson/api";
 
 export class Rounds {
@@ -13,13 +13,13 @@ export class Rounds {
     return this.#isSecond;
   }
 
-  /** True when a second round is needed; from then on it is the second one. */
+  /** Starts the second round and returns true, if one is needed. */
   startSecond(): boolean {
     this.#isSecond = this.#changed;
     return this.#isSecond;
   }
 
-  /** Before the webhooks of a round: what plug-ins changed since the first one counts as a change too. */
+  /** Call before a round's webhooks. Changes that plug-ins made since the first round also trigger reinvocation. */
   begin(object: KubeObject): void {
     if (this.#isSecond && !jsonEqual(object, this.#output)) this.#oweThoseBefore();
   }
@@ -28,12 +28,12 @@ export class Rounds {
     this.#output = object;
   }
 
-  /** In the second round only webhooks that are due are called, never one for the first time. */
+  /** Whether to call the webhook. The second round only reinvokes; it never calls a webhook for the first time. */
   isDue(webhook: string): boolean {
     return !this.#isSecond || this.#due.has(webhook);
   }
 
-  /** `webhook` was called and has, or has not, changed the object. */
+  /** Records a call to `webhook`, and whether it changed the object. */
   called(webhook: string, did: { readonly change: boolean; readonly wantsMore: boolean }): void {
     if (did.change) {
       this.#oweThoseBefore();

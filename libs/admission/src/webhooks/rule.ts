@@ -1,10 +1,10 @@
-// Which requests a rule of a webhook or an admission policy is about: operation, group, version, resource, subresource
-// and scope, as apiserver's rules matcher reads them.
+// Matches requests against the rules of webhooks and admission policies, by operation, group, version, resource,
+// subresource and scope. Follows upstream's rules matcher.
 import type { NamedRuleWithOperations } from "@keelson/api";
 
 export type Operation = "CREATE" | "UPDATE" | "DELETE" | "CONNECT";
 
-/** What is asked for, in the words of rules. */
+/** The request attributes that rules match on. */
 export type Target = {
   readonly group: string;
   readonly version: string;
@@ -15,7 +15,7 @@ export type Target = {
   readonly operation: Operation;
 };
 
-/** True when `rule` is about `target`. Absent scope means every scope, absent resource names every name. */
+/** Whether `rule` matches `target`. An absent scope or resourceNames matches everything. */
 export function ruleMatches(rule: NamedRuleWithOperations, target: Target): boolean {
   return (
     has(rule.operations, target.operation) &&

@@ -1,5 +1,5 @@
-// The namespace and object selectors of a webhook or policy. An empty selector takes everything; objects outside of
-// namespaces pass every namespace selector.
+// The namespaceSelector and objectSelector of a webhook or policy. An empty selector matches everything, and
+// cluster-scoped objects match every namespaceSelector.
 import { type KubeObject, type LabelSelector, selectorMatches, selectorOf } from "@keelson/api";
 
 export type Selectors = {

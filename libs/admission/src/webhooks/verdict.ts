@@ -1,5 +1,5 @@
-// What a webhook answered: allowed or not, a patch, warnings and notes for the audit log. An answer that is not what
-// the protocol wants is a failure of the webhook, with apiserver's words for it.
+// Parses a webhook's response: decision, patch, warnings and audit annotations. An invalid response is a webhook
+// failure, with upstream's message.
 import { decodeBase64 } from "@keelson/base";
 import { failure, type FailureStatus, isJsonObject, type JsonObject, parseJson, type StatusReason } from "@keelson/api";
 import { child, numberAt, strings, textAt } from "@keelson/rest";
@@ -7,7 +7,7 @@ import type { ReviewVersion } from "./review.ts";
 
 export type Verdict = {
   readonly allowed: boolean;
-  /** Why not, as the client is told. */
+  /** The Status returned to the client on denial. */
   readonly refusal: FailureStatus | undefined;
   /** Operations of a JSON patch; empty when nothing is to be changed. */
   readonly patch: readonly unknown[];
@@ -26,7 +26,7 @@ export type Expected = {
   readonly mutating: boolean;
 };
 
-/** Reads the body of an answer with status 200. */
+/** Parses the body of a 200 response. */
 export function readVerdict(body: string, expected: Expected): VerdictResult {
   const parsed = parseJson(body);
   if (!parsed.ok || !isJsonObject(parsed.value))
@@ -97,7 +97,7 @@ function readPatch(response: JsonObject, { version, mutating }: Expected): Patch
   return { ok: true, operations: patch.value };
 }
 
-/** A refusal never looks like a success, whatever code the webhook gives it. */
+/** A denial always has an error code, whatever code the webhook returned. */
 function refusalOf(webhook: string, status: JsonObject | undefined): FailureStatus {
   const denied = `admission webhook ${JSON.stringify(webhook)} denied the request`;
   const reason = textAt(status, "reason");
