@@ -1,4 +1,4 @@
-// Proves what the audit policy records of a request, and the events that come of it.
+// Tests audit policy evaluation and the resulting events.
 import { parseRequestInfo, parseQuery, type Attributes, type UserInfo } from "@keelson/rest";
 import { expect, it } from "vitest";
 import { legacyLine, truncated } from "./event.ts";
@@ -51,7 +51,7 @@ rules:
   ]);
   const ops = recordingOf(policy, asked("GET", "/metrics", { ...alice, groups: ["ops"] }));
   expect(ops).toEqual({ level: "Request", omitStages: new Set(["RequestReceived"]), omitManagedFields: false });
-  // Nobody known fits no rule about users.
+  // An unauthenticated request matches no rule that lists users.
   expect(recordingOf(policy, asked("GET", "/metrics", { ...alice, groups: ["ops"] }), false).level).toBe("None");
 });
 

@@ -1,4 +1,4 @@
-// An event of audit.k8s.io/v1, its fields in upstream's order: people compare logs line by line.
+// An audit.k8s.io/v1 Event. Fields are in upstream's order, so that logs can be compared line by line.
 import type { StatusDetails } from "@keelson/api";
 
 export type AuditLevel = "None" | "Metadata" | "Request" | "RequestResponse";
@@ -52,7 +52,9 @@ export type AuditEvent = {
   readonly annotations?: Readonly<Record<string, string>>;
 };
 
-/** The event within `bytesMax`: without its objects if need be; undefined when that does not help. */
+/**
+ * Fits the event into `bytesMax`, dropping its request and response objects if needed; undefined if still too large.
+ */
 export function truncated(event: AuditEvent, bytesMax: number): AuditEvent | undefined {
   if (sizeOf(event) <= bytesMax) return event;
   const { requestObject: _, responseObject: __, ...rest } = event;

@@ -1,4 +1,4 @@
-// What is recorded of requests: policy, events, and their forms.
+// Audit logging: policy, events and log formats.
 export type { AuditEvent, AuditLevel, AuditObjectRef, AuditStage, AuditStatus, AuditUser } from "./event.ts";
 export { legacyLine, truncated } from "./event.ts";
 export type { AuditPolicy, Recording } from "./policy.ts";

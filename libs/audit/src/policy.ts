@@ -1,10 +1,10 @@
-// The audit policy: an ordered list of rules, of which the first that fits a request says how much of it is recorded.
-// What no rule fits is not recorded.
+// The audit policy: an ordered list of rules. The first matching rule sets a request's audit level; a request that
+// matches none is not logged.
 import { type ConfigFields, type ConfigResult, dnsSubdomainProblems, readConfigFile } from "@keelson/api";
 import type { Attributes } from "@keelson/rest";
 import type { AuditLevel, AuditStage } from "./event.ts";
 
-/** What is written down of one request. */
+/** The audit level and omissions for one request. */
 export type Recording = {
   readonly level: AuditLevel;
   readonly omitStages: ReadonlySet<AuditStage>;
@@ -103,7 +103,7 @@ function stagesOf(fields: ConfigFields): AuditStage[] {
   });
 }
 
-/** How much of a request is recorded; without a user it is one that could not prove who it comes from. */
+/** Evaluates the policy for a request, which may be unauthenticated. */
 export function recordingOf(policy: AuditPolicy, asked: Attributes, isAuthenticated = true): Recording {
   return policy.rules.find((rule) => fits(rule, asked, isAuthenticated))?.recording ?? nothing;
 }
@@ -131,7 +131,7 @@ function fitsResource(rule: Rule, asked: Attributes): boolean {
   });
 }
 
-/** `pods` is not its subresources; `*` is everything. */
+/** `pods` does not match its subresources; `*` matches everything. */
 function resourceFits(pattern: string, { resource, subresource }: Attributes): boolean {
   const whole = subresource === "" ? resource : `${resource}/${subresource}`;
   return (

@@ -1,4 +1,4 @@
-// What becomes known of one request on its way, and the events that tell of it.
+// Collects audit information while a request is handled, and builds the event for each stage.
 import { formatMicroTime, type FailureStatus, isJsonObject, type JsonObject } from "@keelson/api";
 import { child, type RequestInfo, textAt, type UserInfo } from "@keelson/rest";
 import type { AuditEvent, AuditLevel, AuditObjectRef, AuditStage, AuditStatus, AuditUser } from "./event.ts";
@@ -8,7 +8,7 @@ export type AuditedRequest = {
   readonly auditId: string;
   readonly uri: string;
   readonly info: RequestInfo;
-  /** Undefined: nobody knows who sent it. */
+  /** Undefined if the request is unauthenticated. */
   readonly user: UserInfo | undefined;
   readonly sourceIps: readonly string[];
   readonly userAgent: string;
@@ -35,23 +35,23 @@ export class AuditTrail {
     this.level = recording.level;
   }
 
-  /** The request acts as somebody else. */
+  /** Records the impersonated user. */
   impersonates(user: UserInfo): void {
     this.#impersonated = user;
   }
 
-  /** The object in the request; what it says about itself completes the reference. */
+  /** Records the request object, whose metadata completes the objectRef. */
   sends(object: unknown): void {
     if (isJsonObject(object)) this.#sentMeta = child(object, "metadata");
     if (this.level === "Request" || this.level === "RequestResponse") this.#sent = this.#shown(object);
   }
 
-  /** The answer's code has gone out; what it says may follow. */
+  /** Records the response code; the body may follow. */
   answers(code: number): void {
     this.#status = { ...this.#status, metadata: {}, code };
   }
 
-  /** The Status that ends the request. */
+  /** Records the failure Status that ends the request. */
   fails({ status, message, reason, details, code }: FailureStatus): void {
     if (this.#refusal !== undefined) {
       this.#status = { metadata: {}, message: this.#refusal, code };
@@ -60,7 +60,7 @@ export class AuditTrail {
     this.#status = { metadata: {}, status, message, reason, ...(details === undefined ? {} : { details }), code };
   }
 
-  /** The sender could not prove who it is. */
+  /** Records an authentication failure. */
   refuses(message: string): void {
     this.#refusal = message;
   }
@@ -69,12 +69,12 @@ export class AuditTrail {
     return this.#refusal !== undefined;
   }
 
-  /** The object in the answer. */
+  /** Records the response object. */
   returns(object: unknown): void {
     if (this.level === "RequestResponse" && this.#request.info.isResource) this.#answered = this.#shown(object);
   }
 
-  /** The connection ended before anything was answered. */
+  /** Records that the connection closed before a response was sent. */
   ends(): void {
     this.#status ??= { metadata: {}, status: "Success", message: "Connection closed early", code: 200 };
   }
@@ -146,7 +146,7 @@ function userOf({ name, uid, groups, extra }: UserInfo): AuditUser {
   };
 }
 
-/** Without empty texts. */
+/** Drops empty strings. */
 function filled(fields: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
 }
