@@ -1,4 +1,4 @@
-// The levels and schemas that every cluster begins with: upstream's objects of flowcontrol.apiserver.k8s.io/v1.
+// The default priority levels and flow schemas: upstream's flowcontrol.apiserver.k8s.io/v1 objects.
 import type { JsonObject as Fields, KubeObject } from "@keelson/api";
 
 const apiVersion = "flowcontrol.apiserver.k8s.io/v1";

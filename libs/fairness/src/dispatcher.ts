@@ -1,12 +1,12 @@
-// All priority levels of a server: who gets a seat, who waits, who is refused. A level's own seats are always there for it;
-// the others lie in a pool, in which levels that are below their nominal share come first.
+// Dispatches requests across all priority levels: each is executed, queued or rejected. A level's non-lendable seats
+// are always available to it. Lendable seats form a pool, in which levels below their nominal limit come first.
 import type { Level, LevelSeats } from "./level.ts";
 import { seatsOfLevels } from "./level.ts";
 import { FairQueues } from "./queues.ts";
 
 export type Refusal = "queue-full" | "concurrency-limit";
 
-/** A request that runs or waits; identity matters. */
+/** An executing or queued request, compared by identity. */
 export type Ticket = { readonly level: string; readonly flow: string; readonly seats: number };
 
 type State = {
@@ -21,17 +21,17 @@ export class Dispatcher {
   readonly #total: number;
   readonly #idle: () => number;
   readonly #states = new Map<string, State>();
-  /** Levels that are gone and still have requests. */
+  /** The level state of each executing request, which outlives the removal of its level. */
   readonly #running = new Map<Ticket, State>();
 
-  /** `idle`: requests that have their seats and wait for others now; they keep nobody from running. */
+  /** `idle` counts requests that hold seats but are blocked on something else; they do not hold back other requests. */
   constructor(total: number, levels: readonly Level[], idle: () => number = () => 0) {
     this.#total = total;
     this.#idle = idle;
     this.configure(levels);
   }
 
-  /** Takes new levels; returns what waited in a level that is gone, or whose queues are others now: it may ask again. */
+  /** Applies new levels. Returns the queued requests of removed or reshaped levels, which the caller must resubmit. */
   configure(levels: readonly Level[]): readonly Ticket[] {
     const seats = seatsOfLevels(levels, this.#total);
     const homeless: Ticket[] = [];
@@ -51,7 +51,7 @@ export class Dispatcher {
     return homeless;
   }
 
-  /** `running`: it has its seats; `waiting`: a later `finish` starts it. */
+  /** `running`: the request has its seats. `waiting`: it is queued, and a later `finish` starts it. */
   ask(ticket: Ticket): "running" | "waiting" | Refusal {
     const state = this.#states.get(ticket.level);
     if (state === undefined) return "concurrency-limit";
@@ -63,14 +63,14 @@ export class Dispatcher {
     return state.queues.add(ticket) ? "waiting" : "queue-full";
   }
 
-  /** The request is done; returns those that begin now. */
+  /** Releases the request's seats and returns the queued requests that start now. */
   finish(ticket: Ticket): readonly Ticket[] {
     const state = this.#running.get(ticket);
     if (state !== undefined) {
       this.#running.delete(ticket);
       state.inUse -= ticket.seats;
       state.executing--;
-      // A level that was configured anew goes on counting what runs.
+      // A reconfigured level still accounts for the requests that were executing.
       const current = this.#states.get(ticket.level);
       if (current !== undefined && current !== state) {
         current.inUse -= ticket.seats;
@@ -80,7 +80,7 @@ export class Dispatcher {
     return this.advance();
   }
 
-  /** The request gives up waiting; false when it runs already. */
+  /** Removes a queued request; false if it is already executing. */
   leave(ticket: Ticket): boolean {
     return this.#states.get(ticket.level)?.queues?.remove(ticket) ?? false;
   }
@@ -101,7 +101,7 @@ export class Dispatcher {
     }));
   }
 
-  /** Starts what waits and finds seats: after a `finish`, or when running requests have become idle. */
+  /** Starts the queued requests that fit. Call after `finish`, or when executing requests become idle. */
   advance(): readonly Ticket[] {
     const started: Ticket[] = [];
     for (;;) {

@@ -1,5 +1,5 @@
-// Proves which request is served next: nobody is kept from a level's own seats, a flood waits behind others of its level,
-// and what is lent comes back.
+// Tests that a level always gets its own seats, that a flooding flow waits behind the others, and that lent seats are
+// returned.
 import { type Attributes, resourceAttributes, type UserInfo } from "@keelson/rest";
 import { expect, it } from "vitest";
 import { defaultFlowSchemas, defaultPriorityLevels } from "./defaults.ts";

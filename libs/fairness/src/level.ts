@@ -1,4 +1,4 @@
-// A PriorityLevelConfiguration as it decides, and how levels share the seats of a server.
+// Parses a PriorityLevelConfiguration, and divides a server's seats among the levels.
 import type { KubeObject } from "@keelson/api";
 import { child, numberAt, textAt } from "@keelson/rest";
 
@@ -10,16 +10,16 @@ export type Level = {
   readonly isExempt: boolean;
   readonly shares: number;
   readonly lendablePercent: number;
-  /** Undefined: it may borrow all that others lend. */
+  /** Undefined for unlimited borrowing. */
   readonly borrowingLimitPercent: number | undefined;
-  /** Undefined: what finds no seat is refused. */
+  /** Undefined if requests without a seat are rejected. */
   readonly queuing: Queuing | undefined;
 };
 
-/** Of one level on one server. */
+/** One level's concurrency limits on one server. */
 export type LevelSeats = {
   readonly nominal: number;
-  /** Nobody else ever sits there. */
+  /** Seats that are never lent. */
   readonly own: number;
   readonly max: number;
 };

@@ -1,5 +1,6 @@
-// The queues of one priority level. A flow is dealt a few queues by its hash, and joins the shortest: two flows seldom have
-// the same hand, so one that floods its queues leaves others of theirs free. The queue that has had least service is next.
+// The queues of one priority level, with shuffle sharding and fair queuing. Each flow is dealt a hand of queues by its
+// hash and joins the shortest. Two flows rarely share a whole hand, so one flooding flow does not block another. The
+// queue that has received the least service is served next.
 import { must } from "@keelson/base";
 import type { Queuing } from "./level.ts";
 
@@ -10,7 +11,7 @@ type Queue<T> = { readonly items: T[]; served: number };
 export class FairQueues<T extends Waiting> {
   readonly #queues: readonly Queue<T>[];
   readonly #queuing: Queuing;
-  /** Service that the queue in turn has had: who comes back from a pause begins here and has nothing saved up. */
+  /** Virtual time. A queue that was idle resumes from here, so that it accumulates no credit. */
   #clock = 0;
   #length = 0;
 
@@ -35,7 +36,7 @@ export class FairQueues<T extends Waiting> {
     return true;
   }
 
-  /** The next in turn; it stays until it is taken. */
+  /** The next item to serve, without removing it. */
   peek(): T | undefined {
     return this.#next()?.items[0];
   }
@@ -50,7 +51,7 @@ export class FairQueues<T extends Waiting> {
     return item;
   }
 
-  /** False when it does not wait any more. */
+  /** False if the item is no longer queued. */
   remove(item: T): boolean {
     for (const { items } of this.#queues) {
       const at = items.indexOf(item);

@@ -1,4 +1,4 @@
-// A FlowSchema as it decides: which requests it matches, and which flow a request belongs to.
+// Parses a FlowSchema, matches requests against it, and computes their flow.
 import type { JsonObject, KubeObject } from "@keelson/api";
 import { type Attributes, child, items, numberAt, strings, textAt, type UserInfo } from "@keelson/rest";
 
@@ -28,7 +28,7 @@ export function schemaOf(object: KubeObject): Schema {
   };
 }
 
-/** True when one rule has both the sender and what is asked. */
+/** Whether one rule matches both the user and the request. */
 export function schemaMatches({ rules }: Schema, asked: Attributes): boolean {
   return rules.some(
     (rule) =>

@@ -1,6 +1,6 @@
-// How many seats a request takes: a list in proportion to the objects that it goes through.
+// Estimates a request's width in seats. A list takes seats in proportion to the objects that it scans.
 
-/** Whatever a request is, it does not take more. */
+/** Maximum seats per request. */
 export const seatsMax = 10;
 const objectsPerSeat = 100;
 
@@ -11,7 +11,7 @@ export type ListWidth = {
   readonly limit: number;
 };
 
-/** Undefined: no list. */
+/** `list` is undefined for other verbs. */
 export function seatsFor(list: ListWidth | undefined): number {
   if (list === undefined) return 1;
   const seen = list.limit > 0 ? Math.min(list.limit, list.stored) : list.stored;
