@@ -1,4 +1,4 @@
-// Groups that belong to Kubernetes: a definition in one of them says where it was approved.
+// Protected API groups, whose CRDs need an approval annotation.
 
 export const approvalAnnotation = "api-approved.kubernetes.io";
 

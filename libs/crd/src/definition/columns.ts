@@ -1,4 +1,4 @@
-// Printer columns of a definition: what `kubectl get` prints of its objects. Without any there is the age.
+// A CRD's printer columns, which `kubectl get` shows. The default is an Age column.
 import {
   type AnyPrinter,
   type Cell,
@@ -37,7 +37,7 @@ function columnOf({ name, type, format = "", description = "", priority = 0 }: C
 
 type CellPlace = { readonly path: JsonPath | undefined; readonly type: string; readonly nowMs: number };
 
-/** Null where there is nothing to show, or something else than the column says. */
+/** Null if the value is missing or does not have the column's type. */
 function cellOf(object: KubeObject, { path, type, nowMs }: CellPlace): Cell {
   const [value] = path === undefined ? [] : valuesAt(object, path);
   if (value === undefined || value === null) return null;

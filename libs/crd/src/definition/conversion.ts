@@ -1,5 +1,5 @@
-// Conversion between versions by a webhook: the question, and what of its answer may be believed. Only labels,
-// annotations and what is no metadata may differ between two versions of an object.
+// Conversion webhooks: builds the ConversionReview and validates the response. A webhook may not change any metadata
+// except labels and annotations.
 import {
   type CustomKind,
   type CustomResourceDefinition,
@@ -11,10 +11,10 @@ import {
 
 export type ConversionWebhook = NonNullable<CustomKind["conversion"]>;
 
-/** The versions of ConversionReview that are spoken, the preferred one first. */
+/** Supported ConversionReview versions, preferred first. */
 const reviewVersions = ["v1", "v1beta1"];
 
-/** Undefined where versions differ in their name only. */
+/** Undefined if the conversion strategy is None. */
 export function conversionWebhookOf({ spec }: CustomResourceDefinition): ConversionWebhook | undefined {
   return spec.conversion?.strategy === "Webhook" ? spec.conversion.webhook : undefined;
 }
@@ -31,7 +31,7 @@ export type Converted =
   | { readonly ok: true; readonly objects: readonly KubeObject[] }
   | { readonly ok: false; readonly problem: string };
 
-/** The objects in the answer `body`, each with the metadata that it had. */
+/** The converted objects in the response `body`, each with its original metadata restored. */
 export function readConversion(
   body: string,
   asked: { readonly uid: string; readonly desiredAPIVersion: string; readonly objects: readonly KubeObject[] },
@@ -44,9 +44,7 @@ export function readConversion(
     return refuse(`expected response.uid=${JSON.stringify(asked.uid)}, got ${JSON.stringify(response["uid"] ?? "")}`);
   const result = isJsonObject(response["result"]) ? response["result"] : {};
   if (result["status"] !== "Success")
-    return refuse(
-      typeof result["message"] === "string" ? result["message"] : "the webhook did not say that it succeeded",
-    );
+    return refuse(typeof result["message"] === "string" ? result["message"] : "the webhook did not report success");
   const objects = response["convertedObjects"];
   if (!Array.isArray(objects) || objects.length !== asked.objects.length)
     return refuse(`returned ${Array.isArray(objects) ? objects.length : 0} objects, expected ${asked.objects.length}`);

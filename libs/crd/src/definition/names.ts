@@ -1,5 +1,5 @@
-// Which of the names that a definition asks for it gets: one that another resource of the group already has is in
-// conflict. Follows the naming controller.
+// Decides which of a CRD's names are accepted. A name that another resource in the group already uses is a conflict.
+// Follows upstream's naming controller.
 import type { CustomResourceDefinition } from "@keelson/api";
 import { approvalAnnotation, isProtectedGroup } from "./approval.ts";
 import { conditionOf, type NewCondition, withConditions } from "./conditions.ts";
@@ -60,7 +60,7 @@ function usedText(name: string): string {
   return `${JSON.stringify(name)} is already in use`;
 }
 
-/** Groups of Kubernetes itself say who approved their resources. */
+/** The approval condition, for CRDs in protected groups. */
 function approvalOf({ metadata, spec }: CustomResourceDefinition): NewCondition[] {
   if (!isProtectedGroup(spec.group)) return [];
   const type = "KubernetesAPIApprovalPolicyConformant";
@@ -75,7 +75,7 @@ function approvalOf({ metadata, spec }: CustomResourceDefinition): NewCondition[
   return [{ type, status: "False", reason: "MissingAnnotation", message }];
 }
 
-/** A resource that is established stays so, whatever becomes of its names. */
+/** An established CRD stays established, even if its names later conflict. */
 function conditionsFor(
   definition: CustomResourceDefinition,
   conflict: { readonly reason: string; readonly message: string } | undefined,

@@ -1,10 +1,10 @@
-// CustomResourceDefinition as a kind: its defaults, what the server decides about it, and how it goes: all objects of
-// its resource first.
+// The strategy for CustomResourceDefinition: defaults, server-set fields, and deletion, which first removes all of its
+// custom resources.
 import { type CustomResourceDefinition, definePage, type KubeObject } from "@keelson/api";
 import { withConditions } from "./conditions.ts";
 import { validateDefinition, validateDefinitionUpdate, validateStoredVersions } from "./validate.ts";
 
-/** Holds a definition that is being deleted until no object of its resource is left. */
+/** Keeps a terminating CRD until all of its custom resources are deleted. */
 export const cleanupFinalizer = "customresourcecleanup.apiextensions.k8s.io";
 
 export const customResourceDefinitionPage = definePage<CustomResourceDefinition>({
@@ -34,7 +34,7 @@ export const customResourceDefinitionPage = definePage<CustomResourceDefinition>
   validateStatus: (definition, _old, problems) => validateStoredVersions(definition, problems),
 });
 
-/** The definition as a delete leaves it until its objects are gone. */
+/** Marks the CRD as terminating while its custom resources are deleted. */
 function startedCleanup(definition: CustomResourceDefinition, now: string): KubeObject {
   if ((definition.metadata.deletionTimestamp ?? null) !== null) return definition as KubeObject;
   const { finalizers = [] } = definition.metadata;

@@ -1,4 +1,4 @@
-// What definitions name by a path into the object: fields to select by, and where a resource keeps its scale.
+// CRD settings that are JSON paths into the object: selectable fields and the scale subresource.
 import {
   type CustomResourceDefinition,
   type CustomScale,
@@ -11,7 +11,7 @@ import { parseJsonPath, valuesAt } from "../schema/json-path.ts";
 
 type Version = CustomResourceDefinition["spec"]["versions"][number];
 
-/** By the field as selectors write it: `spec.color`. */
+/** Accessors keyed by the field selector's name, e.g. `spec.color`. */
 export function selectableOf({ selectableFields = [] }: Version): ReadonlyMap<string, (object: KubeObject) => string> {
   return new Map(selectableFields.map(({ jsonPath }) => [jsonPath.replace(/^\./, ""), textAt(jsonPath)]));
 }
@@ -38,7 +38,7 @@ function numberAt(object: KubeObject, path: string): number | undefined {
   return typeof value === "number" ? value : undefined;
 }
 
-/** Scalars as their text, everything else as nothing. */
+/** Reads a scalar as a string; anything else is empty. */
 function textAt(path: string): (object: KubeObject) => string {
   return (object) => {
     const value = valueAt(object, path);

@@ -1,5 +1,5 @@
-// Whether a schema is structural: every field has its type, said once, and nothing is used that would make pruning or
-// defaults ambiguous. Texts are upstream's.
+// Validates that a schema is structural: every field has one declared type, and nothing makes pruning or defaulting
+// ambiguous. Messages are upstream's.
 import type { Problems } from "@keelson/api";
 import { applyDefaults } from "../schema/defaults.ts";
 import { prune } from "../schema/prune.ts";
@@ -116,7 +116,7 @@ function validateMetadata(schema: Schema, problems: Problems): void {
 
 const onlyOutside = ["type", "default", "additionalProperties", "nullable", "description", "title"] as const;
 
-/** Inside allOf, anyOf, oneOf and not values are bounded, never declared. */
+/** Inside allOf, anyOf, oneOf and not, a schema may constrain values but not declare them. */
 function validateJunctor(inner: Schema, outer: Schema, problems: Problems): void {
   for (const name of onlyOutside) {
     const isTyped = name === "type" && outer["x-kubernetes-int-or-string"] === true;
@@ -130,7 +130,7 @@ function validateJunctor(inner: Schema, outer: Schema, problems: Problems): void
   }
 }
 
-/** A default is a value as its schema wants it. */
+/** A default must be valid against its schema. */
 function validateDefault(schema: Schema, problems: Problems): void {
   if (schema.default === undefined) return;
   const at = problems.at("default");

@@ -1,4 +1,4 @@
-// The rules of a CustomResourceDefinition: names, versions, subresources, columns and conversion, with upstream's texts.
+// Validates a CustomResourceDefinition: names, versions, subresources, columns and conversion. Messages are upstream's.
 import {
   type CustomResourceDefinition,
   dns1035LabelProblems,
@@ -40,7 +40,7 @@ export function validateDefinition({ metadata, spec }: CustomResourceDefinition,
   validateConversion(spec.conversion, at.at("conversion"));
 }
 
-/** Rules about change; what is served cannot become another resource. */
+/** Validates an update: a served CRD cannot become a different resource. */
 export function validateDefinitionUpdate(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition,
@@ -58,7 +58,7 @@ export function validateDefinitionUpdate(
   validateStoredVersions(definition, problems);
 }
 
-/** Who has rewritten all objects takes a version out of the list; the one that is written now stays. */
+/** A version may be removed from storedVersions after a migration, but the storage version must stay. */
 export function validateStoredVersions({ spec, status }: CustomResourceDefinition, problems: Problems): void {
   const at = problems.at("status").at("storedVersions");
   const stored = status?.storedVersions ?? [];

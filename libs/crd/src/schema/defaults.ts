@@ -26,7 +26,7 @@ function orDefault(value: unknown, schema: Schema): unknown {
   return replaced ? draftOf(schema.default) : value;
 }
 
-/** A copy without the nulls of fields that may not be null and have no default: they say as much as absent ones. */
+/** A copy without nulls in non-nullable fields that have no default; such nulls mean the same as absence. */
 export function withoutNulls(value: unknown, schema: Schema | undefined): unknown {
   if (schema === undefined) return value;
   if (Array.isArray(value)) {

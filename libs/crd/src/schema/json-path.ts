@@ -6,7 +6,7 @@ type Step =
   | { readonly kind: "field"; readonly name: string }
   | { readonly kind: "index"; readonly at: number }
   | { readonly kind: "all" }
-  /** Items whose value at `path` compares so with `value`. */
+  /** Selects the items whose value at `path` equals, or differs from, `value`. */
   | { readonly kind: "filter"; readonly path: JsonPath; readonly isEqual: boolean; readonly value: unknown };
 export type JsonPath = readonly Step[];
 

@@ -15,7 +15,7 @@ export function prune(value: unknown, schema: Schema | undefined, isRoot: boolea
   return { value: pruned(value, { schema: root, path: "", keepsUnknown: false }, unknown), unknown };
 }
 
-/** The metadata of a resource within another one is ObjectMeta, too; what has another type is left for validation. */
+/** An embedded resource's metadata is pruned as ObjectMeta. Values of the wrong type are left for validation. */
 function embeddedMetadata(value: unknown, path: string, unknown: string[]): unknown {
   const conformed = conform(value, "meta.v1.ObjectMeta", { sparse: true });
   if (!conformed.ok) return value;

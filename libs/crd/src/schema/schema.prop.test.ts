@@ -1,5 +1,5 @@
-// Proves for random schemas and objects, names of every language's inherited fields among them, that pruning and
-// defaulting settle at once, leave nothing undeclared, and that no object and no path stops the server.
+// Tests on random schemas and objects, including prototype property names, that pruning and defaulting are idempotent,
+// leave nothing undeclared, and never crash on any object or path.
 import { type JsonObject, jsonEqual, Problems } from "@keelson/api";
 import fc from "fast-check";
 import { expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// How a structural schema is read: the schema of a field, of the items of a list, of the values of a map. The schema
-// itself is the JSON that the definition holds; names come from strangers, so only own fields count.
+// Navigates a structural schema: the schema of a field, of a list's items, or of a map's values. The schema is the
+// CRD's raw JSON. Field names are untrusted, so only own properties count.
 import type { CustomResourceDefinitionVersion } from "@keelson/api";
 
 /** A structural schema: `JSONSchemaProps` of apiextensions.k8s.io/v1. */
@@ -11,7 +11,7 @@ export function propertyOf(schema: Schema | undefined, name: string): Schema | u
   return properties !== undefined && Object.hasOwn(properties, name) ? properties[name] : undefined;
 }
 
-/** The schema of what is not declared by name; undefined when there is none. */
+/** The schema of additionalProperties; undefined if there is none. */
 export function valuesOf(schema: Schema | undefined): Schema | undefined {
   const values = schema?.additionalProperties;
   return typeof values === "object" ? values : undefined;

@@ -1,4 +1,4 @@
-// Which part of the stored object a part of the new one was: fields by name, items of keyed lists by their keys.
+// Correlates parts of an updated object with the stored one: fields by name, and items of map lists by their keys.
 import { isJsonObject } from "@keelson/api";
 import type { Schema } from "../schema/schema.ts";
 
@@ -6,7 +6,7 @@ export function oldField(old: unknown, name: string): unknown {
   return isJsonObject(old) && Object.hasOwn(old, name) ? old[name] : undefined;
 }
 
-/** A lookup of the old items of a list; lists that are no maps have none. */
+/** A lookup of a list's old items. Only lists of type map can be correlated. */
 export function oldItems(old: unknown, schema: Schema | undefined): (item: unknown) => unknown {
   const keys = schema?.["x-kubernetes-list-map-keys"];
   if (!Array.isArray(old) || schema?.["x-kubernetes-list-type"] !== "map" || keys === undefined) return () => undefined;

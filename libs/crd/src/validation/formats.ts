@@ -1,4 +1,4 @@
-// The formats of strings that schemas may ask for. A format that is not here is not checked, as upstream.
+// String formats that schemas may specify. An unknown format is not checked, as upstream.
 import { ipFamily, isCidr, parseDuration, parseTime } from "@keelson/api";
 import { decodeBase64 } from "@keelson/base";
 

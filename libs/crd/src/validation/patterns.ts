@@ -15,6 +15,6 @@ export function compile(pattern: string): RE2JS | undefined {
   try {
     return RE2JS.compile(pattern);
   } catch {
-    return undefined; // the definition is refused for it, and one that is stored already matches nothing
+    return undefined; // validation rejects such a CRD; in one that is already stored, the pattern matches nothing
   }
 }

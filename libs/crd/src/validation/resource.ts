@@ -1,10 +1,10 @@
-// The rules of a custom resource as a page: its schema and the expressions in it, on create and on every update.
+// The strategy for a custom resource: validates its schema and CEL rules on create and update.
 import { type AnyPage, definePage, type KubeObject, Problems } from "@keelson/api";
 import type { Schema } from "../schema/schema.ts";
 import { validateRules } from "./rules.ts";
 import { validateValue } from "./values.ts";
 
-/** With these an object is too far from its schema for expressions to run on it. */
+/** After these errors the CEL rules are not evaluated, because the object does not fit its schema. */
 const blocking: ReadonlySet<string> = new Set([
   "FieldValueNotSupported",
   "FieldValueRequired",

@@ -1,5 +1,5 @@
-// x-kubernetes-validations: rules that schemas state as expressions over a value and, on update, what it was before.
-// All rules of an object share one budget.
+// Evaluates x-kubernetes-validations: CEL rules over a value and, on update, its old value. All rules of an object
+// share one cost budget.
 import { Cel, type CelProgram, expressionCostMax, expressionsCostMax, typeOfSchema } from "@keelson/cel";
 import { isJsonObject, jsonEqual, type Problems } from "@keelson/api";
 import { itemsOf, propertyOf, type Schema, typeFields, valuesOf } from "../schema/schema.ts";
@@ -11,13 +11,13 @@ export type CompiledRule = {
   readonly rule: Rule;
   readonly program: CelProgram | undefined;
   readonly message: CelProgram | undefined;
-  /** It compares with the stored value, and says nothing where there is none. */
+  /** A transition rule uses oldSelf, and is skipped if there is no old value. */
   readonly isTransition: boolean;
   /** Why the rule or its message cannot run. */
   readonly problems: { readonly rule?: string; readonly messageExpression?: string };
 };
 
-/** The stored value for rules that also run where there is none. */
+/** Wraps the old value for rules with optionalOldSelf. */
 const optionalOf = new Cel({ given: { kind: "dyn" } }).compile("given == null ? optional.none() : optional.of(given)");
 
 /** Longest message that an expression may make (bytes). */
@@ -71,7 +71,7 @@ class RuleWalk {
 
   visit({ value, old, schema, isRoot = false }: Visit, problems: Problems): void {
     if (!hasRules(schema) || value === null || value === undefined || this.#costLeft <= 0) return;
-    // As for all rules: what an update leaves as it was is no matter of this update.
+    // Ratcheting: values that the update does not change are not validated.
     if (old !== undefined && jsonEqual(value, old)) return;
     for (const one of rulesOf(schema, isRoot)) this.#run(one, { value, old, schema }, problems);
     if (Array.isArray(value)) {

@@ -1,5 +1,5 @@
-// Whether an object is what its schema says, in upstream's words. What an update leaves as it was is not looked at: a
-// schema that became stricter never stands in the way of other changes.
+// Validates an object against its schema, with upstream's messages. Unchanged values are skipped on update
+// (ratcheting), so a stricter schema never blocks unrelated changes.
 import { isJsonObject, jsonEqual, type JsonObject, Problems } from "@keelson/api";
 import { isMap, itemsOf, propertyOf, type Schema, typeFields, valuesOf } from "../schema/schema.ts";
 import { keyOfItem, oldField, oldItems } from "./correlate.ts";
@@ -52,7 +52,7 @@ function mismatch(wanted: readonly string[], given: string, problems: Problems):
 
 function validateText(value: string, schema: Schema, problems: Problems): void {
   const { minLength, maxLength, pattern, format } = schema;
-  // Characters count, not the halves that JavaScript keeps some in.
+  // Count code points, not UTF-16 units.
   const length = maxLength === undefined && minLength === undefined ? 0 : Array.from(value).length;
   if (maxLength !== undefined && length > maxLength) problems.tooLong(maxLength);
   if (minLength !== undefined && length < minLength)
@@ -77,7 +77,7 @@ function validateNumber(value: number, schema: Schema, problems: Problems): void
     problems.invalid(value, said(problems, "must be of type int32"));
 }
 
-/** 0.3 is a multiple of 0.1 although their quotient is not quite whole. */
+/** Tolerates floating-point error: 0.3 is a multiple of 0.1. */
 function isMultiple(value: number, of: number): boolean {
   const times = value / of;
   return Math.abs(times - Math.round(times)) <= Number.EPSILON * Math.max(1, Math.abs(times)) * 4;
@@ -95,7 +95,7 @@ function validateList(value: readonly unknown[], old: unknown, schema: Schema, p
   for (const [index, item] of value.entries()) validateValue(item, before(item), items, problems.index(index));
 }
 
-/** Items of sets and of keyed lists are there once. */
+/** Items of set and map lists must be unique. */
 function validateUniqueness(value: readonly unknown[], schema: Schema, problems: Problems): void {
   const listType = schema["x-kubernetes-list-type"];
   const keys = schema["x-kubernetes-list-map-keys"] ?? [];
@@ -128,13 +128,13 @@ function validateObject(value: JsonObject, old: unknown, schema: Schema, problem
   }
 }
 
-/** An object within an object says what it is. */
+/** An embedded resource must have apiVersion and kind. */
 function validateTypeFields(value: JsonObject, problems: Problems): void {
   for (const name of ["apiVersion", "kind"])
     if ((value[name] ?? "") === "") problems.at(name).required("must not be empty");
 }
 
-/** The schemas inside allOf, anyOf, oneOf and not; upstream names the place in the text, not as the field. */
+/** Validates allOf, anyOf, oneOf and not. Upstream puts the path in the message rather than in the field. */
 function validateCombinations(value: unknown, schema: Schema, problems: Problems): void {
   const { allOf = [], anyOf = [], oneOf = [], not } = schema;
   if (allOf.length + anyOf.length + oneOf.length === 0 && not === undefined) return;
