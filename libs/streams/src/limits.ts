@@ -1,4 +1,4 @@
-// Bounds of the streaming protocols. Data is never gathered: it is passed on in the pieces in which it arrives.
+// Limits of the streaming protocols. Data is never buffered whole; it is forwarded in the chunks in which it arrives.
 
 /** Payload of a control frame that is read whole (bytes): headers of a SPDY stream. A longer one ends the connection. */
 export const controlFrameBytesMax = 64 * 1024;

@@ -1,5 +1,5 @@
-// What stands between a client and a server that speak different protocols: bytes in, bytes for both sides out. Whoever
-// moves the bytes (libs/relay) waits for slow readers; nothing is gathered here.
+// A translator sits between a client and a server that use different protocols: bytes in, bytes out for both sides. It
+// does no buffering; libs/relay moves the bytes and applies backpressure.
 
 export interface Translator {
   /** Bytes from the client. They are only taken while `takesClient`. */
@@ -7,13 +7,13 @@ export interface Translator {
   fromServer(bytes: Uint8Array): void;
   /** The server's side of the connection has ended. */
   serverEnded(): void;
-  /** Ends the conversation from here, with a reason for the client. */
+  /** Closes the session from this side, with a reason for the client. */
   stop(reason: string): void;
   /** False while the server is not ready for what a client sends. */
   readonly takesClient: boolean;
   /** Nothing more will come for either side. */
   readonly over: boolean;
-  /** What has to be sent now, oldest first; handed out once. */
+  /** Removes and returns the pending output, oldest first. */
   takeForClient(): readonly Uint8Array[];
   takeForServer(): readonly Uint8Array[];
 }

@@ -1,5 +1,5 @@
-// Proves that a kubectl that speaks WebSocket v5 and a runtime that speaks SPDY understand each other: input, its end,
-// output, terminal size, exit status, and an end that nobody explained.
+// Tests translation between a WebSocket v5 client and a SPDY runtime: stdin and its EOF, output, terminal size, exit
+// status, and an unexpected disconnect.
 import { concatBytes, emptyBytes, text, toHex, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { type SpdyEvent, SpdyReader } from "../spdy/frame-reader.ts";
@@ -11,7 +11,7 @@ import { ExecTranslator } from "./exec-translator.ts";
 const everything = { stdin: true, stdout: true, stderr: true, tty: false };
 const exitCode = utf8('{"status":"Failure","reason":"NonZeroExitCode"}');
 
-/** Both ends of a translator; each hears everything as lines. */
+/** Both ends of a translator; each records what it receives as lines. */
 function conversation(streams = everything) {
   const translator = new ExecTranslator(streams);
   const [client, server] = [new WebSocketReader("server"), new SpdyReader()];

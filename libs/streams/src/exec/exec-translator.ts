@@ -1,6 +1,6 @@
-// Exec and attach for clients that speak WebSocket with `v5.channel.k8s.io` (kubectl since 1.30), towards kubelets and
-// container runtimes that speak SPDY/3.1. Each WebSocket message begins with the number of its channel; channel 255 ends
-// the channel that it names, which is how `cat file | kubectl exec -i` tells the program that the file is over.
+// Translates exec and attach between WebSocket clients using `v5.channel.k8s.io` (kubectl 1.30 and later) and kubelets
+// or runtimes using SPDY/3.1. Each WebSocket message begins with its channel number. A message on channel 255 closes
+// the channel that it names, which is how `cat file | kubectl exec -i` signals EOF.
 import { assert, emptyBytes, utf8 } from "@keelson/base";
 import { type SpdyEvent, SpdyReader } from "../spdy/frame-reader.ts";
 import { dataFrame, ping, SpdyWriter } from "../spdy/frame-writer.ts";
@@ -13,7 +13,7 @@ export const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, c
 
 type Stream = { readonly channel: number; replied: boolean; ended: boolean };
 
-/** The error stream ends with the program's status; without one nobody knows how it ended. */
+/** Reported if the connection ends before the exit status arrives on the error stream. */
 const lostStatus = "the connection to the container ended before its command did";
 
 export class ExecTranslator implements Translator {
@@ -21,7 +21,7 @@ export class ExecTranslator implements Translator {
   readonly #reader = new SpdyReader();
   readonly #toServer = new Outbox();
   readonly #streams = new Map<number, Stream>();
-  /** Of the message that is arriving; undefined before its first byte. */
+  /** Channel of the current message; undefined before its first byte. */
   #channel: number | undefined;
   #hasStatus = false;
   #over = false;
@@ -54,7 +54,7 @@ export class ExecTranslator implements Translator {
   }
 
   fromClient(bytes: Uint8Array): void {
-    assert(this.takesClient, "a client is heard once all streams are open");
+    assert(this.takesClient, "client data is read only once all streams are open");
     this.#client.receive(bytes);
   }
 
@@ -105,7 +105,7 @@ export class ExecTranslator implements Translator {
     if (event.kind === "ping") {
       if (event.id % 2 === 0) this.#toServer.put(ping(event.id));
     } else if (event.kind === "broken") {
-      this.stop(`the container runtime does not keep to its protocol: ${event.problem}`);
+      this.stop(`protocol error from the container runtime: ${event.problem}`);
     } else if ("streamId" in event) {
       const stream = this.#streams.get(event.streamId);
       if (stream !== undefined) this.#onStream(event, stream);
@@ -124,7 +124,7 @@ export class ExecTranslator implements Translator {
     if (!open) this.#finishWithStatus();
   }
 
-  /** A program that ended well may say nothing on its error stream. */
+  /** A successful command may send nothing on its error stream. */
   #finishWithStatus(): void {
     if (this.over) return;
     if (!this.#hasStatus) this.#client.send(new Uint8Array([channels.error]), success);

@@ -1,5 +1,5 @@
-// Port-forward for clients that carry SPDY inside a WebSocket (`SPDY/3.1+portforward.k8s.io`, kubectl since 1.31): what is
-// in the binary messages goes on as it is, and back.
+// Port-forward for clients that tunnel SPDY over WebSocket (`SPDY/3.1+portforward.k8s.io`, kubectl 1.31 and later).
+// Binary message payloads are forwarded unchanged in both directions.
 import { Outbox, type Translator } from "../translator.ts";
 import { closeCodes } from "../websocket/frame-writer.ts";
 import { WebSocketEnd } from "../websocket/server-end.ts";

@@ -1,11 +1,11 @@
-// Something that is only read, such as a log, as messages of a WebSocket: one for each piece as it comes. Follows upstream's
+// Sends a read-only stream, such as a log, over WebSocket with one message per chunk. Follows upstream's
 // wsstream.Reader.
 import { encodeBase64 } from "@keelson/base";
 import type { Translator } from "../translator.ts";
 import { closeCodes } from "../websocket/frame-writer.ts";
 import { WebSocketEnd } from "../websocket/server-end.ts";
 
-/** What a client can ask for; without a word it gets bytes as they are. */
+/** Supported subprotocols; without one, the client gets raw bytes. */
 export const readingProtocols = ["binary.k8s.io", "base64.binary.k8s.io"] as const;
 
 export type ReadingProtocol = (typeof readingProtocols)[number];
@@ -13,7 +13,7 @@ export type ReadingProtocol = (typeof readingProtocols)[number];
 export class ReadingTranslator implements Translator {
   readonly takesClient = true;
   readonly #isText: boolean;
-  /** What a client says is not for anybody. */
+  /** Data from the client is discarded. */
   readonly #client = new WebSocketEnd(() => undefined);
 
   constructor(protocol: ReadingProtocol) {

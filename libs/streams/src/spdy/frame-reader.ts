@@ -1,5 +1,5 @@
-// SPDY/3.1 frames from bytes in any pieces. Data comes out in the pieces in which it arrived; control frames are read
-// whole, their header blocks left as they are.
+// Incremental SPDY/3.1 frame parser. Data is emitted in the chunks in which it arrived. Control frames are read whole,
+// and their header blocks are not decompressed.
 import { concatBytes, emptyBytes } from "@keelson/base";
 import { controlFrameBytesMax } from "../limits.ts";
 import { flagFin, frameTypes } from "./frame-writer.ts";
@@ -12,9 +12,9 @@ export type SpdyEvent =
   | { readonly kind: "reset"; readonly streamId: number }
   | { readonly kind: "ping"; readonly id: number }
   | { readonly kind: "goAway" }
-  /** Headers that come later, for who has to keep up with their compression. */
+  /** A HEADERS frame, for consumers that must keep their decompressor in sync. */
   | { readonly kind: "headers"; readonly streamId: number; readonly fin: boolean; readonly headerBlock: Uint8Array }
-  /** Settings and windows, which change nothing here. */
+  /** SETTINGS and WINDOW_UPDATE frames, which are ignored. */
   | { readonly kind: "other" }
   | { readonly kind: "broken"; readonly problem: string };
 
@@ -46,7 +46,7 @@ export class SpdyReader {
     return piece.length;
   }
 
-  /** Bytes taken: all of a control frame, or the head of a data frame. 0: more has to come. */
+  /** Returns the bytes consumed: a whole control frame or a data frame's header. 0 if more input is needed. */
   #readFrame(bytes: Uint8Array, events: SpdyEvent[]): number {
     if (bytes.length < 8) return 0;
     const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -57,8 +57,8 @@ export class SpdyReader {
       else events.push({ kind: "data", streamId: first, bytes: emptyBytes, fin });
       return 8;
     }
-    if (first >>> 16 !== 0x8003) return this.#break(`not a frame of SPDY/3: ${first.toString(16)}`, events);
-    if (length > controlFrameBytesMax) return this.#break(`a control frame of ${length} bytes`, events);
+    if (first >>> 16 !== 0x8003) return this.#break(`not a SPDY/3 frame: ${first.toString(16)}`, events);
+    if (length > controlFrameBytesMax) return this.#break(`control frame of ${length} bytes is too large`, events);
     if (bytes.length < 8 + length) return 0;
     const event = controlEvent(first & 0xffff, fin, bytes.subarray(8, 8 + length));
     if (event === undefined) return this.#break(`a frame of type ${first & 0xffff} is too short`, events);
@@ -96,7 +96,7 @@ function controlEvent(type: number, fin: boolean, payload: Uint8Array): SpdyEven
   }
 }
 
-/** Bytes before the header block, or all there are. */
+/** Minimum payload length of each control frame type. */
 const shortest: ReadonlyMap<number, number> = new Map([
   [frameTypes.synStream, 10],
   [frameTypes.synReply, 4],

@@ -1,6 +1,6 @@
-// SPDY/3.1 frames as Kubernetes uses them: streams with a few headers, data, resets; no flow control, because neither
-// kubectl nor container runtimes do any. Header blocks are zlib streams that go on from frame to frame: ours hold stored
-// blocks only, each ended by the empty one that makes a reader hand out what it has.
+// Writes SPDY/3.1 frames as Kubernetes uses them: streams with a few headers, data and resets. There is no flow
+// control, since neither kubectl nor runtimes use it. Header blocks form one zlib stream across frames. Ours contains
+// only stored blocks, each followed by the empty block of a sync flush.
 import { concatBytes, utf8 } from "@keelson/base";
 import { spdyDataBytesMax } from "../limits.ts";
 
@@ -14,7 +14,7 @@ export type SpdyHeaders = Readonly<Record<string, string>>;
 export class SpdyWriter {
   #zlibBegan = false;
 
-  /** Opens a stream; ids of a client are odd and rise. */
+  /** Opens a stream. A client's stream IDs are odd and increasing. */
   synStream(streamId: number, headers: SpdyHeaders): Uint8Array {
     return control(frameTypes.synStream, 0, words(streamId, 0), new Uint8Array(2), this.#headerBlock(headers));
   }

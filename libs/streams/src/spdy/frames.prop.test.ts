@@ -1,5 +1,4 @@
-// Proves that SPDY frames are read the same however the network cuts them, and that a header block is a zlib stream that
-// goes on from frame to frame.
+// Tests that SPDY frames parse the same however the input is chunked, and that header blocks form one zlib stream.
 import { concatBytes, toHex } from "@keelson/base";
 import fc from "fast-check";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
-// WebSocket frames (RFC 6455) from bytes in any pieces. Data comes out in the pieces in which it arrived, unmasked, with
-// marks at both ends of a message: a message may be of any length and none is ever held. What breaks the protocol is one
-// last event; nothing is read after it.
+// Incremental WebSocket frame parser (RFC 6455). Data is emitted unmasked in the chunks in which it arrived, with flags
+// for the start and end of a message, so messages of any length need no buffering. A protocol violation is the last
+// event.
 import { concatBytes, emptyBytes } from "@keelson/base";
 import { webSocketControlBytesMax } from "../limits.ts";
 
@@ -52,7 +52,7 @@ export class WebSocketReader {
     return events;
   }
 
-  /** Length of the next frame's head; 0 when it is not all there or makes no sense. */
+  /** Returns the length of the next frame header; 0 if it is incomplete or invalid. */
   #readHead(bytes: Uint8Array, events: WebSocketEvent[]): number {
     const [first = 0, second = 0] = bytes;
     if (bytes.length < 2) return 0;
@@ -65,19 +65,19 @@ export class WebSocketReader {
     if (bytes.length < size) return 0;
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     const length = lengthBytes === 8 ? Number(view.getBigUint64(2)) : lengthBytes === 2 ? view.getUint16(2) : short;
-    if (!Number.isSafeInteger(length)) return this.#break("a frame has an impossible length", events);
+    if (!Number.isSafeInteger(length)) return this.#break("invalid frame length", events);
     const mask = this.#masked ? bytes.slice(size - 4, size) : emptyBytes;
     this.#frame = { opcode, fin: (first & 0x80) !== 0, mask, left: length, at: 0 };
     return size;
   }
 
   #problemOf(first: number, second: number, opcode: number): string | undefined {
-    if ((first & 0x70) !== 0) return "reserved bits are set though no extension was agreed on";
-    if (((second & 0x80) !== 0) !== this.#masked) return "frames of a client must be masked, and only those";
+    if ((first & 0x70) !== 0) return "reserved bits are set, but no extension was negotiated";
+    if (((second & 0x80) !== 0) !== this.#masked) return "client frames must be masked, and server frames must not be";
     if (opcode >= opcodes.close) {
       if (opcode > opcodes.pong) return `unknown opcode ${opcode}`;
       const whole = (first & 0x80) !== 0 && (second & 0x7f) <= webSocketControlBytesMax;
-      return whole ? undefined : "a control frame is too long or in parts";
+      return whole ? undefined : "a control frame is too long or fragmented";
     }
     if (opcode > opcodes.binary) return `unknown opcode ${opcode}`;
     return (opcode === opcodes.continuation) === this.#inMessage ? undefined : "a message begins inside another one";
@@ -102,7 +102,7 @@ function controlEvent(opcode: number, bytes: Uint8Array): WebSocketEvent {
   return opcode === opcodes.pong ? { kind: "pong" } : { kind: "close", bytes };
 }
 
-/** Takes `bytes` off what is left of the frame. */
+/** Unmasks `bytes` and advances the position in the frame. */
 function unmask(frame: Frame, bytes: Uint8Array): Uint8Array {
   const { mask, at } = frame;
   frame.left -= bytes.length;

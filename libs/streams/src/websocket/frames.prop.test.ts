@@ -1,5 +1,4 @@
-// Proves that what a WebSocket client sends is read the same however the network cuts it, and that nonsense ends the
-// reading instead of being passed on.
+// Tests that WebSocket frames parse the same however the input is chunked, and that invalid input stops the parser.
 import { concatBytes, toHex } from "@keelson/base";
 import fc from "fast-check";
 import { expect, test } from "vitest";

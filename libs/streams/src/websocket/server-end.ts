@@ -1,4 +1,4 @@
-// The server's end of a WebSocket: answers pings and the close, hands data to its owner piece by piece.
+// The server side of a WebSocket: answers pings and close frames, and passes data to its owner chunk by chunk.
 import { emptyBytes, utf8 } from "@keelson/base";
 import { Outbox } from "../translator.ts";
 import { opcodes, WebSocketReader } from "./frame-reader.ts";
