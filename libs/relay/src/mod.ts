@@ -1,4 +1,4 @@
-// Requests and connections that are passed on to another server.
+// Proxying of requests and connections to another server.
 export type { Passing } from "./pass.ts";
 export { passResponse, passUpgrade, withoutHops } from "./pass.ts";
 export { relay } from "./relay.ts";

@@ -1,5 +1,5 @@
-// Passes a request on to another server and its answer back, bodies as they come. A request that asks to leave HTTP gets a
-// connection to that server when it agrees.
+// Proxies a request to another server and streams the response back. An upgrade request becomes a raw connection to
+// that server if it accepts.
 import { AppError, messageOf } from "@keelson/base";
 import type {
   Clock,
@@ -12,7 +12,7 @@ import type {
 } from "@keelson/ports";
 import { relay } from "./relay.ts";
 
-/** What both sides have to know of each other to leave HTTP together. */
+/** Headers needed to negotiate a protocol upgrade. */
 const upgradeHeaders = [
   "upgrade",
   "x-stream-protocol-version",
@@ -29,17 +29,17 @@ export type Passing = {
   readonly target: string;
   readonly request: HttpRequest;
   readonly response: HttpResponse;
-  /** What is sent on beside the words about the protocols. */
+  /** Headers to send in addition to the upgrade headers. */
   readonly headers?: HttpHeaders;
   /** As in {@link HttpClientRequest}. */
   readonly repeated?: HttpClientRequest["repeated"];
   readonly clock: Clock;
 };
 
-/** Until the other server agrees to leave HTTP. */
+/** How long to wait for the backend to accept the upgrade. */
 const upgradeTimeoutMs = 30_000;
 
-/** For requests whose response has `switchProtocols`. Resolves when all is over, with the status that went out. */
+/** Proxies an upgrade request; its response must have `switchProtocols`. Resolves at the end with the status sent. */
 export async function passUpgrade(passing: Passing): Promise<number> {
   const { origin, target, request, response, repeated, clock } = passing;
   const headers = { ...passing.headers, ...only(request.headers, upgradeHeaders) };
@@ -52,7 +52,7 @@ export async function passUpgrade(passing: Passing): Promise<number> {
   return 101;
 }
 
-/** Sends another server's answer on; `headers` come on top of its own. */
+/** Forwards a backend's response, adding `headers` to its own. */
 export async function passResponse(
   upstream: HttpClientResponse,
   response: HttpResponse,
@@ -66,14 +66,14 @@ export async function passResponse(
       if (!response.write(chunk)) await response.drained();
     }
   } catch (error) {
-    // The head is out: all that can be said is that the rest is missing.
+    // The headers are already sent, so the only way to signal the error is to abort.
     if (!(error instanceof AppError)) throw new AppError("net.disconnected", messageOf(error), { cause: error });
   }
   response.end();
   return upstream.status;
 }
 
-/** RFC 9110, section 7.6.1: what a message says about its own connection stays there. */
+/** Hop-by-hop headers (RFC 9110, section 7.6.1), which are not forwarded. */
 const hopHeaders: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",

@@ -1,11 +1,11 @@
-// Moves bytes between two connections until both are over. A side is read only as fast as the other one takes.
+// Copies bytes between two connections until both are closed, with backpressure in both directions.
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock } from "@keelson/ports";
 
-/** After one side has said everything, or is gone, the other has this long to finish. */
+/** After one side has finished or disconnected, the other has this long to finish. */
 export const lingerMs = 10_000;
 
-/** Resolves when both connections are over; they are by then, whichever ended or broke first. */
+/** Resolves once both connections are closed, whichever ended or failed first. */
 export async function relay(a: ByteStream, b: ByteStream, clock: Clock): Promise<void> {
   const cut = (): void => {
     a.cut();
@@ -24,6 +24,6 @@ async function copy(from: ByteStream, to: ByteStream): Promise<void> {
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
   }
-  // Also after a cut: what came before it still has to arrive.
+  // Also after a failure: data received before it must still be delivered.
   to.end();
 }

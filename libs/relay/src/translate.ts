@@ -1,5 +1,4 @@
-// Moves bytes between a client and a server that a translator stands between. Whoever is slow is waited for: the side that
-// its bytes come from is not read meanwhile.
+// Moves bytes between a client and a server through a translator. A slow receiver pauses reading from the sender.
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock } from "@keelson/ports";
 import type { Translator } from "@keelson/streams";
@@ -12,7 +11,7 @@ export type Translation = {
   readonly clock: Clock;
 };
 
-/** Resolves when both connections are over; they are by then. */
+/** Resolves once both connections are closed. */
 export async function translate(translation: Translation): Promise<void> {
   const { client, server, clock } = translation;
   const cut = (): void => {
@@ -31,7 +30,7 @@ export async function translate(translation: Translation): Promise<void> {
 
 async function readServer(translation: Translation, onReady: () => void): Promise<void> {
   const { client, server, translator } = translation;
-  // Only the client is waited for: a program that does not read its input may still have something to say.
+  // Wait only for the client: a program that does not read its input may still produce output.
   for await (const chunk of untilCut(server)) {
     translator.fromServer(chunk);
     if (!send(translation, onReady).client) await client.drained();
@@ -47,12 +46,12 @@ async function readClient(translation: Translation): Promise<void> {
     translator.fromClient(chunk);
     const room = send(translation);
     if (!room.server) await server.drained();
-    if (!room.client) await client.drained(); // answers to its pings are not gathered without end
+    if (!room.client) await client.drained(); // bounds the queue of pong replies
   }
   server.end();
 }
 
-/** Sends all that is due, in order; tells which side has room for more. */
+/** Sends all pending output in order, and reports which sides can accept more. */
 function send({ client, server, translator }: Translation, onReady?: () => void): { client: boolean; server: boolean } {
   const room = { client: true, server: true };
   for (const bytes of translator.takeForServer()) room.server = server.write(bytes);
@@ -65,7 +64,7 @@ function send({ client, server, translator }: Translation, onReady?: () => void)
   return room;
 }
 
-/** A connection that is cut ends like any other: what its end means, the translator says. */
+/** Treats a broken connection as a normal end; the translator decides what that means. */
 async function* untilCut(stream: ByteStream): AsyncGenerator<Uint8Array> {
   try {
     yield* stream.incoming;
