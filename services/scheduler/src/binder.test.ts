@@ -1,4 +1,4 @@
-// Proves: what comes of a binding is told right for every way the API can answer, a lost answer included.
+// Tests that the outcome of a binding is reported correctly for every API response, including a lost one.
 import type { EventNote, Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient, ApiOutcome } from "@keelson/control";

@@ -1,4 +1,4 @@
-// The writes of scheduling: the binding, the victims of preemption, the word that a pod cannot be placed.
+// The scheduler's writes: bindings, deletion of preemption victims, and the status of unschedulable pods.
 import { formatTime, resources, type EventNote, type ObjectKey, type Pod, type PodCondition } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
@@ -7,7 +7,7 @@ import type { PodInfo } from "@keelson/scheduling";
 
 export type BindOutcome =
   | { readonly kind: "bound" }
-  /** The pod is gone, or someone else placed it. */
+  /** The pod was deleted, or another scheduler bound it. */
   | { readonly kind: "moot"; readonly message: string }
   | { readonly kind: "failed"; readonly message: string };
 
@@ -16,16 +16,16 @@ export type BinderWorld = {
   readonly clock: Clock;
   readonly events: EventRecorder;
   readonly component: string;
-  /** Carried by every write; undefined when there is nobody else who might write. */
+  /** Sent with every write; undefined if leader election is disabled. */
   readonly authority: Authority | undefined;
 };
 
-/** False once leadership may have passed on. */
+/** False once leadership may have been lost. */
 export function mayAct({ authority }: BinderWorld): boolean {
   return authority?.holds() ?? true;
 }
 
-/** Binds a pod to a node; never throws for what the API or the network may do. */
+/** Binds a pod to a node. API and network failures are returned, not thrown. */
 export async function bindPod(
   world: BinderWorld,
   info: PodInfo,
@@ -43,7 +43,7 @@ export async function bindPod(
     const outcome = await world.client.createSubresource(resources.pods, info.key, "binding", binding, options);
     if (outcome.ok) return bound(world, info, node);
     const { code, message } = outcome.status;
-    // Most likely it is on this very node, by an earlier attempt whose answer was lost: its place there is taken.
+    // Most likely an earlier attempt, whose response was lost, bound it to this node; it must stay counted there.
     if (code === 409) return await whereItIs(world, info, node, message);
     return code === 404 ? { kind: "moot", message } : { kind: "failed", message };
   } catch (error) {
@@ -53,7 +53,7 @@ export async function bindPod(
   }
 }
 
-/** What became of a binding that was refused, or not answered. */
+/** Reads the pod to find the outcome of a binding that conflicted or got no response. */
 async function whereItIs(world: BinderWorld, info: PodInfo, node: string, message: string): Promise<BindOutcome> {
   try {
     const outcome = await world.client.get<Pod>(resources.pods, info.key);
@@ -82,8 +82,8 @@ function bound(world: BinderWorld, info: PodInfo, node: string): BindOutcome {
 }
 
 /**
- * Tells the world that the pod waits: condition on the pod (when it is news) and an event. `nominatedNode`: where room is
- * made for it; empty: nowhere.
+ * Sets the pod's PodScheduled condition, if it changed, and records an Event. `nominatedNode` is the node chosen by
+ * preemption, or empty.
  */
 export async function reportUnschedulable(
   world: BinderWorld,

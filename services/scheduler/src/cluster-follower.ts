@@ -1,6 +1,5 @@
-// Keeps cache and queue in step with the API: pods with a node go into the cache, pods without one into the queue,
-// and every change that could help a waiting pod is told to the queue. Runs in leader and standby alike, so that a
-// standby takes over warm.
+// Updates the cache and the queue from the informers: bound pods go into the cache, unscheduled pods into the queue,
+// and relevant changes requeue unschedulable pods. Standbys run this too, so that they take over with a warm cache.
 import {
   changed,
   jsonEqual,
@@ -22,7 +21,7 @@ export type ClusterFollowerOptions = {
   readonly queue: SchedulingQueue;
   readonly clock: Clock;
   readonly schedulerName: string;
-  /** Something may have become possible. */
+  /** Called when a pod may have become schedulable. */
   readonly wake: () => void;
 };
 
@@ -66,7 +65,7 @@ export class ClusterFollower {
     const { queue, clock, wake } = this.#options;
     if (change.kind === "deleted") {
       this.cache.removeNode(change.key);
-      queue.onEvent("node-changed", clock.monoMs()); // one domain less to spread over
+      queue.onEvent("node-changed", clock.monoMs()); // a topology domain may have disappeared
       return wake();
     }
     this.cache.setNode(change.object);
@@ -98,7 +97,7 @@ export class ClusterFollower {
     } else if (over || !this.#isOurs(pod)) {
       this.#leaveQueue(key);
     } else if (!this.cache.isAssumed(key, uid)) {
-      this.cache.removePod(key); // one of the same name before it, whose binding is still on its way
+      this.cache.removePod(key); // an earlier pod of the same name, whose binding is in flight
       if (change.traceparent !== undefined) this.traces.set(key, change.traceparent);
       const info = podInfo(pod);
       this.#keepPromise(info, change.kind === "updated" ? change.previous : undefined);
@@ -107,14 +106,14 @@ export class ClusterFollower {
     wake();
   }
 
-  /** Returns the node that was promised to it. */
+  /** Returns the pod's nominated node. */
   #leaveQueue(key: ObjectKey): string | undefined {
     this.#options.queue.remove(key);
     this.traces.delete(key);
     return this.cache.promises.withdraw(key);
   }
 
-  /** A leader that takes over knows from the pods what was promised to them. */
+  /** Restores nominations from pod status, so that they survive a failover. */
   #keepPromise(info: PodInfo, previous: Pod | undefined): void {
     const nominated = info.pod.status?.nominatedNodeName ?? "";
     if (nominated !== "") this.cache.promises.promise(info, nominated);
@@ -128,7 +127,7 @@ export class ClusterFollower {
   }
 }
 
-/** A Service under one of the labels that it selects by: enough to find it from a pod. */
+/** Indexes a Service by one label of its selector, which is enough to find it from a pod. */
 function firstSelected({ metadata, spec }: Service): readonly string[] {
   const [first] = Object.entries(spec?.selector ?? {});
   return first === undefined ? [] : [labelKey(metadata.namespace ?? "", first)];
@@ -138,13 +137,13 @@ function labelKey(namespace: string, [key, value]: readonly [string, string]): s
   return `${namespace}/${key}=${value}`;
 }
 
-/** Statuses of running pods change all the time; what filters read is news, and that one is leaving. */
+/** Pod status changes constantly; only the fields that filters read, and the start of termination, matter. */
 function podMatters(before: Pod, after: Pod): boolean {
   const isLeaving = ({ metadata }: Pod): boolean => typeof metadata.deletionTimestamp === "string";
   return isLeaving(before) !== isLeaving(after) || !jsonEqual(before.metadata.labels, after.metadata.labels);
 }
 
-/** Heartbeats change a node every few seconds; only what filters read is news. */
+/** Heartbeats update a node every few seconds; only the fields that filters read matter. */
 function nodeMatters(before: Node, after: Node): boolean {
   const essence = ({ metadata, spec, status }: Node): unknown => [
     metadata.labels,

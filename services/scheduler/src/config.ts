@@ -1,4 +1,4 @@
-// Flags of keelson-scheduler: upstream's names for what is shared.
+// Flags of keelson-scheduler, with upstream's names where they have the same meaning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 
@@ -7,16 +7,16 @@ const spec = {
   "scheduler-name": {
     kind: "string",
     default: "default-scheduler",
-    help: "pods with this spec.schedulerName are ours",
+    help: "schedule the pods that have this spec.schedulerName",
   },
   "percentage-of-nodes-to-score": {
     kind: "int",
     default: 0,
     min: 0,
     max: 100,
-    help: "share of a large cluster that is looked at; 0: by size",
+    help: "percentage of a large cluster's nodes to score; 0 derives it from the cluster's size",
   },
-  seed: { kind: "string", default: "keelson", help: "seed of the choice among equally good nodes" },
+  seed: { kind: "string", default: "keelson", help: "random seed for breaking ties between nodes" },
 } as const satisfies FlagSpec;
 
 export type SchedulerConfig = LeaderConfig & {
@@ -25,7 +25,7 @@ export type SchedulerConfig = LeaderConfig & {
   readonly seed: string;
 };
 
-export const schedulerHelp = `keelson-scheduler: gives every new pod a node.
+export const schedulerHelp = `keelson-scheduler: assigns pods to nodes.
 
 ${flagsHelp(spec)}`;
 
@@ -33,7 +33,7 @@ export type SchedulerConfigResult =
   | { readonly ok: true; readonly config: SchedulerConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags and environment; all problems at once. */
+/** Parses flags and environment variables, and reports all problems together. */
 export function parseSchedulerConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,

@@ -1,12 +1,12 @@
 // Bounds of the scheduler process.
 
-/** Bindings on their way at the same time; beyond it no further pod is decided on. */
+/** Maximum number of bindings in flight; scheduling pauses at this limit. */
 export const bindingsInFlightMax = 64;
-/** Pods decided on before other work of the process gets a turn. */
+/** Scheduling cycles between yields to the event loop. */
 export const decisionsPerTurnMax = 16;
-/** The same by time: renewals of the lease must not wait for hard decisions. */
+/** Time between yields, so that expensive cycles do not delay lease renewal. */
 export const turnMsMax = 50;
-/** Failures of one pod reported (condition and event) at the same time. */
+/** Maximum number of unschedulable reports (condition and Event) in flight. */
 export const reportsInFlightMax = 32;
-/** Waits at most this long for a back-off to end before it looks at the clock again. */
+/** Longest sleep of the idle scheduling loop. */
 export const idleWaitMaxMs = 30_000;

@@ -1,4 +1,4 @@
-// The scheduler's figures, under upstream's names where they mean the same.
+// The scheduler's metrics, with upstream's names where they have the same meaning.
 import type { Metrics } from "@keelson/ports";
 import type { SchedulingQueue } from "@keelson/scheduling";
 
@@ -10,19 +10,22 @@ export type SchedulerMetrics = {
 const seconds = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 export function createSchedulerMetrics(metrics: Metrics, queue: SchedulingQueue): SchedulerMetrics {
-  const attempts = metrics.counter("scheduler_schedule_attempts_total", "Decisions by result.");
+  const attempts = metrics.counter(
+    "scheduler_schedule_attempts_total",
+    "Number of attempts to schedule pods, by result.",
+  );
   const decision = metrics.histogram(
     "scheduler_scheduling_algorithm_duration_seconds",
-    "Time of one decision.",
+    "Scheduling algorithm latency in seconds.",
     seconds,
   );
-  const binding = metrics.histogram("scheduler_binding_duration_seconds", "Time of one binding.", seconds);
+  const binding = metrics.histogram("scheduler_binding_duration_seconds", "Binding latency in seconds.", seconds);
   const total = metrics.histogram(
     "scheduler_pod_scheduling_sli_duration_seconds",
-    "From entering the queue to being bound.",
+    "Seconds from a pod entering the queue until it is bound.",
     seconds,
   );
-  const pending = metrics.gauge("scheduler_pending_pods", "Pods that wait, by place.");
+  const pending = metrics.gauge("scheduler_pending_pods", "Number of pending pods, by queue.");
   metrics.onCollect(() => {
     for (const [place, count] of Object.entries(queue.counts())) pending.set(count, { queue: place });
   });

@@ -1,4 +1,4 @@
-// The scheduler as others may run it.
+// The scheduler's public interface, for running it inside another program.
 export type { SchedulerConfig } from "./config.ts";
 export { parseSchedulerConfig, schedulerHelp } from "./config.ts";
 export type { SchedulerService, SchedulerWorld } from "./service.ts";

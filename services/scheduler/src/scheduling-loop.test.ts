@@ -1,4 +1,4 @@
-// Proves that a pod is scheduled although the binding of another that had its name before is still on its way.
+// Tests that a pod is scheduled while the binding of an earlier pod with the same name is still in flight.
 import { resources, type Node, type Pod } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { type ApiClient, createDecisionLog, createInformers } from "@keelson/control";
@@ -30,7 +30,7 @@ test("a pod made anew while the binding of the old one hangs finds its node", as
   const api = createMemoryApi(clock);
   const failures: unknown[] = [];
   const scope = createScope("scheduler", { clock, onFailure: (_where, error) => failures.push(error) });
-  // The API server that has the first binding stands still; the next one knows another uid by then.
+  // The API server that received the first binding hangs; by the retry, the pod has a different UID.
   let bindings = 0;
   const createSubresource: ApiClient["createSubresource"] = async (type, key, subresource, body) => {
     if (bindings++ > 0) return api.createSubresource(type, key, subresource, body);

@@ -1,6 +1,6 @@
-// The leader's loop: pop a pod, decide, count it on its node at once, bind in the background. Decisions are made one
-// after another on the cache's present state; bindings overlap up to a bound. A failed binding takes the pod off its
-// node again and puts it back into the queue.
+// The leader's loop: pop a pod, choose a node, assume the pod there, and bind it in the background. Scheduling cycles
+// run one at a time; bindings run concurrently up to a limit. After a failed binding the pod is forgotten by the cache
+// and requeued.
 import { resources, type Pod, type PodDisruptionBudget } from "@keelson/api";
 import { AppError, AssertionFailure, messageOf, type Prng } from "@keelson/base";
 import type { Clock, Scope, Telemetry } from "@keelson/ports";
@@ -105,14 +105,14 @@ export class SchedulingLoop {
     this.#wake = undefined;
   }
 
-  /** One pod that the scheduler stumbles over must not keep it from all others. */
+  /** An error on one pod must not stop the others from being scheduled. */
   #tryToDecide(queued: QueuedPod, scope: Scope): void {
     try {
       this.#decide(queued, scope);
     } catch (error) {
-      if (error instanceof AssertionFailure) throw error; // nobody knows the state any more
+      if (error instanceof AssertionFailure) throw error; // the process state can no longer be trusted
       const { clock, queue, telemetry } = this.#options;
-      telemetry.logger.log("error", "a decision failed", { pod: queued.info.key, cause: error });
+      telemetry.logger.log("error", "scheduling cycle failed", { pod: queued.info.key, cause: error });
       queue.retryLater(queued.info, clock.monoMs());
     }
   }
@@ -120,7 +120,7 @@ export class SchedulingLoop {
   #decide(queued: QueuedPod, scope: Scope): void {
     const { clock, follower, profile, prng, metrics, queue, telemetry } = this.#options;
     const { info } = queued;
-    follower.cache.forget(info); // it may have had its place since its volumes were asked for
+    follower.cache.forget(info); // it may still be assumed from waiting for its volumes
     const startedMs = clock.monoMs();
     const parent = follower.traces.get(info.key);
     const span = telemetry.span("schedule pod", { parent, attributes: { pod: info.key, attempts: queued.attempts } });
@@ -165,7 +165,7 @@ export class SchedulingLoop {
     );
   }
 
-  /** What is to be written before the pod can start there; "awaited": others are at it; undefined: nothing is missing. */
+  /** The volume writes that the pod needs; "awaited" if binding is already in progress; undefined if all are bound. */
   #missingVolumes({ info }: QueuedPod, node: string): VolumePlan | "awaited" | undefined {
     const { cache } = this.#options.follower;
     const state = cache.node(node);
@@ -175,7 +175,7 @@ export class SchedulingLoop {
     return plan.awaited.length > 0 ? "awaited" : undefined;
   }
 
-  /** The pod keeps its place on the node until its volumes are there; then it is decided on again. */
+  /** The pod stays assumed on the node until its volumes are bound; then it is scheduled again. */
   async #prepareVolumes({ info }: QueuedPod, node: string, { scope, volumes, traceparent }: VolumeWork): Promise<void> {
     const { binder, clock, follower, queue, telemetry } = this.#options;
     for (const { claim, volume } of volumes.reserve) follower.volumes.take(volume, claim);
@@ -187,7 +187,7 @@ export class SchedulingLoop {
       queue.retryLater(info, clock.monoMs());
       return;
     }
-    // Decided on before its own writes are seen here, it would write them again.
+    // Wait until the informers show these writes, or the next cycle would repeat them.
     await untilStopped(scope, follower.volumes.reached(outcome.revisions));
     queue.again(info);
   }
@@ -224,7 +224,7 @@ export class SchedulingLoop {
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       telemetry.logger.log("warn", "cannot report an unschedulable pod", { pod: info.key, reason: messageOf(error) });
-      // No victim may have left, whose end would wake it.
+      // Possibly no victim was deleted, so no event would requeue the pod.
       queue.onEvent("pod-removed", clock.monoMs());
     }
   }
@@ -238,7 +238,7 @@ export class SchedulingLoop {
     const say = (preemption: string | undefined): string =>
       unschedulableMessage(decision.nodes, decision.rejections, preemption);
     const nominated = info.pod.status?.nominatedNodeName ?? "";
-    // A node that cannot help any more, because its kubelet died for instance, is not waited for.
+    // Do not wait for a nominated node that can no longer help, for example because its kubelet died.
     const helps = nominated !== "" && decision.rejections.get(nominated)?.resolvable === true;
     if (helps && this.#victimsLeaving(nominated, info.priority)) {
       return { message: say("not eligible due to terminating pod on the nominated node."), nominated };
@@ -285,7 +285,7 @@ export class SchedulingLoop {
   }
 }
 
-/** It leaves because the scheduler made it, not for reasons of its own that may take for ever. */
+/** Whether the pod was preempted, rather than terminating for another reason, which could take indefinitely. */
 function isVictim({ status }: Pod): boolean {
   return (status?.conditions ?? []).some(
     ({ type, reason }) => type === "DisruptionTarget" && reason === "PreemptionByScheduler",

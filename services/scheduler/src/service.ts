@@ -1,4 +1,4 @@
-// The scheduler as a service: follows the cluster all the time, decides while it leads.
+// The scheduler service: keeps its cache current at all times, and schedules while it is the leader.
 import { resources, type PodDisruptionBudget } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import { createDecisionLog, createLeaderService, type LeaderService, type LeaderWorld } from "@keelson/control";

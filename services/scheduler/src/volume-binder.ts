@@ -1,5 +1,5 @@
-// The writes that give a placed pod its volumes: reserved ones name their claim, claims whose volume is yet to be made
-// name the node. The rest is the binder's and the provisioners' work.
+// The writes that bind a scheduled pod's volumes: claimRef on existing volumes, and the selected-node annotation on
+// claims to provision. The PersistentVolume controller and the provisioners do the rest.
 import {
   keyOf,
   resources,
@@ -17,12 +17,12 @@ export type VolumeOutcome =
   | { readonly kind: "written"; readonly revisions: VolumeRevisions }
   | { readonly kind: "failed"; readonly message: string };
 
-/** Of the last write to each; 0 for none. */
+/** Revision of the last write to each resource; 0 if there was none. */
 export type VolumeRevisions = { readonly claims: number; readonly volumes: number };
 
 /**
- * A volume is reserved over the version that the plan was made on: of two claims one gets it. Of two pods that send one
- * claim to different nodes the later wins; the other finds out when it is decided on again.
+ * Volume writes are conditional on the planned resourceVersion, so only one of two competing claims gets a volume. If
+ * two pods select different nodes for one claim, the later write wins and the other pod notices in its next cycle.
  */
 export async function prepareVolumes(
   world: BinderWorld,
@@ -41,7 +41,7 @@ export async function prepareVolumes(
     return revisionOf(world.client.patch(type, keyOf(claim), patch, { ...options, type: "merge" }));
   });
   try {
-    // All are awaited: what is refused must not leave others under way.
+    // Wait for all writes, so that a failure does not leave others in flight.
     await Promise.allSettled([...volumes, ...claims]);
     const [ofVolumes, ofClaims] = [await Promise.all(volumes), await Promise.all(claims)];
     return { kind: "written", revisions: { claims: Math.max(0, ...ofClaims), volumes: Math.max(0, ...ofVolumes) } };

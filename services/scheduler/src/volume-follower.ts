@@ -1,4 +1,4 @@
-// Claims, volumes and classes as decisions see them, and the word to the queue when one of them changes.
+// Provides the scheduler's view of claims, volumes and storage classes, and notifies the queue when they change.
 import {
   changed,
   classOfClaim,
@@ -17,7 +17,7 @@ import type { VolumeRevisions } from "./volume-binder.ts";
 export type VolumeNews = {
   /** Something about this claim changed. */
   readonly onClaim: (key: ObjectKey) => void;
-  /** A volume or class came or changed: any pod that lacks one may be helped. */
+  /** A volume or storage class was added or changed, which may help any pod with an unbound claim. */
   readonly onVolume: () => void;
 };
 
@@ -25,7 +25,7 @@ export class VolumeFollower implements VolumeView {
   readonly #claims: Informer<PersistentVolumeClaim>;
   readonly #volumes: Informer<PersistentVolume>;
   readonly #classes: Informer<StorageClass>;
-  /** Volumes that a decision has just given to a claim, until the API shows it. */
+  /** Volumes assumed for a claim, until the informer shows the write. */
   readonly #taken = new Map<string, ObjectKey>();
 
   constructor(informers: Informers, news: VolumeNews) {
@@ -68,7 +68,7 @@ export class VolumeFollower implements VolumeView {
     ];
   }
 
-  /** Resolves when these writes are seen here. */
+  /** Resolves when the informers show these writes. */
   async reached({ claims, volumes }: VolumeRevisions): Promise<void> {
     await Promise.all([this.#claims.reached(claims), this.#volumes.reached(volumes)]);
   }
@@ -77,7 +77,7 @@ export class VolumeFollower implements VolumeView {
     this.#taken.set(keyOf(volume), keyOf(claim));
   }
 
-  /** The volume was not given away after all. */
+  /** Undoes the assumption for a volume. */
   giveBack(volume: PersistentVolume): void {
     this.#taken.delete(keyOf(volume));
   }

@@ -1,5 +1,5 @@
-// Proves that a pod whose claim waits for it gets a node first, then its volume there, then its binding; that two pods
-// do not get one volume; and what people read while a pod waits for a claim.
+// Tests WaitForFirstConsumer (node, then volume, then binding), that two pods never get the same volume, and the
+// messages shown while a pod waits for a claim.
 import {
   localPath,
   resources,
@@ -147,7 +147,7 @@ test("claims that wait for their pod get their volumes on its node, within a mom
   const at = await nodeOf("web");
   expect(at).toMatch(/^n[12]$/);
   expect([await hostOf("a"), await hostOf("b")]).toEqual([at, at]);
-  // Whoever comes later goes to the data.
+  // Later pods are scheduled to the volume's node.
   await make(pod("second", "a"), pod("third", "a"));
   await clock.advance(900);
   expect([await nodeOf("second"), await nodeOf("third")]).toEqual([at, at]);
