@@ -1,4 +1,4 @@
-// Proves that rights are asked for once, told when they are known, and asked for again after a while.
+// Tests that access reviews are sent once, cached, and repeated after they expire.
 import type { CertificateSigningRequest } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";

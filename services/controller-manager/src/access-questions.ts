@@ -1,12 +1,12 @@
-// Asks the API server whether somebody may do something, for plans that cannot wait: the answer is there when the plan is made
-// again.
+// Runs SubjectAccessReviews in the background for plans, which are synchronous. The result is cached for the next
+// reconcile.
 import { resources, type CertificateSigningRequest } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { NodeRight } from "@keelson/controllers";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 
-/** Rights may change: after this long they are asked for again. */
+/** How long a result is cached, since permissions can change. */
 const answerHoldsMs = 10_000;
 const answersMax = 1_000;
 
@@ -21,7 +21,7 @@ type Answer = { readonly atMs: number; readonly isAllowed: boolean | undefined }
 
 export class AccessQuestions {
   readonly #world: AccessQuestionsWorld;
-  /** `isAllowed` is undefined while the question is on its way. */
+  /** `isAllowed` is undefined while the review is in flight. */
   readonly #answers = new Map<string, Answer>();
 
   constructor(world: AccessQuestionsWorld) {
@@ -43,7 +43,7 @@ export class AccessQuestions {
     return undefined;
   };
 
-  /** Undefined: nobody answered; it is asked again. */
+  /** Returns undefined if the review failed; it will be retried. */
   async #ask({ spec }: CertificateSigningRequest, right: NodeRight): Promise<boolean | undefined> {
     const { username = "", uid, groups = [], extra } = spec;
     const resourceAttributes = {
@@ -60,10 +60,13 @@ export class AccessQuestions {
         spec: { user: username, groups, uid, extra, resourceAttributes },
       });
       if (outcome.ok) return outcome.object.status?.allowed === true;
-      this.#world.logger.log("warn", "rights are not told", { user: username, reason: outcome.status.message });
+      this.#world.logger.log("warn", "SubjectAccessReview was rejected", {
+        user: username,
+        reason: outcome.status.message,
+      });
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", "rights cannot be asked for", { user: username, reason: error.message });
+      this.#world.logger.log("warn", "SubjectAccessReview request failed", { user: username, reason: error.message });
     }
     return undefined;
   }

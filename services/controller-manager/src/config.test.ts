@@ -51,10 +51,10 @@ describe("the command line", () => {
     const files = { certificateFile: "n.crt", keyFile: "n.key" };
     expect(signingOf(...own)).toEqual([{ signerName: "kubernetes.io/kube-apiserver-client-kubelet", ...files }]);
     expect(signingOf(own[0] as string)).toEqual([
-      "--cluster-signing-kubelet-client-cert-file and -key-file are given together",
+      "--cluster-signing-kubelet-client-cert-file and -key-file must be set together",
     ]);
     expect(signingOf(...own, "--cluster-signing-cert-file=ca.crt", "--cluster-signing-key-file=ca.key")).toEqual([
-      "--cluster-signing-cert-file and --cluster-signing-kubelet-client-cert-file exclude each other",
+      "--cluster-signing-cert-file and --cluster-signing-kubelet-client-cert-file are mutually exclusive",
     ]);
   });
 
@@ -69,7 +69,7 @@ describe("the command line", () => {
     expect(blocksOf(...asked, "--node-cidr-mask-size=26")).toMatchObject({ prefixLength: 26, count: 1024 });
     expect(blocksOf("--allocate-node-cidrs")).toEqual(["--allocate-node-cidrs needs --cluster-cidr"]);
     expect(blocksOf(...asked, "--node-cidr-mask-size=15")).toEqual([
-      "--cluster-cidr 10.244.0.0/16 is smaller than the block of one node, /15",
+      "--cluster-cidr 10.244.0.0/16 is smaller than one node's pod CIDR, /15",
     ]);
   });
 

@@ -1,5 +1,5 @@
-// Flags of keelson-controller-manager: upstream's names and defaults where the meaning is shared. Flags of upstream that have
-// nothing to switch here are accepted with a warning.
+// Flags of keelson-controller-manager, with upstream's names and defaults where they have the same meaning. Upstream
+// flags that have no effect here are accepted with a warning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
 import type { AutoscalerOptions, NodeIpamOptions } from "@keelson/controllers";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
@@ -15,32 +15,32 @@ const spec = {
   controllers: {
     kind: "list",
     default: ["*"],
-    help: `which controllers run: '*' all, 'name' this one, '-name' not this one; of ${controllerNames.join(", ")}; '*' leaves out ${controllersOnRequest.join(", ")}`,
+    help: `controllers to run: '*' enables the defaults, 'name' enables one, '-name' disables one. All controllers: ${controllerNames.join(", ")}. Disabled by default: ${controllersOnRequest.join(", ")}`,
   },
   "node-monitor-grace-period": {
     kind: "duration",
     default: 50_000,
     unit: "s",
-    help: "silence after which the state of a node is unknown",
+    help: "how long a node may be unresponsive before its status becomes Unknown",
   },
   "node-startup-grace-period": {
     kind: "duration",
     default: 60_000,
     unit: "s",
-    help: "the same for a node that has never reported",
+    help: "how long a new node may take to report before its status becomes Unknown",
   },
   "node-monitor-period": {
     kind: "duration",
     default: 5_000,
     unit: "s",
-    help: "accepted; nodes are looked at exactly when their time is up",
+    help: "accepted; each node is checked when its grace period expires",
   },
   "pod-eviction-timeout": {
     kind: "duration",
     default: 300_000,
     unit: "s",
     help: "accepted",
-    deprecated: "eviction follows from taints; set tolerationSeconds on pods instead",
+    deprecated: "eviction is taint-based; set tolerationSeconds on pods instead",
   },
   "root-ca-file": {
     kind: "string",
@@ -74,11 +74,11 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly rootCaFile: string | undefined;
   readonly signing: SigningConfig;
   readonly autoscaling: AutoscalerOptions;
-  /** Undefined: nodes have their pod addresses from elsewhere. */
+  /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
 };
 
-export const controllerManagerHelp = `keelson-controller-manager: brings the cluster from what it is to what it was asked to be.
+export const controllerManagerHelp = `keelson-controller-manager: runs the controllers that reconcile the cluster with its desired state.
 
 ${flagsHelp(spec)}`;
 
@@ -86,7 +86,7 @@ export type ControllerManagerConfigResult =
   | { readonly ok: true; readonly config: ControllerManagerConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags and environment; all problems at once. */
+/** Parses flags and environment variables, and reports all problems together. */
 export function parseControllerManagerConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -120,7 +120,7 @@ export function parseControllerManagerConfig(
   };
 }
 
-/** Names that upstream had before, which manifests still use. */
+/** Upstream's legacy controller names, which manifests still use. */
 const formerNames = {
   bootstrapsigner: "bootstrap-signer",
   csrapproving: "certificatesigningrequest-approving",

@@ -1,4 +1,4 @@
-// Which controllers there are and which resources the ones that concern everything look at.
+// The list of controllers, and the resources that the namespace controller and the garbage collector cover.
 import { resourceId, resources, type ControllerSpec, type ResourceType } from "@keelson/api";
 import {
   bootstrapSigner,
@@ -49,13 +49,13 @@ export type ControllerSettings = {
   readonly signing: SigningOptions;
   readonly mayAsk: ApprovingOptions["mayAsk"];
   readonly autoscaling: AutoscalerOptions;
-  /** Undefined: nodes have their pod addresses from elsewhere. */
+  /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
-  /** Undefined: nothing is signed with bootstrap tokens. */
+  /** If undefined, the bootstrap signer does not run. */
   readonly hmacSha256: HmacSha256 | undefined;
 };
 
-/** By name; made when the manager starts. Undefined: its flags leave it nothing to do. */
+/** Controller factories by name, called at startup. A factory returns undefined if its flags disable it. */
 const catalogue: Readonly<Record<string, (settings: ControllerSettings) => ControllerSpec | undefined>> = {
   deployment: () => deploymentController,
   replicaset: () => replicaSetController,
@@ -92,7 +92,7 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "node-ipam": ({ nodeIpam }) => (nodeIpam === undefined ? undefined : nodeIpamController(nodeIpam)),
 };
 
-/** Those that look at every resource; they are given the custom ones. */
+/** Controllers that cover every resource. Their factories receive the custom resources. */
 const catalogueOfEverything: Readonly<Record<string, (custom: readonly ResourceType[]) => ControllerSpec>> = {
   namespace: (custom) =>
     namespaceController({
@@ -104,14 +104,14 @@ const catalogueOfEverything: Readonly<Record<string, (custom: readonly ResourceT
 
 export const controllerNames: readonly string[] = [...Object.keys(catalogue), ...Object.keys(catalogueOfEverything)];
 
-/** Run only where they are named: `*` leaves them out. */
+/** Disabled by default: `*` does not include them. */
 export const controllersOnRequest: readonly string[] = ["kubelet-serving-certificate-approving"];
 
 export function createControllers(names: readonly string[], settings: ControllerSettings): readonly ControllerSpec[] {
   return names.flatMap((name) => catalogue[name]?.(settings) ?? []);
 }
 
-/** The named ones among those that look at every resource, `custom` included. */
+/** Creates the named controllers among those that cover every resource, including `custom`. */
 export function createControllersOfEverything(
   names: readonly string[],
   custom: readonly ResourceType[],
@@ -119,7 +119,7 @@ export function createControllersOfEverything(
   return names.flatMap((name) => catalogueOfEverything[name]?.(custom) ?? []);
 }
 
-/** Not stored, or not worth following: nothing of these owns or is owned. */
+/** Resources that are not stored or not worth watching: they have no owners and no dependents. */
 const passing = /review|^bindings$|^componentstatuses$|^events(\.|$)|^apiservices|^customresourcedefinitions/;
 
 /** Every built-in resource whose objects can own, be owned and be deleted. */
@@ -129,7 +129,7 @@ const collectable: readonly ResourceType[] = distinct(Object.values(resources)).
 
 function distinct(types: readonly ResourceType[]): readonly ResourceType[] {
   const byId = new Map<string, ResourceType>();
-  // Of several versions the newest: `resources` names the others by group and version.
+  // Keep only the newest version of each resource; `resources` also lists the older ones.
   for (const type of types) {
     const present = byId.get(resourceId(type));
     if (present === undefined || type.version > present.version) byId.set(resourceId(type), type);

@@ -1,4 +1,4 @@
-// Proves that the controllers of everything take in the resource of a definition that is established while they run.
+// Tests that the namespace controller and the garbage collector pick up a CRD that is established while they run.
 import { type KubeObject, resources, resourceType } from "@keelson/api";
 import { createDecisionLog } from "@keelson/control";
 import { createPrng } from "@keelson/base";

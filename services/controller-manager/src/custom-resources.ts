@@ -1,11 +1,11 @@
-// Controllers that concern everything, custom resources included: namespaces and garbage collection. They start anew
-// when a definition brings a resource that they did not know, or serves one at another version.
+// Runs the controllers that cover every resource, including custom ones: the namespace controller and the garbage
+// collector. They restart when a CRD adds a resource or changes its served version.
 import { type ControllerSpec, type CustomResourceDefinition, resourceId, resources, resourceType } from "@keelson/api";
 import type { ResourceType } from "@keelson/api";
 import { type ControlLoopWorld, declareInformers, type Informers, runController } from "@keelson/control";
 import type { OwnedScope, Scope } from "@keelson/ports";
 
-/** Definitions mostly come in dozens: they are waited for. */
+/** Debounce interval, since CRDs are usually installed in batches. */
 const settleMs = 200;
 
 /** The resources of all definitions that were ever established while this process ran. */
@@ -16,7 +16,7 @@ export class CustomResources {
   #changes = 0;
   #changed: (() => void) | undefined;
 
-  /** `make` gives the controllers for these resources beside the built-in ones. */
+  /** `make` creates the controllers for these custom resources plus the built-in ones. */
   constructor(informers: Informers, make: (types: readonly ResourceType[]) => readonly ControllerSpec[]) {
     this.#informers = informers;
     this.#make = make;
@@ -27,7 +27,7 @@ export class CustomResources {
       this.#types.set(resourceId(type), type);
       this.#informers.moved(type);
       this.#changes++;
-      // Who does not lead keeps warm copies, too.
+      // Standbys keep warm caches too.
       this.#declare();
       this.#changed?.();
     });
@@ -48,7 +48,7 @@ export class CustomResources {
       if (seen !== -1) await scope.sleep(settleMs);
       seen = this.#changes;
       const specs = this.#declare();
-      // A resource without its first list would look as if nothing of it were there.
+      // A resource that has not synced yet would appear to be empty.
       await this.#informers.synced();
       if (scope.stopped) return;
       await running?.stop();
@@ -68,7 +68,7 @@ export class CustomResources {
   }
 }
 
-/** Undefined before it is established. The version that most clients use: the stored one where it is served. */
+/** Undefined until the CRD is established. Uses the storage version if it is served. */
 function typeOf({ spec, status }: CustomResourceDefinition): ResourceType | undefined {
   const isEstablished = status?.conditions?.some(
     ({ type, status: value }) => type === "Established" && value === "True",

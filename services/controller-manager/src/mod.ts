@@ -1,4 +1,4 @@
-// The controller manager as others may run it.
+// The controller manager's public interface, for running it inside another program.
 export type { ControllerManagerConfig } from "./config.ts";
 export { controllerManagerHelp, parseControllerManagerConfig } from "./config.ts";
 export { controllerNames } from "./controllers.ts";

@@ -1,4 +1,4 @@
-// Flags of the controller that gives nodes their pod addresses: upstream's names and defaults.
+// Flags of the node IPAM controller, with upstream's names and defaults.
 import { cutIntoBlocks, type NodeIpamOptions } from "@keelson/controllers";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
@@ -8,21 +8,21 @@ export const nodeIpamFlags = {
   "allocate-node-cidrs": {
     kind: "bool",
     default: false,
-    help: "each node gets a block of --cluster-cidr for its pods",
+    help: "allocate a pod CIDR from --cluster-cidr to each node",
   },
-  "cluster-cidr": text("addresses of pods, with --allocate-node-cidrs; IPv4"),
+  "cluster-cidr": text("IPv4 CIDR range for pods; used with --allocate-node-cidrs"),
   "node-cidr-mask-size": {
     kind: "int",
     default: 24,
     min: 0,
     max: 32,
-    help: "prefix length of a node's block",
+    help: "prefix length of each node's pod CIDR",
   },
   "node-cidr-mask-size-ipv4": { kind: "int", default: 0, min: 0, max: 32, help: "the same; it wins" },
-  "service-cluster-ip-range": text("addresses of Services: no node gets them"),
+  "service-cluster-ip-range": text("CIDR range for Services, excluded from the nodes' pod CIDRs"),
 } as const satisfies FlagSpec;
 
-/** Undefined: nodes get no addresses here. Fills `problems`. */
+/** Returns undefined if pod CIDRs are not allocated. Appends validation errors to `problems`. */
 export function readNodeIpamFlags(
   values: FlagValues<typeof nodeIpamFlags>,
   problems: string[],

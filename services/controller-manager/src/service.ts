@@ -1,4 +1,4 @@
-// The controller manager as a service: follows the cluster all the time, runs its controllers while it leads.
+// The controller manager service: keeps its informers running at all times, and reconciles while it is the leader.
 import { bootstrapTokens, resources, type ControllerSpec } from "@keelson/api";
 import {
   createDecisionLog,
@@ -18,11 +18,11 @@ import { createControllers, createControllersOfEverything } from "./controllers.
 import { CustomResources } from "./custom-resources.ts";
 
 export type ControllerManagerWorld = LeaderWorld & {
-  /** PEM: whom pods trust when they talk to the API servers. */
+  /** PEM bundle with which pods verify the API servers. */
   readonly rootCa: string | (() => string);
-  /** Of the signers that can sign, by name. */
+  /** The CA of each configured signer, by signer name. */
   readonly authorities?: ReadonlyMap<string, CertificateAuthority>;
-  /** Undefined: nothing is signed with bootstrap tokens. */
+  /** If undefined, the bootstrap signer does not run. */
   readonly hmacSha256?: HmacSha256;
 };
 export type ControllerManagerService = LeaderService;
@@ -66,7 +66,7 @@ export function createControllerManagerService(
 }
 
 function declare(informers: Informers, controllers: readonly ControllerSpec[]): void {
-  // Secrets are not on the event log. What is in them nobody here needs, except of bootstrap tokens.
+  // Secrets are not on the event log. No controller needs their data, except that of bootstrap tokens.
   informers.of(resources.secrets, {
     source: "watch",
     transform: (secret) => {

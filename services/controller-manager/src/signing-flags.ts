@@ -1,7 +1,7 @@
-// Flags of the signers of certificates: one authority for all of them, or one for each, as upstream has them.
+// Flags of the CSR signers: one CA for all signers, or one per signer, as upstream.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
-/** By the middle of the flag's name; the signer is called `kubernetes.io/…`. */
+/** Keyed by the middle part of the flag name. The signer's full name is `kubernetes.io/…`. */
 const signers = {
   "kube-apiserver-client": "kube-apiserver-client",
   "kubelet-client": "kube-apiserver-client-kubelet",
@@ -10,17 +10,18 @@ const signers = {
 } as const;
 
 const file = (help: string) => ({ kind: "string", default: undefined, help }) as const;
-const certificateOf = (signer: string) => file(`the authority (PEM) that signs for kubernetes.io/${signer}`);
-const keyOf = (signer: string) => file(`the key (PEM) that signs for kubernetes.io/${signer}`);
+const certificateOf = (signer: string) =>
+  file(`PEM file with the CA certificate of the kubernetes.io/${signer} signer`);
+const keyOf = (signer: string) => file(`PEM file with the CA private key of the kubernetes.io/${signer} signer`);
 
 export const signingFlags = {
-  "cluster-signing-cert-file": file("the authority (PEM) that signs for all signers of kubernetes.io"),
+  "cluster-signing-cert-file": file("PEM file with the CA certificate of all kubernetes.io signers"),
   "cluster-signing-key-file": file("its key (PEM)"),
   "cluster-signing-duration": {
     kind: "duration",
     default: 8760 * 3_600_000,
     unit: "s",
-    help: "how long signed certificates hold at most",
+    help: "maximum validity of signed certificates",
   },
   "cluster-signing-kube-apiserver-client-cert-file": certificateOf("kube-apiserver-client"),
   "cluster-signing-kube-apiserver-client-key-file": keyOf("kube-apiserver-client"),
@@ -43,7 +44,7 @@ export type SigningFiles = {
   readonly keyFile: string;
 };
 
-/** Signers without an authority sign nothing. Fills `problems`. */
+/** A signer without a CA is disabled. Appends validation errors to `problems`. */
 export function readSigningFlags(values: FlagValues<typeof signingFlags>, problems: string[]): SigningConfig {
   const all = { certificateFile: values["cluster-signing-cert-file"], keyFile: values["cluster-signing-key-file"] };
   const authorities: SigningFiles[] = [];
@@ -54,13 +55,13 @@ export function readSigningFlags(values: FlagValues<typeof signingFlags>, proble
     };
     const isOwn = (own.certificateFile ?? own.keyFile) !== undefined;
     if (isOwn && (all.certificateFile ?? all.keyFile) !== undefined)
-      problems.push(`--cluster-signing-cert-file and --cluster-signing-${flag}-cert-file exclude each other`);
+      problems.push(`--cluster-signing-cert-file and --cluster-signing-${flag}-cert-file are mutually exclusive`);
     const { certificateFile, keyFile } = isOwn ? own : all;
     if (certificateFile !== undefined && keyFile !== undefined)
       authorities.push({ signerName: `kubernetes.io/${signer}`, certificateFile, keyFile });
-    else if (isOwn) problems.push(`--cluster-signing-${flag}-cert-file and -key-file are given together`);
+    else if (isOwn) problems.push(`--cluster-signing-${flag}-cert-file and -key-file must be set together`);
   }
   if ((all.certificateFile === undefined) !== (all.keyFile === undefined))
-    problems.push("--cluster-signing-cert-file and --cluster-signing-key-file are given together");
+    problems.push("--cluster-signing-cert-file and --cluster-signing-key-file must be set together");
   return { validMs: values["cluster-signing-duration"], authorities };
 }
