@@ -1,4 +1,4 @@
-// Flags of keelson-hollow: as the runtime behind kubelets, or as whole nodes.
+// Flags of keelson-hollow, which runs either as a CRI runtime for kubelets or as a fleet of simulated nodes.
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { nodesWithin } from "./nodes/fleet-nodes.ts";
 import type { FleetConfig } from "./nodes/fleet.ts";
@@ -13,35 +13,39 @@ const spec = {
   "pod-cidr": {
     kind: "list",
     default: [],
-    help: "pod addresses of each node, in the order of --listen (default 10.244.N.0/24)",
+    help: "pod CIDR of each node, in the order of --listen (default 10.244.N.0/24)",
   },
   "pull-delay": { kind: "duration", default: 50, help: "how long pulling an image takes" },
   "sandbox-delay": { kind: "duration", default: 10, help: "how long setting up a sandbox takes" },
   "start-delay": { kind: "duration", default: 10, help: "how long starting a container takes" },
-  "stop-delay": { kind: "duration", default: 20, help: "how long a polite stop takes" },
+  "stop-delay": { kind: "duration", default: 20, help: "how long a graceful container stop takes" },
   nodes: {
     kind: "int",
     default: 0,
     min: 0,
     max: 10_000,
-    help: "plays so many whole nodes, without kubelets, in place of --listen: their pods run, nobody can look into them",
+    help: "simulate this many nodes without kubelets, instead of --listen; logs and exec are not available",
   },
   kubeconfig: {
     kind: "string",
     default: undefined,
     env: "KUBECONFIG",
-    help: "how --nodes reach the API server and as whom; credentials may be renewed",
+    help: "kubeconfig file for --nodes; rotated credentials are reloaded",
   },
-  "first-node": { kind: "int", default: 1, min: 1, help: "number of the first of --nodes: they are node-N and so on" },
-  "cluster-cidr": { kind: "string", default: "10.128.0.0/9", help: "pod addresses of --nodes, a /24 for each" },
+  "first-node": { kind: "int", default: 1, min: 1, help: "index of the first of --nodes, which are named node-N" },
+  "cluster-cidr": {
+    kind: "string",
+    default: "10.128.0.0/9",
+    help: "CIDR range for the pods of --nodes; each node gets a /24",
+  },
   "node-lease-duration": {
     kind: "int",
     default: 40,
     min: 4,
-    help: "seconds of the Leases of --nodes, which are renewed four times as often",
+    help: "Lease duration of --nodes in seconds; Leases are renewed at a quarter of it",
   },
-  "max-pods": { kind: "int", default: 110, min: 0, max: 250, help: "pods that each of --nodes takes" },
-  "write-logs": { kind: "bool", default: true, help: "write container logs to the files the kubelet names" },
+  "max-pods": { kind: "int", default: 110, min: 0, max: 250, help: "maximum number of pods on each of --nodes" },
+  "write-logs": { kind: "bool", default: true, help: "write container logs to the paths that the kubelet specifies" },
 } as const satisfies FlagSpec;
 
 export type HollowNodeConfig = { readonly address: string; readonly podCidr: string };
@@ -53,11 +57,11 @@ export type HollowConfig = {
   readonly startDelayMs: number;
   readonly stopDelayMs: number;
   readonly writeLogs: boolean;
-  /** Whole nodes; undefined: runtimes of `nodes`. */
+  /** Set to simulate a fleet of nodes; if undefined, serve a runtime for each of `nodes`. */
   readonly fleet?: FleetConfig | undefined;
 };
 
-export const hollowHelp = `keelson-hollow: a container runtime whose containers are scripted (CRI v1 over unix sockets), or whole nodes of such.
+export const hollowHelp = `keelson-hollow: a simulated container runtime (CRI v1 over unix sockets), or a fleet of simulated nodes.
 
 ${flagsHelp(spec)}`;
 
@@ -73,9 +77,9 @@ export function parseHollowConfig(argv: readonly string[], env: Readonly<Record<
   const fleet = values.nodes === 0 ? undefined : fleetOf(values);
   if (fleet?.kubeconfigFile === "") problems.push("--nodes needs --kubeconfig");
   if (fleet === undefined && values.listen.length === 0) problems.push("--listen or --nodes is required");
-  if (fleet !== undefined && values.listen.length > 0) problems.push("--listen and --nodes exclude each other");
+  if (fleet !== undefined && values.listen.length > 0) problems.push("--listen and --nodes are mutually exclusive");
   if (fleet !== undefined && fleet.first + fleet.count - 1 > nodesWithin(fleet.clusterCidr))
-    problems.push(`--cluster-cidr has not as many /24 as there are nodes: "${fleet.clusterCidr}"`);
+    problems.push(`--cluster-cidr is too small to give each node a /24: "${fleet.clusterCidr}"`);
   for (const address of values.listen)
     if (!address.startsWith("unix:")) problems.push(`--listen must be unix:///path, not "${address}"`);
   const cidrs = values["pod-cidr"];

@@ -1,10 +1,10 @@
-// Bounds of the hollow runtime. At each of them the runtime refuses or slows down; it never grows without end.
+// Limits of the hollow runtime. At each limit it rejects work or slows down, so that memory stays bounded.
 
-/** Containers of one node, living and dead; creating more is refused with RESOURCE_EXHAUSTED. */
+/** Containers per node, running or exited; beyond this, creation fails with RESOURCE_EXHAUSTED. */
 export const containersPerNodeMax = 4_000;
-/** Sandboxes of one node, living and dead. */
+/** Sandboxes per node, ready or stopped. */
 export const sandboxesPerNodeMax = 2_000;
-/** Steps a program may take within one instant; a busier one goes on a second later. */
+/** Steps that a program may take without time passing; after that it resumes a second later. */
 export const programStepsPerInstantMax = 500;
 /** Characters of a shell script; a longer one counts as a program that never ends. */
 export const scriptLengthMax = 20_000;
@@ -14,17 +14,17 @@ export const scriptDepthMax = 20;
 export const filesPerContainerMax = 1_000;
 /** Characters that a shell variable keeps. */
 export const variableLengthMax = 4_096;
-/** Events waiting for a slow subscriber; beyond it the stream is ended and the kubelet lists again. */
+/** Events queued for a slow subscriber; beyond this the stream is closed and the kubelet relists. */
 export const eventsPerSubscriberMax = 10_000;
 /** Log lines waiting to be written per node; further ones are dropped. */
 export const pendingLogLinesMax = 20_000;
 /** Bytes of a request on the CRI socket. */
 export const requestBytesMax = 16 * 1024 * 1024;
 
-/** Writes of one kind that a process of whole nodes has under way. */
+/** Concurrent writes per resource in a fleet. */
 export const nodeWritesMax = 16;
 export const leaseWritesMax = 64;
 export const podWritesMax = 32;
-/** Pause before a write that failed is tried again: first and largest. */
+/** Initial and maximum backoff after a failed write. */
 export const retryMinMs = 100;
 export const retryMaxMs = 10_000;

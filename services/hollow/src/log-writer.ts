@@ -1,5 +1,5 @@
-// Container output in CRI's log format, appended file by file in order. A file that cannot be written is named
-// once in the log and then left alone: output of scripted containers is never worth failing for.
+// Appends container output to CRI log files, in order per file. A file that cannot be written is logged once and then
+// skipped, since simulated output is not worth a failure.
 import { messageOf, utf8 } from "@keelson/base";
 import type { Disk, Logger } from "@keelson/ports";
 import type { LogLine } from "./runtime/hollow-runtime.ts";

@@ -1,4 +1,4 @@
-// The hollow runtime as others may use it: the service for processes, the bare runtime for simulations.
+// The hollow runtime's public interface: the service for processes, and the bare runtime for simulations.
 export type { HollowConfig, HollowNodeConfig } from "./config.ts";
 export { hollowHelp, parseHollowConfig } from "./config.ts";
 export type { FleetConfig, FleetWorld } from "./nodes/fleet.ts";

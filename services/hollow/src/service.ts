@@ -23,8 +23,11 @@ export function createHollowService(world: HollowWorld, config: HollowConfig): S
   const { logger, metrics } = world.telemetry;
   const logs = config.writeLogs ? new LogWriter(world.disk, logger) : undefined;
   const runtimes: HollowRuntime[] = [];
-  const containers = metrics.gauge("hollow_containers", "Containers the hollow runtime holds, living and dead.");
-  const sandboxes = metrics.gauge("hollow_sandboxes", "Sandboxes the hollow runtime holds, living and dead.");
+  const containers = metrics.gauge(
+    "hollow_containers",
+    "Number of containers in the hollow runtime, running or exited.",
+  );
+  const sandboxes = metrics.gauge("hollow_sandboxes", "Number of sandboxes in the hollow runtime, ready or stopped.");
   metrics.onCollect(() => {
     containers.set(runtimes.reduce((sum, runtime) => sum + runtime.containers.size, 0));
     sandboxes.set(runtimes.reduce((sum, runtime) => sum + runtime.sandboxes.size, 0));

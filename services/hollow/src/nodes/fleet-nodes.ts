@@ -9,12 +9,12 @@ export type FleetNode = {
   readonly addresses: AddressPool;
 };
 
-/** All nodes share loopback, as simulated ones with kubelets do. */
+/** All nodes use the loopback address, as simulated nodes with kubelets do. */
 export const hostIp = "127.0.0.1";
 
 const blockSize = 256;
 
-/** How many nodes a range has pod addresses for. */
+/** The number of nodes that a cluster CIDR has pod CIDRs for. */
 export function nodesWithin(clusterCidr: string): number {
   const range = parseCidr(clusterCidr);
   return range === undefined || range.prefix > 24 ? 0 : 2 ** (24 - range.prefix);

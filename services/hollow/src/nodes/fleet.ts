@@ -1,6 +1,5 @@
-// Whole nodes without kubelets, by the thousand in one process: what the API sees of them is what kubelets in front of the
-// hollow runtime would write, but one watch, one connection and one queue serve them all. Nobody can look into their
-// containers: logs, exec and probes need a kubelet.
+// Simulates thousands of nodes in one process, without kubelets. They write what kubelets on the hollow runtime would,
+// but share one watch, one connection and one queue. Logs, exec and probes are unavailable, since they need a kubelet.
 import { resources, type Pod } from "@keelson/api";
 import { createPrng, toHex } from "@keelson/base";
 import { createApiClient, createEventRecorder, createInformers, type ClientConfig, WorkQueue } from "@keelson/control";
@@ -14,7 +13,7 @@ import { type FleetNode, nodesOf } from "./fleet-nodes.ts";
 export type FleetConfig = {
   readonly kubeconfigFile: string;
   readonly count: number;
-  /** Number of the first one, which is in its name. */
+  /** Index in the name of the first node. */
   readonly first: number;
   /** Each node has a /24 of it. */
   readonly clusterCidr: string;
@@ -58,7 +57,10 @@ export function createFleet(world: FleetWorld, config: FleetConfig): Service {
     onRegistered: (node) => leases.keep(node),
   });
   const podKeeper = new PodKeeper({ ...keeper, queue: queue("pods"), informer: pods, events });
-  const registered = metrics.gauge("hollow_nodes", "Nodes that this process plays, as far as the API has them.");
+  const registered = metrics.gauge(
+    "hollow_nodes",
+    "Number of simulated nodes of this process that are registered in the API.",
+  );
   const running = metrics.gauge("kubelet_running_pods", "Pods that run on the nodes of this process.");
   metrics.onCollect(() => {
     registered.set(nodeKeeper.registered);

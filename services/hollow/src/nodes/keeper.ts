@@ -1,4 +1,4 @@
-// What the loops of a fleet have in common: keys from a queue, some at a time, each again after a pause when it failed.
+// The worker loop shared by a fleet's controllers: processes keys concurrently and retries failures with backoff.
 import { AppError, messageOf } from "@keelson/base";
 import type { ApiClient, ApiFailure, WorkQueue } from "@keelson/control";
 import type { Clock, Logger, Scope } from "@keelson/ports";
@@ -13,7 +13,7 @@ export type KeeperWorld = {
   readonly queue: WorkQueue;
 };
 
-/** Works on keys until the scope stops; `step` throws AppError for what is worth another try. */
+/** Processes keys until the scope stops. `step` throws AppError for retryable failures. */
 export function work(
   { logger, queue }: KeeperWorld,
   scope: Scope,

@@ -1,5 +1,5 @@
-// The heartbeats of a fleet: one Lease per node, as Kubernetes wants it, renewed at a quarter of its duration and spread
-// evenly, so that thousands of nodes are a steady trickle and no wave.
+// A fleet's heartbeats: one Lease per node, renewed at a quarter of its duration. Renewals are spread evenly over the
+// period to avoid bursts.
 import { formatMicroTime, resources, type Lease, type Node } from "@keelson/api";
 import type { Scope } from "@keelson/ports";
 import { leaseWritesMax } from "../limits.ts";
@@ -9,7 +9,7 @@ const namespace = "kube-node-lease";
 
 export class LeaseKeeper {
   readonly #world: KeeperWorld & { readonly seconds: number };
-  /** As last written; undefined: to be read or made first. */
+  /** The Lease as last written; undefined if it must be read or created first. */
   readonly #leases = new Map<string, Lease | undefined>();
   readonly #uids = new Map<string, string>();
 
@@ -21,7 +21,7 @@ export class LeaseKeeper {
     work(this.#world, scope, { name: "leases", atOnce: leaseWritesMax, step: (name) => this.#renew(name) });
   }
 
-  /** From now on, for as long as the node is there. */
+  /** Starts renewing the node's Lease, for as long as the node exists. */
   keep({ metadata }: Node): void {
     const name = metadata?.name ?? "";
     this.#uids.set(name, metadata?.uid ?? "");
@@ -45,7 +45,7 @@ export class LeaseKeeper {
       this.#leases.set(name, updated.object);
     }
     const periodMs = seconds * 250;
-    // The first pause differs from node to node, which were registered all at once.
+    // Stagger the first renewal, because all nodes register at the same time.
     queue.addAfter(name, known === undefined ? periodMs * this.#place(name) : periodMs);
   }
 

@@ -1,5 +1,5 @@
-// Nodes of a fleet in the API: registered where they are missing, and ready again after they were given up. Their status is
-// written only then; that they live is told by their Leases.
+// Registers a fleet's missing Nodes, and restores their Ready status after they were marked otherwise. Status is
+// written only then; Leases are the heartbeat.
 import { resources, type Change, type Node } from "@keelson/api";
 import type { Informer } from "@keelson/control";
 import { newNode, nodeStatus, statusPatch } from "@keelson/pods";
@@ -46,7 +46,7 @@ export class NodeKeeper {
       this.#registered.delete(name);
       const created = await client.create<Node>(resources.nodes, newNode(description, clock.wallMs()));
       if (created.ok) this.#know(created.object);
-      // Its informer is about to show who was quicker.
+      // On AlreadyExists, the informer is about to deliver the existing Node.
       else throw refused(created.status);
     } else if (isReady(present)) this.#know(present);
     else {

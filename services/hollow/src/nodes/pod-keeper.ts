@@ -1,5 +1,5 @@
-// The pods of a fleet: one write makes a pod Running, another says how it ended, and what is deleted goes at once.
-// Level-based: what is to be done follows from the pod as the API has it.
+// Simulates a fleet's pods: one write makes a pod Running, another reports its completion, and deleted pods are removed
+// immediately. Level-triggered: each action follows from the pod's state in the API.
 import { changed, parseTime, resources, type Change, type Pod, type PodStatus } from "@keelson/api";
 import type { EventRecorder, Informer } from "@keelson/control";
 import { isTerminalPhase, isTerminating } from "@keelson/pods";
@@ -15,7 +15,7 @@ export function onThisNode(nodes: ReadonlyMap<string, FleetNode>, { spec }: Pod)
   return nodes.get(spec?.nodeName ?? "");
 }
 
-/** Of a pod that runs as it should and will go on: what is needed to know that, and to end it. */
+/** Reduces a steadily running pod to the fields needed to recognize that state and to delete it. */
 export function shortened(pod: Pod): Pod {
   if (!isSettled(pod) || pod.spec?.restartPolicy !== "Always") return pod;
   const { name, namespace, uid, resourceVersion, deletionTimestamp } = pod.metadata ?? {};
@@ -67,7 +67,7 @@ export class PodKeeper {
     if (change.kind === "deleted") return;
     if (change.kind === "added" && pod.status?.podIP !== undefined) node.addresses.reserve(pod.status.podIP);
     if (isTerminating(pod) || !isSettled(pod) || pod.spec?.restartPolicy !== "Always") queue.add(change.key);
-    // What runs for ever is not remembered: its address is in its status.
+    // Pods that run forever need no state here: their IP is in their status.
     else this.#runs.delete(pod.metadata?.uid ?? "");
   }
 
@@ -94,7 +94,7 @@ export class PodKeeper {
     const nowMs = clock.wallMs();
     const known = this.#runs.get(pod.metadata?.uid ?? "");
     const run = known ?? this.#begin(pod, node, nowMs);
-    if (run === undefined) return; // the scheduler lets no node have more pods than addresses
+    if (run === undefined) return; // the scheduler never assigns a node more pods than it has IPs
     const status = statusOfRun({ ...run, pod }, nowMs, hostIp);
     const endMs = podEndMs(run);
     if (endMs !== undefined && endMs > nowMs) queue.addAfter(key, endMs - nowMs);

@@ -1,5 +1,5 @@
-// What a pod comes to on a node that runs nothing: its containers start at once, and those whose program ends do so in their
-// time. Pure. The words of its status are the kubelet's own (libs/pods).
+// Simulates a pod on a fleet node: its containers start immediately, and exit when their program would. Pure. The
+// status is computed by the kubelet's own code (libs/pods).
 import type { Container, Pod, PodStatus } from "@keelson/api";
 import {
   initContainers,
@@ -32,7 +32,7 @@ export function startPod(pod: Pod, ip: string, nowMs: number): PodRun {
   const ends = new Map<string, End>();
   for (const container of mainContainers(pod)) {
     const end = endOf(pod, container);
-    // What would be started again and again runs on instead.
+    // A container that would be restarted is simulated as running continuously.
     if (end !== undefined && !restartsAfter(pod, container, end.exitCode)) ends.set(container.name, end);
   }
   return { pod, ip, startedMs: nowMs, ends };
@@ -110,7 +110,7 @@ function startOf({ metadata }: Pod, container: Container): ContainerStart {
   };
 }
 
-/** Lets the program run through without waiting for it. */
+/** Runs the program in virtual time to find how it exits. */
 function endOf(pod: Pod, container: Container): End | undefined {
   const program = programOf(startOf(pod, container), {
     files: new Map(),

@@ -1,5 +1,5 @@
-// What a container of the hollow runtime does, told by its pod: an annotation, an image of the test registry, or
-// its command. Everything else is a server that runs until it is stopped.
+// Determines what a hollow container does: from a pod annotation, an image of the test registry, or its command.
+// Anything else is treated as a server that runs until it is stopped.
 import { parseQuantity, quantityMilliValue, quantityValue, zeroQuantity, type Quantity } from "@keelson/api";
 import { parseDuration } from "@keelson/base";
 import { scriptLengthMax } from "../limits.ts";
@@ -21,7 +21,7 @@ export type ContainerStart = {
   readonly annotations: Readonly<Record<string, string>>;
 };
 
-/** Directions of an annotation or image, before they are a program. */
+/** Settings parsed from an annotation or an image name. */
 export type Behaviour = {
   /** Undefined: runs for ever. */
   readonly exitCode: number | undefined;
@@ -30,7 +30,7 @@ export type Behaviour = {
   readonly startError: string | undefined;
   /** Exit code of network probes. */
   readonly probeCode: number;
-  /** What it seems to use while it runs: thousandths of a CPU, bytes. */
+  /** Simulated usage while running, in millicores and bytes. */
   readonly cpuMilli: number;
   readonly memoryBytes: number;
 };
@@ -89,7 +89,7 @@ export function programOf(start: ContainerStart, world: ProgramWorld): Program {
   return runCommandLine(words, world);
 }
 
-/** What kubelets run in place of network probes, which nothing here could answer. */
+/** The command that the kubelet execs in place of network probes, since hollow pods have no network. */
 export const networkProbeCommand = "keelson-probe";
 
 /** Runs a command line: a shell with `-c` is interpreted, anything else is one command. */

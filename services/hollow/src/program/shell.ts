@@ -21,15 +21,15 @@ export type ProgramWorld = {
   readonly variables: Map<string, string>;
   /** What `hostname` prints. */
   readonly hostname: string;
-  /** Set by `trap`: the program outlives a polite stop. */
+  /** Set by `trap`: the program ignores SIGTERM. */
   ignoresTerm: boolean;
-  /** Somebody waits for the container's end: a program that is not known here ends after a moment, well. */
+  /** The container must run to completion, so an unknown program exits with 0 after a short time. */
   readonly endsByItself: boolean;
   /** `$?` */
   lastCode: number;
 };
 
-/** `exit` ends the script, or with `loop` only the loop or this turn of it. */
+/** `exit` ends the script or, with `loop`, only the loop or its current iteration. */
 type Outcome = { readonly code: number; readonly exit: boolean; readonly loop?: "break" | "continue" };
 
 /** Runs a whole script; its exit code is that of `exit` or of the last command. */
@@ -73,7 +73,7 @@ function* run(node: ShellNode, world: ProgramWorld): Generator<ProgramEffect, Ou
         const outcome = yield* run(node.body, world);
         if (outcome.loop === "break") break;
         if (outcome.exit && outcome.loop === undefined) return outcome;
-        yield { kind: "sleep", ms: 0 }; // a step to count: ten words, nested ten deep, would never end
+        yield { kind: "sleep", ms: 0 }; // counts as a step, which bounds deeply nested loops
       }
       return { code: 0, exit: false };
     case "command": {

@@ -72,7 +72,7 @@ export function containerStatus(container: HollowContainer): Init<criv1.Containe
   };
 }
 
-/** What running containers seem to use: as much as they were told, since they began. */
+/** Simulated usage of running containers: the configured rate since their start. */
 export function containerStats(runtime: HollowRuntime, nowMs: number): Init<criv1.ContainerStats>[] {
   const running = [...runtime.containers.values()].filter(
     ({ state }) => state === criv1.ContainerState.CONTAINER_RUNNING,

@@ -1,5 +1,5 @@
-// One hollow node on the wire: the CRI services of one runtime on one socket. Delays live here, state in
-// HollowRuntime. Every call first brings the runtime to the present and afterwards hands out what happened.
+// Serves one hollow node's CRI services on one socket. Delays are simulated here; state is in HollowRuntime. Every call
+// first advances the runtime to the current time, and afterwards publishes the resulting events and logs.
 import type { Clock, Logger, RpcRegistration, RpcSink, Scope, Timer } from "@keelson/ports";
 import { RpcError, rpcStatus, streaming, unary } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
@@ -41,7 +41,7 @@ type Subscriber = { readonly sink: RpcSink<criv1.ContainerEventResponse>; queued
 export class NodeServer {
   readonly #options: NodeServerOptions;
   readonly #subscribers = new Set<Subscriber>();
-  /** Calls to StopContainer that wait for the end. */
+  /** StopContainer calls waiting for their container to exit. */
   readonly #exits = new Map<string, (() => void)[]>();
   #timer: Timer | undefined;
 

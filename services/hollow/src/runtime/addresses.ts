@@ -27,7 +27,7 @@ export class AddressPool {
     return undefined;
   }
 
-  /** Somebody has it already. */
+  /** Marks an address as already in use. */
   reserve(address: string): void {
     const value = parseAddress(address);
     if (value !== undefined) this.#used.add(value - this.#first);
@@ -55,7 +55,7 @@ function parseAddress(text: string): number | undefined {
   return parts.reduce((value, part) => value * 256 + Number(part), 0);
 }
 
-/** `10.0.0.1` of the number that it is. */
+/** Formats a number as a dotted IPv4 address. */
 export function formatAddress(value: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(value / 2 ** shift) % 256).join(".");
 }

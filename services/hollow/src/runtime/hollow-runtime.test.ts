@@ -1,4 +1,4 @@
-// Proves: scripted containers live and die as their commands, images and annotations say, in stepped time.
+// Tests that simulated containers run and exit as their commands, images and annotations specify, in stepped time.
 import { runsToEndAnnotation } from "@keelson/pods";
 import { criv1 } from "@keelson/wire";
 import { describe, expect, it } from "vitest";

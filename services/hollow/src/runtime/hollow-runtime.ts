@@ -1,6 +1,6 @@
-// The hollow runtime's state machine: sandboxes and containers of one node, driven by calls and by time. It is
-// synchronous; `nowMs` (wall clock) is an argument, and `advance` must be called when `nextWakeMs` has come. The RPC
-// edge turns its refusals into gRPC statuses. Invariant: a container's program runs only while its state is RUNNING.
+// The hollow runtime's state machine: the sandboxes and containers of one node. It is synchronous: `nowMs` (wall clock)
+// is an argument, and `advance` must be called at `nextWakeMs`. The RPC layer maps its errors to gRPC statuses.
+// Invariant: a container's program runs only while its state is RUNNING.
 import { assert } from "@keelson/base";
 import { runsToEndAnnotation } from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";
@@ -38,9 +38,9 @@ export type HollowContainer = {
   reason: string;
   message: string;
   program: Program | undefined;
-  /** When the program goes on; infinite while it runs for ever. */
+  /** When the program resumes; infinite if it runs forever. */
   resumeMs: number;
-  /** When a stop turns into a kill; undefined while nobody asked. */
+  /** When the grace period ends and the container is killed; undefined if no stop was requested. */
   killMs: number | undefined;
 };
 
@@ -54,7 +54,7 @@ export type LogLine = { readonly path: string; readonly atMs: number; readonly t
 
 export type HollowOptions = {
   readonly podCidr: string;
-  /** How long a polite stop takes. */
+  /** How long a graceful stop takes. */
   readonly stopDelayMs: number;
   /** A fresh id of 64 hex digits. */
   readonly newId: () => string;
@@ -77,7 +77,7 @@ export class HollowRuntime {
     this.#addresses = new AddressPool(options.podCidr);
   }
 
-  /** Follows the kubelet's word, unless pods already live in the present range. */
+  /** Adopts the pod CIDR from the kubelet, unless pods already use the current one. */
   usePodCidr(cidr: string): void {
     if (cidr === this.#podCidr || cidr === "" || this.sandboxes.size > 0) return;
     this.#podCidr = cidr;
@@ -170,7 +170,7 @@ export class HollowRuntime {
     this.#step(container, nowMs);
   }
 
-  /** Asks the container to end; it has ended when `advance` has passed its time, at the latest after the grace. */
+  /** Requests a graceful stop. The container exits in a later `advance`, at the latest after the grace period. */
   stopContainer(id: string, graceMs: number, nowMs: number): void {
     const container = this.containers.get(id);
     if (container === undefined || container.state !== criv1.ContainerState.CONTAINER_RUNNING) return;
@@ -222,7 +222,7 @@ export class HollowRuntime {
     return { stdout, exitCode: 0 };
   }
 
-  /** Lets every program come to `nowMs`. */
+  /** Runs every program up to `nowMs`. */
   advance(nowMs: number): void {
     for (const container of this.containers.values()) {
       if (container.state !== criv1.ContainerState.CONTAINER_RUNNING) continue;
@@ -308,7 +308,7 @@ export class HollowRuntime {
     for (const line of text.replace(/\n$/, "").split("\n")) this.#logs.push({ path, atMs: nowMs, text: line });
   }
 
-  /** What the container was told to do, apart from its command. */
+  /** The behaviour set by the container's annotation or image. */
   behaviourOf(container: HollowContainer): Behaviour | undefined {
     return askedBehaviour(this.#startOf(container));
   }

@@ -1,4 +1,4 @@
-// Images of the hollow runtime: any name can be pulled, save those that stand for a missing image.
+// Images of the hollow runtime: any name can be pulled, except those that conventionally denote a missing image.
 
 /** `nginx` becomes `docker.io/library/nginx:latest`, as containerd names it. */
 export function normalizeImage(image: string): string {
@@ -18,13 +18,13 @@ export function isMissingImage(image: string): boolean {
   return /^(1\.161|nope|bad|broken|missing|invalid)$/i.test(tag);
 }
 
-/** The words containerd finds for a missing image. */
+/** containerd's error message for a missing image. */
 export function missingImageMessage(image: string): string {
   const name = normalizeImage(image);
   return `failed to pull and unpack image "${name}": failed to resolve reference "${name}": ${name}: not found`;
 }
 
-/** A stable content address: that of the name if it has one; equal names have equal digests. */
+/** The digest in the image name if it has one, otherwise a stable hash of the name. */
 export function digestOf(image: string): string {
   const name = normalizeImage(image);
   const pinned = /@(sha256:[0-9a-f]{64})$/.exec(name)?.[1];
