@@ -1,5 +1,5 @@
-// A KubeletConfiguration, such as kubeadm writes, as settings by flag name. Fields that change nothing here are named, so that
-// nobody relies on them.
+// Converts a KubeletConfiguration file, such as kubeadm writes, into flag values. Ignored fields are reported in a
+// warning.
 import { isJsonObject, type JsonValue, parseYaml } from "@keelson/api";
 
 export type ConfigFileResult = {
@@ -38,10 +38,10 @@ const flagOf: Readonly<Record<string, string>> = {
   tlsPrivateKeyFile: "tls-private-key-file",
 };
 
-/** What these are zero for is switched off; elsewhere zero is no value, and the default holds. */
+/** For these fields zero is a real value; for the others it means "use the default". */
 const mayBeZero = ["healthzPort", "imageGCHighThresholdPercent", "imageGCLowThresholdPercent"];
 
-/** Fields of which only a part has a flag. */
+/** Structured fields of which only some parts map to flags. */
 const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<string, string>>>> = {
   authentication: (value) => {
     const x509 = isJsonObject(value) ? value["x509"] : undefined;
@@ -63,7 +63,7 @@ export function readKubeletConfiguration(text: string): ConfigFileResult {
   const refuse = (problem: string): ConfigFileResult => ({ settings: {}, warnings: [], problems: [problem] });
   const parsed = parseYaml(text);
   if (!parsed.ok) return refuse(parsed.message);
-  if (!isJsonObject(parsed.value)) return refuse("it holds no mapping");
+  if (!isJsonObject(parsed.value)) return refuse("it must contain a YAML mapping");
   const { apiVersion, kind, ...fields } = parsed.value;
   if (apiVersion !== "kubelet.config.k8s.io/v1beta1" || kind !== "KubeletConfiguration")
     return refuse("it must be a KubeletConfiguration of kubelet.config.k8s.io/v1beta1");
@@ -77,7 +77,7 @@ export function readKubeletConfiguration(text: string): ConfigFileResult {
     else if (part !== undefined) Object.assign(settings, part(value));
     else ignored.push(name);
   }
-  const warnings = ignored.length === 0 ? [] : [`--config: without effect here: ${ignored.join(", ")}`];
+  const warnings = ignored.length === 0 ? [] : [`--config: ignoring unsupported fields: ${ignored.join(", ")}`];
   return { settings, warnings, problems: [] };
 }
 

@@ -45,7 +45,7 @@ swapBehavior: LimitedSwap
       parseKubeletConfig(["--kubeconfig=/k", "--config=/c", "--max-pods=60"], {}, () => text);
     expect(parse(file)).toMatchObject({
       ok: true,
-      warnings: ["--config: without effect here: swapBehavior"],
+      warnings: ["--config: ignoring unsupported fields: swapBehavior"],
       config: {
         clusterDns: ["10.96.0.10"],
         podsMax: 60,

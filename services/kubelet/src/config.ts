@@ -1,4 +1,4 @@
-// Flags of keelson-kubelet: upstream's names for what is shared.
+// Flags of keelson-kubelet, with upstream's names where they have the same meaning.
 import { parseQuantity, quantityValue } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import { defaultThresholds, parseThresholds, type CgroupDriver, type Thresholds } from "@keelson/pods";
@@ -11,30 +11,30 @@ const spec = {
   "bootstrap-kubeconfig": {
     kind: "string",
     default: undefined,
-    help: "with this a client certificate is asked for where --kubeconfig is missing, or its certificate has ended",
+    help: "kubeconfig used to request a client certificate if --kubeconfig is missing or its certificate has expired",
   },
   config: {
     kind: "string",
     default: undefined,
-    help: "KubeletConfiguration (YAML); flags win over what it says",
+    help: "KubeletConfiguration file (YAML); flags override its values",
   },
   "cert-dir": {
     kind: "string",
     default: "/var/lib/kubelet/pki",
-    help: "where certificates are kept that the kubelet asked for",
+    help: "directory for the certificates that the kubelet requests",
   },
-  "rotate-certificates": { kind: "bool", default: false, help: "renews the client certificate before it ends" },
+  "rotate-certificates": { kind: "bool", default: false, help: "rotate the client certificate before it expires" },
   "rotate-server-certificates": {
     kind: "bool",
     default: false,
-    help: "asks for the certificate of the kubelet's own API, and renews it",
+    help: "request and rotate the serving certificate of the kubelet API",
   },
-  "hostname-override": { kind: "string", default: undefined, help: "name of the Node instead of the host's name" },
+  "hostname-override": { kind: "string", default: undefined, help: "name of the Node (default: the hostname)" },
   "node-name": { kind: "string", default: undefined, help: "same as --hostname-override" },
-  "node-ip": { kind: "list", default: [], help: "addresses of the node" },
+  "node-ip": { kind: "list", default: [], help: "IP addresses of the node" },
   "node-labels": { kind: "list", default: [], help: "labels to register with, name=value" },
   "register-with-taints": { kind: "list", default: [], help: "taints to register with, key=value:effect" },
-  "register-schedulable": { kind: "bool", default: true, help: "register without the unschedulable mark" },
+  "register-schedulable": { kind: "bool", default: true, help: "register the node as schedulable" },
   "provider-id": { kind: "string", default: undefined, help: "spec.providerID of the node" },
   "container-runtime-endpoint": {
     kind: "string",
@@ -44,77 +44,91 @@ const spec = {
   "image-service-endpoint": {
     kind: "string",
     default: undefined,
-    help: "CRI socket for images, if another",
+    help: "CRI socket of the image service, if it differs from the runtime's",
     deprecated: "the runtime's endpoint serves images too",
   },
   "pod-cidr": {
     kind: "string",
     default: undefined,
-    help: "pod addresses of this node, unless the Node says otherwise",
+    help: "pod CIDR of this node, used unless the Node has spec.podCIDR",
   },
-  "max-pods": { kind: "int", default: 110, min: 0, max: 5_000, help: "pods this node takes" },
-  capacity: { kind: "list", default: [], help: "amounts to report instead of the machine's, cpu=4,memory=8Gi,…" },
+  "max-pods": { kind: "int", default: 110, min: 0, max: 5_000, help: "maximum number of pods on this node" },
+  capacity: { kind: "list", default: [], help: "capacity to report instead of the machine's, e.g. cpu=4,memory=8Gi" },
   "node-status-update-frequency": {
     kind: "duration",
     default: 10_000,
-    help: "how often the node looks at its own state",
+    help: "how often the kubelet computes the node's status",
   },
   "node-lease-duration-seconds": {
     kind: "int",
     default: 40,
     min: 1,
     max: 3_600,
-    help: "duration of the node's Lease; it is renewed four times as often",
+    help: "duration of the node's Lease, which is renewed at a quarter of it",
   },
-  "cluster-dns": { kind: "list", default: [], help: "DNS servers of pods" },
-  "cluster-domain": { kind: "string", default: "cluster.local", help: "domain of services" },
-  "resolv-conf": { kind: "string", default: "/etc/resolv.conf", help: "what pods that use the node's DNS get" },
+  "cluster-dns": { kind: "list", default: [], help: "cluster DNS servers for pods" },
+  "cluster-domain": { kind: "string", default: "cluster.local", help: "DNS domain of the cluster" },
+  "resolv-conf": {
+    kind: "string",
+    default: "/etc/resolv.conf",
+    help: "resolv.conf for pods that use the node's DNS settings",
+  },
   "pod-logs-dir": { kind: "string", default: "/var/log/pods", help: "where container logs are written" },
   "cgroup-root": {
     kind: "string",
     default: "/",
-    help: "control group below which pods run; the runtime's own way of naming them is kept",
+    help: "root cgroup for pods, named according to the runtime's cgroup driver",
   },
   "cgroup-driver": {
     kind: "string",
     default: "cgroupfs",
     oneOf: ["cgroupfs", "systemd"],
-    help: "who makes control groups, where the runtime does not say",
+    help: "cgroup driver, used if the runtime does not report one",
   },
   "pod-manifest-path": {
     kind: "string",
     default: undefined,
-    help: "folder of static pods, one a file; they run without an API server too",
+    help: "directory of static pod manifests, one pod per file; they run even without an API server",
   },
   "eviction-hard": {
     kind: "list",
     default: defaultThresholds.split(","),
-    help: "when the node is short of something: pods are asked to leave, one at a time",
+    help: "thresholds that trigger node-pressure eviction, one pod at a time",
   },
   "image-gc-high-threshold": {
     kind: "int",
     default: 85,
     min: 0,
     max: 100,
-    help: "percent of the images' disk above which unused images go",
+    help: "percent of image disk usage above which unused images are garbage collected",
   },
-  "image-gc-low-threshold": { kind: "int", default: 80, min: 0, max: 100, help: "percent until which they go" },
-  "container-log-max-size": { kind: "string", default: "10Mi", help: "size at which a container's log is put aside" },
+  "image-gc-low-threshold": {
+    kind: "int",
+    default: 80,
+    min: 0,
+    max: 100,
+    help: "percent of image disk usage that garbage collection frees down to",
+  },
+  "container-log-max-size": { kind: "string", default: "10Mi", help: "size at which a container's log is rotated" },
   "container-log-max-files": {
     kind: "int",
     default: 5,
     min: 2,
     max: 1_000,
-    help: "log files of a container, with the one that is written",
+    help: "maximum number of log files per container, including the active one",
   },
-  "root-dir": { kind: "string", default: "/var/lib/kubelet", help: "where the kubelet keeps volumes" },
-  port: { kind: "int", default: 0, min: 0, max: 65_535, help: "port of the kubelet's own API; 0: any free one" },
+  "root-dir": {
+    kind: "string",
+    default: "/var/lib/kubelet",
+    help: "directory for the kubelet's files, such as pod volumes",
+  },
+  port: { kind: "int", default: 0, min: 0, max: 65_535, help: "port of the kubelet API; 0 picks a free port" },
   "healthz-port": {
     kind: "int",
     default: 10_248,
     min: 0,
     max: 65_535,
-    help: "port that tells the machine itself whether the kubelet is well; 0: none",
+    help: "port of the local healthz endpoint; 0 disables it",
   },
   "healthz-bind-address": { kind: "string", default: "127.0.0.1", help: "address of --healthz-port" },
   "read-only-port": {
@@ -122,23 +136,23 @@ const spec = {
     default: 0,
     min: 0,
     max: 65_535,
-    help: "port that shows pods and usage to everybody, without TLS; 0: none",
+    help: "read-only port that serves pods and stats without authentication or TLS; 0 disables it",
   },
   address: {
     kind: "string",
     default: "",
-    help: "address of the kubelet's own API (default: the node's first address)",
+    help: "address of the kubelet API (default: the node's first address)",
   },
   "tls-cert-file": {
     kind: "string",
     default: undefined,
-    help: "certificate of the kubelet's own API (default: that of the kubeconfig)",
+    help: "serving certificate of the kubelet API (default: the kubeconfig's certificate)",
   },
   "tls-private-key-file": { kind: "string", default: undefined, help: "key of --tls-cert-file" },
   "client-ca-file": {
     kind: "string",
     default: undefined,
-    help: "CA of those who may use the kubelet's API (default: that of the kubeconfig)",
+    help: "CA that verifies client certificates on the kubelet API (default: the kubeconfig's CA)",
   },
 } as const satisfies FlagSpec;
 
@@ -148,7 +162,7 @@ export type KubeletConfig = {
   readonly kubeconfigFile: string;
   readonly certificates: {
     readonly bootstrapKubeconfig: string | undefined;
-    /** Without a slash at its end. */
+    /** Without a trailing slash. */
     readonly folder: string;
     readonly renewsClient: boolean;
     readonly renewsServing: boolean;
@@ -177,7 +191,7 @@ export type KubeletConfig = {
   readonly imageDisk: { readonly high: number; readonly low: number };
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
   readonly manifestFolder: string | undefined;
-  /** Without a slash at its end; empty for the root of all groups. */
+  /** Without a trailing slash; empty for the root cgroup. */
   readonly cgroupRoot: string;
   readonly cgroupDriver: CgroupDriver;
   /** Empty: the node's first address. */
@@ -202,7 +216,7 @@ export type KubeletConfigResult =
   | { readonly ok: true; readonly config: KubeletConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags, environment and the file of --config; all problems at once. */
+/** Parses flags, environment variables and the --config file, and reports all problems together. */
 export function parseKubeletConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -222,7 +236,7 @@ export function parseKubeletConfig(
   const capacity = pairs("capacity", values.capacity, problems);
   const taints = values["register-with-taints"].map((text) => parseTaint(text, problems));
   if ((values["tls-cert-file"] === undefined) !== (values["tls-private-key-file"] === undefined))
-    problems.push("--tls-cert-file and --tls-private-key-file go together");
+    problems.push("--tls-cert-file and --tls-private-key-file must be set together");
   const thresholds = parseThresholds(values["eviction-hard"]);
   if (!thresholds.ok) problems.push(...thresholds.problems.map((problem) => `--eviction-hard: ${problem}`));
   const logSize = parseQuantity(values["container-log-max-size"]);

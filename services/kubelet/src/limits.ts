@@ -1,57 +1,57 @@
-// Bounds and times of the kubelet.
+// Limits and intervals of the kubelet.
 
-/** Relisting the runtime while its event stream works, and while there is none. */
+/** Relist intervals with and without a working event stream. */
 export const relistWithEventsMs = 30_000;
 export const relistWithoutEventsMs = 1_000;
 /** Wait before the runtime's event stream is opened again. */
 export const eventStreamRetryMs = 5_000;
-/** An event stream that was not refused for this long works. */
+/** An event stream that has not failed within this time is considered working. */
 export const eventStreamSettledMs = 1_000;
-/** Ordinary calls to the runtime. */
+/** Timeout of ordinary calls to the runtime. */
 export const runtimeCallTimeoutMs = 120_000;
 export const sandboxCallTimeoutMs = 240_000;
 export const pullCallTimeoutMs = 1_800_000;
-/** Added to a container's grace for the call that stops it. */
+/** Added to a container's grace period for the timeout of the stop call. */
 export const stopCallMarginMs = 120_000;
-/** Between looks at the folder of static pods. */
+/** Polling interval of the static pod directory. */
 export const manifestsEveryMs = 2_000;
-/** Files of that folder that are read, and how large one may be. */
+/** Maximum number and size of static pod manifests. */
 export const manifestsMax = 256;
 export const manifestBytesMax = 1024 * 1024;
-/** What was measured is told again for so long. */
+/** How long usage stats are cached. */
 export const usageFreshMs = 5_000;
-/** Between looks at what the node has left. */
+/** Interval between checks of the eviction thresholds. */
 export const pressureEveryMs = 10_000;
-/** A node that was short of something counts as such for so long. */
+/** How long a pressure condition persists after its threshold was last crossed. */
 export const pressureHoldMs = 300_000;
-/** Between looks at images that nobody uses, and how old one is at least when it goes. */
+/** Interval of image garbage collection, and the minimum age of a collected image. */
 export const imagesEveryMs = 300_000;
 export const imageAgeMinMs = 120_000;
-/** Between looks at the sizes of logs. */
+/** Interval between checks for logs to rotate. */
 export const logsEveryMs = 10_000;
-/** Pulls at the same time on one node. */
+/** Maximum number of parallel image pulls. */
 export const pullsAtOnceMax = 8;
 /** Pods that do runtime work at the same time. */
 export const podsAtWorkMax = 32;
 /** Wait after a write to the API failed. */
 export const apiRetryMinMs = 200;
 export const apiRetryMaxMs = 5_000;
-/** A node that just registered looks this often, and for so long, whether its pods have addresses and a network. */
+/** A newly registered node checks for its pod CIDR and network readiness at this interval, for `newNodeMs`. */
 export const newNodeLookMs = 1_000;
 export const newNodeMs = 30_000;
-/** A node's unchanged status is written this often all the same. */
+/** The node's status is written at this interval even if it is unchanged. */
 export const nodeStatusReportMs = 300_000;
 /** Wait between attempts to reach the runtime at the start. */
 export const runtimeRetryMs = 500;
 /** A sandbox or container whose pod is unknown is removed once it is this old. */
 export const orphanAgeMs = 2_000;
-/** How long the API server's word on who may use the kubelet's API is kept, and how many such answers. */
+/** Cache lifetimes and size for the kubelet API's authentication and authorization results. */
 export const accessAllowedKeptMs = 120_000;
 export const accessRefusedKeptMs = 10_000;
 export const accessAnswersMax = 1_000;
-/** Before a port that somebody else has is tried again. */
+/** Retry interval for a port that is in use. */
 export const plainPortRetryMs = 5_000;
-/** Between looks at a log file that is being followed. */
+/** Polling interval when following a log file. */
 export const logPollMs = 250;
 /** A log file is read in pieces of at most this many bytes. */
 export const logReadBytesMax = 64 * 1024;
@@ -59,42 +59,42 @@ export const logReadBytesMax = 64 * 1024;
 export const probeRedirectsMax = 10;
 /** Characters of a probe's output that are shown. */
 export const probeOutputMax = 1_024;
-/** A status that only says "on its way" waits this long for a better one. */
+/** How long a transitional pod status is held back, in case a newer one follows. */
 export const passingStatusMs = 250;
 /** Images named in the node's status. */
 export const nodeImagesMax = 50;
-/** What a container has for its end at least, however long its preStop hook took. */
+/** Minimum grace period after the preStop hook, however long that took. */
 export const graceMinSeconds = 2;
 /** A postStart hook that takes longer has failed. */
 export const hookTimeoutMs = 120_000;
 /** Attempts to stop a container whose postStart hook failed. */
 export const stopAttemptsMax = 5;
-/** Pause before an object that a pod uses is asked for again when the API did not answer. */
+/** Retry interval after a failed read of a ConfigMap or Secret. */
 export const objectRetryMs = 2_000;
-/** Pause before a volume whose files could not be brought up to date is tried again. */
+/** Retry interval after a failed update of a volume's files. */
 export const volumeRetryMs = 30_000;
-/** Between looks whether what a new pod's volumes wait for is there: nodes may not watch claims. */
+/** Polling interval for what a new pod's volumes are waiting for; nodes are not allowed to watch claims. */
 export const volumeWaitMs = 5_000;
-/** Tokens made at the same time are not replaced at the same time: up to so much earlier. */
+/** Maximum jitter by which a token is refreshed early. */
 export const tokenJitterMs = 10_000;
-/** End of a log file that a termination message is taken from: times and markers stand before each line. */
+/** Bytes read from the end of a log for a termination message, allowing for each line's CRI prefix. */
 export const terminationLogReadBytes = 16 * 1024;
-/** Between looks for what former pods left on the disk. */
+/** Interval between cleanups of orphaned pod directories. */
 export const leftoversPollMs = 60_000;
-/** Between looks for control groups of former pods. */
+/** Interval between cleanups of orphaned pod cgroups. */
 export const podCgroupsEveryMs = 15_000;
-/** Between two looks at volumes whose data are to go. */
+/** Interval between checks for local volumes whose data must be deleted. */
 export const localVolumePauseMs = 1_000;
-/** Where the node's proxy answers those on the node. */
+/** The local address of the node's proxy. */
 export const proxyAddress = "127.0.0.1:10249";
-/** A deleted pod that still gets clients ends at most so much later; and never later than after half of its grace. */
+/** Longest delay of a deleted pod's stop while it still receives traffic; also capped at half its grace period. */
 export const lastClientsMaxMs = 5_000;
-/** Who came just before the last rules changed has this long for an answer. */
+/** Time allowed for requests that arrived just before the proxy rules changed. */
 export const lastAnswersMs = 500;
-/** How often a first pod looks whether the node is described. */
+/** How often pod admission polls for the node's first status. */
 export const nodeLookMs = 100;
-/** Between looks whether a certificate was signed, and before one that was refused is asked for again. */
+/** Polling interval for a signed certificate, and the delay before a rejected request is repeated. */
 export const certificateLookMs = 1_000;
 export const certificateRetryMs = 5_000;
-/** The clock of a machine may be set: whether a certificate is due is looked at so often at least. */
+/** Longest interval between checks for certificate rotation, since the wall clock can jump. */
 export const renewalLookMs = 3_600_000;

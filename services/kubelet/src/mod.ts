@@ -1,4 +1,4 @@
-// The kubelet as others may run it.
+// The kubelet's public interface, for running it inside another program.
 export type { KubeletConfig } from "./config.ts";
 export { kubeletHelp, parseKubeletConfig } from "./config.ts";
 export type { Machine } from "@keelson/pods";

@@ -52,21 +52,21 @@ export type KubeletWorld = {
   readonly scope: OwnedScope;
   readonly telemetry: Telemetry;
   readonly httpClient: HttpClient;
-  /** Where the API servers are, and who this process is to them. */
+  /** API server addresses and this process's credentials. */
   readonly api: ClientConfig;
   readonly httpServer: HttpServer;
-  /** What the kubelet's own API is served with; undefined: it has none. */
+  /** TLS material of the kubelet API; undefined disables the API. */
   readonly serving: HttpListenOptions["tls"];
   readonly disk: Disk;
   readonly rpcClient: RpcClient;
   readonly netProbe: NetProbe;
-  /** What pods' volumes are made of. */
+  /** The file system that holds pod volumes. */
   readonly files: FileTree;
   readonly programs: Programs;
   readonly machine: Machine;
 };
 
-/** What it sees is for those who look at a running kubelet from outside. */
+/** Exposes the informers for inspection from outside. */
 export type KubeletService = Service & { readonly informers: Informers };
 
 export function nodeNameOf({ nodeName }: KubeletConfig, { hostname }: Machine): string {
@@ -130,7 +130,7 @@ class Kubelet implements KubeletService {
       describe: () => this.#describe(),
       onNode: (node) => this.#onNode(node),
     });
-    const running = telemetry.metrics.gauge("kubelet_running_pods", "Pods this node works on.");
+    const running = telemetry.metrics.gauge("kubelet_running_pods", "Number of pod workers on this node.");
     telemetry.metrics.onCollect(() => running.set(this.#manager?.size ?? 0));
   }
 
@@ -141,7 +141,7 @@ class Kubelet implements KubeletService {
 
   async stop(): Promise<void> {
     const stopped = this.#world.scope.stop();
-    // Calls in progress would hold the stop up; what they started, the runtime finishes.
+    // Cancel calls in flight, which would delay shutdown. The runtime finishes what they started.
     this.#channel.close();
     await this.#api?.close(200);
     await stopped;
@@ -156,7 +156,7 @@ class Kubelet implements KubeletService {
     ];
   }
 
-  /** The order matters: what runs is known before the API says what should. */
+  /** The order matters: list the runtime's pods before following the desired state from the API. */
   async #begin(): Promise<void> {
     const { scope, clock, telemetry } = this.#world;
     const runtimeName = await reachRuntime(this.#runtime, this.#world);
@@ -337,8 +337,8 @@ class Kubelet implements KubeletService {
       try {
         await this.#runtime.setPodCidr(podCidr);
       } catch (error) {
-        this.#podCidr = ""; // told again with the next look at the node
-        this.#world.telemetry.logger.log("warn", "runtime does not take the pod CIDR", {
+        this.#podCidr = ""; // retried at the next node status update
+        this.#world.telemetry.logger.log("warn", "failed to set the runtime's pod CIDR", {
           reason: describeFailure(error),
         });
       }
@@ -346,7 +346,7 @@ class Kubelet implements KubeletService {
   }
 }
 
-/** Until it works: a runtime that restarts, or a port that a predecessor still has, must not leave a node for dead. */
+/** Retries until it succeeds, so that a restarting runtime or a port still in use does not leave the node down. */
 async function insist(
   { scope, telemetry }: Pick<KubeletWorld, "scope" | "telemetry">,
   what: string,
@@ -363,7 +363,7 @@ async function insist(
   }
 }
 
-/** Name of the runtime, once it answers; undefined when the service was stopped first. */
+/** Waits for the runtime and returns its name; undefined if the service stops first. */
 async function reachRuntime(
   runtime: RuntimeClient,
   { scope, telemetry }: Pick<KubeletWorld, "scope" | "telemetry">,
@@ -371,11 +371,14 @@ async function reachRuntime(
   for (let tries = 0; !scope.stopped; tries++) {
     try {
       const { runtimeName, runtimeVersion } = await runtime.version();
-      telemetry.logger.log("info", "container runtime reached", { name: runtimeName, version: runtimeVersion });
+      telemetry.logger.log("info", "connected to the container runtime", {
+        name: runtimeName,
+        version: runtimeVersion,
+      });
       return runtimeName;
     } catch (error) {
       if (tries % 20 === 0)
-        telemetry.logger.log("warn", "container runtime not reached", { reason: describeFailure(error) });
+        telemetry.logger.log("warn", "cannot reach the container runtime", { reason: describeFailure(error) });
       await scope.sleep(runtimeRetryMs);
     }
   }
@@ -385,7 +388,7 @@ async function reachRuntime(
 async function lookAtRuntime(runtime: RuntimeClient, before: RuntimeHealth): Promise<RuntimeHealth> {
   try {
     const [version, { status }] = await Promise.all([runtime.version(), runtime.status()]);
-    // Others warn, for example of old settings, and make no node unready.
+    // Other conditions are warnings, such as deprecations, and do not make the node NotReady.
     const problems = (status?.conditions ?? [])
       .filter(({ status: holds, type }) => !holds && (type === "RuntimeReady" || type === "NetworkReady"))
       .map(({ type, reason, message }) => {

@@ -1,9 +1,9 @@
-// The certificate of the kubelet's own API: the one its flags name, else the one it shows the API servers.
+// The kubelet API's serving certificate: the one from the flags, otherwise the kubelet's client certificate.
 import type { ClientConfig } from "@keelson/control";
 import { LivePair } from "@keelson/process";
 import type { KubeletConfig } from "./config.ts";
 
-/** Undefined without a certificate (the kubeconfig has a token): then the kubelet has no API of its own. */
+/** Undefined if there is no certificate (the kubeconfig uses a token), which disables the kubelet API. */
 export function servingTls(
   { certificateFile, keyFile, clientCaFile }: KubeletConfig["tls"],
   api: ClientConfig,

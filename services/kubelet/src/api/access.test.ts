@@ -1,4 +1,4 @@
-// Proves whom the kubelet's API lets in: who shows nothing is nobody, and a token is worth what its owner may do.
+// Tests the kubelet API's authentication and authorization, for anonymous callers and for tokens.
 import type { SubjectAccessReview, TokenReview } from "@keelson/api";
 import type { HttpRequest } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";

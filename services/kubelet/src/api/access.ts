@@ -1,5 +1,6 @@
-// Who may use the kubelet's own API. A caller shows a client certificate of the cluster or a token; whose token it is and
-// what anybody may do, the API server says, and its answers are kept for a moment. Names of resources as upstream has them.
+// Authentication and authorization for the kubelet API. Callers present a client certificate or a bearer token. Tokens
+// and permissions are checked with TokenReview and SubjectAccessReview, whose results are cached briefly. Resource
+// names are upstream's.
 import { resources, type ResourceType, type SubjectAccessReview, type TokenReview } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock, HttpRequest } from "@keelson/ports";
@@ -14,7 +15,7 @@ export type AccessWorld = {
 
 export type Access =
   | { readonly kind: "allowed" }
-  /** Nobody knows the caller. */
+  /** The caller is unauthenticated. */
   | { readonly kind: "unknown" }
   | { readonly kind: "forbidden"; readonly message: string };
 
@@ -38,7 +39,7 @@ export class KubeletAccess {
   async judge(request: HttpRequest): Promise<Access> {
     const user = await this.#userOf(request);
     if (user === undefined) return { kind: "unknown" };
-    // Logs and commands work for these without an API server, too.
+    // These callers need no review, so logs and exec work for them without an API server.
     if (user.groups.includes("system:masters") || user.username === "kube-apiserver-kubelet-client")
       return { kind: "allowed" };
     const verb = verbs[request.method] ?? "get";
@@ -75,7 +76,7 @@ export class KubeletAccess {
   }
 }
 
-/** Answers, good ones for longer; the oldest goes first when there are too many. */
+/** A bounded cache of review results. Positive results live longer; the oldest entry is evicted first. */
 class Kept<Answer> {
   readonly #clock: Clock;
   readonly #isGood: (answer: Answer) => boolean;

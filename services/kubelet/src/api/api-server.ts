@@ -1,5 +1,5 @@
-// The kubelet's own API, upstream's paths: container logs, streams into pods, the node's pods, usage, health. Everything
-// but health is for those whom the API server lets use the node.
+// The kubelet API, with upstream's paths: container logs, exec, attach, port-forward, pods, stats and health.
+// Everything except health requires authorization.
 import type { Pod } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import type {
@@ -39,7 +39,7 @@ export type KubeletApiOptions = {
   readonly logRoot: string;
   readonly pods: () => readonly Pod[];
   readonly runtimePod: (uid: string) => RuntimePod;
-  /** Undefined: nobody measures here. */
+  /** Undefined if this node collects no stats. */
   readonly usage: (() => Promise<UsageReport>) | undefined;
   readonly runtime: RuntimeClient;
   readonly http: HttpClient;
@@ -70,21 +70,21 @@ export function serveKubeletApi(
   });
 }
 
-/** What the read-only port answers to everybody. */
+/** The handler of the unauthenticated read-only port. */
 export function createReadOnlyHandler(options: KubeletApiOptions): HttpHandler {
   return async (request, response) => {
     if (isHealth(request)) return plain(response, "ok");
-    if (request.method !== "GET") return fail(response, 405, "MethodNotAllowed", "the method is not allowed here");
+    if (request.method !== "GET") return fail(response, 405, "MethodNotAllowed", "method not allowed");
     if (!(await readNode(options, request, response)))
       fail(response, 404, "NotFound", "the kubelet does not serve this path");
   };
 }
 
-/** Whether the kubelet is there, for those who look after it. */
+/** The handler of the healthz port. */
 export async function healthHandler(request: HttpRequest, response: HttpResponse): Promise<void> {
   await Promise.resolve();
   if (isHealth(request)) plain(response, "ok");
-  else fail(response, 404, "NotFound", "this port tells only about the kubelet's health");
+  else fail(response, 404, "NotFound", "this port serves only the kubelet's health checks");
 }
 
 function isHealth({ path }: HttpRequest): boolean {
@@ -101,14 +101,14 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
   if (access.kind === "unknown") return fail(response, 401, "Unauthorized", "Unauthorized");
   if (access.kind === "forbidden") return fail(response, 403, "Forbidden", access.message);
   if (isStreamKind(first)) return await streams(options, [first, ...rest], request, response);
-  if (request.method !== "GET") return fail(response, 405, "MethodNotAllowed", "the method is not allowed here");
+  if (request.method !== "GET") return fail(response, 405, "MethodNotAllowed", "method not allowed");
   if (first === "containerLogs" && rest.length === 3)
     return await logs(options, rest as [string, string, string], request, response);
   if (!(await readNode(options, request, response)))
     fail(response, 404, "NotFound", "the kubelet does not serve this path");
 }
 
-/** The node's pods and what they use; false for any other path. */
+/** Serves the pods and stats paths; returns false for any other path. */
 async function readNode(options: KubeletApiOptions, { path }: HttpRequest, response: HttpResponse): Promise<boolean> {
   const { pods, telemetry, usage } = options;
   if (path === "/pods" || path === "/pods/")

@@ -1,4 +1,4 @@
-// Streams a container's log to a reader, to its end or for as long as the container lives.
+// Streams a container's log, to its end or, with follow, until the container exits.
 import type { Disk, HttpResponse, Scope } from "@keelson/ports";
 import { LogLines, type LogOptions } from "@keelson/pods";
 import { logPollMs } from "../limits.ts";
@@ -11,7 +11,7 @@ export type LogStream = {
   readonly path: string;
   readonly options: LogOptions;
   readonly response: HttpResponse;
-  /** False once the container has ended: what is in the file then is all. */
+  /** False once the container has exited and its log is complete. */
   readonly living: () => boolean;
 };
 
@@ -24,7 +24,7 @@ export async function streamLogs(stream: LogStream): Promise<void> {
   try {
     if (options.tailLines !== undefined) await files.seekTail(options.tailLines);
     for (;;) {
-      // Asked before reading: what a dying container wrote last is in the file by then.
+      // Check before reading, so that an exiting container's last output is not missed.
       const living = stream.living();
       await copy(files, lines, response);
       if (!options.follow || !living || lines.full || response.closed || scope.stopped) break;

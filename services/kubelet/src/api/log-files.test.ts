@@ -1,5 +1,4 @@
-// Proves that a log that was put aside in pieces reads as one, from the beginning, from its last lines, and by somebody who
-// follows it while that happens.
+// Tests that a rotated log reads as one stream: from the start, from its tail, and while following across a rotation.
 import { text, utf8 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { createMemoryDisk } from "@keelson/sim";

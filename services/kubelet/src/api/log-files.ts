@@ -1,6 +1,5 @@
-// The log of one run of a container as one sequence of bytes, although it lies in several files: those that were put aside
-// when they had grown too long (`0.log.<time>`), then the one that is being written (`0.log`). A reader that follows keeps
-// its open file to the end when that one is put aside, and goes on in the next.
+// Reads the log of one container run as a single byte stream: the rotated files (`0.log.<time>`), then the active file
+// (`0.log`). When the active file is rotated, a following reader finishes it and continues with the new one.
 import { AppError, emptyBytes } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import { LogTail } from "@keelson/pods";
@@ -11,13 +10,13 @@ export class LogFiles {
   readonly #folder: string;
   /** Name of the file that is being written. */
   readonly #current: string;
-  /** Names that are read next; undefined before anything was. The last one is the current one. */
+  /** Files still to read, ending with the active one; undefined before the first read. */
   #next: string[] | undefined;
-  /** Where the next file is begun. */
+  /** Offset at which to start reading the next file. */
   #start = 0;
   #file: DiskFile | undefined;
   #offset = 0;
-  /** Files that had been put aside when the current one was opened. */
+  /** The rotated files that existed when the active file was opened. */
   #aside: readonly string[] = [];
 
   constructor(disk: Disk, path: string) {
@@ -56,7 +55,7 @@ export class LogFiles {
       if (piece.length > 0) return piece;
       if (this.#next?.length === 0) {
         const fresh = (await this.#putAside()).filter((name) => !this.#aside.includes(name));
-        // Until there is a new one its writer still writes to the old one.
+        // The runtime keeps writing to the rotated file until the new one exists.
         if (fresh.length === 0 || !(await this.#disk.exists(`${this.#folder}/${this.#current}`))) return emptyBytes;
         const last = await this.#readOn();
         if (last.length > 0) return last;
@@ -91,7 +90,7 @@ export class LogFiles {
         this.#aside = await this.#putAside();
         const meanwhile = this.#aside.filter((other) => !before.includes(other));
         if (meanwhile.length > 0) {
-          // What was to be read is one of these by now.
+          // The file that we meant to open has been rotated meanwhile.
           await file.close();
           this.#next = [...meanwhile, this.#current];
           return await this.#openNext();
@@ -105,7 +104,7 @@ export class LogFiles {
     return false;
   }
 
-  /** Oldest first: their names end with the time. */
+  /** Lists the rotated files, oldest first; their names end with a timestamp. */
   async #putAside(): Promise<readonly string[]> {
     if (!(await this.#disk.exists(this.#folder))) return [];
     return (await this.#disk.list(this.#folder)).filter((name) => name.startsWith(`${this.#current}.`));

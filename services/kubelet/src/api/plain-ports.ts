@@ -1,12 +1,11 @@
-// The kubelet's ports without TLS, as upstream has them: whether it is well, for the machine itself, and, where somebody
-// asks for it by flag, what may be read without being known.
+// The kubelet's plain HTTP ports, as upstream: the local healthz port, and the optional unauthenticated read-only port.
 import { AppError } from "@keelson/base";
 import type { HttpHandler, HttpServer, Logger, Scope } from "@keelson/ports";
 import { plainPortRetryMs } from "../limits.ts";
 
 export type PlainPort = { readonly address: string; readonly handler: HttpHandler };
 
-/** Serves until the scope stops. A port that somebody else has keeps nothing else from working. */
+/** Serves until the scope stops. A port that is in use is retried, and does not block the rest of the kubelet. */
 export async function servePlainPort(
   world: { readonly httpServer: HttpServer; readonly logger: Logger },
   { address, handler }: PlainPort,
@@ -19,7 +18,8 @@ export async function servePlainPort(
       return;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      if (tries === 0) world.logger.log("warn", "a port cannot be served yet", { address, reason: error.message });
+      if (tries === 0)
+        world.logger.log("warn", "cannot listen on a port; will retry", { address, reason: error.message });
       await scope.sleep(plainPortRetryMs);
     }
   }

@@ -1,5 +1,5 @@
-// Exec, attach and port-forward: the container runtime serves the streams at a URL that it names; this passes the client's
-// connection on to it, whatever protocol they speak. Paths and texts as upstream's kubelet has them.
+// Exec, attach and port-forward: proxies the client's connection to the streaming URL that the container runtime
+// returns, whatever the protocol. Paths and messages are upstream's.
 import type { Pod } from "@keelson/api";
 import { messageOf, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpRequest, HttpResponse } from "@keelson/ports";
@@ -45,13 +45,13 @@ export async function servePodStreams(options: PodStreamsOptions, asked: StreamR
   try {
     await passUpgrade({ origin, target, request, response, clock: options.clock });
   } catch (error) {
-    refuse(response, 502, `the container runtime's streaming server does not answer: ${messageOf(error)}`);
+    refuse(response, 502, `cannot reach the container runtime's streaming server: ${messageOf(error)}`);
   } finally {
     origin.close();
   }
 }
 
-/** Undefined when there is nothing to stream with. */
+/** The runtime's streaming URL; undefined if the container or sandbox does not exist. */
 async function urlOf({ runtime, runtimePod }: PodStreamsOptions, asked: StreamRequest): Promise<string | undefined> {
   const pod = runtimePod(asked.pod.metadata?.uid ?? "");
   if (asked.kind === "portForward") {
@@ -71,7 +71,7 @@ function missing({ kind, pod, container }: StreamRequest): string {
   return `sandbox for pod "${pod.metadata?.name}_${pod.metadata?.namespace}" not found`;
 }
 
-/** In plain text: kubectl shows it behind "unable to upgrade connection:". */
+/** Responds in plain text, which kubectl prints after "unable to upgrade connection:". */
 function refuse(response: HttpResponse, code: number, message: string): void {
   const bytes = utf8(message);
   response.head(code, { "content-type": "text/plain; charset=utf-8", "content-length": String(bytes.length) });

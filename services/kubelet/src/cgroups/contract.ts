@@ -1,19 +1,19 @@
-// What pod workers ask of the control groups above their containers. The runtime makes them; limits of whole pods and the
-// shares of their classes are the kubelet's. What cannot be done is logged: a pod runs without, its containers' own limits hold.
+// The pod workers' interface to pod-level and QoS-level cgroups. The runtime creates the cgroups and the kubelet sets
+// their limits and CPU shares. Failures are only logged: the pod still runs, under its containers' own limits.
 import type { Pod } from "@keelson/api";
 
 export interface PodCgroups {
-  /** Sets the pod's group, which is there since its sandbox is, and those of all classes. */
+  /** Configures the pod's cgroup, which exists once its sandbox does, and the QoS cgroups. */
   set(pod: Pod): Promise<void>;
-  /** Takes the pod's own limits away, so that its containers can get others; `set` comes afterwards. */
+  /** Lifts the pod-level limits so that its containers can be resized. Call `set` afterwards. */
   loosen(pod: Pod): Promise<void>;
-  /** Nothing of the pod runs any more. */
+  /** Removes the pod's cgroup, once nothing runs in it. */
   remove(uid: string): Promise<void>;
-  /** Removes groups of pods that `isKnown` does not know. */
+  /** Removes the cgroups of pods for which `isKnown` is false. */
   removeUnknown(isKnown: (uid: string) => boolean): Promise<void>;
 }
 
-/** For containers without processes. */
+/** A no-op implementation for simulated containers. */
 export const noCgroups: PodCgroups = {
   set: () => Promise.resolve(),
   loosen: () => Promise.resolve(),

@@ -1,4 +1,4 @@
-// Proves that a pod's limits are in its control groups for as long as it runs, under both versions of the kernel's interface.
+// Tests that a pod's cgroups hold its limits for as long as it runs, with cgroup v1 and v2.
 import type { Pod } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
 import { createMemoryMachine } from "@keelson/sim";

@@ -1,4 +1,4 @@
-// Control groups as the kernel shows them: one tree (version 2) or one for each controller (version 1).
+// The cgroupfs driver: one unified hierarchy (cgroup v2) or one per controller (cgroup v1).
 import type { Pod } from "@keelson/api";
 import { AppError, messageOf, utf8 } from "@keelson/base";
 import { classGroupSettings, groupFiles, podCgroupPath, podGroupSettings, type GroupSettings } from "@keelson/pods";
@@ -8,7 +8,7 @@ import type { PodCgroups } from "./contract.ts";
 export type KernelGroupsWorld = {
   readonly files: FileTree;
   readonly logger: Logger;
-  /** Group below which pods run, without a slash at its end. */
+  /** The root cgroup for pods, without a trailing slash. */
   readonly cgroupRoot: string;
   /** All pods of the node. */
   readonly pods: () => readonly Pod[];
@@ -63,7 +63,7 @@ export class KernelGroups implements PodCgroups {
     for (const uid of unknown) await this.remove(uid);
   }
 
-  /** A class that no pod is in has no group. */
+  /** A QoS class without pods has no cgroup. */
   async #write(path: readonly string[], settings: GroupSettings): Promise<void> {
     const { files } = this.#world;
     const isUnified = await this.#isUnified();
@@ -91,7 +91,7 @@ export class KernelGroups implements PodCgroups {
       await step();
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", `cannot ${what} control groups`, { reason: messageOf(error) });
+      this.#world.logger.log("warn", `cannot ${what} cgroups`, { reason: messageOf(error) });
     }
   }
 }

@@ -1,4 +1,4 @@
-// Proves what systemd is told of a pod's slice, and that a pod's end leaves none.
+// Tests the properties set on a pod's systemd slice, and that none remain after the pod ends.
 import type { Pod } from "@keelson/api";
 import { expect, test } from "vitest";
 import { SystemdSlices } from "./systemd-slices.ts";
@@ -9,7 +9,7 @@ const pod: Pod = {
 };
 const logger = { log: () => undefined, with: () => logger };
 
-/** A systemd that knows which slices have properties. */
+/** A fake systemd that tracks which slices have properties. */
 function createSystemd() {
   const slices = new Map<string, readonly string[]>();
   const run = (_: string, [verb = "", ...words]: readonly string[]) => {

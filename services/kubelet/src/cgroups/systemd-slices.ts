@@ -1,4 +1,4 @@
-// Control groups where systemd makes them: it writes their files itself, so it is told what they are to say.
+// The systemd cgroup driver. systemd owns the cgroup files, so limits are set as slice properties.
 import type { Pod } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import {
@@ -52,7 +52,7 @@ export class SystemdSlices implements PodCgroups {
     for (const uid of new Set((await this.#slices()).map(uidOf))) if (!isKnown(uid)) await this.remove(uid);
   }
 
-  /** Of all pods below this kubelet's root. */
+  /** The slices of all pods under this kubelet's cgroup root. */
   async #slices(): Promise<readonly string[]> {
     const pattern = `${cgroupName(["kubepods"], this.#cgroups).replace(/\.slice$/, "")}-*pod*.slice`;
     const listed = await this.#run(["list-units", "--all", "--plain", "--no-legend", pattern]);
@@ -67,16 +67,16 @@ export class SystemdSlices implements PodCgroups {
     try {
       const { code, stdout, stderr } = await this.#world.programs.run("systemctl", args);
       if (code === 0) return stdout;
-      this.#world.logger.log("warn", "systemd refuses a change of control groups", { args, reason: stderr.trim() });
+      this.#world.logger.log("warn", "systemd rejected a cgroup change", { args, reason: stderr.trim() });
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", "systemd does not answer", { reason: messageOf(error) });
+      this.#world.logger.log("warn", "cannot reach systemd", { reason: messageOf(error) });
     }
     return "";
   }
 }
 
-/** Slices have underscores where pods have dashes. */
+/** Slice names have underscores where pod UIDs have dashes. */
 function uidOf(slice: string): string {
   return (/-pod([^-]+)\.slice$/.exec(slice)?.[1] ?? "").replaceAll("_", "-");
 }

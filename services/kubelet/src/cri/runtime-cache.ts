@@ -1,5 +1,5 @@
-// What the runtime holds, pod by pod, kept current: by its event stream where it has one, by listing everything where
-// it has not and, more rarely, in any case. Tells which pods changed.
+// Caches the runtime's state per pod and reports which pods changed, like upstream's PLEG. It follows the runtime's
+// event stream if there is one and relists occasionally; without events it relists frequently.
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { emptyRuntimePod, type RuntimePod } from "@keelson/pods";
 import { eventStreamRetryMs, eventStreamSettledMs, relistWithEventsMs, relistWithoutEventsMs } from "../limits.ts";
@@ -19,7 +19,7 @@ export class RuntimeCache {
   readonly #refreshing = new Map<string, Promise<void>>();
   readonly #again = new Set<string>();
   #pods = new Map<string, RuntimePod>();
-  /** Looked at by itself since the last list began. */
+  /** Pods refreshed individually since the current relist began. */
   #seenSince = new Set<string>();
   #evented = false;
   #listedMs = Number.NEGATIVE_INFINITY;
@@ -28,7 +28,7 @@ export class RuntimeCache {
     this.#options = options;
   }
 
-  /** Uids of all pods the runtime holds something of. */
+  /** UIDs of all pods that have a sandbox or container in the runtime. */
   uids(): readonly string[] {
     return [...this.#pods.keys()];
   }
@@ -37,17 +37,17 @@ export class RuntimeCache {
     return this.#pods.get(uid) ?? emptyRuntimePod(uid, "", "");
   }
 
-  /** When everything was listed last, monotonic. */
+  /** Monotonic time of the last relist. */
   get listedMs(): number {
     return this.#listedMs;
   }
 
-  /** Lists everything anew and tells what changed. */
+  /** Relists everything and reports the pods that changed. */
   async relist(): Promise<void> {
     const seen = (this.#seenSince = new Set());
     const fresh = new Map(await this.#options.client.pods());
     const before = this.#pods;
-    // What was looked at meanwhile is newer than the list.
+    // Pods refreshed meanwhile are newer than the list.
     for (const uid of seen) {
       const pod = before.get(uid);
       if (pod === undefined) fresh.delete(uid);
@@ -60,7 +60,7 @@ export class RuntimeCache {
     }
   }
 
-  /** Brings one pod up to date; calls made meanwhile share one further look. */
+  /** Refreshes one pod. Calls made during a refresh share one further refresh. */
   async refresh(uid: string): Promise<void> {
     const running = this.#refreshing.get(uid);
     if (running !== undefined) {
@@ -93,16 +93,16 @@ export class RuntimeCache {
     while (!scope.stopped) {
       const stream = client.events();
       const forget = scope.onStop(() => stream.cancel());
-      // A runtime without events refuses at once; one that has them may be silent for long.
+      // A runtime without event support fails immediately; one with it may stay silent for a long time.
       const settled = clock.after(eventStreamSettledMs, () => {
         this.#evented = true;
-        this.#listedMs = Number.NEGATIVE_INFINITY; // what happened before the stream was open is not in it
+        this.#listedMs = Number.NEGATIVE_INFINITY; // relist, to catch changes from before the stream opened
       });
       try {
         for await (const event of stream.responses) this.#onEvent(event.podSandboxStatus?.metadata?.uid ?? "");
       } catch (error) {
         if (this.#evented && !scope.stopped)
-          logger.log("warn", "runtime events ended", { reason: describeFailure(error) });
+          logger.log("warn", "runtime event stream ended", { reason: describeFailure(error) });
       }
       settled.cancel();
       forget();
@@ -116,7 +116,7 @@ export class RuntimeCache {
     void this.refresh(uid).then(
       () => this.#options.onChange(uid),
       (error: unknown) =>
-        this.#options.logger.log("warn", "cannot look at a pod in the runtime", {
+        this.#options.logger.log("warn", "failed to get a pod's state from the runtime", {
           uid,
           reason: describeFailure(error),
         }),

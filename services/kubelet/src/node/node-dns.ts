@@ -1,5 +1,5 @@
-// What the node itself asks for names: its resolv.conf, or where that names only a stub on the loopback, which pods cannot
-// reach, the servers that the stub asks.
+// The node's DNS settings, from its resolv.conf. If that lists only a loopback stub resolver, which pods cannot reach,
+// the stub's upstream servers are used.
 import { AppError, text } from "@keelson/base";
 import { noDns, parseResolvConf, type DnsSettings } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
@@ -13,7 +13,7 @@ export async function nodeDns(files: FileTree, path: string): Promise<DnsSetting
   return real.servers.length > 0 ? real : own;
 }
 
-/** Nothing where there is no such file. */
+/** Returns empty settings if the file does not exist. */
 async function read(files: FileTree, path: string): Promise<DnsSettings> {
   if (path === "") return noDns;
   try {

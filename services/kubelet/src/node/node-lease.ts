@@ -37,7 +37,7 @@ export async function keepNodeLease(options: NodeLeaseOptions, scope: Scope): Pr
   }
 }
 
-/** The lease as written; undefined when it has to be tried again soon. */
+/** Returns the written Lease, or undefined if the renewal should be retried soon. */
 async function renew(options: NodeLeaseOptions, known: Lease | undefined): Promise<Lease | undefined> {
   const { client, clock, nodeName } = options;
   const spec = {

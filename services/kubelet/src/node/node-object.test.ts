@@ -1,4 +1,4 @@
-// What the kubelet says about its node, and how often.
+// Tests the node status that the kubelet reports, and how often it is written.
 import { expect, test } from "vitest";
 import { resources, type Node } from "@keelson/api";
 import { createScope } from "@keelson/process";

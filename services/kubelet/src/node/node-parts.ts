@@ -1,5 +1,5 @@
-// What a node does besides running containers, as far as that depends on whether they are real: a real node has volumes,
-// a network and things that run out; a simulated one has a runtime that answers for all of it.
+// The kubelet components that differ between real and simulated nodes. A real node has volumes, a network and resource
+// pressure; on a simulated one the runtime stands in for all of them.
 import { resources, type Pod, type Service } from "@keelson/api";
 import {
   noDns,
@@ -40,21 +40,21 @@ import { nodeDns } from "./node-dns.ts";
 export type NodeParts = {
   readonly volumes: PodVolumes;
   readonly cgroups: PodCgroups;
-  /** Why the node cannot run the pod at all. */
+  /** Why this node does not support the pod, if it does not. */
   readonly refusalOf: (pod: Pod) => string | undefined;
-  /** Where volumes are kept that are directories of this node; undefined: nowhere. */
+  /** Directory of local-path volumes; undefined if the node has none. */
   readonly localVolumes: string | undefined;
   readonly reach: PodReach;
   readonly lastClients: LastClients;
   /** All Services, once they are known. */
   readonly services: () => Promise<readonly Service[]>;
-  /** What the node itself asks for names, as it is now. */
+  /** The node's current DNS settings. */
   readonly nodeDns: () => Promise<DnsSettings>;
   readonly pressure: () => Pressure;
   readonly usage: () => Promise<UsageReport>;
-  /** Several nodes run on this machine: ports that every node has are not for them. */
+  /** Several nodes run on this machine, so they must not use the fixed per-node ports. */
   readonly sharesMachine: boolean;
-  /** Starts what keeps the node in order. */
+  /** Starts the background housekeeping loops. */
   readonly start: (scope: Scope) => void;
 };
 
@@ -120,7 +120,7 @@ export type RealNodeWorld = {
   readonly allocatable: () => Allocatable;
   readonly pods: () => readonly Pod[];
   readonly condemn: (uid: string, verdict: Verdict) => void;
-  /** What a pod's volumes wait for may be there. */
+  /** Signals that something a pod's volumes were waiting for may now exist. */
   readonly volumesChanged: (uid: string) => void;
   readonly pressureChanged: () => void;
 };

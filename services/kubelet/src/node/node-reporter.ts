@@ -1,5 +1,5 @@
-// Keeps the Node object: registers it, repairs it when someone deleted it, reports its status when that changes and
-// every few minutes in any case.
+// Maintains the Node object: registers it, recreates it if it is deleted, and reports its status on change and every
+// few minutes.
 import { resources, type Node } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
@@ -19,7 +19,7 @@ export type NodeReporterOptions = {
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Between looks at the own state. */
+  /** Interval at which the status is computed. */
   readonly frequencyMs: number;
   readonly describe: () => Promise<NodeDescription>;
   /** The Node as the API has it, after each time it was read or written. */
@@ -58,7 +58,7 @@ export class NodeReporter {
         if (this.#isSettlingIn()) pauseMs = Math.min(pauseMs, newNodeLookMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        logger.log("warn", "node status not written", { reason: messageOf(error) });
+        logger.log("warn", "failed to update node status", { reason: messageOf(error) });
         pauseMs = waitMs;
         waitMs = Math.min(apiRetryMaxMs, waitMs * 2);
       }
@@ -101,7 +101,7 @@ export class NodeReporter {
     return created.object;
   }
 
-  /** Labels and annotations that say what the machine is must be right; those of others stay. */
+  /** Reconciles the kubelet's own labels and annotations; others are preserved. */
   async #bringUpToDate(node: Node, description: NodeDescription): Promise<Node> {
     const wanted = { labels: nodeLabels(description), annotations: nodeAnnotations(description) };
     const holds = (present: Readonly<Record<string, string>> = {}, all: Readonly<Record<string, string>>): boolean =>
@@ -120,7 +120,7 @@ export class NodeReporter {
     return patched.object;
   }
 
-  /** A new node gets the range of its pods from the cluster within moments, if it does, and its network after that. */
+  /** Whether the node is new and may be about to get its pod CIDR, and then its network. */
   #isSettlingIn(): boolean {
     return !this.#complete && this.#options.clock.monoMs() - this.#registeredMs < newNodeMs;
   }

@@ -1,4 +1,4 @@
-// Proves which pods a node refuses that were not placed by the scheduler, and that it keeps what it has.
+// Tests kubelet admission of pods that bypassed the scheduler, and that running pods are not rejected.
 import { type Node, type Pod } from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
 import { expect, it } from "vitest";
@@ -72,7 +72,7 @@ it("of two pods that want one port the first is taken, whatever a kubelet before
     client,
     scope: { stopped: false, sleep: async () => undefined },
     nodeName: "n",
-    // It has just registered: what it has is not told yet.
+    // The node has just registered and has no status yet.
     node: () => (looks++ < 2 ? { metadata: { name: "n" } } : nodeWith()),
     pods: () => pods,
     isHeld: (uid) => uid === "old",

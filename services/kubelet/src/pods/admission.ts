@@ -1,6 +1,5 @@
-// Whether the node takes a new pod. Who names a node in a pod asks no scheduler, so that the node itself has to say when
-// it has no room, no free port, or is none that the pod may run on. What runs already is never asked again. Texts and
-// reasons are those of upstream's kubelet.
+// Kubelet admission. A pod with spec.nodeName bypasses the scheduler, so the kubelet checks resources, host ports and
+// node affinity itself. Pods that are already running are not checked again. Messages and reasons are upstream's.
 import { resources, type Node, type Pod } from "@keelson/api";
 import { isTerminalPhase, isTerminating, type Verdict } from "@keelson/pods";
 import { matchesNodeAffinity, NodeState, podInfo, type PodInfo } from "@keelson/scheduling";
@@ -15,36 +14,36 @@ export type PodAdmissionWorld = {
   /** The node as this kubelet last saw it. */
   readonly node: () => Node | undefined;
   readonly pods: () => readonly Pod[];
-  /** The runtime holds something of the pod: a kubelet before this one has taken it. */
+  /** Whether the runtime already has the pod, which means that an earlier kubelet admitted it. */
   readonly isHeld: (uid: string) => boolean;
 };
 
 export class PodAdmission {
   readonly #world: PodAdmissionWorld;
-  /** Uids. */
+  /** UIDs of admitted pods. */
   readonly #taken = new Set<string>();
 
   constructor(world: PodAdmissionWorld) {
     this.#world = world;
   }
 
-  /** Takes the pod, or says why not. */
+  /** Admits the pod, or returns the reason for rejecting it. */
   async ask(pod: Pod): Promise<Verdict | undefined> {
     if (isTerminating(pod) || isTerminalPhase(pod.status?.phase)) return undefined;
     let node = await this.#describedNode();
     if (node === undefined) return undefined;
-    // Labels may have changed since: the scheduler may know better than this kubelet.
+    // Re-read the Node: the scheduler may have seen newer labels than this kubelet.
     if (!matchesNodeAffinity(podInfo(pod), new NodeState(node))) {
       const found = await this.#world.client.get(resources.nodes, this.#world.nodeName);
       if (found.ok) node = found.object;
     }
-    // From here to the end nothing else runs: of two pods that want one port, the first gets it.
+    // No await from here on, so that only the first of two pods that want one port is admitted.
     const verdict = admissionVerdict(pod, this.#others(pod), node);
     if (verdict === undefined) this.#taken.add(pod.metadata?.uid ?? "");
     return verdict;
   }
 
-  /** What a node has is told a moment after it has registered. Undefined: the kubelet stops. */
+  /** Waits for the node's first status, which follows registration. Undefined if the kubelet is stopping. */
   async #describedNode(): Promise<Node | undefined> {
     const { node, scope } = this.#world;
     while (!scope.stopped) {
@@ -93,7 +92,7 @@ type Shortage = {
 };
 
 function shortage({ request }: PodInfo, { allocatable, requested, pods, podsMax }: NodeState): Shortage | undefined {
-  // What the node does not have at all is the scheduler's business, who may have heard of it earlier.
+  // Ignore extended resources that the node does not list; the scheduler may have newer information.
   const scalars = [...request.scalars].flatMap(([name, wanted]): readonly Shortage[] => {
     const capacity = allocatable.scalars.get(name);
     return capacity === undefined

@@ -1,4 +1,4 @@
-// What the steps of a pod's plan work with: the node's side, which all pods share, and the pod's own.
+// The dependencies of a pod's actions: those shared by all pods on the node, and those of the pod's worker.
 import type { Pod, Service } from "@keelson/api";
 import type { Clock, Disk, Scope, Telemetry } from "@keelson/ports";
 import type { Allocatable, DnsSettings, PodMemory, RuntimePod, SandboxConfigInput } from "@keelson/pods";
@@ -22,7 +22,7 @@ export type ExecutorWorld = {
   readonly pulls: Gate;
   readonly volumes: PodVolumes;
   readonly cgroups: PodCgroups;
-  /** Why the node cannot run the pod at all. */
+  /** Why this node does not support the pod, if it does not. */
   readonly refusalOf: (pod: Pod) => string | undefined;
   /** ConfigMaps and Secrets of the node's pods. */
   readonly objects: UsedObjects;
@@ -34,7 +34,7 @@ export type ExecutorWorld = {
   readonly hostIps: readonly string[];
   /** What all sandboxes of the node share. */
   readonly sandboxes: Omit<SandboxConfigInput, "pod" | "attempt" | "nodeDns">;
-  /** What the node itself asks for names, as it is now. */
+  /** The node's current DNS settings. */
   readonly nodeDns: () => Promise<DnsSettings>;
   readonly memoryCapacityBytes: number;
   /** For probes and hooks. */
@@ -42,7 +42,7 @@ export type ExecutorWorld = {
   readonly lastClients: LastClients;
 };
 
-/** The worker's side: where memory lives and who is woken. */
+/** The worker's side: its memory and its wake-up calls. */
 export type ExecutorHost = {
   readonly pod: Pod;
   readonly traceparent: string | undefined;
@@ -51,6 +51,6 @@ export type ExecutorHost = {
   readonly setMemory: (memory: PodMemory) => void;
   /** Plans again. */
   readonly wake: () => void;
-  /** Looks at the runtime again, then plans again. */
+  /** Refreshes the runtime's state, then plans again. */
   readonly refresh: () => void;
 };

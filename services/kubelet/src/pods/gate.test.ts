@@ -1,4 +1,4 @@
-// Proves: never more tasks at once than the gate is wide, in the order they came, whatever becomes of them.
+// Tests that the semaphore limits concurrency and runs tasks in FIFO order, even when they fail.
 import { expect, it } from "vitest";
 import { Gate } from "./gate.ts";
 

@@ -1,4 +1,4 @@
-// Lets a bounded number of tasks through at a time, in the order they came.
+// A semaphore that runs a bounded number of tasks at a time, in FIFO order.
 import { Deque } from "@keelson/base";
 
 export class Gate {
@@ -9,7 +9,7 @@ export class Gate {
     this.#free = width;
   }
 
-  /** Runs the task as soon as there is room. */
+  /** Runs the task as soon as a permit is free. */
   async through<T>(task: () => Promise<T>): Promise<T> {
     if (this.#free === 0) await new Promise<void>((resolve) => this.#waiting.pushBack(resolve));
     else this.#free--;

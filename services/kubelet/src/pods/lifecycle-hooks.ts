@@ -1,5 +1,5 @@
-// What a container wants done after its start and before its end. A hook that fails before the end is told and left at
-// that; the grace goes on running while it works.
+// Runs postStart and preStop hooks. A failed preStop hook is only reported, and its run time counts against the grace
+// period.
 import type { LifecycleHandler } from "@keelson/api";
 import { text } from "@keelson/base";
 import { describeFailure } from "../cri/rpc-words.ts";
@@ -11,7 +11,7 @@ export type HookWorld = Pick<ExecutorWorld, "reach" | "scope"> & {
   readonly runtime: Pick<ExecutorWorld["runtime"], "execSync">;
 };
 
-/** Undefined when the hook did its work within `timeoutMs`; else what went wrong. */
+/** Returns undefined if the hook succeeded within `timeoutMs`, otherwise an error message. */
 export async function runHook(
   world: HookWorld,
   target: ReachTarget,
@@ -27,7 +27,7 @@ export async function runHook(
       const seconds = Math.max(1, Math.ceil(timeoutMs / 1000));
       const answer = await world.runtime.execSync(target.containerId, hook.exec.command ?? [], seconds);
       const output = (text(answer.stdout) + text(answer.stderr)).slice(0, probeOutputMax);
-      return answer.exitCode === 0 ? undefined : `command ended with code ${answer.exitCode}: ${output}`;
+      return answer.exitCode === 0 ? undefined : `command exited with code ${answer.exitCode}: ${output}`;
     }
     if (hook.httpGet === undefined) return undefined;
     const answer = await world.reach.http(target, hook.httpGet, timeoutMs);

@@ -1,5 +1,5 @@
-// Carries out the steps of a pod's plan through CRI; each step says what came of it as a change of the worker's memory
-// and as Events for people. Pulls and stops take long: they run beside the worker and wake it when they are over.
+// Executes a pod plan's actions through CRI. Each action records its result in the worker's memory and as Events. Pulls
+// and stops are slow, so they run in the background and wake the worker when they finish.
 import { pullStarted, type PodAction } from "@keelson/pods";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { pullImage } from "./steps/pull-image.ts";

@@ -1,5 +1,5 @@
-// All pods of the node: hands what the API says and what the runtime does to the worker of each pod, and makes workers
-// for what the runtime holds and the API does not know.
+// Manages the node's pod workers: routes API and runtime changes to each pod's worker, and starts workers to clean up
+// pods that exist only in the runtime.
 import { changed, resources, type Change, type Node, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import { isMirror, mirrors, type Verdict } from "@keelson/pods";
@@ -19,7 +19,7 @@ export class PodManager {
   readonly #admission: PodAdmission;
   readonly #workers = new Map<string, PodWorker>();
   readonly #informer: Informer<Pod>;
-  /** Pods of the node's own files, by uid. */
+  /** Static pods by UID. */
   #static: ReadonlyMap<string, Pod> = new Map();
   #synced = false;
 
@@ -41,7 +41,7 @@ export class PodManager {
     return this.#workers.size;
   }
 
-  /** What the node is to run: pods of the API, and its own in place of their mirrors. */
+  /** The pods to run: those from the API, with static pods in place of their mirror pods. */
   pods(): readonly Pod[] {
     return [...this.#informer.list().filter((pod) => !isMirror(pod)), ...this.#static.values()];
   }
@@ -50,7 +50,7 @@ export class PodManager {
     return [...this.#static.values()];
   }
 
-  /** All pods that the node's files ask for now. */
+  /** Replaces the set of static pods. */
   setStatic(pods: readonly Pod[]): void {
     const before = this.#static;
     this.#static = new Map(pods.map((pod) => [pod.metadata?.uid ?? "", pod]));
@@ -62,7 +62,7 @@ export class PodManager {
     this.#informer.onChange((change) => this.#onPod(change));
   }
 
-  /** The API's list is complete: what the runtime holds beyond it is to be removed. */
+  /** Removes pods that exist only in the runtime. Call once the pod informer has synced. */
   removeUnknown(): void {
     this.#synced = true;
     for (const uid of this.#world.cache.uids()) this.runtimeChanged(uid);
@@ -75,7 +75,7 @@ export class PodManager {
     else if (this.#synced && this.#world.cache.uids().includes(uid)) this.#add(uid, undefined);
   }
 
-  /** What is on the disk of pods that nobody knows goes, now and whenever something was in use the last time. */
+  /** Removes orphaned pod directories, and retries those that were still in use. */
   async removeLeftovers(scope: Scope): Promise<void> {
     const { cache, executor } = this.#world;
     while (!scope.stopped) {
@@ -86,12 +86,12 @@ export class PodManager {
     }
   }
 
-  /** Ends a pod that the node cannot go on with. */
+  /** Evicts a pod from this node. */
   condemn(uid: string, verdict: Verdict): void {
     this.#workers.get(uid)?.condemn(verdict);
   }
 
-  /** What a pod's volumes wait for may be there. */
+  /** Signals that something a pod's volumes were waiting for may now exist. */
   volumesChanged(uid: string): void {
     this.#workers.get(uid)?.startAgain();
   }
@@ -106,7 +106,7 @@ export class PodManager {
     this.#wanted(uid, change.object, change.traceparent);
   }
 
-  /** There may be something new to report to. */
+  /** A static pod may have a new mirror pod to report its status to. */
   #mirrorChanged(mirror: Pod): void {
     for (const [uid, pod] of this.#static) if (mirrors(mirror, pod)) this.#workers.get(uid)?.wake();
   }
@@ -117,7 +117,7 @@ export class PodManager {
     else worker.update(pod, traceparent);
   }
 
-  /** The object of the API that shows the pod: itself, or the mirror of a static one, if there is one yet. */
+  /** The API object that represents the pod: itself or, for a static pod, its mirror pod if that exists. */
   #shownAs(pod: Pod): Pod | undefined {
     if (!this.#static.has(pod.metadata?.uid ?? "")) return pod;
     return this.#informer.list().find((mirror) => mirrors(mirror, pod));
@@ -131,7 +131,7 @@ export class PodManager {
     const { scope, telemetry } = this.#world.executor;
     const world = {
       ...this.#world,
-      // The node's own files are its own business.
+      // Static pods bypass admission.
       admit: async (own: Pod) => (this.#static.has(uid) ? undefined : await this.#admission.ask(own)),
       neighbours: () => this.pods().filter(({ metadata }) => metadata?.uid !== uid),
       shownAs: (own: Pod) => this.#shownAs(own),
@@ -153,7 +153,7 @@ export class PodManager {
   }
 }
 
-/** The resource whose pods of this node are followed. */
+/** Informer options that select the pods of this node. */
 export const podsOfNode = (nodeName: string) => ({
   type: resources.pods,
   options: { fieldSelector: `spec.nodeName=${nodeName}` },

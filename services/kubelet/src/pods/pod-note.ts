@@ -1,4 +1,4 @@
-// What people and traces are told about the steps of a pod: Events on the pod, spans below what asked for it.
+// Events and trace spans for a pod's actions.
 import type { Container, EventNote } from "@keelson/api";
 import type { Span } from "@keelson/ports";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
@@ -34,7 +34,7 @@ export function note(
   );
 }
 
-/** A step of the pod's start, in the trace of what asked for the pod. */
+/** Starts a span for a startup step, in the trace of the change that led to the pod. */
 export function spanOf(world: ExecutorWorld, host: ExecutorHost, name: string, container?: Container): Span {
   const { metadata } = host.pod;
   return world.telemetry.span(name, {

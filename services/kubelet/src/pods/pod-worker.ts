@@ -1,5 +1,5 @@
-// One pod's loop: look, plan, report, act, look again. Level-based: it may be woken for any reason or none. It ends
-// when the API no longer knows the pod and the runtime holds nothing of it.
+// One pod's worker loop: read the runtime's state, plan, report status, act. It is level-triggered, so spurious
+// wake-ups are harmless. It ends when the pod is gone from both the API and the runtime.
 import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
@@ -40,7 +40,7 @@ export type WorkerWorld = {
   readonly work: Gate;
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
-  /** Takes a new pod, or says why the node does not. */
+  /** Admits a new pod, or returns the reason for rejecting it. */
   readonly admit: (pod: Pod) => Promise<Verdict | undefined>;
   /** All other pods of the node. */
   readonly neighbours: () => readonly Pod[];
@@ -50,7 +50,7 @@ export type WorkerWorld = {
 
 export class PodWorker implements ExecutorHost {
   readonly uid: string;
-  /** Trace of the change that the pod's work goes on from: its binding, then its deletion. */
+  /** Trace context of the change being acted on: the pod's binding, and later its deletion. */
   traceparent: string | undefined;
   readonly #world: WorkerWorld;
   #writer: StatusWriter;
@@ -81,9 +81,9 @@ export class PodWorker implements ExecutorHost {
     return new StatusWriter({ client, scope, logger: telemetry.logger });
   }
 
-  /** The pod as the API has it now; undefined when it has none of this uid. */
+  /** Takes the pod's current API state; undefined if no pod has this UID. */
   update(pod: Pod | undefined, traceparent?: string): void {
-    // The worker's own status writes come back here too; they carry the trace on and start none.
+    // The worker's own status writes also arrive here, and must not replace the trace context.
     if (traceparent !== undefined && asksForMore(this.#pod, pod)) this.traceparent = traceparent;
     this.#pod = pod;
     if (pod === undefined) this.#writer.gone();
@@ -94,7 +94,7 @@ export class PodWorker implements ExecutorHost {
     this.wake();
   }
 
-  /** Does not wait any longer before it sets the pod up again. */
+  /** Cancels the setup backoff and retries now. */
   startAgain(): void {
     this.setMemory(sandboxStarted(this.#memory));
     this.wake();
@@ -131,7 +131,7 @@ export class PodWorker implements ExecutorHost {
 
   /** Runs until there is nothing left of the pod. */
   async run(scope: Scope): Promise<void> {
-    // Only this kubelet makes pods: of one that is new the runtime has nothing.
+    // Only this kubelet creates sandboxes, so a new pod needs no refresh from the runtime.
     const { containers, sandboxes } = this.runtimePod();
     if (containers.length + sandboxes.length > 0) await this.#look();
     else if (this.#pod !== undefined) {
@@ -197,14 +197,14 @@ export class PodWorker implements ExecutorHost {
     });
     this.#noteWaits(status);
     const shown = this.#world.shownAs(pod);
-    if (shown === undefined) return; // the status waits for its mirror
+    if (shown === undefined) return; // no mirror pod to report to yet
     const { uid } = shown.metadata ?? {};
     if (this.#shownUid !== undefined && this.#shownUid !== uid) this.#writer = this.#createWriter();
     this.#shownUid = uid;
     this.#writer.report(shown, status, this.traceparent);
   }
 
-  /** The pod with what was reported and the informer may not have seen yet. */
+  /** The pod with the last reported status, which the informer may not have seen yet. */
   #current(pod: Pod): Pod {
     const reported = this.#writer.reported;
     if (reported === undefined) return pod;
@@ -215,7 +215,7 @@ export class PodWorker implements ExecutorHost {
     return { ...pod, status: { ...pod.status, ...reported, conditions: [...own, ...foreign] } };
   }
 
-  /** Back-offs become events once each. */
+  /** Records one Event per backoff. */
   #noteWaits(status: PodStatus): void {
     for (const { name, state, restartCount } of [
       ...(status.initContainerStatuses ?? []),
@@ -260,7 +260,7 @@ export class PodWorker implements ExecutorHost {
       } catch (error) {
         if (scope.stopped) return;
         const { logger } = this.#world.executor.telemetry;
-        logger.log("warn", "a step of a pod failed", {
+        logger.log("warn", "a pod action failed", {
           pod: objectKey(this.pod.metadata?.namespace, this.pod.metadata?.name ?? ""),
           step: action.kind,
           reason: describeFailure(error),
@@ -271,24 +271,24 @@ export class PodWorker implements ExecutorHost {
     }
   }
 
-  /** Everything has stopped: the last status is in the API before the object goes. */
+  /** Deletes the pod object, once everything has stopped and the final status is written. */
   async #finish(pod: Pod, scope: Scope): Promise<void> {
     await this.#writer.flushed();
-    // Who waits for the object to go may use its claims then.
+    // Release volumes first, so that the pod's claims are free once its object is gone.
     if (scope.stopped || this.#deleted || !(await this.#heldGone("release"))) return;
     const { client, telemetry } = this.#world.executor;
     const key = objectKey(pod.metadata?.namespace, pod.metadata?.name ?? "");
     try {
       const outcome = await client.delete(resources.pods, key, { uid: this.uid, gracePeriodSeconds: 0 });
       if (outcome.ok || outcome.status.code === 404 || outcome.status.code === 409) this.#deleted = true;
-      else telemetry.logger.log("warn", "pod cannot be removed", { pod: key, reason: outcome.status.message });
+      else telemetry.logger.log("warn", "pod deletion was rejected", { pod: key, reason: outcome.status.message });
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      telemetry.logger.log("warn", "pod not removed", { pod: key, reason: error.message });
+      telemetry.logger.log("warn", "failed to delete pod", { pod: key, reason: error.message });
     }
   }
 
-  /** Control groups and volumes. False when something is still in use; it is tried again. */
+  /** Cleans up cgroups and volumes. Returns false if something is still in use; it is retried. */
   async #heldGone(how: "release" | "retire"): Promise<boolean> {
     const { cgroups, telemetry, volumes } = this.#world.executor;
     await cgroups.remove(this.uid);
@@ -297,7 +297,10 @@ export class PodWorker implements ExecutorHost {
       return true;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      telemetry.logger.log("warn", "volumes of a pod stay for now", { uid: this.uid, reason: error.message });
+      telemetry.logger.log("warn", "failed to clean up a pod's volumes; will retry", {
+        uid: this.uid,
+        reason: error.message,
+      });
       return false;
     }
   }
@@ -315,7 +318,7 @@ export class PodWorker implements ExecutorHost {
     await disk
       .remove(directory)
       .catch((error: unknown) =>
-        telemetry.logger.log("warn", "logs of a removed pod stay", { directory, reason: messageOf(error) }),
+        telemetry.logger.log("warn", "failed to remove a deleted pod's logs", { directory, reason: messageOf(error) }),
       );
   }
 
@@ -325,7 +328,7 @@ export class PodWorker implements ExecutorHost {
       await cache.refresh(this.uid);
     } catch (error) {
       if (executor.scope.stopped) return;
-      executor.telemetry.logger.log("warn", "cannot look at a pod in the runtime", {
+      executor.telemetry.logger.log("warn", "failed to get a pod's state from the runtime", {
         uid: this.uid,
         reason: describeFailure(error),
       });
@@ -363,7 +366,7 @@ export class PodWorker implements ExecutorHost {
   }
 }
 
-/** True when the API wants something else of the pod than before. */
+/** Whether the pod's desired state has changed. */
 function asksForMore(before: Pod | undefined, after: Pod | undefined): boolean {
   return (
     before?.metadata?.deletionTimestamp !== after?.metadata?.deletionTimestamp || !jsonEqual(before?.spec, after?.spec)

@@ -1,5 +1,5 @@
-// Runs the probes of a pod's containers: one loop per probe and container, from its start to its end. Commands run
-// through the runtime; everything else goes to the pod over its network.
+// Runs a pod's probes, with one loop per probe and container for the container's lifetime. Exec probes go through the
+// runtime; the others use the pod's network.
 import type { Container, Probe } from "@keelson/api";
 import { text } from "@keelson/base";
 import { RpcError, rpcStatus, type Scope } from "@keelson/ports";
@@ -83,7 +83,7 @@ export class ProbeRunner {
         if (wantsRestart(kind, state, probe)) return this.#tell(target, { passing: false, restart: true });
         if (kind === "startup" && state.passing) return;
       }
-      // Until the container has started, looking again soon costs nothing: no probe runs.
+      // Poll quickly while waiting for the startup probe; this is cheap, since no probe runs.
       await scope.sleep(this.#mayProbe(target) ? Math.max(1, probe.periodSeconds ?? 10) * 1000 : 250);
     }
   }
@@ -130,7 +130,7 @@ export class ProbeRunner {
       return await reach.tcp(where, { host, port }, timeoutMs);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      // The runtime did not answer: that says nothing about the container, unless its command took too long.
+      // A runtime error is not a probe failure, unless the command timed out.
       const late = error.status === rpcStatus.deadlineExceeded;
       return {
         passed: late ? false : undefined,

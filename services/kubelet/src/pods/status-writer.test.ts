@@ -1,4 +1,5 @@
-// Proves: only news is written, the newest wins, conditions of others stay out, refusals end and failures are repeated.
+// Tests that only changes are written, the newest status wins, other writers' conditions are untouched, rejections are
+// final and failures are retried.
 import { strategicMergePatch, type Pod, type PodStatus } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Scope } from "@keelson/ports";

@@ -1,6 +1,6 @@
-// Reports pod statuses to the API: per pod one write at a time, always the newest, tried again until the API has it or
-// the pod is gone. Conditions of others are never touched: the patch names only the kubelet's own. Each names the
-// version it goes on from: one that was given up, but is still on its way, must not undo the one after it.
+// Writes pod statuses to the API: one write at a time per pod, always the newest status, retried until it succeeds or
+// the pod is gone. The patch contains only the kubelet's own conditions. Each write has a resourceVersion precondition,
+// so that a timed-out write that is still in flight cannot undo a later one.
 import { jsonEqual, keyOf, resources, type Pod, type PodCondition, type PodStatus } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { isTerminalPhase } from "@keelson/pods";
@@ -23,7 +23,7 @@ const ownConditions: ReadonlySet<string> = new Set([
   "DisruptionTarget",
 ]);
 
-/** A pod on its way up, with nothing to say but that: in a moment there is more to say, and one write does for both. */
+/** Whether the status only says that the pod is starting. It is held back briefly, to be merged with the next. */
 function isPassing(status: PodStatus): boolean {
   if (status.phase !== "Pending") return false;
   const states = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].map(
@@ -34,12 +34,12 @@ function isPassing(status: PodStatus): boolean {
   );
 }
 
-/** Others have ended the pod: that stays, and what it did before is no news. Its worker says what became of it. */
+/** Whether another writer has made the pod terminal. A status from before that must not be written. */
 function isLate(status: PodStatus | undefined, present: PodStatus | undefined): boolean {
   return isTerminalPhase(present?.phase) && !isTerminalPhase(status?.phase);
 }
 
-/** "dropped": the API will never have it. "outdated": it went on from a version that is not the newest. */
+/** "dropped": the write can never succeed. "outdated": its resourceVersion was stale. */
 type Answer = "written" | "dropped" | "outdated" | "failed";
 
 /** One pod's reports. */
@@ -50,11 +50,11 @@ export class StatusWriter {
   /** The pod as it was last seen. */
   #latest: Pod | undefined;
   #writing: Promise<void> | undefined;
-  /** Ends the wait for something better to say than "on its way". */
+  /** Ends the delay of a transitional status. */
   #better: (() => void) | undefined;
   /** The API has no such pod on this node any more. */
   #gone = false;
-  /** The newest version of the pod that its writes were answered with. */
+  /** The highest resourceVersion returned by this writer's requests. */
   #revision = 0;
 
   constructor(options: StatusWriterOptions) {
@@ -66,7 +66,7 @@ export class StatusWriter {
     return this.#wanted?.status ?? this.#written;
   }
 
-  /** Reports in the background unless the API has it already, or does not have it any more. */
+  /** Writes the status in the background, unless it is unchanged or the pod is gone. */
   report(pod: Pod, status: PodStatus, traceparent: string | undefined): void {
     this.#latest = pod;
     this.#gone = false;
@@ -82,7 +82,7 @@ export class StatusWriter {
     this.#gone = true;
   }
 
-  /** Whether others have written over it since: a node that was given up for a while has its pods marked unready. */
+  /** Whether another writer has overwritten it, as the node lifecycle controller does for an unreachable node. */
   #isUndone(status: PodStatus): boolean {
     const { metadata, status: present } = this.#latest ?? {};
     if (this.#revision === 0 || Number(metadata?.resourceVersion ?? 0) <= this.#revision) return false;
@@ -130,7 +130,7 @@ export class StatusWriter {
       return await step();
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#options.logger.log("warn", "pod status not written", { reason: error.message });
+      this.#options.logger.log("warn", "failed to update pod status", { reason: error.message });
       return "failed";
     }
   }
@@ -143,7 +143,7 @@ export class StatusWriter {
       status: {
         ...status,
         resize: status.resize ?? null,
-        // Conditions are merged: what one does not say any more has to be taken back.
+        // Conditions are merged, so fields that are no longer set must be cleared explicitly.
         conditions: (status.conditions ?? [])
           .filter(({ type }) => ownConditions.has(type))
           .map((condition) => ({ reason: null, message: null, ...condition })),
@@ -163,16 +163,16 @@ export class StatusWriter {
     const { code, message } = outcome.status;
     if (code === 404) return "dropped";
     if (code === 409) return "outdated";
-    this.#options.logger.log("warn", "pod status refused", { pod: key, reason: message });
-    // Who is a stranger while the certificate is renewed is none afterwards.
+    this.#options.logger.log("warn", "pod status update was rejected", { pod: key, reason: message });
+    // 401 and 403 can be transient while the client certificate is rotated.
     const mayPass = code >= 500 || [401, 403, 429].includes(code);
     return mayPass ? "failed" : "dropped";
   }
 
-  /** Others have written, or an attempt that seemed lost arrived: reads which version there is now. */
+  /** Reads the current resourceVersion after a conflict with another writer, or with our own timed-out write. */
   async #look(pod: Pod): Promise<"found" | "gone" | "failed"> {
     const outcome = await this.#options.client.get(resources.pods, keyOf(pod));
-    // A pod of the same name on another node is not shown to this one.
+    // The node authorizer hides a pod of the same name on another node.
     const isElsewhere = this.#gone && !outcome.ok && outcome.status.code === 403;
     if (!outcome.ok && outcome.status.code !== 404 && !isElsewhere) return "failed";
     if (outcome.ok && outcome.object.metadata?.uid === pod.metadata?.uid) {
@@ -180,7 +180,7 @@ export class StatusWriter {
       if (isLate(this.#wanted?.status, outcome.object.status)) this.#wanted = undefined;
       return "found";
     }
-    // Gone, or another of its name: nobody wants the report any more.
+    // The pod was deleted or replaced, so drop the status.
     this.#written = this.#wanted?.status;
     this.#wanted = undefined;
     return "gone";

@@ -1,13 +1,13 @@
-// How the kubelet reaches what runs in a pod, for probes and hooks. Pods with a network answer for themselves; simulated
-// ones have none, and their runtime answers for them.
+// The prober: how the kubelet makes HTTP, TCP and gRPC checks for probes and hooks. Real pods are contacted over their
+// network; for simulated pods the runtime provides the result.
 import type { Container, HTTPGetAction, Pod } from "@keelson/api";
 import type { RuntimePod } from "@keelson/pods";
 
 export type Reached = {
-  /** Undefined: it could not be asked, which says nothing about the container. */
+  /** Undefined if the probe could not be run, which is neither a success nor a failure. */
   readonly passed: boolean | undefined;
   readonly output: string;
-  /** Passed, though somebody should look at it. */
+  /** Set if the probe succeeded with a warning. */
   readonly warning?: string;
 };
 

@@ -1,4 +1,4 @@
-// Probes of pods that have no network: the simulated runtime is asked what the answer would be.
+// The prober for simulated pods, which have no network: the simulated runtime provides the result.
 import type { HTTPGetAction } from "@keelson/api";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { PodReach, Reached, ReachTarget } from "./contract.ts";

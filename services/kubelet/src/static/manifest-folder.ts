@@ -1,5 +1,5 @@
-// The folder of static pods: one pod a file, JSON or YAML. A file that is changed is another pod; one that cannot be
-// read is told once and leaves the others alone.
+// Reads the static pod directory: one pod per file, in JSON or YAML. A changed file is a new pod. An invalid file is
+// logged once and does not affect the others.
 import { AppError, messageOf } from "@keelson/base";
 import { staticPod } from "@keelson/pods";
 import type { Pod } from "@keelson/api";
@@ -18,7 +18,7 @@ type Manifest = { readonly text: string; readonly pod: Pod | undefined };
 
 export class ManifestFolder {
   readonly #options: ManifestFolderOptions;
-  /** By file: the pod, or what is wrong with the file, as long as its text stays the same. */
+  /** The pod or the error for each file, cached while its content is unchanged. */
   #known = new Map<string, Manifest>();
 
   constructor(options: ManifestFolderOptions) {
@@ -39,7 +39,7 @@ export class ManifestFolder {
         if (!(error instanceof AppError)) throw error;
         const before = this.#known.get(path);
         if (before !== undefined) next.set(path, before);
-        logger.log("warn", "static pod not read", { path, reason: messageOf(error) });
+        logger.log("warn", "failed to read a static pod manifest", { path, reason: messageOf(error) });
       }
     }
     this.#known = next;
@@ -52,13 +52,13 @@ export class ManifestFolder {
     try {
       const size = await file.size();
       if (size > manifestBytesMax)
-        throw new AppError("kubelet.manifest", `it has ${size} bytes; ${manifestBytesMax} are read at most`);
+        throw new AppError("kubelet.manifest", `the file has ${size} bytes; the limit is ${manifestBytesMax}`);
       const manifest = await file.read(0, size);
       const text = manifest.join();
       const before = this.#known.get(path);
       if (before?.text === text) return before;
       const read = staticPod({ manifest, path, nodeName, nowMs: clock.wallMs() });
-      if (!read.ok) logger.log("warn", "static pod refused", { path, reason: read.problem });
+      if (!read.ok) logger.log("warn", "invalid static pod manifest", { path, reason: read.problem });
       return { text, pod: read.ok ? read.pod : undefined };
     } finally {
       await file.close();

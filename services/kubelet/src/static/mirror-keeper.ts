@@ -1,5 +1,5 @@
-// Keeps one mirror in the API for each static pod of the node: makes what is missing, replaces what shows another state
-// of the file, removes what shows nothing any more.
+// Keeps one mirror pod in the API for each static pod: creates missing ones, replaces outdated ones and deletes
+// orphaned ones.
 import { keyOf, resources, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { isMirror, isTerminating, mirrorOf, mirrors } from "@keelson/pods";
@@ -14,7 +14,7 @@ export type MirrorKeeperOptions = {
   readonly known: () => readonly Pod[];
 };
 
-/** One round; what fails is tried with the next. */
+/** One sync pass; failures are retried in the next. */
 export async function keepMirrors(options: MirrorKeeperOptions, pods: readonly Pod[]): Promise<void> {
   const shown = options.known().filter(isMirror);
   for (const mirror of shown) {
@@ -39,10 +39,10 @@ async function attempt({ logger }: MirrorKeeperOptions, pod: Pod, step: () => Pr
   try {
     const { ok, status } = await step();
     if (!ok && status?.code !== 404 && status?.code !== 409)
-      logger.log("warn", "mirror of a static pod refused", { pod: keyOf(pod), reason: status?.message });
+      logger.log("warn", "mirror pod write was rejected", { pod: keyOf(pod), reason: status?.message });
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    // The pod runs all the same; the API will show it when it answers.
-    logger.log("debug", "mirror of a static pod not written", { pod: keyOf(pod), reason: error.message });
+    // The static pod runs regardless; its mirror pod is created once the API is reachable.
+    logger.log("debug", "failed to write mirror pod", { pod: keyOf(pod), reason: error.message });
   }
 }

@@ -1,4 +1,4 @@
-// Follows the folder of static pods: what it asks for runs at once, and the API is shown it whenever there is one.
+// Polls the static pod directory. Its pods run immediately, and are mirrored to the API whenever that is reachable.
 import { messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import { manifestsEveryMs } from "../limits.ts";
@@ -21,9 +21,12 @@ export async function followStaticPods(options: StaticPodsOptions, scope: Scope)
     try {
       options.manager.setStatic(await folder.read());
     } catch (error) {
-      options.logger.log("warn", "static pods not read", { path: options.path, reason: messageOf(error) });
+      options.logger.log("warn", "failed to read the static pod directory", {
+        path: options.path,
+        reason: messageOf(error),
+      });
     }
-    // On its own: an API server that does not answer holds no pod up.
+    // Mirror in a separate task, so that an unreachable API server does not delay static pods.
     if (!isMirroring) scope.run("mirror pods", mirrors);
     isMirroring = true;
     await scope.sleep(manifestsEveryMs);

@@ -1,4 +1,4 @@
-// What a real node uses, from its kernel and its disks.
+// A real node's resource usage, from its kernel and file systems.
 import { text } from "@keelson/base";
 import type { Clock, FileTree } from "@keelson/ports";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -38,7 +38,7 @@ export async function kernelUsage(options: KernelUsageOptions): Promise<NodeFigu
   };
 }
 
-/** Linux counts in hundredths of a second for programs, whatever the kernel's own tick is. */
+/** USER_HZ: Linux reports CPU time in hundredths of a second, whatever the kernel's tick rate. */
 const ticksPerSecond = 100;
 
 function kernelTimes(stat: string): { readonly cpuNanoseconds: number; readonly startedMs: number } {

@@ -1,4 +1,4 @@
-// What a simulated node uses: as much as its containers seem to. It has no disk of its own.
+// A simulated node's resource usage: the sum of its containers' simulated usage. It has no disk.
 import { parseQuantity, quantityValue } from "@keelson/api";
 import type { Allocatable, ContainerUsage } from "@keelson/pods";
 import type { NodeFigures } from "./usage-meter.ts";

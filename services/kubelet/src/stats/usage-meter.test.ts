@@ -1,4 +1,4 @@
-// Proves that a simulated node tells what its containers use, from the first question on.
+// Tests that a simulated node reports its containers' usage from the first request on.
 import { podUidLabel } from "@keelson/pods";
 import type { criv1 } from "@keelson/wire";
 import { expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// Measures what the node and its containers use: containers through the runtime, the node as its kind has it. Answers are
-// kept for a moment, so that several collectors cost as much as one.
+// Collects usage stats: those of containers from the runtime, and those of the node from a real or simulated source.
+// Results are cached briefly, so that several scrapers cost no more than one.
 import {
   containerNameLabel,
   podNameLabel,
@@ -15,7 +15,7 @@ import type { criv1 } from "@keelson/wire";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { usageFreshMs } from "../limits.ts";
 
-/** What a node uses. The processor's share at this moment follows from two measurements where it is not told. */
+/** A node's usage. If `nanoCores` is absent, it is derived from two samples. */
 export type NodeFigures = Omit<NodeUsage, "nanoCores"> & { readonly nanoCores?: number };
 
 export type UsageMeterOptions = {
@@ -28,7 +28,7 @@ export type UsageMeterOptions = {
 
 export class UsageMeter {
   readonly #options: UsageMeterOptions;
-  /** By container id, `""` for the node: the measurement before. */
+  /** The previous sample by container ID; `""` is the node. */
   #before = new Map<string, Usage>();
   #report: Promise<UsageReport> | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
@@ -79,7 +79,7 @@ export class UsageMeter {
     };
   }
 
-  /** Since the measurement before; the first time since the start, where that is known. */
+  /** CPU rate since the previous sample or, for the first sample, since the start time if known. */
   #rate(id: string, now: Pick<Usage, "atMs" | "cpuNanoseconds">, startedMs?: number): number | undefined {
     const start = startedMs === undefined ? undefined : { atMs: startedMs, cpuNanoseconds: 0, nanoCores: undefined };
     const before = this.#before.get(id) ?? start;

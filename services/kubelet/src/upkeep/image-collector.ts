@@ -1,5 +1,5 @@
-// Removes images that no container uses, longest unused first: when their disk is fuller than it should be, and at once
-// when the node runs out of room. A pinned image, such as that of sandboxes, stays.
+// Image garbage collection: removes unused images, least recently used first, when disk usage exceeds the high
+// threshold or the node is under disk pressure. Pinned images, such as the sandbox image, are kept.
 import { messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { criv1 } from "@keelson/wire";
@@ -12,7 +12,7 @@ export type ImageCollectorOptions = {
   readonly meter: Pick<UsageMeter, "measure">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Shares of the disk, 0 to 1: above the first images go, until it is below the second. */
+  /** Disk usage from 0 to 1: collection starts above `high` and frees space down to `low`. */
   readonly high: number;
   readonly low: number;
   /** References of images that containers were made from. */
@@ -37,21 +37,21 @@ export class ImageCollector {
         const isFull = used > high * images.capacityBytes;
         await this.#collect(isFull ? used - low * images.capacityBytes : 0);
       } catch (error) {
-        logger.log("warn", "cannot look after images", { reason: messageOf(error) });
+        logger.log("warn", "image garbage collection failed", { reason: messageOf(error) });
       }
       await scope.sleep(imagesEveryMs);
     }
   }
 
-  /** Everything that is not needed; true when something went. */
+  /** Removes all unused images; true if any were removed. */
   async free(): Promise<boolean> {
     return (await this.#collect(Number.POSITIVE_INFINITY)) > 0;
   }
 
-  /** Removes until so many bytes are free; resolves with how many are. */
+  /** Removes images until `wantedBytes` are freed; returns the bytes freed. */
   async #collect(wantedBytes: number): Promise<number> {
     const { clock, logger, runtime } = this.#options;
-    // Old runtimes do not mark it as pinned, and no pod starts without it.
+    // Older runtimes do not mark the sandbox image as pinned, and no pod can start without it.
     const sandboxImage = await runtime.sandboxImage();
     const images = (await runtime.images()).filter(({ repoTags }) => !repoTags.includes(sandboxImage));
     const candidates = this.#idle(images);
@@ -66,7 +66,7 @@ export class ImageCollector {
     return freedBytes;
   }
 
-  /** Images that may go, longest unused first. */
+  /** Removable images, least recently used first. */
   #idle(images: readonly criv1.Image[]): readonly criv1.Image[] {
     const nowMs = this.#options.clock.monoMs();
     const inUse = this.#options.inUse();

@@ -1,5 +1,5 @@
-// Keeps the log of each running container within bounds: a file that has grown too large is put aside and the runtime
-// opens a new one; of those put aside the oldest go. Names are upstream's, so that log collectors follow.
+// Container log rotation: renames a log that has grown too large, has the runtime reopen it, and deletes the oldest
+// rotated files. File names are upstream's, so that log collectors work.
 import { messageOf } from "@keelson/base";
 import { containerLogPath, podLogDirectory, type RuntimePod } from "@keelson/pods";
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
@@ -13,7 +13,7 @@ export type LogRotationOptions = {
   readonly logger: Logger;
   readonly logRoot: string;
   readonly sizeBytesMax: number;
-  /** With the one that is written. */
+  /** Includes the active file. */
   readonly filesMax: number;
   readonly pods: () => readonly RuntimePod[];
 };
@@ -29,7 +29,7 @@ export async function rotateLogs(options: LogRotationOptions, scope: Scope): Pro
         try {
           await rotate(options, { id, path });
         } catch (error) {
-          logger.log("warn", "log of a container not rotated", { path, reason: messageOf(error) });
+          logger.log("warn", "failed to rotate a container's log", { path, reason: messageOf(error) });
         }
       }
   }
@@ -43,14 +43,14 @@ async function rotate(
   if (size <= sizeBytesMax) return;
   const [folder, name] = [path.slice(0, path.lastIndexOf("/")), path.slice(path.lastIndexOf("/") + 1)];
   const aside = (await files.list(folder)).filter((other) => other.startsWith(`${name}.`)).sort();
-  // The one in use and the one that is put aside now count too.
+  // The limit includes the active file and the one being rotated.
   for (const old of aside.slice(0, Math.max(0, aside.length - (filesMax - 2)))) await files.remove(`${folder}/${old}`);
   const rotated = `${path}.${stamp(clock.wallMs())}`;
   await files.rename(path, rotated);
   try {
     await runtime.reopenLog(id);
   } catch (error) {
-    // The runtime still writes into it: it keeps its name, or its lines would be lost for readers.
+    // The runtime is still writing to the file, so restore its name or readers would miss lines.
     await files.rename(rotated, path);
     throw error;
   }

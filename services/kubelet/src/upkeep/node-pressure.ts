@@ -1,5 +1,5 @@
-// Watches what the node has left. Short of disk, images that nobody uses go first; then, as when memory runs out, one pod
-// at a time is asked to leave, until the node has room again. The Node's conditions keep new pods away meanwhile.
+// Node-pressure eviction. Under disk pressure unused images are removed first. Then, as under memory pressure, pods are
+// evicted one at a time until the pressure ends. Meanwhile the Node's conditions keep new pods away.
 import { formatQuantity, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
@@ -33,7 +33,7 @@ export type Pressure = { readonly memory: boolean; readonly disk: boolean };
 
 export class NodePressure {
   readonly #options: NodePressureOptions;
-  /** When each was last seen, monotonic: a condition outlives its cause, or pods would come and go with it. */
+  /** Monotonic time at which each pressure was last seen. Conditions outlast their cause to prevent flapping. */
   #memoryMs = Number.NEGATIVE_INFINITY;
   #diskMs = Number.NEGATIVE_INFINITY;
 
@@ -54,7 +54,7 @@ export class NodePressure {
       try {
         await this.#judge(await meter.measure());
       } catch (error) {
-        logger.log("warn", "cannot tell what the node has left", { reason: messageOf(error) });
+        logger.log("warn", "failed to check the eviction thresholds", { reason: messageOf(error) });
       }
     }
   }
@@ -69,10 +69,10 @@ export class NodePressure {
     if (disk !== undefined) this.#diskMs = clock.monoMs();
     const { now } = this;
     if (before.memory !== now.memory || before.disk !== now.disk) {
-      logger.log(now.memory || now.disk ? "warn" : "info", "the node's pressure changed", { ...now });
+      logger.log(now.memory || now.disk ? "warn" : "info", "node pressure changed", { ...now });
       onChange();
     }
-    // Room may come from the next look; one pod a round is enough.
+    // Re-measure before doing more, and evict at most one pod per round.
     if (disk !== undefined && (await freeImages())) return;
     const worst = memory ?? disk;
     if (worst !== undefined) this.#evict(report, worst);
@@ -91,7 +91,7 @@ export class NodePressure {
         return `Container ${name} was using ${used}, request is ${amount(requested(victim, resource))}, has larger consumption of ${resource}. `;
       });
     const message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(threshold)}, available: ${amount(available)}. ${uses.join("")}`;
-    logger.log("warn", "a pod has to leave", { pod: victim.metadata?.name, resource, signal });
+    logger.log("warn", "evicting a pod", { pod: victim.metadata?.name, resource, signal });
     condemn(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
   }
 }

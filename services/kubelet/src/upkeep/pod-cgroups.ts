@@ -1,12 +1,12 @@
-// Removes the control groups of pods that are gone. The runtime makes a pod's group when it starts the first container in it,
-// and removes those of containers only. With systemd there is nothing to do: a slice goes when it is empty.
+// Removes the cgroups of deleted pods. The runtime creates a pod's cgroup with its first container, but removes only
+// those of containers. Not needed with systemd, which removes empty slices.
 import type { FileTree, Programs, Scope } from "@keelson/ports";
 import { podCgroupsEveryMs } from "../limits.ts";
 
 export type PodCgroupsOptions = {
   readonly files: FileTree;
   readonly programs: Programs;
-  /** Group that `kubepods` lies in; empty for the root. */
+  /** The parent cgroup of `kubepods`, without a trailing slash; empty for the root. */
   readonly root: string;
   readonly isKnown: (uid: string) => boolean;
 };
@@ -17,7 +17,7 @@ const classesOfService = ["", "/burstable", "/besteffort"] as const;
 export async function removePodCgroups(options: PodCgroupsOptions, scope: Scope): Promise<void> {
   while (!scope.stopped) {
     const unknown = await unknownGroups(options);
-    // One that is still in use stays, and is tried again.
+    // A cgroup that is still in use is retried later.
     if (unknown.length > 0) await options.programs.run("rmdir", unknown);
     await scope.sleep(podCgroupsEveryMs);
   }
@@ -26,7 +26,7 @@ export async function removePodCgroups(options: PodCgroupsOptions, scope: Scope)
 async function unknownGroups({ files, root, isKnown }: PodCgroupsOptions): Promise<readonly string[]> {
   const list = async (path: string): Promise<readonly string[]> =>
     (await files.look(path))?.kind === "directory" ? await files.list(path) : [];
-  // One tree, or one for each controller (version 1).
+  // One unified hierarchy, or one per controller (cgroup v1).
   const trees = ["", ...(await list(mounted)).map((name) => `/${name}`)];
   const found: string[] = [];
   for (const tree of trees)

@@ -1,5 +1,4 @@
-// Proves what a node does when it fills up: unused images go, then pods one at a time; and that a container's log stays
-// within its files; and that pods leave no control groups.
+// Tests image garbage collection, node-pressure eviction, log rotation and the cleanup of pod cgroups.
 import type { Pod } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { parseThresholds, type RuntimePod, type UsageReport, type Verdict } from "@keelson/pods";

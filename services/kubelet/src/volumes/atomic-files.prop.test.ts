@@ -1,5 +1,5 @@
-// Proves that a reader of a volume sees the old set of files or the new one, whole, wherever the kubelet is killed, and that
-// the next attempt clears up.
+// Tests that a volume's reader sees either the old or the new set of files wherever the kubelet is killed, and that the
+// next attempt cleans up.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { AppError, text, utf8 } from "@keelson/base";

@@ -1,6 +1,6 @@
-// Replaces all files of a volume at once. What programs see are links into `..data`, which is a link to the directory that
-// holds the present set; a new set is written beside it, then the link is replaced in one step. A kubelet that is killed on
-// the way leaves the old set whole, or the new one, and the next call clears up.
+// Replaces all files of a volume atomically, like upstream's atomic writer. The visible files are symlinks into
+// `..data`, itself a symlink to the directory with the current set. A new set is written next to it, then `..data` is
+// swapped. If the kubelet is killed, either the old or the new set is intact, and the next call cleans up.
 import type { VolumeFile, VolumeFiles } from "@keelson/pods";
 import { AppError, equalBytes } from "@keelson/base";
 import type { Clock, FileTree } from "@keelson/ports";
@@ -19,7 +19,7 @@ export async function replaceFiles(
 ): Promise<boolean> {
   const names = await files.list(directory);
   const present = names.includes(dataName) ? await files.readLink(`${directory}/${dataName}`) : undefined;
-  // Of a kubelet that was killed on the way.
+  // Clean up after a kubelet that was killed mid-update.
   for (const name of names)
     if (name.startsWith("..") && name !== dataName && name !== present) await files.remove(`${directory}/${name}`);
   const visible = new Set([...wanted.keys()].map((path) => path.split("/")[0] ?? ""));
@@ -38,7 +38,7 @@ export async function replaceFiles(
   return true;
 }
 
-/** `..2026_02_03_04_05_06.789`, never that of the present set. */
+/** A name such as `..2026_02_03_04_05_06.789`, different from the current set's. */
 function nameOfSet(nowMs: number, present: string | undefined): string {
   const name = (ms: number): string =>
     `..${new Date(ms).toISOString().replace("T", "_").replace("Z", "").replaceAll(/[-:]/g, "_")}`;

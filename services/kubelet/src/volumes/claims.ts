@@ -1,4 +1,4 @@
-// From a PersistentVolumeClaim to the place on this machine that serves it, in upstream's words when there is none yet.
+// Resolves a PersistentVolumeClaim to its path on this node. Error messages are upstream's.
 import { resources, type PersistentVolume, type PersistentVolumeClaim, type Pod } from "@keelson/api";
 import { persistentVolumeSetup, type VolumeSetup } from "@keelson/pods";
 import type { ApiClient } from "@keelson/control";

@@ -1,9 +1,9 @@
-// What the pod workers ask of volumes. Nodes with a simulated runtime answer without touching a disk.
+// The pod workers' interface to volumes. The implementation for simulated nodes does not touch the disk.
 import type { Init } from "@keelson/base";
 import type { Container, Pod } from "@keelson/api";
 import type { criv1 } from "@keelson/wire";
 
-/** In the words of upstream's event `FailedMount`. */
+/** The message of a `FailedMount` Event, in upstream's wording. */
 export type VolumeProblem = { readonly message: string };
 
 export type ContainerMountsRequest = {
@@ -20,18 +20,18 @@ export type ContainerMounts =
   | { readonly ok: false; readonly message: string };
 
 export interface PodVolumes {
-  /** Everything that the pod's volumes need is there; asked again after a restart it finds what there is. */
+  /** Sets up the pod's volumes. Idempotent: after a restart it reuses what exists. */
   prepare(pod: Pod): Promise<VolumeProblem | undefined>;
   /** What is to be mounted into a container that is about to start, after `prepare`. */
   mounts(request: ContainerMountsRequest): Promise<ContainerMounts>;
-  /** The pod ran before this kubelet did: from now on its volumes are kept up to date. */
+  /** Takes over a pod started by an earlier kubelet, and keeps its volumes up to date. */
   adopt(pod: Pod): void;
   /** The pod may have other labels or annotations than before. */
   changed(pod: Pod): void;
-  /** Nothing of the pod runs any more: its volumes go, its termination messages stay. Throws AppError when busy. */
+  /** Removes a finished pod's volumes but keeps its termination messages. Throws AppError if they are busy. */
   retire(uid: string): Promise<void>;
-  /** Nothing of the pod is left on this node afterwards. Throws AppError when something is busy. */
+  /** Removes everything of the pod from this node. Throws AppError if something is busy. */
   release(uid: string): Promise<void>;
-  /** Removes what is on disk of pods that `isKnown` does not know. */
+  /** Removes the directories of pods for which `isKnown` is false. */
   removeUnknown(isKnown: (uid: string) => boolean): Promise<void>;
 }

@@ -1,5 +1,5 @@
-// Mounts as the runtime is told them: parts of volumes, held on to before they are named, so that a link that a program
-// puts there meanwhile leads nowhere; the hosts file; the file for the termination message.
+// Builds a container's CRI mounts: its volumes, the hosts file and the termination message file. A subPath is pinned
+// before it is passed to the runtime, so that a container cannot swap it for a symlink.
 import { AppError, utf8, text, type Init } from "@keelson/base";
 import {
   containerDirectory,
@@ -39,7 +39,7 @@ export async function mountOf(world: World, part: Part): Promise<Init<criv1.Moun
   };
 }
 
-/** Undefined when the path leads out of the volume; what exactly is wrong would tell a pod about its machine. */
+/** Undefined if the path escapes the volume. No detail is given, since it would leak information about the host. */
 async function subPath(
   { files, mounts, podPath }: World,
   { container, place, plan }: Part,
@@ -56,7 +56,7 @@ async function subPath(
   }
   try {
     await makeDirectories(files, parts);
-    // Of an earlier run of the container, or of a kubelet that was killed here.
+    // Clean up after an earlier run of the container, or a kubelet that was killed here.
     await mounts.clear(target);
     await files.remove(target);
     if (pinned.facts.kind === "directory") await files.makeDirectory(target, 0o750);

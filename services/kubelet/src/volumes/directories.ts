@@ -1,4 +1,4 @@
-// Directories of the kubelet's own, for itself and its group.
+// Creates the kubelet's directories, by default accessible only to its user and group.
 import { AppError } from "@keelson/base";
 import type { FileTree } from "@keelson/ports";
 
@@ -9,7 +9,7 @@ export async function makeDirectories(files: FileTree, path: string, mode = 0o75
   try {
     await files.makeDirectory(path, mode);
   } catch (error) {
-    // Another pod that starts needed it, too.
+    // Another pod may have created it concurrently.
     if (!(error instanceof AppError && error.code === "files.exists")) throw error;
   }
 }

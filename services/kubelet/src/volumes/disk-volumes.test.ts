@@ -1,4 +1,4 @@
-// Proves what a pod finds in its volumes, that it follows its objects, survives a restart of the kubelet, and leaves nothing.
+// Tests the contents of a pod's volumes, their updates, recovery after a kubelet restart, and cleanup.
 import { expect, test } from "vitest";
 import { resources, type ConfigMap, type Pod, type Secret, type Volume } from "@keelson/api";
 import { createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/base";
@@ -16,7 +16,7 @@ async function setUp() {
   const clock = createVirtualClock(turn);
   const api = createMemoryApi(clock);
   const machine = createMemoryMachine();
-  // As on machines where the disk for it is elsewhere: the table of mounts knows /data only.
+  // The root directory is a symlink to another disk, so the mount table shows only /data.
   await machine.files.makeDirectory("/data", 0o755);
   await machine.files.link(root, "/data");
   const problems: string[] = [];
@@ -30,7 +30,7 @@ async function setUp() {
       return Promise.resolve({ ok: true, object: { status: { token: `h.${claims}.s` } } });
     },
   });
-  /** A kubelet; another one finds what this one left. */
+  /** Starts a kubelet's volume manager; a later one finds this one's files. */
   const start = () => {
     const scope = createScope("test", { clock, onFailure: (_, error) => problems.push(String(error)) });
     const world = { client, clock, prng: createPrng("volumes"), logger: silentTelemetry.logger, scope };

@@ -1,5 +1,5 @@
-// Volumes of pods on this machine's disk. Every step looks at what there is first, so the same call brings up a new pod,
-// goes on where a killed kubelet stopped, and brings files up to date; nothing is remembered that the disk does not say.
+// Manages pod volumes on disk. Every step first inspects what exists, so the same call sets up a new pod, resumes after
+// a killed kubelet, and updates files. The disk is the only source of truth.
 import type { Pod, ServiceAccountTokenProjection, Volume } from "@keelson/api";
 import { AppError, text, type Prng } from "@keelson/base";
 import {
@@ -44,7 +44,7 @@ export type DiskVolumesWorld = {
   readonly root: string;
   readonly clusterDomain: string;
   readonly allocatable: () => Allocatable;
-  /** What kept a pod from starting is over. */
+  /** Called when whatever blocked a pod's volumes is resolved. */
   readonly onChance: (uid: string) => void;
   /** A running pod's volume cannot be brought up to date. */
   readonly onProblem: (pod: Pod, problem: VolumeProblem) => void;
@@ -57,7 +57,7 @@ type Known = {
   readonly tokens: PodTokens;
   /** Where each volume is on this machine. */
   readonly places: Map<string, string>;
-  /** One thing at a time per pod. */
+  /** Serializes the operations on one pod. */
   readonly turns: Gate;
   /** Its containers may start, or have. */
   ready: boolean;
@@ -182,19 +182,22 @@ export class DiskVolumes implements PodVolumes {
         await this.release(uid);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        logger.log("warn", "what a former pod left stays for now", { uid, reason: error.message });
+        logger.log("warn", "failed to clean up an orphaned pod's directory; will retry", {
+          uid,
+          reason: error.message,
+        });
       }
     }
   }
 
-  /** Without links, as the table of mounts has it. */
+  /** The pod's directory with symlinks resolved, as it appears in the mount table. */
   async #pathOf(uid: string): Promise<string> {
     const { files, root } = this.#world;
     await makeDirectories(files, root);
     return podDirectory(await files.resolve(root), uid);
   }
 
-  /** Unmounts first: what is deleted afterwards is the pod's own. */
+  /** Unmounts first, so that only the pod's own files are deleted. */
   async #clear(directory: string): Promise<void> {
     if ((await this.#world.files.look(directory)) === undefined) return;
     await this.#mounts.clear(directory);
@@ -210,7 +213,7 @@ export class DiskVolumes implements PodVolumes {
     await known.turns.through(remove);
   }
 
-  /** Undefined: the volume is there. */
+  /** Returns an error message, or undefined on success. */
   async #setUp(known: Known, volume: Volume, podPath: string): Promise<string | undefined> {
     const { pod } = known;
     const setup = volumeSetup(pod, volume, this.#world.allocatable());
@@ -245,7 +248,7 @@ export class DiskVolumes implements PodVolumes {
     const problem = await checkHostPath(files, setup);
     if (problem !== undefined) return problem;
     const { fsGroup: gid, fsGroupChangePolicy: policy = "Always" } = pod.spec?.securityContext ?? {};
-    // Containers that use it already have it as it should be.
+    // Apply fsGroup only once, not while containers are using the volume.
     if (setup.owned && gid !== undefined && !places.has(volume.name))
       await giveToGroup(files, setup.path, { gid, policy });
     places.set(volume.name, setup.path);
@@ -263,7 +266,7 @@ export class DiskVolumes implements PodVolumes {
     return undefined;
   }
 
-  /** The mode comes last: a directory that has it is complete, and what containers did to it since is theirs. */
+  /** The mode is set last, so it marks the directory as complete; later changes by containers are preserved. */
   async #makeOwn(setup: Own, directory: string, gid: number | undefined): Promise<void> {
     const { files } = this.#world;
     await makeDirectories(this.#world.files, directory);
@@ -309,7 +312,7 @@ export class DiskVolumes implements PodVolumes {
     }
   }
 
-  /** Objects, labels or a token are not what they were, or it is time to try again. */
+  /** Updates a pod's volumes after an object, label or token changed, or as a retry. */
   #update(uid: string): void {
     const known = this.#pods.get(uid);
     if (known === undefined) return;

@@ -1,4 +1,4 @@
-// Whether the machine has what a host path's `type` says, in upstream's words when not.
+// Checks a hostPath volume against its `type`. Error messages are upstream's.
 import type { VolumeSetup } from "@keelson/pods";
 import type { FileKind, FileTree } from "@keelson/ports";
 import { makeDirectories, parentOf } from "./directories.ts";
@@ -13,7 +13,7 @@ const demands: Readonly<Record<string, { readonly kind: FileKind; readonly words
   BlockDevice: { kind: "block-device", words: "a block device" },
 };
 
-/** Makes what is to be made; undefined when all is well. */
+/** Creates the path for the `…OrCreate` types. Returns an error message, or undefined on success. */
 export async function checkHostPath(
   files: FileTree,
   { path, type, mode = 0o755 }: VolumeSetup & { readonly kind: "path" },

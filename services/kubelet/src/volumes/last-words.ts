@@ -1,5 +1,5 @@
-// Reads what an ended container left as its message. The runtime itself says which file was mounted for it and where the
-// log is, so this works for containers of an earlier kubelet, too.
+// Reads an exited container's termination message. The paths of the message file and the log come from the runtime, so
+// this also works for containers started by an earlier kubelet.
 import { AppError, emptyBytes } from "@keelson/base";
 import {
   asksForLog,

@@ -1,5 +1,5 @@
-// Volumes that are directories of this node: their data go when the volume is deleted, unless it is to be retained. The
-// volume stays Terminating until its node has said so.
+// Deletes the data of this node's local-path volumes when the PersistentVolume is deleted, unless its reclaim policy is
+// Retain. A finalizer keeps the volume Terminating until then.
 import { localPath, resources, type PersistentVolume } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, FileTree, Logger, Scope } from "@keelson/ports";
@@ -21,7 +21,7 @@ export type LocalVolumesWorld = {
 
 export async function followLocalVolumes(world: LocalVolumesWorld, scope: Scope): Promise<void> {
   const { client, clock, logger, chance, nodeName } = world;
-  // A view of its own: API servers of others do not let nodes list volumes, and the pods must not wait for that.
+  // Separate informers: other API servers do not let nodes list volumes, and pods must not wait for this sync.
   const informers = createInformers({ client, clock, prng: chance.fork("local volumes"), logger });
   const labelSelector = `${localPath.nodeLabel}=${nodeName}`;
   const volumes = informers.of<PersistentVolume>(resources.persistentvolumes, { labelSelector });
@@ -37,7 +37,7 @@ export async function followLocalVolumes(world: LocalVolumesWorld, scope: Scope)
   }
 }
 
-/** The selector is the server's word; data of other nodes may lie beside ours. */
+/** Rechecks the node rather than trusting the server's selector, since other nodes' data may be next to ours. */
 function isLeaving({ metadata }: PersistentVolume, nodeName: string): boolean {
   const { deletionTimestamp, finalizers = [], labels } = metadata;
   const isOurs = labels?.[localPath.nodeLabel] === nodeName && finalizers.includes(localPath.finalizer);
@@ -57,9 +57,15 @@ async function letGo({ client, directory, files, logger }: LocalVolumesWorld, vo
     const next = { ...volume, metadata: { ...metadata, finalizers } };
     const written = await client.update(resources.persistentvolumes, next);
     if (!written.ok && written.status.code !== 404)
-      logger.log("warn", "cannot release a volume yet", { volume: metadata.name, reason: written.status.message });
+      logger.log("warn", "failed to remove a volume's finalizer; will retry", {
+        volume: metadata.name,
+        reason: written.status.message,
+      });
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    logger.log("warn", "cannot delete a volume's data yet", { volume: metadata.name, reason: error.message });
+    logger.log("warn", "failed to delete a volume's data; will retry", {
+      volume: metadata.name,
+      reason: error.message,
+    });
   }
 }

@@ -1,4 +1,4 @@
-// Mounts that the kubelet makes on its machine, and how all of them below a directory are undone.
+// Creates the kubelet's mounts, and unmounts everything below a directory.
 import { AppError, text } from "@keelson/base";
 import { mountsUnder, parseMountTable, type MountEntry } from "@keelson/pods";
 import type { FileTree, Programs } from "@keelson/ports";
@@ -22,12 +22,12 @@ export class Mounts {
     await this.#run("mount", ["-t", "tmpfs", ...options, "tmpfs", directory]);
   }
 
-  /** `source` is taken literally: it may be a descriptor of this process. */
+  /** `source` is not canonicalized, because it may be a file descriptor path of this process. */
   async bind(source: string, target: string): Promise<void> {
     await this.#run("mount", ["--no-canonicalize", "--bind", source, target]);
   }
 
-  /** Undoes everything mounted at `directory` and below. Throws `files.busy` when something is in use. */
+  /** Unmounts everything at or below `directory`. Throws `files.busy` if something is in use. */
   async clear(directory: string): Promise<void> {
     let left = mountsUnder(await this.table(), directory);
     while (left.length > 0) {
@@ -36,7 +36,7 @@ export class Mounts {
         const { code, stderr } = await this.#programs.run("umount", ["--no-canonicalize", target]);
         if (code !== 0) problems.push(stderr.trim());
       }
-      // Undoing one mount may undo others that are copies of it, so only the table says what is left.
+      // One unmount can propagate to others, so re-read the mount table.
       const before = left.length;
       left = mountsUnder(await this.table(), directory);
       if (left.length >= before) throw new AppError("files.busy", problems.join("; "), { retryable: true });

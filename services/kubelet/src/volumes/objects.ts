@@ -1,5 +1,5 @@
-// ConfigMaps and Secrets that pods of this node use: read afresh when a pod starts, then followed for as long as a pod
-// uses them, each by a watch of its own, because a node may not see any other. Immutable ones are not followed.
+// Caches the ConfigMaps and Secrets that this node's pods use. Each is read when a pod starts, then watched
+// individually while it is in use, because a node may not list the others. Immutable ones are not watched.
 import { resources, type ConfigMap, type ObjectKey, type ResourceType, type Secret } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
@@ -34,12 +34,12 @@ export class UsedObjects {
     this.#world = world;
   }
 
-  /** Tells the uid of each pod that uses an object which is not what it was. */
+  /** The handler receives the UID of each pod that uses a changed object. */
   onChange(handler: (uid: string) => void): void {
     this.#handlers.push(handler);
   }
 
-  /** As the API has it when the pod first asks, later as the watch says. Throws AppError when the API does not answer. */
+  /** Reads from the API on a pod's first request, and from the watch afterwards. Throws AppError if the API fails. */
   async read<K extends UsedKind>(uid: string, kind: K, key: ObjectKey): Promise<Used[K] | undefined> {
     return (await this.#read(uid, kind, key)) as Used[K] | undefined;
   }
@@ -67,7 +67,7 @@ export class UsedObjects {
     return entry.object;
   }
 
-  /** The pod uses nothing any more. */
+  /** Drops all of the pod's references. */
   release(uid: string): void {
     for (const [id, entry] of this.#entries) {
       if (!entry.users.delete(uid) || entry.users.size > 0) continue;
@@ -108,7 +108,7 @@ export class UsedObjects {
     forget();
   }
 
-  /** Revision from which changes are to be followed; undefined when the API does not say. */
+  /** Returns the revision to watch from; undefined if the list fails. */
   async #list(
     entry: Entry,
     type: ResourceType<UsedObject>,
@@ -127,7 +127,7 @@ export class UsedObjects {
 
   #take(entry: Entry, object: UsedObject | undefined): void {
     const [before, now] = [entry.object, object].map((one) => Number(one?.metadata?.resourceVersion ?? 0));
-    // What was read afresh may be newer than what the watch says.
+    // A direct read may be newer than the watch.
     if (before === now || (object !== undefined && (now ?? 0) < (before ?? 0))) return;
     entry.object = object;
     if (object?.immutable === true) entry.watch?.close();

@@ -3,15 +3,15 @@ import type { FileFacts, FileTree } from "@keelson/ports";
 
 export type GroupOwnership = {
   readonly gid: number;
-  /** `OnRootMismatch`: leave everything alone when the volume's own directory is right. */
+  /** With `OnRootMismatch`, nothing is changed if the volume's root directory is already correct. */
   readonly policy: string;
 };
 
-/** Gives a volume and all that is in it to a group that may read and write; new files inherit the group. */
+/** Recursively gives the group ownership and read-write access; new files inherit the group. */
 export async function giveToGroup(files: FileTree, directory: string, { gid, policy }: GroupOwnership): Promise<void> {
   const root = await files.look(directory);
   if (root === undefined || (policy === "OnRootMismatch" && isGivenTo(root, gid))) return;
-  // From the inside out: the volume's own directory is right only when everything in it is.
+  // Children first, so that a correct root directory implies that everything in it is done.
   const visit = async (path: string, facts: FileFacts): Promise<void> => {
     if (facts.kind === "directory")
       for (const name of await files.list(path)) {

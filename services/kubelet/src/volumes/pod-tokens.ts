@@ -1,5 +1,5 @@
-// Tokens of service accounts for the volumes of one pod: asked for once, replaced in time, and kept for as long as they
-// are valid when the API does not answer.
+// Service account tokens for one pod's projected volumes: requested once, refreshed before they expire, and kept while
+// still valid if the API is unavailable.
 import { resources, type Pod, type ServiceAccountTokenProjection } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import { tokenLife } from "@keelson/pods";

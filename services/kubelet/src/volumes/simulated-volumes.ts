@@ -1,5 +1,5 @@
-// Volumes where the runtime only pretends to run pods. Nobody would read their files, so there are none; but a pod whose
-// ConfigMap or Secret is missing waits for it here as it would on any node.
+// Volumes for simulated nodes. No files are written, but a pod still waits for a missing ConfigMap or Secret, as on a
+// real node.
 import type { Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { mountProblem, volumeFiles, volumeSetup, type Allocatable } from "@keelson/pods";
@@ -10,7 +10,7 @@ import type { UsedObjects } from "./objects.ts";
 export type SimulatedVolumesWorld = {
   readonly objects: UsedObjects;
   readonly allocatable: () => Allocatable;
-  /** What kept a pod from starting may be over. */
+  /** Called when whatever blocked a pod's volumes may be resolved. */
   readonly onChance: (uid: string) => void;
 };
 
@@ -43,7 +43,7 @@ async function firstProblem(
 ): Promise<VolumeProblem | undefined> {
   for (const volume of pod.spec?.volumes ?? []) {
     const setup = volumeSetup(pod, volume, allocatable());
-    // The account's own volume is in every pod: thousands of simulated nodes would watch what is always there.
+    // Skip projected volumes: every pod has the service account's, and thousands of nodes would each watch its CA.
     if (setup.kind !== "own" || setup.files === undefined || volume.projected !== undefined) continue;
     try {
       const references = await sourceObjects(objects, pod, setup.files);

@@ -3,7 +3,7 @@ import type { ConfigMap, Pod, Secret } from "@keelson/api";
 import type { FilesSource, References } from "@keelson/pods";
 import type { UsedObjects } from "./objects.ts";
 
-/** Throws AppError when the API does not say whether there is such an object. */
+/** Throws AppError if the API is unavailable, so that it is unknown whether an object exists. */
 export async function sourceObjects(
   objects: UsedObjects,
   { metadata }: Pod,

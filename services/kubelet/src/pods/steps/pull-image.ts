@@ -1,4 +1,4 @@
-// Step: a container's image is on the node, pulled where its policy wants that.
+// Action: ensures that a container's image is present, according to its pull policy.
 import type { Container, EventNote } from "@keelson/api";
 import { pullDone, pullFailed, registryLogins, type RegistryLogin } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
@@ -58,7 +58,7 @@ export async function pullImage(
   host.wake();
 }
 
-/** Tries one login after the other; the last refusal is the one to tell. */
+/** Tries each credential in turn, and reports the last error. */
 async function pullAs(
   runtime: RuntimeClient,
   image: string,

@@ -5,7 +5,7 @@ import type { ExecutorWorld } from "../executor-world.ts";
 
 type World = Pick<ExecutorWorld, "objects">;
 
-/** Throws AppError when the API does not say whether an object exists: an optional one must not be left out by mistake. */
+/** Throws AppError if the API is unavailable, so that an optional object is not mistaken for a missing one. */
 export async function fetchReferences({ objects }: World, pod: Pod, container: Container): Promise<References> {
   const { namespace = "", uid = "" } = pod.metadata ?? {};
   const maps = new Map<string, ConfigMap>();
@@ -23,7 +23,7 @@ export async function fetchReferences({ objects }: World, pod: Pod, container: C
   return { configMap: (name) => maps.get(name), secret: (name) => secrets.get(name) };
 }
 
-/** Secrets that may open a registry for the pod; one that does not exist opens none. */
+/** Fetches the pod's image pull secrets, skipping missing ones. */
 export async function fetchPullSecrets({ objects }: World, { metadata, spec }: Pod): Promise<readonly Secret[]> {
   const found: Secret[] = [];
   for (const { name = "" } of spec?.imagePullSecrets ?? []) {

@@ -1,4 +1,4 @@
-// Step: a container that runs gets the requests and limits that its spec has now.
+// Action: resizes a running container to the requests and limits in its spec.
 import { containerFailed, containerResized, linuxResources, resourcesText, type PodAction } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";

@@ -1,4 +1,4 @@
-// Step: the pod's volumes, then its sandbox, which holds its network and outlives its containers.
+// Action: sets up the pod's volumes, then its sandbox, which holds its network and outlives its containers.
 import { resources, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import {
@@ -49,7 +49,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
   }
 }
 
-/** What the pod's RuntimeClass stands for; empty without one. */
+/** The handler of the pod's RuntimeClass; empty if it has none. */
 async function runtimeHandler({ client }: ExecutorWorld, { spec }: Pod): Promise<string> {
   const name = spec?.runtimeClassName ?? "";
   if (name === "") return "";

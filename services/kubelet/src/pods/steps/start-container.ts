@@ -1,4 +1,4 @@
-// Step: a container is made and started, with its variables, volumes and user; then its postStart hook runs.
+// Action: creates and starts a container with its environment, mounts and user, then runs its postStart hook.
 import type { Container, LifecycleHandler } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import {
@@ -107,7 +107,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
 
 type Hooked = { readonly container: Container; readonly hook: LifecycleHandler; readonly id: string };
 
-/** A container whose hook failed is stopped; whether it runs again is up to the pod's policy. */
+/** A container whose hook fails is stopped; the restart policy decides whether it runs again. */
 async function postStart(world: ExecutorWorld, host: ExecutorHost, { container, hook, id }: Hooked): Promise<void> {
   const target = { pod: host.pod, runtime: host.runtimePod(), container, containerId: id };
   const problem = await runHook(world, target, hook, hookTimeoutMs);

@@ -1,5 +1,5 @@
-// Proves when a container of a deleted pod gets its stop signal: not while clients are still sent to it, and in time all
-// the same. Virtual time.
+// Tests that a deleted pod's container gets its stop signal only after traffic has drained, but still in time. Virtual
+// time.
 import type { Pod } from "@keelson/api";
 import { newMemory, type RuntimeContainer } from "@keelson/pods";
 import { createScope } from "@keelson/process";
@@ -32,7 +32,7 @@ const container: RuntimeContainer = {
   specHash: "",
 };
 
-/** What happened, in order. `gone`: lets the last client go. */
+/** Records what happens, in order. `gone` completes the drain. */
 function stopping(pod: Pod, graceSeconds = 30) {
   const clock = createVirtualClock(async () => {
     for (let i = 0; i < 3; i++) await new Promise<void>((resolve) => setImmediate(resolve));

@@ -1,5 +1,5 @@
-// Step: a container ends politely: its preStop hook, and beside it the time until no new clients come; then its stop
-// signal, and what is left of its grace.
+// Action: stops a container gracefully. The preStop hook and the wait for traffic to drain run concurrently; then the
+// container gets its stop signal and the remaining grace period.
 import type { Pod } from "@keelson/api";
 import { isTerminating, stopAsked, stopFailed, type PodAction } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
@@ -15,7 +15,7 @@ export type StopWorld = HookWorld &
     readonly runtime: Pick<ExecutorWorld["runtime"], "stopContainer">;
   };
 
-/** Does what is to be done before the end; returns the seconds that are left for the end itself. */
+/** Runs the preStop hook and the drain; returns the remaining grace period in seconds. */
 async function beforeEnd(world: StopWorld, host: ExecutorHost, stop: Stop): Promise<number> {
   const { graceSeconds } = stop;
   if (graceSeconds <= 0) return graceSeconds;
@@ -38,7 +38,7 @@ async function preStop(world: StopWorld, host: ExecutorHost, { container, graceS
     note(world, host, "Warning", "FailedPreStopHook", `PreStopHook failed: ${problem}`, wanted);
 }
 
-/** Only a pod that is deleted leaves its Services; sidecars end when the others have, and nobody comes any more. */
+/** Waits for traffic to drain. Only a deleted pod leaves its Services, and sidecars stop after the drain anyway. */
 async function clientsGone(world: StopWorld, pod: Pod, { container, graceSeconds }: Stop): Promise<void> {
   const isMain = pod.spec?.containers.some(({ name }) => name === container.name) === true;
   if (!isMain || !isTerminating(pod)) return;
@@ -47,7 +47,7 @@ async function clientsGone(world: StopWorld, pod: Pod, { container, graceSeconds
 
 /** Returns at once; the worker is woken when the container has ended. */
 export function beginStop(world: StopWorld, host: ExecutorHost, action: Stop): void {
-  // Asked again for a shorter grace: the hook has had its turn.
+  // A repeated stop with a shorter grace period does not run the hook again.
   const isFirst = !host.memory().stopping.has(action.container.id);
   host.setMemory(stopAsked(host.memory(), action.container.id, action));
   world.scope.run("stop", () => stop(world, host, action, isFirst));
@@ -65,6 +65,6 @@ async function stop(world: StopWorld, host: ExecutorHost, action: Stop, isFirst:
     await world.scope.sleep(1_000);
     host.setMemory(stopFailed(host.memory(), container.id));
   }
-  // Forgotten only after the runtime was looked at again: until then the plan must not ask a second time.
+  // The pending stop is cleared only after a refresh, so that the plan does not request it twice.
   host.refresh();
 }
