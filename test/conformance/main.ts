@@ -1,5 +1,5 @@
-// `npm run conformance`: the conformance suite of Kubernetes 1.32 under its own names, against the cluster that
-// KUBECONFIG names, or one that is started for it.
+// `npm run conformance`: runs our tests modelled on the Kubernetes 1.32 conformance suite, against the cluster in
+// KUBECONFIG or one started for the run.
 import { spawn } from "node:child_process";
 import { parseArgs } from "node:util";
 import { connectApi } from "./framework/api.ts";
@@ -34,7 +34,7 @@ if (flags.help) process.stdout.write(help);
 else if (kubeconfig === "" && !flags.list) process.exitCode = await runOnOwnCluster();
 else process.exitCode = await run();
 
-/** The same command again, where the new cluster can be reached. */
+/** Reruns this command where the new cluster is reachable. */
 async function runOnOwnCluster(): Promise<number> {
   process.stdout.write("starting a cluster …\n");
   const { enter, kubeconfig: path, image, remove } = await startOwnCluster();
@@ -83,7 +83,7 @@ function report({ test, seconds, failure }: Outcome): void {
   if (failure !== undefined) print(failure.slice(0, 2000).replaceAll(/^/gm, "        "));
 }
 
-/** What did not pass, each with one reason, and the count of each class. */
+/** Prints each failed test with its reason, and the count for each class. */
 function summarise(classes: readonly string[], listed: readonly ListedTest[], outcomes: readonly Outcome[]): void {
   const byName = new Map(outcomes.map((outcome) => [outcome.test.name, outcome]));
   const rest = listed.flatMap((test) => {

@@ -1,4 +1,4 @@
-// An API server of someone else behind this one.
+// API aggregation: an extension API server behind the cluster's.
 import assert from "node:assert/strict";
 import { isGone, replace } from "../framework/api-operations.ts";
 import { ApiError } from "../framework/api.ts";
@@ -17,7 +17,7 @@ const services = "/apis/apiregistration.k8s.io/v1/apiservices";
 const serviceName = `${sample.version}.${sample.group}`;
 const path = `${services}/${serviceName}`;
 
-/** Creates, finds and deletes an object of the other server. */
+/** Creates, lists and deletes an object of the extension API server. */
 async function useIt(trial: Trial, namespace: string, name: string): Promise<void> {
   const objects = `${samplePath}/namespaces/${namespace}/${sample.plural}`;
   const list = async () => (await trial.read<{ readonly items: readonly object[] }>(objects)).items;
@@ -34,7 +34,7 @@ export const tests: Tests = {
   "Aggregator Should be able to support the 1.17 Sample API Server using the current Aggregator": async (trial) => {
     const name = "sample-api";
     const { port, caBundle } = await startSampleApi(trial, `${name}.${trial.namespace}.svc`);
-    // The server runs beside the API server, not in a pod.
+    // The server runs in the test process, not in a pod.
     const spec = { type: "ExternalName", externalName: "localhost", ports: [{ port }] };
     await trial.create("services", { metadata: { name }, spec });
     await trial.create(services, {
@@ -50,7 +50,7 @@ export const tests: Tests = {
     });
     trial.atEnd(() => trial.remove(path));
     const objects = `${samplePath}/namespaces/default/${sample.plural}`;
-    await trial.eventually("the other server to answer", () => trial.read(objects), 60_000);
+    await trial.eventually("the extension API server to respond", () => trial.read(objects), 60_000);
 
     await useIt(trial, "default", "one");
     const { resources } = await trial.read<{ readonly resources: readonly { name: string }[] }>(samplePath);

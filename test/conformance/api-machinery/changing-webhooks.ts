@@ -1,4 +1,4 @@
-// Admission webhooks that change what is written: config maps, pods and custom resources.
+// Mutating admission webhooks, for ConfigMaps, pods and custom resources.
 import assert from "node:assert/strict";
 import type { V1ConfigMap, V1Pod } from "@kubernetes/client-node";
 import { createObject, defineKind, type CustomKind, version } from "../framework/custom-kinds.ts";

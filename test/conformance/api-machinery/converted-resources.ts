@@ -1,4 +1,4 @@
-// Custom resources of two versions with a webhook that converts between them: read, listed, and selected by the fields of either.
+// Custom resources with two versions and a conversion webhook: get, list, and field selectors of either version.
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { replace } from "../framework/api-operations.ts";
@@ -21,7 +21,7 @@ const text = { type: "string" };
 const joined = { hostPort: "localhost:8080" };
 const split = { host: "localhost", port: "8080" };
 
-/** The first version says in one field what the second says in two. */
+/** Version v1 has one field where v2 has two. */
 function versions(stored: "v1" | "v2") {
   const selectable = (...fields: string[]) => ({ selectableFields: fields.map((jsonPath) => ({ jsonPath })) });
   return [
@@ -55,7 +55,9 @@ function fieldsOf({ hostPort, host, port }: Address): object {
   return Object.fromEntries(Object.entries({ hostPort, host, port }).filter(([, value]) => value !== undefined));
 }
 
-/** What came and went among the selected objects, seen as an informer sees it: a list, and then one watch after the other. */
+/**
+ * Records additions and deletions among the selected objects as an informer would: one list, then successive watches.
+ */
 async function follow(trial: Trial, path: string) {
   const seen = { added: new Set<string>(), deleted: new Set<string>() };
   const { metadata, items } = await trial.read<List>(path);

@@ -1,4 +1,4 @@
-// Definitions of custom resources as objects of the API, and what they make of the resources that they define.
+// CustomResourceDefinitions as API objects, and their effect on custom resources.
 import assert from "node:assert/strict";
 import { isGone, replace } from "../framework/api-operations.ts";
 import {
@@ -93,7 +93,7 @@ export const tests: Tests = {
     const first = await create("stored-without-defaults");
     assert.equal(first["a"], undefined);
     await trial.patch(defined.path, [{ op: "add", path: `${properties}/a/default`, value: "A" }]);
-    await trial.eventually("a default in what was stored without", async () => {
+    await trial.eventually("the default to be applied on read", async () => {
       const { a } = await read("stored-without-defaults");
       if (a !== undefined) assert.equal(a, "A");
       return a;
@@ -121,7 +121,7 @@ export const tests: Tests = {
       one: await openWatch<CustomObject>(trial, objects, "fieldSelector=metadata.name%3Done"),
       two: await openWatch<CustomObject>(trial, objects, "fieldSelector=metadata.name%3Dtwo"),
     };
-    // Each step touches both; a watch that had seen the other's change would tell that first.
+    // Each step changes both objects; a watch that wrongly saw the other's change would deliver that first.
     for (const name of names) await sees(watches[name], "ADDED", await createObject(trial, defined, "v1", name, {}));
     const patch = [{ op: "add", path: "/dummy", value: "test" }];
     for (const name of names) await sees(watches[name], "MODIFIED", await trial.patch(`${objects}/${name}`, patch));

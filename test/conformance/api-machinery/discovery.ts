@@ -1,4 +1,4 @@
-// What a server says it serves: its version, its groups, and the documents that hold everything at once.
+// Discovery: the server version, API groups, and the aggregated discovery documents.
 import assert from "node:assert/strict";
 import { defineKind, version } from "../framework/custom-kinds.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
@@ -43,7 +43,7 @@ type Aggregated = {
 
 const aggregated = (version: string): string =>
   `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
-/** What client libraries send: the newest form, and what they make do with. */
+/** The Accept header of client libraries: the newest format, then fallbacks. */
 const clientAccept = [aggregated("v2"), aggregated("v2beta1"), "application/json"].join(",");
 
 /** Resources by group and version, as one document of `/api` and one of `/apis` have them. */

@@ -1,4 +1,4 @@
-// What a server says of fields that it does not know, or finds twice, where the client asked it to be strict.
+// Strict field validation of unknown and duplicate fields.
 import assert from "node:assert/strict";
 import { applyPatch } from "../framework/api.ts";
 import { type CustomKind, defineKind, version, versionsWith } from "../framework/custom-kinds.ts";

@@ -1,4 +1,4 @@
-// What goes with an owner that is deleted, what stays, and what the owner waits for.
+// Garbage collection: background, foreground and orphan deletion.
 import assert from "node:assert/strict";
 import type { V1Pod, V1ReplicaSet, V1ReplicationController } from "@kubernetes/client-node";
 import { isGone } from "../framework/api-operations.ts";
@@ -10,7 +10,7 @@ type Policy = "Background" | "Foreground" | "Orphan";
 type Owned = { readonly metadata?: { readonly name?: string; readonly uid?: string } };
 
 const apps = "/apis/apps/v1/namespaces/{namespace}";
-/** Upstream takes half of what the nodes hold, ten at least. */
+/** Upstream uses half of the nodes' pod capacity, and at least ten. */
 const many = 20;
 
 async function count(trial: Trial, path: string): Promise<number> {
@@ -47,7 +47,7 @@ async function gone(trial: Trial, path: string): Promise<void> {
   await trial.eventually(`${path} to be gone`, () => isGone(trial, path));
 }
 
-/** Waits until the collector has taken something that belonged to this object, which is gone. */
+/** Waits until the garbage collector has deleted a dependent of this deleted object. */
 async function collected(trial: Trial, apiVersion: string, kind: string, { metadata }: Owned): Promise<void> {
   const { name, uid } = metadata ?? {};
   const ownerReferences = [{ apiVersion, kind, name, uid }];

@@ -1,4 +1,4 @@
-// What becomes of pods whose namespace goes.
+// Deleting a namespace deletes its pods.
 import assert from "node:assert/strict";
 import { isGone } from "../framework/api-operations.ts";
 import { isReady } from "../framework/serving.ts";

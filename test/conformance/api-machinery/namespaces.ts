@@ -1,4 +1,4 @@
-// Namespaces as objects: their labels, finalizers and status, and that nothing outlives them.
+// Namespaces as API objects: labels, finalizers, status, and deletion of their contents.
 import assert from "node:assert/strict";
 import type { V1Namespace } from "@kubernetes/client-node";
 import { type Data, isGone, replace } from "../framework/api-operations.ts";

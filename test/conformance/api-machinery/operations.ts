@@ -1,4 +1,4 @@
-// Kinds of the API machinery itself: who may ask how often, and what is let in.
+// API operations on the flow control and admission kinds.
 import { supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

@@ -1,4 +1,4 @@
-// Definitions of custom resources in the OpenAPI document, and what kubectl makes of them.
+// Publishing of CRD schemas in the OpenAPI document, and kubectl's use of them.
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { replace } from "../framework/api-operations.ts";
@@ -62,7 +62,7 @@ async function readPublished(trial: Trial, defined: CustomKind, version: string)
   return (await trial.read<Document>("/openapi/v2")).definitions[nameOf(defined, version)];
 }
 
-/** Waits until the kind is there as its schema says, but for what every object has. */
+/** Waits until the kind is published with its schema, ignoring the fields common to all objects. */
 async function published(trial: Trial, defined: CustomKind, version: string, expected?: object): Promise<void> {
   let last: object | undefined;
   await trial
@@ -94,12 +94,12 @@ async function removed(trial: Trial, defined: CustomKind, ...versions: readonly 
   for (const version of versions) await unpublished(trial, defined, version);
 }
 
-/** kubectl's answer, or its complaint where that is what is looked for. */
+/** kubectl's output, or its error message if it fails. */
 function run(trial: Trial, args: readonly string[], input?: object): Promise<string> {
   return kubectl(trial.kubeconfig, ["-n", trial.namespace, ...args], JSON.stringify(input));
 }
 
-/** Both ways to write an object take it. */
+/** Both kubectl create and apply accept the object. */
 async function accepts(trial: Trial, { group, kind, plural }: CustomKind, fields: object): Promise<void> {
   for (const verb of ["create", "apply"]) {
     await run(trial, [verb, "-f", "-"], { apiVersion: `${group}/v1`, kind, metadata: { name: "test" }, ...fields });
@@ -107,7 +107,7 @@ async function accepts(trial: Trial, { group, kind, plural }: CustomKind, fields
   }
 }
 
-/** Both ways to write an object refuse it. */
+/** Both kubectl create and apply reject the object. */
 async function refuses(trial: Trial, { group, kind }: CustomKind, fields: object, why: RegExp): Promise<void> {
   const object = { apiVersion: `${group}/v1`, kind, metadata: { name: "test" }, ...fields };
   for (const verb of ["create", "apply"]) await assert.rejects(run(trial, [verb, "-f", "-"], object), { message: why });
@@ -117,7 +117,7 @@ async function explains(trial: Trial, what: string, expected: RegExp): Promise<v
   assert.match(await run(trial, ["explain", what]), expected);
 }
 
-/** Whatever the schema leaves open is taken, and the kind can be explained. */
+/** Fields that the schema leaves open are accepted, and kubectl explain works. */
 function leavesOpen(schema: object | undefined, fields: object, explained: (kind: string) => RegExp): TestBody {
   return async (trial) => {
     const versions = schema === undefined ? [version("v1", true)] : versionsWith(schema, "v1");

@@ -1,4 +1,4 @@
-// Resource quotas: what counts, what is refused beyond them, and that they follow what comes and goes.
+// ResourceQuota: what is counted, what is rejected, and that usage follows creation and deletion.
 import assert from "node:assert/strict";
 import type { V1Pod, V1ResourceQuota } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";
@@ -32,7 +32,7 @@ function createQuota(trial: Trial, name: string, spec: object): Promise<Quota> {
   return trial.create("resourcequotas", { metadata: { name, labels: { name } }, spec });
 }
 
-/** Waits until the quota says that so much is used, and that all of its specification counts. */
+/** Waits until the quota's status has this usage and tracks its whole spec. */
 async function used(trial: Trial, name: string, expected: Amounts): Promise<void> {
   let last: Quota["status"];
   await trial
@@ -59,7 +59,7 @@ async function removePod(trial: Trial, name: string): Promise<void> {
   await trial.api.call("DELETE", trial.at(`pods/${name}`), { gracePeriodSeconds: 0 });
 }
 
-/** An object counts from when it is there until it is gone; `before` is what the namespace has of its own. */
+/** An object is counted from creation to deletion. `before` is the namespace's initial count. */
 function counts(
   resource: string,
   path: string,
@@ -78,7 +78,7 @@ function counts(
   };
 }
 
-/** Every namespace gets a config map, in a moment. */
+/** Every namespace gets a ConfigMap shortly after its creation. */
 async function ownConfigMaps(trial: Trial): Promise<number> {
   await trial.eventually("the certificates", async () => trial.read<object>("configmaps/kube-root-ca.crt"));
   return (await trial.read<{ readonly items: readonly object[] }>("configmaps")).items.length;
@@ -88,7 +88,7 @@ const burstable = {
   requests: { cpu: "500m", memory: "200Mi" },
   limits: { cpu: "1", memory: "400Mi" },
 };
-/** What quotas say of such a pod, beside what they allow. */
+/** Such a pod's expected usage, and the quota's hard limits. */
 const computed = {
   "requests.cpu": ["500m", "1"],
   "requests.memory": ["200Mi", "500Mi"],
@@ -98,7 +98,7 @@ const computed = {
 
 type Scoped = { readonly scope: string; readonly pod: (trial: Trial) => PodSpec };
 
-/** Two quotas of opposite scopes: each counts the pod that is its own, and not the other's. */
+/** Two quotas with opposite scopes: each counts only the pod in its scope. */
 function countsApart(pair: readonly [Scoped, Scoped], amounts: Partial<typeof computed> = {}): TestBody {
   const each = (amountOf: (amount: readonly [string, string]) => string): Amounts =>
     Object.fromEntries(Object.entries(amounts).map(([resource, amount]) => [resource, amountOf(amount)]));
@@ -158,7 +158,7 @@ export const tests: Tests = {
       trial.create("services", { metadata: { name }, spec: { type, ports: [{ port: 80, targetPort: 80 }] } });
     await create("inside", "ClusterIP");
     await create("at-nodes", "NodePort");
-    // It would take a second port of the nodes.
+    // It would need a second node port.
     await assert.rejects(create("outside", "LoadBalancer"), { status: 403 });
     await used(trial, "test-quota", { resourcequotas: "1", services: "2", "services.nodeports": "1" });
     for (const name of ["inside", "at-nodes"]) await trial.remove(`services/${name}`);
@@ -259,9 +259,9 @@ export const tests: Tests = {
     const events = await trial.watch<Quota>("resourcequotas", metadata?.resourceVersion as string);
     const seen = events.map(({ object }) => JSON.stringify(object.status?.hard));
     for (const each of [first, second, other]) assert.ok(seen.includes(JSON.stringify(each)), seen.join(" "));
-    // What somebody wrote there does not stay: the specification counts.
+    // The controller resets a patched status to match the spec.
     await trial.eventually(
-      "the status to say again what the specification says",
+      "the status to match the spec again",
       async () => JSON.stringify((await trial.read<Quota>(path)).status?.hard) === JSON.stringify(second),
       360_000,
     );

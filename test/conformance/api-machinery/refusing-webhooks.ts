@@ -1,4 +1,4 @@
-// Admission webhooks that refuse: pods, config maps, connections, custom resources and their definitions.
+// Validating admission webhooks that deny pods, ConfigMaps, attach requests, custom resources and CRDs.
 import assert from "node:assert/strict";
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import { replace, isGone } from "../framework/api-operations.ts";
@@ -43,7 +43,7 @@ function judge(object: Shown | null, message: string): Verdict {
   return object?.data?.["webhook-test"] === "disallow" ? refused(message) : allowed;
 }
 
-/** A webhook that cannot be called: nobody knows the authority of its certificate. */
+/** A webhook that cannot be called, because its CA is not trusted. */
 function unreachable(url: string, failurePolicy: string, more: object = {}): Webhook {
   const clientConfig = { url };
   const answer = () => allowed;
@@ -63,9 +63,9 @@ async function createNamespace(trial: Trial, word: string, labels: object): Prom
   return `/api/v1/namespaces/${name}/${maps}`;
 }
 
-/** The namespace's account, without which no pod can be created, is made by a controller. */
+/** Waits for the default service account, which a controller creates and pods require. */
 async function accountIsThere(trial: Trial): Promise<void> {
-  await trial.eventually("the namespace to have its account", () => trial.read("serviceaccounts/default"));
+  await trial.eventually("the default service account", () => trial.read("serviceaccounts/default"));
 }
 
 export const tests: Tests = {
@@ -154,7 +154,7 @@ export const tests: Tests = {
     };
     const answer: Webhook["answer"] = ({ object }) =>
       object.metadata.labels?.["webhook-test"] === "disallow" ? refused("the crd contains unwanted label") : allowed;
-    // It has no namespace that could be selected by.
+    // A CRD is cluster-scoped, so select it by label instead of by namespace.
     const more = { namespaceSelector: {}, objectSelector: { matchLabels: { [trial.namespace]: "true" } } };
     await register("validating", [{ name: "deny-definitions", rule, answer, more }]);
     const { metadata, spec } = definitionOf(trial, [version("v1", true)]);

@@ -1,4 +1,4 @@
-// Long lists in pages, also when the state that they began in is gone; and what cannot be shown as a table.
+// Paginated lists, including continuation after compaction, and resources that have no Table form.
 import assert from "node:assert/strict";
 import { ApiError } from "../framework/api.ts";
 import type { Tests } from "../framework/suite.ts";
@@ -80,7 +80,7 @@ export const tests: Tests = {
       const limit = total / 10;
       const first = await readPage(trial, limit);
       const start = checkPage(first, limit, 0);
-      // Upstream's store forgets a state after five to ten minutes.
+      // Upstream compacts a revision after five to ten minutes.
       const token = await trial.eventually(
         "the token to expire",
         () => newTokenFor(trial, first.metadata.continue),

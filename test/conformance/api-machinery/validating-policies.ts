@@ -1,4 +1,4 @@
-// Policies in CEL that decide what may be written, in the namespaces that they are bound to.
+// ValidatingAdmissionPolicy: CEL validations in the namespaces that a policy is bound to.
 import type { V1DeploymentSpec } from "@kubernetes/client-node";
 import { ApiError } from "../framework/api.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
@@ -28,7 +28,7 @@ async function isRefused(trial: Trial, replicas: number): Promise<boolean> {
   }
 }
 
-/** Deployments with one replica are refused, with `allowed` ones taken, and replica sets are nobody's business. */
+/** Deployments with one replica are denied, those with `allowed` replicas are admitted, and ReplicaSets are ignored. */
 function decides(spec: (namespace: string) => object, allowed: number): TestBody {
   return async (trial) => {
     const { namespace } = trial;

@@ -1,4 +1,4 @@
-// Watches: who sees which change, from where on, and in which order.
+// Watches: filtering, starting from a resourceVersion, and event order.
 import assert from "node:assert/strict";
 import { replace } from "../framework/api-operations.ts";
 import { openWatch, sees, type LiveWatch, type Watched } from "../framework/live-watch.ts";
@@ -28,7 +28,7 @@ function watchGroups(trial: Trial, groups: readonly string[], revision = ""): Pr
   return openWatch(trial, "configmaps", `labelSelector=${selector}&resourceVersion=${revision}`);
 }
 
-/** Changes of config maps of every kind, one after the other, until `isOver`. */
+/** Keeps creating, updating and deleting ConfigMaps until `isOver`. */
 async function keepChanging(trial: Trial, isOver: () => boolean): Promise<void> {
   for (let round = 0; !isOver(); round++) {
     const [first, second] = [`map-${round}-a`, `map-${round}-b`];
@@ -54,7 +54,7 @@ export const tests: Tests = {
     for (const mutation of ["1", "2"]) await seenBy([a, both], "MODIFIED", await write(trial, "of-a", mutation));
     await trial.remove("configmaps/of-a");
     await seenBy([a, both], "DELETED", ofA);
-    // A watch that had seen one of the changes above would tell that first.
+    // A watch that wrongly saw one of the changes above would deliver that first.
     const ofB = await create(trial, "of-b", "b");
     await seenBy([b, both], "ADDED", ofB);
     await trial.remove("configmaps/of-b");

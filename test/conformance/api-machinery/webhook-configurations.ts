@@ -1,4 +1,4 @@
-// Configurations of admission webhooks as objects: found, listed, changed, refused, obeyed, and never subject to webhooks themselves.
+// Webhook configurations as API objects: discovery, list, update, validation, and exemption from webhooks.
 import assert from "node:assert/strict";
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import { replace } from "../framework/api-operations.ts";
@@ -165,7 +165,7 @@ export const tests: Tests = {
       apiVersions: ["*"],
       resources: kinds.map((kind) => `${kind}webhookconfigurations`),
     };
-    // Configurations of other tests would be harmed as well if these webhooks were ever asked.
+    // Restrict by label, so that a wrongly called webhook cannot break other tests' configurations.
     const more = { namespaceSelector: {}, objectSelector: { matchLabels: { [trial.namespace]: "true" } } };
     const answer = () => refused("no configuration may go");
     const addLabel = () => patched({ op: "add", path: "/metadata/labels/added", value: "true" });

@@ -1,4 +1,4 @@
-// CronJobs that are due every minute: what becomes of the jobs before the next.
+// CronJobs scheduled every minute: suspension and concurrency policies.
 import assert from "node:assert/strict";
 import type { V1CronJob, V1Job } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
@@ -7,7 +7,7 @@ import { collections, endless, namesOf, template } from "../framework/workloads.
 
 const { cronJobs, jobs } = collections;
 
-/** Two times at which a job is due, and a little. */
+/** Two scheduled times, plus a margin. */
 const TWO_MINUTES_MS = 130_000;
 
 async function start(trial: Trial, spec: object): Promise<void> {
@@ -32,7 +32,7 @@ function firstJob(trial: Trial): Promise<string> {
   return trial.eventually("the first job", async () => (await activeJobs(trial))[0]);
 }
 
-/** What holds now holds after the next two times, too. */
+/** Checks that the Jobs are unchanged after the next two scheduled times. */
 async function staysSo(trial: Trial, expected: readonly string[]): Promise<void> {
   const end = performance.now() + TWO_MINUTES_MS;
   const isOver = async (): Promise<boolean> => {

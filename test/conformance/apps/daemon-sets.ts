@@ -1,4 +1,4 @@
-// DaemonSets: one pod on every node that fits, and one node after the other when the template changes.
+// DaemonSets: one pod per eligible node, and rolling updates.
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { V1ControllerRevision, V1DaemonSet, V1Pod } from "@kubernetes/client-node";
@@ -49,12 +49,12 @@ async function hashOf(trial: Trial, revision: number): Promise<string | undefine
   return items.find((each) => each.revision === revision)?.metadata?.labels?.["controller-revision-hash"];
 }
 
-/** Gives a node a colour, or takes it away. */
+/** Sets or removes a node's colour label. */
 async function paint(trial: Trial, node: string, value: string | null): Promise<void> {
   await trial.patch(`/api/v1/nodes/${node}`, { metadata: { labels: { [color]: value } } });
 }
 
-/** Every revision of a set is an object, and can be written to like others. */
+/** A DaemonSet's ControllerRevisions support the usual API operations. */
 const managesRevisions = async (trial: Trial): Promise<void> => {
   const revisions = async (selector = "app%3Dweb"): Promise<readonly V1ControllerRevision[]> =>
     (await trial.read<{ items: V1ControllerRevision[] }>(`${controllerRevisions}?labelSelector=${selector}`)).items;
@@ -68,7 +68,7 @@ const managesRevisions = async (trial: Trial): Promise<void> => {
   });
   assert.equal(patched.metadata?.labels?.[name], "patched");
 
-  // One that somebody else made.
+  // A revision created by the test rather than the controller.
   const { data } = await trial.read<V1ControllerRevision>(`${controllerRevisions}/${name}`);
   const mine = {
     name: "by-hand",

@@ -1,4 +1,4 @@
-// Deployments: from one template to the next, and what becomes of the replica sets behind them.
+// Deployments: rollouts, and their effect on ReplicaSets.
 import assert from "node:assert/strict";
 import type { V1Deployment, V1Pod, V1ReplicaSet } from "@kubernetes/client-node";
 import { isGone } from "../framework/api-operations.ts";
@@ -48,7 +48,7 @@ async function sets(trial: Trial): Promise<readonly V1ReplicaSet[]> {
   return items.sort((a, b) => (revisionOf(a) < revisionOf(b) ? -1 : 1));
 }
 
-/** A replica set that was there before the deployment that is to take it over. */
+/** Creates a ReplicaSet for a later Deployment to adopt. */
 async function startOlderSet(trial: Trial, annotations: Readonly<Record<string, string>> = {}): Promise<void> {
   const spec = replicated(trial, 1, { container: { env: [{ name: "VERSION", value: "0" }] } });
   await trial.create(replicaSets, { metadata: { name: "older", labels, annotations }, spec });
@@ -112,7 +112,7 @@ export const tests: Tests = {
   },
 
   "Deployment RollingUpdateDeployment should delete old pods and create new ones": async (trial) => {
-    // More than a double can tell apart.
+    // Larger than a double can represent exactly.
     await startOlderSet(trial, { [revisionAnnotation]: "3546343826724305832" });
     await start(trial, 1);
     const { metadata } = await rolledOut(trial);
@@ -136,7 +136,7 @@ export const tests: Tests = {
   "Deployment deployment should support proportional scaling": async (trial) => {
     await start(trial, 10, { strategy: { rollingUpdate: { maxSurge: 3, maxUnavailable: 2 } } });
     await rolledOut(trial);
-    // The new pods never start: the rollout stays where its limits end it.
+    // The new pods never start, so the rollout stalls at its maxSurge and maxUnavailable limits.
     await changeTemplate(trial, { name: "agnhost", image: missingImage });
     await waitForSizes(trial, 8, 5);
     await trial.eventually("eight to be available", async () => {
@@ -155,7 +155,7 @@ export const tests: Tests = {
       ...replicated(trial, 1, { container: { image: missingImage } }),
     });
     await waitForSizes(trial, 1, 1);
-    // Before that rollout ends, which it never would, comes the next.
+    // Roll over to another template while that rollout is stuck.
     await changeTemplate(trial, { name: "agnhost", image: trial.image });
     const { metadata } = await rolledOut(trial);
     assert.equal(metadata?.annotations?.[revisionAnnotation], "2");

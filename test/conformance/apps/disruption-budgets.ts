@@ -1,4 +1,4 @@
-// PodDisruptionBudgets: what they allow, and the evictions that go by it.
+// PodDisruptionBudgets: their status, and their effect on evictions.
 import assert from "node:assert/strict";
 import type { V1PodDisruptionBudget } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";

@@ -1,4 +1,4 @@
-// Jobs whose pods only have to run: whose they are, and what can be written to a job.
+// Jobs with long-running pods: adoption and release, and API operations.
 import assert from "node:assert/strict";
 import type { V1Job } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";

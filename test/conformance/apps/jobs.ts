@@ -1,4 +1,4 @@
-// Jobs whose pods really fail and end.
+// Jobs whose pods run real commands that succeed or fail.
 import assert from "node:assert/strict";
 import type { V1EnvVar, V1Job, V1JobSpec, V1Pod } from "@kubernetes/client-node";
 import { isReady } from "../framework/serving.ts";
@@ -14,7 +14,7 @@ type JobWish = Omit<V1JobSpec, "template"> & {
 };
 
 async function start(trial: Trial, { script, restartPolicy, env = [], ...spec }: JobWish): Promise<void> {
-  // What the tries of one pod share.
+  // A volume that survives the container's restarts.
   const volumeMounts = [{ name: "data", mountPath: "/data" }];
   const template = {
     spec: {

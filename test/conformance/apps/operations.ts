@@ -1,4 +1,4 @@
-// Kinds of workloads, as objects.
+// API operations on workload kinds.
 import { supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

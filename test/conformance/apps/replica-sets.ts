@@ -1,4 +1,4 @@
-// ReplicaSets and ReplicationControllers: which pods are theirs, how many there are, and what else can be written to them.
+// ReplicaSets and ReplicationControllers: adoption and release, scaling, and API operations.
 import assert from "node:assert/strict";
 import type { V1Pod, V1ReplicationController } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";
@@ -28,7 +28,7 @@ function ownerOf({ metadata }: V1Pod): string | undefined {
   return metadata?.ownerReferences?.find(({ controller }) => controller === true)?.uid;
 }
 
-/** A pod that was there first becomes one of the set's. */
+/** An existing pod with matching labels is adopted. */
 async function adopts(trial: Trial, collection: string, spec: object): Promise<void> {
   await trial.pod({ containers: [agnhost(trial, ["pause"])] }, { name: "first", labels });
   await pods(trial, 1);
@@ -37,7 +37,7 @@ async function adopts(trial: Trial, collection: string, spec: object): Promise<v
   assert.equal((await pods(trial, 1))[0]?.metadata?.name, "first");
 }
 
-/** A pod with another label is nobody's, and somebody takes its place. */
+/** A relabelled pod is released and replaced. */
 async function releases(trial: Trial, name: string): Promise<void> {
   await trial.patch(`pods/${name}`, { metadata: { labels: { app: "other" } } });
   await trial.podUntil(name, "the pod to be released", (pod) => ownerOf(pod) === undefined);
@@ -87,7 +87,7 @@ const lifecycleOfController: TestBody = async (trial) => {
   assert.equal(events.at(-1)?.type, "DELETED");
 };
 
-/** The controller says why there are fewer pods than it should have, and forgets it when there are enough. */
+/** The controller sets a failure condition while a quota blocks its pods, and clears it afterwards. */
 const surfacesQuota: TestBody = async (trial) => {
   const path = `${replicationControllers}/web`;
   const failure = async () => {

@@ -1,4 +1,4 @@
-// Replicas that serve: each answers with its own name.
+// Replicated servers: each replica responds with its own name.
 import assert from "node:assert/strict";
 import { isReady } from "../framework/serving.ts";
 import type { Tests } from "../framework/suite.ts";

@@ -1,4 +1,4 @@
-// Stateful sets: a new template for some pods only, pods that a node refuses, and the set as an object.
+// StatefulSets: partitioned updates, pods that the kubelet rejects, and API operations.
 import assert from "node:assert/strict";
 import type { V1Pod, V1StatefulSet } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
@@ -70,12 +70,12 @@ export const tests: Tests = {
         const revision = (await readStatus())?.updateRevision;
         return revision !== old && revision;
       });
-      // Nobody is above the partition.
+      // No ordinal is at or above the partition.
       await haveRevisions(trial, old, old, old);
 
       await trial.patch(path, rollFrom(2));
       await haveRevisions(trial, old, old, update);
-      // Whoever is deleted comes back as it was.
+      // Deleted pods are recreated at their previous revision.
       await trial.remove("pods/web-0");
       await trial.remove("pods/web-2");
       await haveRevisions(trial, old, old, update);
@@ -100,10 +100,10 @@ export const tests: Tests = {
     );
     await trial.podUntil("first", "the first pod to run", ({ status }) => status?.phase === "Running");
 
-    // No scheduler is asked: the node itself refuses the pod.
+    // The pod bypasses the scheduler, and the kubelet rejects it.
     const beginning = await revisionNow(trial);
     await start(trial, specFor(trial, 1, { container, spec: { nodeName } }));
-    await trial.eventually("a refused pod to be made again", async () => {
+    await trial.eventually("a rejected pod to be recreated", async () => {
       const events = await trial.watch<V1Pod>("pods?labelSelector=app%3Dweb", beginning, 1);
       const wasRefused = events.some(({ object }) => object.status?.phase === "Failed");
       return wasRefused && new Set(events.map(({ object }) => object.metadata?.uid)).size > 1;

@@ -1,4 +1,4 @@
-// Stateful sets: replicas come, go and change in order, and wait for one that is ill unless they are told not to.
+// StatefulSets: ordered scaling and updates, which wait for unhealthy pods unless the policy is Parallel.
 import assert from "node:assert/strict";
 import type { V1Pod, V1StatefulSet } from "@kubernetes/client-node";
 import { isReady } from "../framework/serving.ts";
@@ -13,7 +13,7 @@ async function start(trial: Trial, replicas: number, podManagementPolicy = "Orde
     metadata: { name: "web" },
     spec: { clusterIP: "None", selector: labels, ports: [{ port: 80 }] },
   });
-  // Tests decide who is well: see `makeIll`.
+  // Tests control readiness through this probe: see `makeIll`.
   const readinessProbe = {
     periodSeconds: 1,
     failureThreshold: 1,
@@ -76,7 +76,7 @@ async function makeWell(trial: Trial): Promise<void> {
       .filter(({ metadata }) => metadata?.deletionTimestamp === undefined)
       .map(({ metadata }) => metadata?.name);
   for (const name of await names()) {
-    await trial.eventually(`${name} to be well`, async () => {
+    await trial.eventually(`${name} to be ready`, async () => {
       const isDone = await trial.exec(name as string, ["rm", "-f", "/tmp/ill"]).then(
         () => true,
         () => false,
@@ -100,10 +100,7 @@ async function revisionNow(trial: Trial): Promise<string> {
   return (await trial.read<{ metadata: { resourceVersion: string } }>("pods")).metadata.resourceVersion;
 }
 
-/**
- * Changes the template while one pod is ill: the rollout has to wait for it. Returns the revision that all pods have in
- * the end.
- */
+/** Changes the template while one pod is unready, so that the rollout has to wait. Returns the final revision. */
 async function rollTo(trial: Trial, version: string): Promise<string> {
   const { status } = await readSet(trial);
   await makeIll(trial, "web-1");
@@ -164,7 +161,7 @@ export const tests: Tests = {
     await start(trial, 3);
     const first = await rollTo(trial, "1");
     assert.notEqual(await rollTo(trial, "2"), first);
-    // A template that was there before is its old revision again.
+    // Returning to an earlier template reuses its revision.
     assert.equal(await rollTo(trial, "1"), first);
   },
 };

@@ -1,4 +1,4 @@
-// What the suite itself needs of a cluster.
+// The suite's own requirements on a cluster.
 import assert from "node:assert/strict";
 import type { Tests } from "../framework/suite.ts";
 

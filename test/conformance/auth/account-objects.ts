@@ -1,4 +1,4 @@
-// Service accounts as objects: their tokens, when pods get one, and the authority that every namespace knows.
+// Service accounts as API objects: tokens, automounting, and the root CA in every namespace.
 import assert from "node:assert/strict";
 import type { V1ConfigMap, V1ServiceAccount } from "@kubernetes/client-node";
 import { isGone, replace, supportsOperations } from "../framework/api-operations.ts";
@@ -42,7 +42,7 @@ export const tests: Tests = {
       await trial.create(accounts, { metadata: { name }, automountServiceAccountToken: switches[name] });
     for (const account of all) {
       for (const pod of all) {
-        // The pod's own word counts more than the account's.
+        // The pod's setting overrides the service account's.
         const expected = (switches[pod] ?? switches[account]) !== false;
         assert.equal(await mountsToken(trial, account, pod), expected, `account ${account}, pod ${pod}`);
       }
@@ -75,8 +75,8 @@ export const tests: Tests = {
     const first = await trial.eventually("the authority", authority);
     assert.match(first, /^-----BEGIN CERTIFICATE-----/);
     await trial.remove(path);
-    assert.equal(await trial.eventually("the authority again", authority), first);
+    assert.equal(await trial.eventually("the CA ConfigMap to be recreated", authority), first);
     await trial.patch(path, { data: { "ca.crt": "" } });
-    await trial.eventually("the right authority", async () => (await authority()) === first);
+    await trial.eventually("the CA ConfigMap to be reconciled", async () => (await authority()) === first);
   },
 };

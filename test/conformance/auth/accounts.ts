@@ -1,4 +1,4 @@
-// What a pod has of its service account: mounted tokens, and the issuer that vouches for them.
+// Service accounts in pods: mounted tokens, and OIDC discovery of their issuer.
 import assert from "node:assert/strict";
 import type { Tests } from "../framework/suite.ts";
 import { agnhost, shell } from "../framework/trial.ts";

@@ -1,4 +1,4 @@
-// Requests for certificates, and questions about what somebody may do.
+// CertificateSigningRequests and access reviews.
 import assert from "node:assert/strict";
 import type { V1CertificateSigningRequest } from "@kubernetes/client-node";
 import { replace, supportsOperations } from "../framework/api-operations.ts";
@@ -8,7 +8,7 @@ import { kubectl, type Trial } from "../framework/trial.ts";
 const signing = "certificatesigningrequests";
 const requests = `/apis/certificates.k8s.io/v1/${signing}`;
 
-/** Of a client called `conformance-client`; its key is gone. */
+/** A CSR for the client `conformance-client`; its private key was discarded. */
 const pem = `-----BEGIN CERTIFICATE REQUEST-----
 MIHXMH8CAQAwHTEbMBkGA1UEAwwSY29uZm9ybWFuY2UtY2xpZW50MFkwEwYHKoZI
 zj0CAQYIKoZIzj0DAQcDQgAEFWDl5kiSgUxKaJcI4xOeb+NTMSZqSqbhGZoryq/T
@@ -38,7 +38,7 @@ const hasOperations = supportsOperations({
   status: { conditions: [condition("StatusUpdate")] },
 });
 
-/** Approval has a place of its own, and is what the signer waits for. */
+/** Approval is a subresource, and the signer waits for it. */
 async function canBeApproved(trial: Trial): Promise<void> {
   const name = `${trial.namespace}-approved`;
   const { resources } = await trial.read<{ resources: { name: string }[] }>("/apis/certificates.k8s.io/v1");
@@ -88,7 +88,7 @@ export const tests: Tests = {
         () => true,
         () => false,
       );
-    await trial.eventually("the role to count", () => mayList("configmaps"));
+    await trial.eventually("the role to take effect", () => mayList("configmaps"));
 
     const reviews = [
       "/apis/authorization.k8s.io/v1/subjectaccessreviews",

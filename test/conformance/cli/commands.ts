@@ -55,7 +55,7 @@ async function withFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
   }
 }
 
-/** What a file with this object is called while `use` runs. */
+/** Writes the object to a temporary file, and calls `use` with its path. */
 function withFile<T>(object: object, use: (path: string) => Promise<T>): Promise<T> {
   return withFolder((folder) => {
     const path = join(folder, "object.json");
@@ -64,7 +64,7 @@ function withFile<T>(object: object, use: (path: string) => Promise<T>): Promise
   });
 }
 
-/** Starts `kubectl proxy`, and asks the API for its versions through it, where its first line says that it listens. */
+/** Starts `kubectl proxy` and reads the API versions through the address in its first line of output. */
 async function versionsThroughProxy(
   trial: Trial,
   flags: readonly string[],
@@ -240,7 +240,7 @@ export const tests: Tests = {
     await trial.create(collections.deployments, deployment(trial.image));
     const other = "keelson.local/web:1";
     await withFile(deployment(other), async (file) => {
-      // It ends with 1 where there is a difference, which it prints.
+      // kubectl diff prints the difference and exits with 1.
       const difference = await run(trial, "diff", "-f", file).catch((error: Error) => {
         const { code, stdout } = error.cause as { readonly code?: number; readonly stdout?: string };
         assert.equal(code, 1, error.message);

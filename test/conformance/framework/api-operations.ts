@@ -1,5 +1,5 @@
-// What every kind of the API can do, as upstream's tests of "API operations" go through it: found in discovery, created, read,
-// listed, watched, patched, replaced, deleted, and deleted with others; where it has one, its status by itself.
+// The generic "API operations" test, as upstream has for many kinds: discovery, create, get, list, watch, patch,
+// update, delete, deletecollection and, if there is one, the status subresource.
 import assert from "node:assert/strict";
 import { ApiError } from "./api.ts";
 import type { TestBody } from "./suite.ts";
@@ -13,7 +13,7 @@ export type Fixture = {
   readonly isNamespaced?: boolean;
   /** The object without its metadata; `{namespace}` in it stands for the test's. */
   readonly object: object;
-  /** Something to be found in its status after it was written there. */
+  /** A status to write and then read back. */
   readonly status?: object;
 };
 
@@ -90,7 +90,7 @@ async function checkDiscovery(trial: Trial, { at, resource, status }: Fixture): 
 /** An object as it comes over the wire, down to the last field. */
 export type Data<T> = T extends Date ? string : T extends object ? { [K in keyof T]: Data<T[K]> } : T;
 
-/** Reads and writes until nobody wrote in between. */
+/** Read-modify-write, retried on conflict. */
 export async function replace<T extends object>(
   trial: Trial,
   path: string,
@@ -105,7 +105,7 @@ export async function replace<T extends object>(
   });
 }
 
-/** A change for `replace`: these labels beside the others. */
+/** A change for `replace` that adds these labels. */
 export function withLabels(labels: Readonly<Record<string, string>>) {
   return (old: { readonly metadata?: Pick<Metadata, "labels"> }): object => ({
     ...old,

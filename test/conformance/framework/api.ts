@@ -1,5 +1,5 @@
-// A small client of the API server: JSON over HTTPS with the certificate of a kubeconfig. The official client takes
-// seconds to load; its types are used here, and cost nothing.
+// A small API client: JSON over HTTPS with a kubeconfig's certificate. The official client takes seconds to load, so
+// only its types are used.
 import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
@@ -9,17 +9,17 @@ import { parse } from "yaml";
 
 export type Api = {
   /**
-   * The answer's object; rejects with `ApiError` at any status from 400 on. A list as patch is a JSON patch; text is sent as
-   * it is.
+   * Returns the response object; rejects with `ApiError` for a status of 400 or above. An array patch is a JSON patch;
+   * a string is sent as it is.
    */
   call<T>(method: Method, path: string, body?: object | string, headers?: Headers): Promise<T>;
   /** The answer's text: logs, proxied pages. */
   text(path: string): Promise<string>;
   /** An answer as it came; rejects as `call` does. Redirects are not followed. */
   answer(method: string, path: string): Promise<HttpAnswer>;
-  /** An answer that goes on, line by line, from its first moment on; ends when the reader leaves it. */
+  /** Streams a response line by line, until the reader stops. */
   lines(path: string): Promise<AsyncGenerator<string, void>>;
-  /** What a WebSocket of this protocol brought until the server closed it, one message an entry. */
+  /** The messages received on a WebSocket with this subprotocol, until the server closes it. */
   socket(path: string, protocol: string): Promise<readonly Buffer[]>;
   readonly close: () => void;
 };
@@ -28,7 +28,7 @@ export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 export type Headers = Readonly<Record<string, string>>;
 export type HttpAnswer = { readonly status: number; readonly text: string };
 
-/** Patches of other kinds than `call` takes them for. */
+/** Headers for patch types other than the defaults of `call`. */
 export const mergePatch: Headers = { "content-type": "application/merge-patch+json" };
 export const applyPatch: Headers = { "content-type": "application/apply-patch+yaml" };
 
@@ -61,7 +61,7 @@ export function connectApi(kubeconfigPath: string): Api {
   const { token, ...tls } = credentials;
   const agent = new Agent({ keepAlive: true, ...tls });
 
-  /** Sent again while no API server takes connections: on a busy machine, or when a test of someone else stops one. */
+  /** Retries while no API server accepts connections: on a busy machine, or while another test has stopped one. */
   const send = async (...asked: Asked): Promise<HttpAnswer> => {
     for (let tries = 1; ; tries++) {
       try {
@@ -90,7 +90,7 @@ export function connectApi(kubeconfigPath: string): Api {
       const text = typeof body === "object" ? JSON.stringify(body) : (body ?? "");
       const headers = {
         "content-type": method === "PATCH" ? patchType : "application/json",
-        // Node says no length of its own where a DELETE has a body.
+        // Node does not set Content-Length for a DELETE with a body.
         ...(text !== "" && { "content-length": Buffer.byteLength(text) }),
         ...(token !== undefined && { authorization: `Bearer ${token}` }),
         ...more,

@@ -1,4 +1,4 @@
-// Kinds that a test defines for itself, and their objects.
+// CRDs that a test defines for itself, and their custom resources.
 import { isGone } from "./api-operations.ts";
 import type { Trial } from "./trial.ts";
 
@@ -22,15 +22,15 @@ export type CustomKind = {
   readonly group: string;
   readonly plural: string;
   readonly kind: string;
-  /** Of its definition. */
+  /** Path of the CRD. */
   readonly path: string;
-  /** Of its objects: in the test's namespace, unless the kind has none. */
+  /** Path of its objects, in the test's namespace unless the kind is cluster-scoped. */
   objects(version: string): string;
 };
 
 export const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
-/** A served version; `properties` undefined: it takes every field. */
+/** A served version; without `properties` it preserves unknown fields. */
 export function version(name: string, storage: boolean, properties?: object, more: object = {}): Version {
   const fields = properties === undefined ? { "x-kubernetes-preserve-unknown-fields": true } : { properties };
   return { name, storage, served: true, schema: { openAPIV3Schema: { type: "object", ...fields } }, ...more };
@@ -51,7 +51,7 @@ export type DefinitionOptions = {
   readonly conversion?: object;
 };
 
-/** What is to be created for a kind whose name no other test has. */
+/** A CRD whose name is unique to this test. */
 export function definitionOf(trial: Trial, versions: readonly Version[], options: DefinitionOptions = {}) {
   const { word = "thing", labels = {}, group = "stable.example.com", scope = "Namespaced", ...more } = options;
   const singular = `${trial.namespace}-${word}`;
@@ -69,7 +69,7 @@ export async function defineKind(
   const { group, names, scope } = wanted.spec;
   const path = `${definitions}/${wanted.metadata.name}`;
   const definition = await trial.create<Definition>(definitions, wanted);
-  // Objects are converted while they go: whoever does that has to be there until then.
+  // Deleting objects may need the conversion webhook, so it must run until the CRD is gone.
   trial.atEnd(async () => {
     await trial.remove(path);
     await trial.eventually("the definition to be gone", () => isGone(trial, path), 30_000);

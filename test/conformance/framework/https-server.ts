@@ -1,5 +1,5 @@
-// HTTPS servers inside the test program, for what the API server calls itself: webhooks and other API servers. They have a certificate
-// of an authority of their own, and are reached where the API server runs on this machine.
+// HTTPS servers inside the test process, for webhooks and extension API servers. Each has its own CA. The API server
+// must run on the same machine to reach them.
 import { createServer } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -16,7 +16,7 @@ export type Asked = {
   readonly client: string | undefined;
 };
 
-/** Undefined never answers. */
+/** Undefined makes the server hang without responding. */
 export type Answer = { readonly status?: number; readonly body: object } | undefined;
 
 export type HttpsServer = {
@@ -26,7 +26,7 @@ export type HttpsServer = {
   readonly caBundle: string;
 };
 
-/** Serves until the test ends. `clients`: PEM of the authority that clients must have their certificate from; default: nobody needs one. */
+/** Serves until the test ends. `clients` is the PEM CA of required client certificates; by default none is required. */
 export async function serveHttps(
   trial: Trial,
   answer: (asked: Asked) => Answer | Promise<Answer>,

@@ -7,7 +7,7 @@ export type Watched = {
 };
 
 export type LiveWatch<T> = {
-  /** Fails where the watch ends, or says nothing for a minute. */
+  /** Fails if the watch ends, or is silent for a minute. */
   next(): Promise<WatchEvent<T>>;
   close(): Promise<void>;
 };
@@ -27,7 +27,7 @@ export async function openWatch<T extends Watched>(trial: Trial, path: string, q
   };
 }
 
-/** The next event is this one: of a deleted object only the name is compared. */
+/** Asserts the next event. For a deleted object only the name is compared. */
 export async function sees<T extends Watched>(watch: LiveWatch<T>, type: string, object: T): Promise<void> {
   const event = await watch.next();
   assert.deepEqual([event.type, event.object.metadata.name], [type, object.metadata.name]);

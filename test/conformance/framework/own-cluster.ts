@@ -1,4 +1,4 @@
-// A cluster for one run of the suite: real nodes on a machine that has no way out, with the test image on each.
+// A cluster for one run of the suite: real nodes on an isolated network, with the test image on each.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { ensureImages } from "@keelson/images";
@@ -13,13 +13,13 @@ import { createOfflineMachine, whyNoMachine } from "../../e2e/offline-machine.ts
 export type OwnCluster = {
   readonly kubeconfig: string;
   readonly image: string;
-  /** Words before a command that is to run where the cluster can be reached. */
+  /** Command prefix for running a program where the cluster is reachable. */
   readonly enter: readonly string[];
   readonly remove: () => Promise<void>;
 };
 
 /** Tests need two nodes; the control plane does not have to be redundant for them. */
-/** One test waits until the state in which it began is forgotten. */
+/** One test waits for its starting revision to be compacted. */
 const forgetful = ["--history=2m"];
 
 export async function startOwnCluster(): Promise<OwnCluster> {

@@ -1,4 +1,4 @@
-// Runs tests side by side, each in a namespace of its own, and says how each one ended.
+// Runs tests in parallel, each in its own namespace, and reports each result.
 import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Node } from "@kubernetes/client-node";
@@ -50,14 +50,14 @@ async function runOne({ test, body }: Chosen, setting: Setting): Promise<Outcome
     failure = error instanceof Error ? error.message : String(error);
   }
   for (const end of endings) await end().catch(() => undefined);
-  // What is left goes with its namespace; the next test does not wait for that.
+  // Deleting the namespace cleans up; the next test does not wait for that.
   await setting.api.call("DELETE", `/api/v1/namespaces/${namespace}`).catch(() => undefined);
   return { test, seconds: (performance.now() - started) / 1000, failure };
 }
 
 async function tooLong(): Promise<never> {
   await sleep(TEST_LIMIT_MS, undefined, { ref: false });
-  throw new Error(`it did not end in ${TEST_LIMIT_MS / 60_000} minutes`);
+  throw new Error(`timed out after ${TEST_LIMIT_MS / 60_000} minutes`);
 }
 
 /** The nodes that pods can be bound to. */

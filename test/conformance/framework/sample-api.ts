@@ -1,4 +1,4 @@
-// An API server of a test's own, with one kind: what upstream's sample API server does as far as an aggregator can see.
+// An extension API server with one kind. To the aggregator it behaves like upstream's sample API server.
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import { type Answer, type Asked, type HttpsServer, serveHttps } from "./https-server.ts";
 import type { Trial } from "./trial.ts";
@@ -16,7 +16,7 @@ const verbs = ["create", "delete", "deletecollection", "get", "list"];
 
 type Flunder = { readonly metadata: { readonly name: string }; readonly [field: string]: unknown };
 
-/** Believes only who comes with the front proxy's certificate, and names a user. */
+/** Accepts only requests that have the front proxy's client certificate and name a user. */
 export async function startSampleApi(trial: Trial, name: string): Promise<HttpsServer> {
   const { data } = await trial.read<V1ConfigMap>(
     "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication",

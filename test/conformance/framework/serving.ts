@@ -1,4 +1,4 @@
-// Pods that serve, and ways to call them: what the network's tests share.
+// Server and client pods shared by the network tests.
 import type { V1Pod, V1Service, V1ServiceSpec } from "@kubernetes/client-node";
 import { agnhost, type Plain, shell, type Trial, waits } from "./trial.ts";
 
@@ -27,7 +27,7 @@ export function isReady({ status }: V1Pod): boolean {
   return status?.conditions?.some(({ type, status: value }) => type === "Ready" && value === "True") ?? false;
 }
 
-/** A pod to call from; on the node's own network where asked for. */
+/** Starts a client pod, optionally with hostNetwork. */
 export async function startCaller(trial: Trial, hostNetwork = false): Promise<string> {
   const name = hostNetwork ? "caller-on-host" : "caller";
   await trial.pod({ hostNetwork, containers: [shell(trial, waits)] }, { name });

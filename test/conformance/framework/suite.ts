@@ -1,14 +1,14 @@
-// The list of the suite's tests and the ones that are written: a test belongs to exactly one name of the list.
+// Upstream's list of test names, and the tests implemented here. Each implementation has exactly one listed name.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Trial } from "./trial.ts";
 
-/** What a test needs of a cluster; `CONFORMANCE` below says it in words. */
+/** What a test needs from a cluster; the README explains the classes. */
 export type TestClass = "a" | "w" | "b" | "c";
 
 export type ListedTest = {
   readonly class: TestClass;
-  /** Of the special interest group that owns it; also the folder here. */
+  /** The SIG that owns the test, which is also its folder here. */
   readonly group: string;
   /** As upstream's suite prints it, without the leading `[sig-…]`. */
   readonly name: string;
@@ -53,8 +53,8 @@ export async function loadTests(): Promise<ReadonlyMap<string, TestBody>> {
       if (!file.endsWith(".ts")) continue;
       const { tests } = (await import(join(folder, group, file))) as { readonly tests: Tests };
       for (const [name, body] of Object.entries(tests)) {
-        if (!listed.has(`${group}|${name}`)) throw new Error(`${group}/${file}: the suite has no test "${name}"`);
-        if (bodies.has(name)) throw new Error(`${group}/${file}: "${name}" is written twice`);
+        if (!listed.has(`${group}|${name}`)) throw new Error(`${group}/${file}: upstream's list has no test "${name}"`);
+        if (bodies.has(name)) throw new Error(`${group}/${file}: "${name}" is defined twice`);
         bodies.set(name, body);
       }
     }

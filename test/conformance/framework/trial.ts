@@ -1,11 +1,11 @@
-// What one test works with: the cluster, a namespace of its own, and the few things that most tests do with pods.
+// The context of one test: the cluster, its own namespace, and common pod operations.
 import { AssertionError } from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Container, V1Node, V1ObjectMeta, V1Pod, V1PodSpec } from "@kubernetes/client-node";
 import { ApiError, type Api } from "./api.ts";
 
-/** An object as it is written down: the types of the official client are classes, which are not to be spread. */
+/** A plain-object version of one of the official client's types, which are classes and should not be spread. */
 export type Plain<T> = { [K in keyof T]: T[K] };
 export type Container = Plain<V1Container>;
 export type PodSpec = Plain<V1PodSpec>;
@@ -23,7 +23,7 @@ export type WatchEvent<T> = { readonly type: "ADDED" | "MODIFIED" | "DELETED" | 
 
 export type Trial = Setting & {
   readonly namespace: string;
-  /** Where a path leads: without a slash in front it is one in the namespace, and `{namespace}` stands for its name. */
+  /** Resolves a path. A relative one is inside the test's namespace, and `{namespace}` is replaced by its name. */
   at(path: string): string;
   /** Creates an object in the namespace and returns it as stored. */
   create<T>(path: string, body: object): Promise<T>;
@@ -31,24 +31,26 @@ export type Trial = Setting & {
   /** A strategic merge patch; a list: a JSON patch. */
   patch<T>(path: string, body: object): Promise<T>;
   remove(path: string): Promise<void>;
-  /** What happened below a path from a revision on, as far as it is known `forSeconds` later. */
+  /** The watch events for a path since a revision, collected for `forSeconds`. */
   watch<T>(path: string, revision: string, forSeconds?: number): Promise<readonly WatchEvent<T>[]>;
   /** A pod of this specification, created. */
   pod(spec: PodSpec, metadata?: Metadata): Promise<V1Pod>;
-  /** Waits until `holds` says something about the pod; fails with what the pod was last. */
+  /** Waits until `holds` returns a value for the pod; a failure includes the pod's last status. */
   podUntil<T>(name: string, what: string, holds: (pod: V1Pod) => T | undefined | false, limitMs?: number): Promise<T>;
   /** Runs a pod to its end and returns what its containers printed, by name; fails where one does not succeed. */
   run(spec: PodSpec, metadata?: Metadata): Promise<Readonly<Record<string, string>>>;
   log(pod: string, container?: string): Promise<string>;
   /** Runs a command in a running container; rejects when it fails. */
   exec(pod: string, command: readonly string[], container?: string): Promise<string>;
-  /** Asks until there is an answer; fails with the last error after the test's patience, or with a failed assertion. */
+  /**
+   * Polls until `look` returns a value. Fails with the last error on timeout, and immediately on a failed assertion.
+   */
   eventually<T>(what: string, look: () => Promise<T | undefined | false>, limitMs?: number): Promise<T>;
-  /** Does this when the test has ended, however it did; what was said last comes first. */
+  /** Registers a cleanup that runs after the test, whatever its result. Cleanups run in reverse order. */
   atEnd(action: () => Promise<void>): void;
 };
 
-/** Upstream gives a pod as long to start. */
+/** The same as upstream's pod start timeout. */
 const PATIENCE_MS = 300_000;
 const POLL_MS = 200;
 
@@ -74,8 +76,8 @@ export function createTrial(setting: Setting, namespace: string, atEnd: Trial["a
     },
     pod: async (spec, metadata = {}) => {
       const name = metadata.name ?? `pod-${Math.trunc(performance.now() * 1000).toString(36)}`;
-      // The namespace's account is made by a controller, a moment after the namespace.
-      return trial.eventually("the namespace to have its account", async () =>
+      // A controller creates the default service account shortly after the namespace.
+      return trial.eventually("the default service account", async () =>
         api.call<V1Pod>("POST", `${base}/pods`, { metadata: { ...metadata, name }, spec }).catch(whileForbidden),
       );
     },
@@ -95,7 +97,7 @@ export function createTrial(setting: Setting, namespace: string, atEnd: Trial["a
       );
       const logs: [string, string][] = [];
       for (const container of spec.containers) logs.push([container.name, await trial.log(name, container.name)]);
-      if (phase === "Failed") throw new Error(`the pod failed; it said ${JSON.stringify(Object.fromEntries(logs))}`);
+      if (phase === "Failed") throw new Error(`the pod failed; its logs: ${JSON.stringify(Object.fromEntries(logs))}`);
       return Object.fromEntries(logs);
     },
     log: (pod, container) =>
@@ -129,7 +131,7 @@ async function eventually<T>(
     await sleep(POLL_MS);
   }
   const reason = lastError instanceof Error ? `: ${lastError.message}` : "";
-  throw new Error(`waited ${limitMs / 1000} s in vain for ${what}${reason}`);
+  throw new Error(`timed out after ${limitMs / 1000} s waiting for ${what}${reason}`);
 }
 
 function whileForbidden(error: unknown): undefined {
@@ -143,8 +145,8 @@ export async function podsWith(trial: Trial, labels: string): Promise<readonly V
 }
 
 /**
- * What kubectl printed; rejects with its complaint, whose cause has what was printed (`stdout`) and its `code`. `input` is what
- * it reads from `-f -`.
+ * Runs kubectl and returns its output. On failure it rejects with the error message, whose cause has `stdout` and
+ * `code`. `input` is its stdin, for `-f -`.
  */
 export function kubectl(kubeconfig: string, args: readonly string[], input = ""): Promise<string> {
   return new Promise((resolve, reject) => {
@@ -163,7 +165,7 @@ export function agnhost({ image }: Setting, args: readonly string[], more: Parti
   return { name: "agnhost", image, args: [...args], ...more };
 }
 
-/** A script that runs until it is told to end, and then ends at once. */
+/** A script that runs until SIGTERM, and then exits immediately. */
 export const waits = "trap 'exit 0' TERM; sleep 3000 & wait";
 
 /** A container of the test image that runs a shell script. */

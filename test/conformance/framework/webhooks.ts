@@ -1,4 +1,4 @@
-// Admission webhooks of a test: each says beside its rule what it answers. They see the test's own namespace only.
+// A test's admission webhooks, each with a rule and a handler. They match only the test's own namespace.
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { ApiError } from "./api.ts";
@@ -22,7 +22,7 @@ export type Review = {
   readonly oldObject: Shown;
 };
 
-/** Undefined never answers. */
+/** Undefined makes the webhook hang without responding. */
 export type Verdict = object | undefined;
 
 export type Webhook = {
@@ -39,7 +39,7 @@ export type Configuration = {
 };
 
 export type Webhooks = {
-  /** Of their server, which a webhook that says nothing of its authority cannot call. */
+  /** URL of their server, which the API server can call only if the webhook has a caBundle. */
   readonly url: string;
   /** Creates a configuration of these webhooks and waits until it is in force. */
   register(kind: WebhookKind, webhooks: readonly Webhook[], metadata?: Metadata): Promise<Configuration>;
@@ -94,7 +94,7 @@ export async function startWebhooks(trial: Trial): Promise<Webhooks> {
     url: server.url,
     register: async (kind, webhooks, metadata = {}) => {
       const name = metadata.name ?? `${namespace}-${randomBytes(3).toString("hex")}`;
-      // It refuses an object that nobody else makes: once it does, its neighbours are asked as well.
+      // A marker webhook that denies one special object. Once it does, the rest of the configuration is active too.
       const probe = { metadata: { name, labels: { probe: name } } };
       const prober: Webhook = {
         name: "is-in-force",
@@ -118,7 +118,7 @@ export async function startWebhooks(trial: Trial): Promise<Webhooks> {
   };
 }
 
-/** One of two webhooks in a row: it adds its mark to data that have the mark before. */
+/** One of two chained webhooks: it adds its marker to data that has the previous one. */
 export function addStage(stage: 1 | 2, rule: object): Webhook {
   const [before, mark] =
     stage === 1 ? ["mutation-start", "mutation-stage-1"] : ["mutation-stage-1", "mutation-stage-2"];

@@ -1,4 +1,4 @@
-// Workloads whose pods only have to run: what they are made of, how many there are, and writes to what belongs to them.
+// Workloads with long-running pods: templates, waiting for replicas, and tests of their subresources.
 import assert from "node:assert/strict";
 import type { V1Condition, V1Pod, V1Scale } from "@kubernetes/client-node";
 import { isGone, replace } from "./api-operations.ts";
@@ -25,10 +25,10 @@ export type Stored = {
 
 export const labels = { app: "web" };
 
-/** For pods of jobs: a simulated node ends what it does not know by itself there. */
+/** For Job pods, in which a simulated node would let an unknown program exit. */
 export const endless = { command: ["sleep"], args: ["3600"] };
 
-/** No registry has it, and a simulated node knows that. */
+/** An image that no registry has, and that simulated nodes also fail to pull. */
 export const missingImage = "keelson.local/nonexistent:404";
 
 export type PodWish = { readonly container?: Partial<Container>; readonly spec?: Partial<PodSpec> };
@@ -44,7 +44,7 @@ export function replicated(trial: Trial, replicas: number, pod?: PodWish) {
   return { replicas, selector: { matchLabels: labels }, template: template(trial, pod) };
 }
 
-/** Waits until exactly so many pods are there, all of them ready and none of them going. */
+/** Waits until exactly `count` pods exist, all ready and none terminating. */
 export function pods(trial: Trial, count: number, selector = "app=web"): Promise<readonly V1Pod[]> {
   return trial.eventually(`${count} ready pods`, async () => {
     const all = await podsWith(trial, selector);
@@ -57,20 +57,17 @@ export function namesOf(objects: readonly { readonly metadata?: Metadata }[]): r
   return objects.map(({ metadata }) => metadata?.name as string);
 }
 
-/** A namespace gets its account a moment after it is made, and no pod before. `trial.pod` waits by itself. */
+/** Waits for the default service account, which pods require. `trial.pod` does this itself. */
 export async function accountIsThere(trial: Trial): Promise<void> {
-  await trial.eventually(
-    "the namespace to have its account",
-    async () => !(await isGone(trial, "serviceaccounts/default")),
-  );
+  await trial.eventually("the default service account", async () => !(await isGone(trial, "serviceaccounts/default")));
 }
 
-/** Where a watch begins that is to see all that comes now. */
+/** The current resourceVersion, from which a watch sees all later changes. */
 export async function revisionNow(trial: Trial): Promise<string> {
   return (await trial.read<{ metadata: { resourceVersion: string } }>("pods?limit=1")).metadata.resourceVersion;
 }
 
-/** The number of replicas can be read, replaced and patched by itself. */
+/** Tests get, update and patch of the scale subresource. */
 export function hasScale(collection: string, specOf: (trial: Trial) => object): TestBody {
   return async (trial) => {
     await trial.create(collection, { metadata: { name: "web" }, spec: specOf(trial) });
@@ -91,7 +88,7 @@ export function hasScale(collection: string, specOf: (trial: Trial) => object): 
   };
 }
 
-/** What others write into the status by itself is there for those who watch, and does not touch the rest. */
+/** Tests that writes to the status subresource are seen by watchers and leave the rest unchanged. */
 export function hasStatus(collection: string, specOf: (trial: Trial) => object, replicas: number): TestBody {
   return async (trial) => {
     const { metadata } = await trial.create<Stored>(collection, { metadata: { name: "web" }, spec: specOf(trial) });
@@ -112,7 +109,7 @@ export function hasStatus(collection: string, specOf: (trial: Trial) => object, 
   };
 }
 
-/** Several are found by their label in every namespace, and go together, with their pods. */
+/** Tests listing by label across namespaces, and deletecollection including the pods. */
 export function isListedAndDeleted(collection: string, specOf: (trial: Trial) => object, replicas: number): TestBody {
   return async (trial) => {
     const label = { set: trial.namespace };

@@ -1,4 +1,4 @@
-// Events, of both groups that have them.
+// Events, in both the core and the events.k8s.io group.
 import { supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

@@ -1,4 +1,4 @@
-// Pods and Services behind the API server's `/proxy`: every method, ports by number and name, both schemes, links that fit.
+// The API server's `/proxy` to pods and Services: all methods, numeric and named ports, both schemes, link rewriting.
 import assert from "node:assert/strict";
 import { ready } from "../framework/serving.ts";
 import type { Tests } from "../framework/suite.ts";
@@ -107,7 +107,7 @@ export const tests: Tests = {
     await trial.eventually("the service to have its endpoint", () =>
       trial.api.text(`${base}/services/porter:portname1/proxy/`),
     );
-    // Often, and at the same time, so that a connection that is used again for another target shows.
+    // Repeat concurrently, to expose a connection that is reused for the wrong target.
     for (let round = 0; round < 20; round++) {
       const seen = expected.map(async ([target]) => [target, await trial.api.text(`${base}/${target}/proxy/`)]);
       assert.deepEqual(await Promise.all(seen), expected);

@@ -1,4 +1,4 @@
-// Endpoints and EndpointSlices: who is behind a service, in both kinds, and how soon.
+// Endpoints and EndpointSlices of a Service: their contents and their latency.
 import assert from "node:assert/strict";
 import type { V1Endpoints, V1EndpointSlice, V1Pod } from "@kubernetes/client-node";
 import { isGone, replace, supportsOperations } from "../framework/api-operations.ts";
@@ -46,7 +46,7 @@ async function inSlices(trial: Trial, service: string): Promise<Places> {
     .sort();
 }
 
-/** Both kinds name exactly these places. */
+/** Waits until both kinds list exactly these addresses. */
 async function leadsTo(trial: Trial, service: string, places: Places): Promise<void> {
   const wanted = [...places].sort().join();
   await trial.eventually(`${service} to lead to ${wanted}`, async () => {

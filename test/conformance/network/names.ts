@@ -1,4 +1,4 @@
-// The cluster's DNS, asked from a pod, and the names that are in its hosts file.
+// Cluster DNS as seen from a pod, and the pod's hosts file.
 import assert from "node:assert/strict";
 import { createService, HTTP_PORT, ready, startCaller, startServers } from "../framework/serving.ts";
 import type { Tests } from "../framework/suite.ts";
@@ -48,7 +48,7 @@ async function hasPort(trial: Trial, caller: string, name: string, port: number)
   }
 }
 
-/** A service with an address of its own, called `web`, and a headless one; returns that address and the server's. */
+/** Creates a ClusterIP Service `web` and a headless one; returns the cluster IP and the server pod's IP. */
 async function startServices(trial: Trial): Promise<{ readonly web: string; readonly server: string }> {
   const { spec } = await createService(trial, "web", { ports: [{ name: "http", port: 80, targetPort: HTTP_PORT }] });
   await createService(trial, "headless", { clusterIP: "None", ports: [{ name: "http", port: HTTP_PORT }] });
@@ -56,7 +56,7 @@ async function startServices(trial: Trial): Promise<{ readonly web: string; read
   return { web: spec?.clusterIP as string, server: server?.status?.podIP as string };
 }
 
-/** A pod with a name of its own below a headless service; it can look names up. */
+/** Starts a client pod with a hostname under a headless Service. */
 async function startNamedPod(trial: Trial): Promise<string> {
   await createService(trial, "headless", { clusterIP: "None", ports: [{ name: "http", port: 80 }] });
   const spec = { hostname: "querier", subdomain: "headless", containers: [shell(trial, waits)] };

@@ -1,4 +1,4 @@
-// Kinds of the network, as objects.
+// API operations on networking kinds.
 import { supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

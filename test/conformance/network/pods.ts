@@ -1,4 +1,4 @@
-// Pods reach each other and are reached by their nodes, over HTTP and UDP; host ports keep apart.
+// Pod-to-pod and node-to-pod connectivity over HTTP and UDP, and host ports.
 import {
   datagramFrom,
   fetchFrom,

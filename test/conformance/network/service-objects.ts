@@ -33,7 +33,7 @@ export const tests: Tests = {
   "Services should complete a service status lifecycle": supportsOperations({
     at: "api/v1",
     resource: "services",
-    // Nobody here serves this class: the test has the status for itself.
+    // No controller handles this class, so only the test writes the status.
     object: {
       spec: {
         type: "LoadBalancer",

@@ -1,4 +1,4 @@
-// Services in front of pods: cluster addresses, node ports, names, session affinity, and changes of their kind.
+// Services: cluster IPs, node ports, external names, session affinity, and changes of type.
 import assert from "node:assert/strict";
 import type { V1Service, V1ServiceSpec } from "@kubernetes/client-node";
 import {
@@ -16,7 +16,7 @@ import type { Plain, Trial } from "../framework/trial.ts";
 
 const http = { name: "http", port: 80, targetPort: HTTP_PORT };
 
-/** Addresses under which the service's port is open: its own, or that of every node. */
+/** The addresses that expose the Service's port: its cluster IP, or every node's IP. */
 async function originsOf(trial: Trial, name: string): Promise<readonly string[]> {
   const { spec } = await trial.read<V1Service>(`services/${name}`);
   const nodePort = spec?.ports?.[0]?.nodePort;
@@ -50,13 +50,13 @@ async function checkAffinity(trial: Trial, type: "ClusterIP" | "NodePort", switc
   await reachesAll(trial, servers, call);
 }
 
-/** From one kind to another; in the end the name leads to the servers, or to the external name. */
+/** Changes the Service's type, and checks that its name then leads to the servers or to the external name. */
 async function checkTypeChange(trial: Trial, from: Plain<V1ServiceSpec>, to: Plain<V1ServiceSpec>): Promise<void> {
   const servers = await startServers(trial, 2);
   const caller = await startCaller(trial);
   await createService(trial, "target", { ports: [http] });
   await createService(trial, "changing", from);
-  // Fields that the new kind does not have are taken away by hand, as `kubectl edit` would.
+  // Fields that the new type does not allow are removed explicitly, as with `kubectl edit`.
   const gone = to.type === "ExternalName" ? { clusterIP: null, clusterIPs: null } : { externalName: null };
   await trial.patch("services/changing", { spec: { ...gone, ...to } });
   await reachesAll(trial, servers, () => fetchFrom(trial, caller, "http://changing/hostname"));

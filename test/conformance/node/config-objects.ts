@@ -5,7 +5,7 @@ import { supportsOperations } from "../framework/api-operations.ts";
 import { ApiError } from "../framework/api.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
 
-/** Data without a name is refused. */
+/** An empty data key is rejected. */
 function refusesEmptyKey(resource: string): TestBody {
   return async (trial) => {
     const data = { "": Buffer.from("value-1\n").toString("base64") };

@@ -48,7 +48,7 @@ export const tests: Tests = {
   "Containers should use the image defaults if command and args are blank": async (trial) => {
     await trial.pod({ containers: [{ name: "agnhost", image: trial.image }] }, { name: "defaults" });
     await trial.podUntil("defaults", "the pod to run", ({ status }) => status?.phase === "Running");
-    await trial.eventually("the image's command to speak", async () => (await trial.log("defaults")) === "Paused\n");
+    await trial.eventually("output from the image's command", async () => (await trial.log("defaults")) === "Paused\n");
   },
   "Containers should be able to override the image's default arguments (container cmd)": async (trial) =>
     assert.equal(
@@ -76,7 +76,7 @@ export const tests: Tests = {
         volumes: [{ name: "shared", emptyDir: {} }],
       };
       await trial.pod(spec, { name });
-      await trial.podUntil(name, `the fate of ${name}`, (pod) => hasFate(pod, fate));
+      await trial.podUntil(name, `the final state of ${name}`, (pod) => hasFate(pod, fate));
     }
   },
 

@@ -151,7 +151,7 @@ export const tests: Tests = {
 
   "Variable Expansion should allow substituting values in a container's command": async (trial) => {
     const env = [{ name: "TEST_VAR", value: "test-value" }];
-    // The shell would print its own variable: what it prints was written by the kubelet.
+    // The shell would print its own value, so the output shows that the kubelet expanded the reference.
     const { shell: output } = await trial.run({
       containers: [shell(trial, 'TEST_VAR=wrong; echo "$(TEST_VAR)"', { env })],
     });

@@ -1,4 +1,4 @@
-// What runs right after a container's start and right before its end.
+// Container lifecycle hooks: postStart and preStop.
 import type { V1Lifecycle, V1LifecycleHandler } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
 import { agnhost, shell, type Trial, waits } from "../framework/trial.ts";

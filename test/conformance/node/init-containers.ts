@@ -1,4 +1,4 @@
-// Containers that run before the others, one after another.
+// Init containers.
 import assert from "node:assert/strict";
 import type { V1Pod } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";

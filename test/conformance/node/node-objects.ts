@@ -1,4 +1,4 @@
-// Nodes: as objects, and the pods that have to leave a tainted one.
+// Nodes as API objects, and taint-based eviction.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Node, V1Pod } from "@kubernetes/client-node";
@@ -68,8 +68,8 @@ export const tests: Tests = {
     await startTolerant(trial, "second", node, 20);
     trial.atEnd(() => setTaint(trial, node, false));
     await setTaint(trial, node, true);
-    await trial.eventually("the first pod to leave", () => isGone(trial, "pods/first"));
+    await trial.eventually("the first pod to be evicted", () => isGone(trial, "pods/first"));
     assert.equal((await trial.read<V1Pod>("pods/second")).metadata?.deletionTimestamp, undefined);
-    await trial.eventually("the second pod to leave", () => isGone(trial, "pods/second"));
+    await trial.eventually("the second pod to be evicted", () => isGone(trial, "pods/second"));
   },
 };

@@ -1,4 +1,4 @@
-// Kinds that nodes look at, as objects.
+// API operations on node-related kinds.
 import { supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

@@ -1,4 +1,4 @@
-// Pods as objects: written, watched, given a deadline, and removed, while a node only says that they run.
+// Pods as API objects: update, watch, active deadline and deletion. Simulated nodes are sufficient.
 import assert from "node:assert/strict";
 import { isIP } from "node:net";
 import type { V1Pod } from "@kubernetes/client-node";

@@ -1,4 +1,4 @@
-// Probes: who is restarted, who is not, and who is ready when.
+// Liveness, readiness and startup probes.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Pod, V1Probe } from "@kubernetes/client-node";

@@ -9,7 +9,7 @@ async function startPod(trial: Trial, script = waits): Promise<void> {
   await trial.podUntil("running", "the pod to run", ({ status }) => status?.phase === "Running");
 }
 
-/** Adds a container to the running pod and waits for its first word. */
+/** Adds an ephemeral container to the running pod and waits for its output. */
 async function addEphemeral(trial: Trial, name: string, word: string): Promise<void> {
   await trial.patch("pods/running/ephemeralcontainers", {
     spec: { ephemeralContainers: [{ ...shell(trial, `echo ${word}; ${waits}`, { name }), stdin: true, tty: true }] },
@@ -17,7 +17,7 @@ async function addEphemeral(trial: Trial, name: string, word: string): Promise<v
   await trial.podUntil("running", `${name} to run`, ({ status }) =>
     status?.ephemeralContainerStatuses?.some((each) => each.name === name && each.state?.running !== undefined),
   );
-  await trial.eventually(`${name} to speak`, async () => (await trial.log("running", name)).includes(word));
+  await trial.eventually(`output from ${name}`, async () => (await trial.log("running", name)).includes(word));
 }
 
 const managed = "# Kubernetes-managed hosts file.";

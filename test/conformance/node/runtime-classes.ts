@@ -1,4 +1,4 @@
-// RuntimeClasses of pods: one that is there adds its overhead, one that is not refuses the pod.
+// RuntimeClasses: an existing one adds its overhead to a pod, and a missing one causes the pod to be rejected.
 import assert from "node:assert/strict";
 import type { V1Pod } from "@kubernetes/client-node";
 import { isGone } from "../framework/api-operations.ts";
@@ -8,7 +8,7 @@ import { agnhost, type Trial } from "../framework/trial.ts";
 
 const classes = "/apis/node.k8s.io/v1/runtimeclasses";
 
-/** What nodes have under the handler's name does not matter until a container starts. */
+/** The handler does not have to exist on the nodes until a container starts. */
 async function createClass(trial: Trial, more: object = {}): Promise<string> {
   const name = `${trial.namespace}-class`;
   await trial.create(classes, { metadata: { name }, handler: "runc", ...more });

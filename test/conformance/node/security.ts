@@ -1,4 +1,4 @@
-// Who a container's programs are, and what they may do.
+// Container security contexts: users and privileges.
 import assert from "node:assert/strict";
 import type { V1SecurityContext } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";

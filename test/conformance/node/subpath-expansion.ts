@@ -1,4 +1,4 @@
-// Paths within a volume that are made of the container's variables.
+// Expansion of environment variables in subPathExpr.
 import assert from "node:assert/strict";
 import type { V1EnvVar, V1PodSpec } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";

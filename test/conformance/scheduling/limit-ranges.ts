@@ -1,4 +1,4 @@
-// LimitRanges: what pods get that do not say what they need, and who is refused.
+// LimitRanges: default requests and limits, and rejection of pods outside the range.
 import assert from "node:assert/strict";
 import type { V1LimitRange, V1Pod } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";
@@ -44,7 +44,7 @@ export const tests: Tests = {
 
     const plain = await start(trial, "plain");
     assert.deepEqual(plain.spec?.containers[0]?.resources, { requests: defaultRequest, limits: defaults });
-    // What a pod says itself stays; what it does not say is filled in.
+    // The pod's own values are kept, and missing ones are defaulted.
     const partial = await start(trial, "partial", sized("300m", "300Mi", "300Gi"), { cpu: "300m" });
     assert.deepEqual(partial.spec?.containers[0]?.resources, {
       requests: sized("300m", "300Mi", "300Gi"),

@@ -1,4 +1,4 @@
-// Kinds that admission and the scheduler look at, as objects.
+// API operations on kinds that admission and the scheduler read.
 import { supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

@@ -22,13 +22,13 @@ function start(trial: Trial, name: string, spec: Partial<PodSpec>, container: ob
   return trial.pod({ terminationGracePeriodSeconds: 0, containers, ...spec }, { name });
 }
 
-/** Thousandths of a processor. */
+/** Parses a CPU quantity into millicores. */
 function millis(amount: string | undefined): number {
   if (amount === undefined) return 0;
   return amount.endsWith("m") ? Number.parseInt(amount, 10) : Number(amount) * 1000;
 }
 
-/** What the pods of a node leave of its processors. */
+/** A node's allocatable CPU minus its pods' requests. */
 async function freeMillis(trial: Trial, { metadata, status }: Plain<V1Node>): Promise<number> {
   const selector = `spec.nodeName=${metadata?.name},status.phase!=Succeeded,status.phase!=Failed`;
   const { items } = await trial.read<{ items: V1Pod[] }>(`/api/v1/pods?fieldSelector=${encodeURIComponent(selector)}`);

@@ -1,4 +1,4 @@
-// Pods that have to leave for more important ones. Nodes get a resource that no other pod wants.
+// Preemption. Nodes are given an extended resource that no other pod requests.
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Node, V1Pod, V1PriorityClass } from "@kubernetes/client-node";
@@ -21,7 +21,7 @@ async function createClasses(trial: Trial, values: readonly number[]): Promise<r
   return names;
 }
 
-/** Each node has so many seats until the test ends; its kubelet says then that pods can have them. */
+/** Gives each node `count` of the extended resource until the test ends, and waits until it is allocatable. */
 async function offerSeats(trial: Trial, count: string): Promise<void> {
   const paths = trial.nodes.map(({ metadata }) => `/api/v1/nodes/${metadata?.name}`);
   const write = async (amount: string | null): Promise<void> => {
@@ -57,7 +57,7 @@ async function isLeaving(trial: Trial, name: string): Promise<boolean> {
   return (await isGone(trial, path)) || (await trial.read<V1Pod>(path)).metadata?.deletionTimestamp !== undefined;
 }
 
-/** All nodes are full of pods; the least important one has to leave for `arrive`, and no other. */
+/** Fills all nodes, then checks that `arrive` preempts only the lowest-priority pod. */
 async function preemptsTheLowest(trial: Trial, arrive: (highest: string) => Promise<void>): Promise<void> {
   const [low, medium, high] = (await createClasses(trial, [1, 100, 1000])) as [string, string, string];
   await offerSeats(trial, "3");
@@ -83,7 +83,7 @@ const byCriticalPod: TestBody = (trial) =>
     await trial.eventually("the critical pod to run", async () => (await phase()) === "Running");
   });
 
-/** A finalizer keeps the pod that had to leave; it says why it had to. */
+/** A finalizer keeps the victim, so that its disruption condition can be checked. */
 const saysWhy: TestBody = async (trial) => {
   const [low, high] = (await createClasses(trial, [1, 1000])) as [string, string];
   await offerSeats(trial, "1");
@@ -93,7 +93,7 @@ const saysWhy: TestBody = async (trial) => {
   trial.atEnd(async () => void (await trial.patch("pods/victim", { metadata: { finalizers: null } })));
   await runs(trial, "victim");
   await trial.pod(seated(trial, "1", high, here), { name: "preemptor" });
-  const condition = await trial.podUntil("victim", "the victim to be told", ({ metadata, status }) => {
+  const condition = await trial.podUntil("victim", "the victim's disruption condition", ({ metadata, status }) => {
     const target = status?.conditions?.find(({ type }) => type === "DisruptionTarget");
     return metadata?.deletionTimestamp !== undefined && target;
   });
@@ -101,7 +101,7 @@ const saysWhy: TestBody = async (trial) => {
   assert.equal(condition.reason, "PreemptionByScheduler");
 };
 
-/** Three sets have 950 of 1000 seats; for 500 the two least important have to leave, once each. */
+/** Three ReplicaSets use 950 of 1000 units. A pod that needs 500 preempts the two of lowest priority, once each. */
 const amongReplicaSets: TestBody = async (trial) => {
   const names = await createClasses(trial, [1, 2, 3, 4]);
   await offerSeats(trial, "1000");

@@ -38,7 +38,7 @@ const mappedWithMode: Choice = { items: [{ key: "data-2", path: "path/to/data-2"
 const nonRoot: V1PodSecurityContext = { runAsUser: 1000 };
 
 async function store({ create }: Trial, { path }: Source, name: string, data: Readonly<Record<string, string>>) {
-  // Secrets take text too, under another name.
+  // Secrets take plain text as stringData.
   await create(path, { metadata: { name }, ...(path === "secrets" ? { stringData: data } : { data }) });
 }
 
@@ -87,7 +87,7 @@ async function isUpdated(trial: Trial, source: Source): Promise<void> {
   await trial.eventually("the new value", async () => (await trial.log("reader")).includes('data-1": new\n'));
 }
 
-/** Optional sources may go, change and come while the pod runs. */
+/** Optional sources can be deleted, changed and created while the pod runs. */
 async function isUpdatedWhereOptional(trial: Trial, source: Source): Promise<void> {
   await store(trial, source, "deleted", { "data-1": "value-1" });
   await store(trial, source, "updated", { "data-1": "value-1" });

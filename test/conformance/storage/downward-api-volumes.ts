@@ -1,4 +1,4 @@
-// What a pod can read about itself from files: its name, labels, annotations and resources.
+// Downward API volumes: a pod's name, labels, annotations and resources as files.
 import assert from "node:assert/strict";
 import type { V1DownwardAPIVolumeFile, V1ResourceRequirements, V1Volume } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
@@ -42,7 +42,7 @@ async function resourceFile(
   return /content of file "\/etc\/podinfo\/resource": (.*)\n/.exec(output)?.[1] ?? output;
 }
 
-/** Without a limit of its own a container may use what its node has to give. */
+/** A container without a limit sees the node's allocatable. */
 async function checkAllocatable(trial: Trial, volume: Volume, resource: "cpu" | "memory"): Promise<void> {
   const seen = await resourceFile(trial, volume, `limits.${resource}`);
   const given = trial.nodes.map(({ status }) => amount(status?.allocatable?.[resource] ?? ""));

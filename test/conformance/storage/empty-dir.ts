@@ -8,7 +8,7 @@ type Medium = "default" | "tmpfs";
 const media = ["default", "tmpfs"] as const;
 const users = ["root", "non-root"] as const;
 const modes = { "0644": "-rw-r--r--", "0666": "-rw-rw-rw-", "0777": "-rwxrwxrwx" } as const;
-/** Of a file system in memory, as statfs(2) has it. */
+/** The file system type of tmpfs in statfs(2). */
 const TMPFS_MAGIC = 0x01021994;
 
 /** Runs mounttest with the volume at /test-volume and returns its lines. */

@@ -1,4 +1,4 @@
-// ConfigMaps and Secrets that must not change any more.
+// Immutable ConfigMaps and Secrets.
 import assert from "node:assert/strict";
 import { isGone, replace } from "../framework/api-operations.ts";
 import { ApiError } from "../framework/api.ts";
@@ -7,7 +7,7 @@ import type { TestBody, Tests } from "../framework/suite.ts";
 
 type Data = { readonly data: object; readonly immutable?: boolean; readonly metadata?: Metadata };
 
-/** Data can change until `immutable` is set, which stays; labels can always change. */
+/** Data can change until `immutable` is set, which cannot be undone. Labels can always change. */
 function canBeImmutable(resource: string): TestBody {
   return async (trial) => {
     const path = `/api/v1/namespaces/{namespace}/${resource}/fixed`;

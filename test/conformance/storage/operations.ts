@@ -1,4 +1,4 @@
-// Kinds of storage, as objects.
+// API operations on storage kinds.
 import { type Fixture, supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
 

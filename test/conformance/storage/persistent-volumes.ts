@@ -10,7 +10,7 @@ const claims = "/api/v1/namespaces/{namespace}/persistentvolumeclaims";
 
 const selector = (trial: Trial): string => `labelSelector=test-pv%3D${trial.namespace}`;
 
-/** Paths of a volume and of the claim that it is bound to; the class keeps others away. */
+/** Paths of a volume and its bound claim. A unique storage class keeps other claims from binding to it. */
 async function createBound(trial: Trial): Promise<readonly [volume: string, claim: string]> {
   const labels = { "test-pv": trial.namespace };
   const common = { accessModes: ["ReadWriteOnce"], storageClassName: trial.namespace };

@@ -1,4 +1,4 @@
-// Volumes of several sources, and single files of a volume at places of their own.
+// Projected volumes with several sources, and subPath mounts of single files.
 import assert from "node:assert/strict";
 import type { V1Volume } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
