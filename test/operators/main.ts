@@ -1,5 +1,5 @@
-// `npm run operators`: operators in several languages go through the same proof, on the cluster that KUBECONFIG names or on one of
-// their own. One whose tools are missing is skipped, and says why.
+// `npm run operators`: runs the same scenario against operators written in several languages, on the cluster in
+// KUBECONFIG or on a new one. An operator whose toolchain is missing is skipped, with the reason.
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { proveOperator } from "./proof.ts";
 
 type Command = readonly string[];
 
-/** By language: the command of its operator, built into a directory; or why there is none. */
+/** By language: builds the operator into a directory and returns its command, or the reason why it cannot. */
 const operators: Readonly<Record<string, (directory: string) => Promise<Command | string>>> = {
   node: async () => [process.execPath, join(import.meta.dirname, "node/main.ts")],
   go: async (directory) => {

@@ -1,4 +1,4 @@
-// What an operator needs of a cluster, step by step: whoever writes it, these steps go through, with two copies of it running.
+// The scenario that every operator must pass, step by step, with two replicas running.
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -49,7 +49,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
     return (await run(lease)).out;
   };
 
-  /** The operator's rights are those of its account, not the tests'. */
+  /** The operator runs with its service account's permissions, not the test's. */
   const writeKubeconfig = async (): Promise<string> => {
     const admin = parse(readFileSync(kubeconfig(), "utf8")) as Kubeconfig;
     const token = await kubectl("create", "token", "site-operator", "-n", "site-system", "--duration=2h");
@@ -69,7 +69,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
     writeFileSync(join(certificates, "tls.crt"), leaf.certificate);
     writeFileSync(join(certificates, "tls.key"), leaf.key);
     const ports = await freePorts(copies.length);
-    // The webhooks are those of the second copy, which is to outlive the first.
+    // The second replica serves the webhooks, since the first will be killed.
     const values = { PORT: String(ports[1]), AUTHORITY: Buffer.from(authority.certificate).toString("base64") };
     const manifest = readFileSync(join(import.meta.dirname, "site.yaml"), "utf8");
     await apply(manifest.replaceAll(/PORT|AUTHORITY/g, (name) => values[name as keyof typeof values]));
@@ -80,7 +80,11 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
     for (const [index, copy] of copies.entries()) {
       const args = [...words, `--port=${ports[index]}`, `--certificates=${certificates}`];
       running.set(copy, spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] }));
-      firstLeader = await eventually("a copy to lead", async () => (await leader()) || undefined, waitMs);
+      firstLeader = await eventually(
+        "a replica to become the leader",
+        async () => (await leader()) || undefined,
+        waitMs,
+      );
     }
     const probe = site("v1", "probe", { image });
     const answers = () => apply(probe, "--dry-run=server").then(() => true);
@@ -88,9 +92,9 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
   };
 
   const steps: readonly Step[] = [
-    ["two copies start, and one leads", start],
+    ["two replicas start, and one becomes the leader", start],
     [
-      "a Site gets its defaults, and one that cannot be is refused",
+      "a Site is defaulted, and an invalid one is rejected",
       async () => {
         await apply(site("v1", "web", { image }));
         assert.equal(await field("site/web", ".spec.replicas"), "2");
@@ -99,7 +103,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
       },
     ],
     [
-      "each version is read as the other",
+      "each version converts to the other",
       async () => {
         await apply(site("v1alpha1", "old", { image, count: 1 }));
         assert.equal(await field("sites.v1.web.example.com/old", ".spec.replicas"), "1");
@@ -108,7 +112,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
       },
     ],
     [
-      "it becomes a Deployment that runs, says so, and leaves an event",
+      "a Site gets a running Deployment, a status and an event",
       async () => {
         await kubectl("wait", "--for=condition=Ready", "site/web", "site/old", `--timeout=${waitMs / 1000}s`);
         assert.equal(await field("site/web", ".status.readyReplicas"), "2");
@@ -125,7 +129,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
       },
     ],
     [
-      "what others change in the Deployment is put right, and a deleted one comes back",
+      "changes to the Deployment are reverted, and a deleted one is recreated",
       async () => {
         await kubectl("scale", "deployment/web", "--replicas=5");
         await becomes("deployment/web", ".spec.replicas", "2");
@@ -136,7 +140,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
       },
     ],
     [
-      "the leader is killed, and the other copy goes on",
+      "the leader is killed, and the other replica takes over",
       async () => {
         running.get("first")?.kill("SIGKILL");
         await kubectl("patch", "site/web", "--type=merge", "-p", '{"spec":{"replicas":3}}');
@@ -146,7 +150,7 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
       },
     ],
     [
-      "a deleted Site goes through its finalizer, and takes everything along",
+      "a deleted Site is finalized, and its dependents are deleted",
       async () => {
         const index = () => kubectl("-n", "site-system", "get", "configmap/site-index", "-o", "jsonpath={.data}");
         assert.match(await index(), /default\.web/);

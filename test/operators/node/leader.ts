@@ -1,4 +1,4 @@
-// Leader election by a Lease, with the rules and times of the usual Go client: of all copies of the operator one acts.
+// Leader election on a Lease, with client-go's rules and timings.
 import { setTimeout as sleep } from "node:timers/promises";
 import { ApiException, type CoordinationV1Api, V1MicroTime } from "@kubernetes/client-node";
 
@@ -6,12 +6,12 @@ const leaseSeconds = 15;
 const renewWithinMs = 10_000;
 const retryMs = 2_000;
 
-/** Resolves when this copy leads. It goes on renewing, and ends the process when it cannot. */
+/** Resolves when this replica is the leader. It keeps renewing, and exits the process if it cannot. */
 export async function becomeLeader(api: CoordinationV1Api, namespace: string, name: string, me: string): Promise<void> {
   let seen: string | undefined;
   let seenAt = 0;
 
-  /** Whether this copy holds the lease now. */
+  /** Whether this replica holds the Lease now. */
   const tryOnce = async (): Promise<boolean> => {
     const now = new V1MicroTime();
     const spec = { holderIdentity: me, leaseDurationSeconds: leaseSeconds, acquireTime: now, renewTime: now };

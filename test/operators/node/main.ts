@@ -1,5 +1,5 @@
-// An operator for Sites with the official client for JavaScript: each Site gets a Deployment and an entry in an index, and tells how
-// it is. Of several copies one acts; all serve webhooks.
+// An operator for Sites, built on the official JavaScript client. Each Site gets a Deployment, an entry in an index,
+// and a status. One replica is the leader; all serve the webhooks.
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -53,7 +53,7 @@ async function reconcile(namespace: string, name: string): Promise<void> {
     return;
   }
   if (!finalizers.includes(finalizer)) {
-    // The write brings the Site here again.
+    // The write triggers another reconcile.
     await setFinalizers([...finalizers, finalizer]);
     return;
   }
@@ -67,7 +67,7 @@ async function reconcile(namespace: string, name: string): Promise<void> {
   if (status !== site.status) await objects.patchNamespacedCustomObjectStatus({ ...at, body: { status } }, merge);
 }
 
-/** The index is nobody's child: only the finalizer takes an entry out of it. */
+/** The index has no owner reference, so entries are removed by the finalizer. */
 async function writeIndex(key: string, image: string | null): Promise<void> {
   const body = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "site-index" }, data: { [key]: image } };
   await core
@@ -105,7 +105,7 @@ function whenMissing(error: unknown): undefined {
 
 const waiting = new Set<string>();
 
-/** Follows a kind for good: a watch that fails begins anew. */
+/** Watches a kind indefinitely, restarting the watch when it fails. */
 function follow<T extends KubernetesObject>(path: string, list: () => Promise<KubernetesListObject<T>>): void {
   const informer = makeInformer<T>(config, path, list);
   const look = ({ metadata }: T): void => void waiting.add(`${metadata?.namespace}/${metadata?.name}`);

@@ -1,4 +1,4 @@
-// What a Site is and what follows from one: the rules of the operator, without the cluster.
+// The Site resource and the operator's pure logic.
 import type { KubernetesObject, V1Condition, V1Deployment, V1ObjectMeta } from "@kubernetes/client-node";
 
 export const group = "web.example.com";
@@ -14,7 +14,7 @@ export type Site = KubernetesObject & {
 };
 export type SiteStatus = { readonly readyReplicas: number; readonly conditions: readonly V1Condition[] };
 
-/** As the first version had it. */
+/** The first API version of Site. */
 export type OldSite = Omit<Site, "spec"> & { readonly spec: { readonly image: string; readonly count?: number } };
 
 const replicasUsual = 2;
@@ -24,7 +24,7 @@ export function defaulted(site: Site): Site {
   return { ...site, spec: { ...site.spec, replicas: site.spec.replicas ?? replicasUsual } };
 }
 
-/** Why a Site cannot be; undefined: it can. */
+/** The validation error of a Site; undefined if it is valid. */
 export function faultOf({ spec }: Site): string | undefined {
   return (spec.replicas ?? 0) > replicasMax ? `spec.replicas: at most ${replicasMax}` : undefined;
 }

@@ -1,4 +1,4 @@
-// The operator's webhooks: they give a Site its defaults, refuse what cannot be, and convert between its versions.
+// The operator's webhooks: defaulting, validation and conversion of Sites.
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
