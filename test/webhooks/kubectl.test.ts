@@ -1,4 +1,4 @@
-// Proves what people see of admission: kubectl against an API server whose webhooks, policies and quotas refuse and warn.
+// Tests what kubectl shows when webhooks, policies and quotas deny a request or warn about it.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// An HTTPS server that answers reviews of admission and conversion, for tests: on loopback, with a certificate of its own authority.
+// An HTTPS server for admission and conversion webhooks in tests. It listens on loopback and has its own CA.
 import { createNodeHttpServer } from "@keelson/adapters";
 import { encodeBase64, text, utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
@@ -11,7 +11,7 @@ export type Review = {
 
 type Said = object | string | undefined;
 
-/** Answers with the fields of `response`; a string is sent as it is, undefined never answers. */
+/** Returns the fields of `response`. A string is sent as it is; undefined makes the server hang. */
 export type Answering = (review: Review, path: string) => Said | Promise<Said>;
 
 export type WebhookServer = {

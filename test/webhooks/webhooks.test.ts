@@ -1,5 +1,5 @@
-// Proves admission webhooks against a running API server and an HTTPS server of the test's own: who is asked in which
-// order, what the answers change, and that a webhook that is dead, slow or talks nonsense harms nobody else.
+// Tests admission webhooks against a running API server: call order, the effect of responses, and that a dead, slow or
+// invalid webhook does not affect other requests.
 import { createNodeHttpClient } from "@keelson/adapters";
 import { utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
@@ -163,7 +163,7 @@ it("only requests that rules and selectors name are sent, in the version that th
     requestKind: { version: "v2" },
     object: { apiVersion: "autoscaling/v1" },
   });
-  // A webhook for everything can still be taken away.
+  // A webhook that matches everything can still be deleted.
   const everything = [{ operations: ["*"], apiGroups: ["*"], apiVersions: ["*"], resources: ["*/*"] }];
   await register("Validating", "all", webhook("all", { rules: everything }));
   webhooks.answer = () => ({ allowed: false });
@@ -201,7 +201,7 @@ it("a failing webhook refuses the request or is passed over, as its failurePolic
   expect(messageOf(refused)).toMatch(
     /^Internal error occurred: failed calling webhook "dead.example.com": failed to call webhook: Post "https:\/\/127.0.0.1:1\/\?timeout=10s": /,
   );
-  // Others go on as if nothing were.
+  // Other requests are unaffected.
   expect((await post("/api/v1/namespaces", { metadata: { name: "n" } })).code).toBe(201);
 });
 
@@ -246,7 +246,7 @@ it("a dry run reaches only webhooks without side effects", async () => {
   await register("Validating", "v", webhook("quiet", { sideEffects: "NoneOnDryRun" }));
   expect((await post(`${maps}?dryRun=All`, { metadata: { name: "a" } })).code).toBe(201);
   expect(webhooks.reviews[0]?.request).toMatchObject({ dryRun: true, options: { dryRun: ["All"] } });
-  // Stored by a release that took them.
+  // Stored by an earlier release that accepted it.
   const older = { metadata: { name: "w", uid: "w" }, webhooks: [webhook("loud", { sideEffects: "Some" })] };
   await test.store.create("/registry/validatingwebhookconfigurations/w", utf8(JSON.stringify(older)));
   expect(messageOf(await post(`${maps}?dryRun=All`, { metadata: { name: "a" } }))).toBe(
@@ -331,7 +331,7 @@ it("webhooks that hang take no place of requests that they are not about", async
   await expect.poll(() => webhooks.reviews.length, { timeout: 15_000 }).toBe(200);
   const free = await test.send({ method: "POST", path: "/api/v1/namespaces", body: { metadata: { name: "n" } }, user });
   expect(free.code, free.text()).toBe(201);
-  // Those for whom there was no room did not wait.
+  // Requests beyond the concurrency limit failed without waiting.
   released.resolve({ allowed: true });
   const codes = (await Promise.all([...first, ...second])).map(({ code }) => code);
   expect(codes.filter((code) => code === 201)).toHaveLength(200);
