@@ -1,5 +1,5 @@
-// An aggregated API server for tests, in the shape of an adapter for custom metrics: HTTPS on loopback, with a certificate of its own
-// authority, for clients that the front proxy's authority knows.
+// An aggregated API server for tests, modelled on a custom metrics adapter. It serves HTTPS on loopback with its own
+// CA, and accepts clients signed by the front proxy CA.
 import { createServer } from "node:https";
 import type { IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -19,7 +19,7 @@ export type AdapterServer = {
   readonly port: number;
   readonly caBundle: string;
   readonly seen: Seen[];
-  /** Requests for measurements are answered only while this is undefined or has ended. */
+  /** If set, metrics requests are held until it resolves. */
   hold: Promise<void> | undefined;
   close(): Promise<void>;
 };
@@ -30,7 +30,7 @@ const resources = [
   { name: "shops", singularName: "shop", namespaced: true, kind: "Shop", verbs: ["get", "list"], shortNames: ["sh"] },
 ];
 
-/** `name`: for which its certificate is; `clients`: PEM of the authority of its clients. */
+/** `name` is the serving certificate's name; `clients` is the PEM CA of its clients. */
 export async function startAdapter(name: string, clients: string): Promise<AdapterServer> {
   const authority = await createAuthority("adapter");
   const leaf = await issueCertificate(authority, { commonName: name, dnsNames: [name], usage: ["server"] });

@@ -1,5 +1,5 @@
-// Proves API aggregation against a running API server and a metrics adapter of the test's own: who asks is passed on under the front
-// proxy's certificate, discovery is one, and a server that is away or hangs harms nobody who does not use it.
+// Tests API aggregation against a running API server: the user is forwarded under the front proxy's certificate,
+// discovery is merged, and an extension server that is down or hangs affects only its own clients.
 import { createNodeHttpClient } from "@keelson/adapters";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
@@ -41,7 +41,7 @@ beforeEach(async () => {
 
 const post = (path: string, body: object): Promise<TestAnswer> => test.send({ method: "POST", path, body });
 
-/** An answer of the other server, once its last byte is here. */
+/** The extension server's complete response. */
 async function ask(request: TestRequest): Promise<TestAnswer> {
   const answer = await test.send(request);
   for (let i = 0; i < 1_000 && !answer.ended; i++) await new Promise<void>((resolve) => setTimeout(resolve, 5));
@@ -67,7 +67,7 @@ async function register(port: number, more: object = {}): Promise<void> {
   expect(registered.code).toBe(201);
 }
 
-/** The condition once it is there; the other server answers in real time. */
+/** Waits for the Available condition; the extension server responds in real time. */
 async function availability(): Promise<Record<string, string>> {
   for (let i = 0; i < 500; i++) {
     await clock.advance(100);
