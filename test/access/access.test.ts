@@ -1,5 +1,5 @@
-// Proves who is believed and who decides when others are asked: issuers of tokens with their own keys, servers that know tokens
-// and access, and paths where nobody has to say who they are.
+// Tests delegated authentication and authorization: JWT issuers, token and authorization webhooks, and paths that allow
+// anonymous access.
 import { generateKeyPairSync } from "node:crypto";
 import { verifyJwt } from "@keelson/adapters";
 import { AppError, text, utf8 } from "@keelson/base";
@@ -109,7 +109,7 @@ it("an ID token names its user, with the flags of upstream", async () => {
     ].map(async (token) => (await whoami(test, await token)).code),
   );
   expect(codes).toEqual([401, 401, 401, 401, 401]);
-  // Keys are asked for once, whatever strangers send.
+  // Keys are fetched once, whatever unauthenticated clients send.
   expect(test.asked).toEqual([`${issuer}/.well-known/openid-configuration`, `${issuer}/keys`]);
 });
 
