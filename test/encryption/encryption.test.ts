@@ -1,5 +1,5 @@
-// Proves encryption at rest against an API server: what stands in the store, who can read it, how keys are rotated, and a
-// KMS plug-in of the test's own on a unix socket.
+// Tests encryption at rest against an API server: what is stored, who can read it, key rotation, and a test KMS plug-in
+// on a unix socket.
 import { createDecipheriv, createHmac, randomBytes } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -61,12 +61,12 @@ it("a secret is stored in upstream's form and read by everybody who asks the ser
   expect(items).toMatchObject([{ data: secret.data }]);
   const revision = (await test.send({ path: secrets })).json()["metadata"] as { resourceVersion: string };
   await test.send({ method: "DELETE", path: `${secrets}/s` });
-  // As it was: read from the store at that revision.
+  // A historical read, served from the store at that revision.
   const past = await test.send({
     path: `${secrets}?resourceVersion=${revision.resourceVersion}&resourceVersionMatch=Exact`,
   });
   expect(past.json()["items"]).toMatchObject([{ data: secret.data }]);
-  // Others than secrets stay readable in the store.
+  // Resources other than Secrets stay unencrypted.
   await create(test, "/api/v1/namespaces/default/configmaps");
   expect(text(await rawOf(test, "/registry/configmaps/default/s"))).toContain('"ConfigMap"');
 });
@@ -87,7 +87,7 @@ it("keys are rotated by a new first key, and an unchanged replace writes with it
     await replaceUnchanged(test);
     const raw = await rawOf(test);
     expect(text(raw).startsWith(prefix)).toBe(true);
-    // What is as it should be is not written again.
+    // An object that is already encrypted with the current key is not rewritten.
     await replaceUnchanged(test);
     expect(await rawOf(test)).toEqual(raw);
   }
@@ -167,7 +167,7 @@ it("a KMS plug-in on a unix socket holds the key; writes cost no calls, and its 
     expect(text(await rawOf(test)).startsWith("k8s:enc:kms:v2:vault:")).toBe(true);
     await replaceUnchanged(test);
     expect(plugin.calls).toEqual(["encrypt"]);
-    // Another server has to ask once.
+    // Another API server calls the plug-in once.
     const other = await start(config);
     await other.store.create(place, await rawOf(test));
     await expect.poll(async () => (await other.send({ path: `${secrets}/s` })).code).toBe(200);
