@@ -1,4 +1,4 @@
-// Proves that our images can be pushed into a registry and read back whole, and that a password keeps strangers out.
+// Tests that our images can be pushed to a registry and read back intact, and that a password is enforced.
 import { createHash } from "node:crypto";
 import { packImage } from "@keelson/images";
 import { afterAll, expect, test } from "vitest";

@@ -1,5 +1,4 @@
-// Debian's docker-registry for tests, with and without a password: what pulls of a test cluster go to, so that none
-// leaves the machine.
+// Runs Debian's docker-registry, with or without a password, so that a test cluster's pulls never leave the machine.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
