@@ -5,7 +5,7 @@ export const burstReplicas = 500;
 /**
  * A ReplicaSet plan visits every pod, so a very large one changes this share per plan to keep the cost per pod flat.
  */
-export const burstShare = 1 / 40;
+export const burstFraction = 1 / 40;
 /** Quarantine before a pod whose node does not exist is deleted, counted from the pod's last update. */
 export const orphanQuarantineMs = 40_000;
 /** A pod status this recent may come from a kubelet whose node heartbeat is about to arrive. */

@@ -240,7 +240,7 @@ it("scales by metrics of pods, of other objects and from outside, by the one tha
     },
   };
   const plan = run([autoscaler({ metrics }), ...pods(2)], { ...scaleOf(2), ...adapter });
-  expect(replicasOf(plan)).toBe(4); // 7 are wanted; without policies the number at most doubles
+  expect(replicasOf(plan)).toBe(4); // 7 are desired; without policies the count at most doubles
   expect(statusOf(plan)?.currentMetrics).toMatchObject([
     { type: "Pods", pods: { current: { averageValue: "15" } } },
     { type: "Object", object: { current: { value: "200" } } },

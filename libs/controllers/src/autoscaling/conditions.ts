@@ -1,7 +1,7 @@
 // Conditions of an autoscaler, in the order in which they were first set.
 import { formatTime, type HorizontalPodAutoscalerCondition as Condition } from "@keelson/api";
 
-export type Said = { readonly reason: string; readonly message: string };
+export type ConditionDetails = { readonly reason: string; readonly message: string };
 
 /** Whether the target can be scaled, whether metrics are available, and whether a limit applies. */
 export type ConditionType = "AbleToScale" | "ScalingActive" | "ScalingLimited";
@@ -19,7 +19,7 @@ export class Conditions {
     return this.#list;
   }
 
-  set(type: ConditionType, holds: boolean, { reason, message }: Said): this {
+  set(type: ConditionType, holds: boolean, { reason, message }: ConditionDetails): this {
     const status = holds ? "True" : "False";
     const before = this.#list.find((condition) => condition.type === type);
     const lastTransitionTime = before?.status === status ? before.lastTransitionTime : formatTime(this.#nowMs);

@@ -17,9 +17,15 @@ import {
   resourceValues,
   type MetricName,
   type PodQuery,
-} from "./measurements.ts";
-import { problem, type Questions, type Reading } from "./reading.ts";
-import { replicasForPods, replicasForShares, replicasForTotal, type PodSituation, type Wanted } from "./replicas.ts";
+} from "./metrics-client.ts";
+import { problem, type LiveReads, type Reading } from "./live-reads.ts";
+import {
+  replicasForPods,
+  replicasForAverageValue,
+  replicasForValue,
+  type PodSituation,
+  type Wanted,
+} from "./replicas.ts";
 
 export type Proposal = {
   readonly replicas: number;
@@ -39,14 +45,14 @@ export type MetricOutcome =
       readonly summary: string;
     };
 
-export type MetricQuestion = PodQuery & {
-  readonly questions: Questions;
+export type MetricQuery = PodQuery & {
+  readonly reads: LiveReads;
   readonly situation: PodSituation;
   /** Pods that the target runs now. */
   readonly running: number;
 };
 
-export function evaluateMetric(question: MetricQuestion, spec: MetricSpec): MetricOutcome {
+export function evaluateMetric(question: MetricQuery, spec: MetricSpec): MetricOutcome {
   const { resource, containerResource, pods, object, external } = spec;
   if (spec.type === "Resource" && resource !== undefined)
     return outcomeOf("Resource", `${resource.name} resource`, resourceMetric(question, resource));
@@ -77,7 +83,7 @@ type ResourceSource = {
   readonly target: MetricTarget;
 };
 
-function resourceMetric(question: MetricQuestion, { name, container, target }: ResourceSource): Reading<Proposal> {
+function resourceMetric(question: MetricQuery, { name, container, target }: ResourceSource): Reading<Proposal> {
   const { averageValue, averageUtilization } = target;
   const byValue = averageValue !== undefined;
   if (!byValue && averageUtilization === undefined)
@@ -88,7 +94,7 @@ function resourceMetric(question: MetricQuestion, { name, container, target }: R
     ? { resource: name, averageMilli: milliOf(averageValue) }
     : { resource: name, container, utilization: averageUtilization ?? 0 };
   const failed = `failed to get ${name} ${byValue ? "usage" : "utilization"}`;
-  const values = resourceValues(question.questions, question, { resource: name, container });
+  const values = resourceValues(question.reads, question, { resource: name, container });
   if (!values.ok) return problem(`${failed}: unable to get metrics for resource ${name}: ${values.problem}`);
   const count = replicasForPods(question.situation, values.value, wanted);
   if (!count.ok) return problem(`${failed}: ${count.problem}`);
@@ -111,8 +117,8 @@ function resourceMetric(question: MetricQuestion, { name, container, target }: R
   };
 }
 
-function podsMetric(question: MetricQuestion, { metric, target }: NonNullable<MetricSpec["pods"]>): Reading<Proposal> {
-  const values = podValues(question.questions, question, metric);
+function podsMetric(question: MetricQuery, { metric, target }: NonNullable<MetricSpec["pods"]>): Reading<Proposal> {
+  const values = podValues(question.reads, question, metric);
   if (!values.ok) return problem(`unable to get metric ${metric.name}: ${values.problem}`);
   const wanted = { resource: "", averageMilli: milliOf(target.averageValue) };
   const count = replicasForPods(question.situation, values.value, wanted);
@@ -123,11 +129,11 @@ function podsMetric(question: MetricQuestion, { metric, target }: NonNullable<Me
 }
 
 function objectMetric(
-  question: MetricQuestion,
+  question: MetricQuery,
   { metric, target, describedObject }: NonNullable<MetricSpec["object"]>,
 ): Reading<Proposal> {
-  const { namespace, questions } = question;
-  const read = objectValue(questions, namespace, { metric, object: describedObject });
+  const { namespace, reads } = question;
+  const read = objectValue(reads, namespace, { metric, object: describedObject });
   const place = `${describedObject.kind} on ${namespace} ${describedObject.name}`;
   const value = read.ok ? read : problem<number>(`unable to get metric ${metric.name}: ${place}/${read.problem}`);
   const source = { target, called: `${describedObject.kind} metric ${metric.name}`, metric, kind: "object" };
@@ -138,11 +144,11 @@ function objectMetric(
 }
 
 function externalMetric(
-  question: MetricQuestion,
+  question: MetricQuery,
   { metric, target }: NonNullable<MetricSpec["external"]>,
 ): Reading<Proposal> {
-  const { namespace, questions } = question;
-  const read = externalValue(questions, namespace, metric);
+  const { namespace, reads } = question;
+  const read = externalValue(reads, namespace, metric);
   const place = `${namespace}/${metric.name}/${selectorText(metric.selector)}`;
   const value = read.ok ? read : problem<number>(`unable to get external metric ${place}: ${read.problem}`);
   return totalMetric(question, value, {
@@ -164,20 +170,20 @@ type TotalSource = {
 
 /** Evaluates an object or external metric against a Value or AverageValue target. */
 function totalMetric(
-  { situation, running }: MetricQuestion,
+  { situation, running }: MetricQuery,
   read: Reading<number>,
   { target, called, metric, kind, status }: TotalSource,
 ): Reading<Proposal> {
   if (target.averageValue !== undefined) {
     if (!read.ok) return problem(`failed to get ${metric.name} ${kind} metric: ${read.problem}`);
     const shares = { milli: read.value, targetMilli: milliOf(target.averageValue), running };
-    const { replicas, averageMilli } = replicasForShares(situation.tolerance, shares);
+    const { replicas, averageMilli } = replicasForAverageValue(situation.tolerance, shares);
     const shown = status({ averageValue: textOfMilli(averageMilli) });
     return { ok: true, value: { replicas, name: externalName(metric), status: shown } };
   }
   if (target.value === undefined)
     return problem(`invalid ${kind} metric source: neither a value target nor an average value target was set`);
-  const replicas = read.ok ? replicasForTotal(situation, read.value, milliOf(target.value)) : read;
+  const replicas = read.ok ? replicasForValue(situation, read.value, milliOf(target.value)) : read;
   if (!replicas.ok)
     return kind === "object" ? replicas : problem(`failed to get external metric ${metric.name}: ${replicas.problem}`);
   const shown = status({ value: textOfMilli(read.ok ? read.value : 0) });

@@ -28,7 +28,7 @@ import { statusUpdate, withStatus } from "../shared/status.ts";
 import { normalize, rescaled, type ScalingMemory } from "./behavior.ts";
 import { Conditions } from "./conditions.ts";
 import { evaluateMetric, type MetricOutcome, type Proposal } from "./metric.ts";
-import { Questions } from "./reading.ts";
+import { LiveReads } from "./live-reads.ts";
 import type { Tolerance } from "./replicas.ts";
 import { readTarget, sameTarget, type Target } from "./target.ts";
 
@@ -44,14 +44,14 @@ export type AutoscalerOptions = {
 const type = resources.horizontalpodautoscalers;
 
 /** The state of the current reconcile. */
-type Course = {
+type Reconcile = {
   readonly view: ObjectView;
   readonly context: PlanContext;
   readonly options: AutoscalerOptions;
   readonly autoscaler: HorizontalPodAutoscaler;
   readonly spec: NonNullable<HorizontalPodAutoscaler["spec"]>;
   readonly conditions: Conditions;
-  readonly questions: Questions;
+  readonly reads: LiveReads;
   readonly events: EventNote[];
 };
 
@@ -63,48 +63,48 @@ export function planAutoscaler(
 ): Plan {
   const autoscaler = view.get(type, key);
   if (autoscaler?.spec === undefined || isTerminating(autoscaler)) return idlePlan();
-  const course: Course = {
+  const reconcile: Reconcile = {
     view,
     context,
     options,
     autoscaler,
     spec: autoscaler.spec,
     conditions: new Conditions(context.nowMs, autoscaler.status?.conditions),
-    questions: new Questions(context.answers),
+    reads: new LiveReads(context.answers),
     events: [],
   };
-  const plan = planCourse(course);
-  const { open } = course.questions;
+  const plan = planReconcile(reconcile);
+  const { open } = reconcile.reads;
   if (open.length > 0) return { steps: [], asks: open, why: "" };
-  return { memory: context.memory, events: course.events, wakeAtMs: context.nowMs + options.syncPeriodMs, ...plan };
+  return { memory: context.memory, events: reconcile.events, wakeAtMs: context.nowMs + options.syncPeriodMs, ...plan };
 }
 
-function planCourse(course: Course): Plan {
-  const { autoscaler, spec, conditions, questions, context } = course;
-  const refused = refusedScale(context);
+function planReconcile(reconcile: Reconcile): Plan {
+  const { autoscaler, spec, conditions, reads, context } = reconcile;
+  const refused = scaleRejection(context);
   if (refused !== undefined) {
     conditions.set("AbleToScale", false, {
       reason: "FailedUpdateScale",
       message: `the HPA controller was unable to update the target scale: ${refused}`,
     });
-    return leave(course, autoscaler.status?.currentReplicas ?? 0, refused);
+    return keepScale(reconcile, autoscaler.status?.currentReplicas ?? 0, refused);
   }
-  const target = readTarget(questions, autoscaler.metadata.namespace ?? "", spec.scaleTargetRef);
+  const target = readTarget(reads, autoscaler.metadata.namespace ?? "", spec.scaleTargetRef);
   if (!target.ok) {
     const message = `the HPA controller was unable to get the target's current scale: ${target.problem}`;
     conditions.set("AbleToScale", false, { reason: "FailedGetScale", message });
-    warn(course, "FailedGetScale", target.problem);
-    return { steps: [], ...withStatus(statusOf(course, autoscaler.status ?? {})), why: message };
+    warn(reconcile, "FailedGetScale", target.problem);
+    return { steps: [], ...withStatus(statusOf(reconcile, autoscaler.status ?? {})), why: message };
   }
   conditions.set("AbleToScale", true, {
     reason: "SucceededGetScale",
     message: "the HPA controller was able to get the target's current scale",
   });
-  return planScale(course, target.value);
+  return planScale(reconcile, target.value);
 }
 
-function planScale(course: Course, target: Target): Plan {
-  const { spec, conditions, context } = course;
+function planScale(reconcile: Reconcile, target: Target): Plan {
+  const { spec, conditions, context } = reconcile;
   const current = target.scale.spec.replicas;
   const min = spec.minReplicas ?? 1;
   const memory = (context.memory as ScalingMemory | undefined) ?? {
@@ -114,20 +114,20 @@ function planScale(course: Course, target: Target): Plan {
   if (current === 0 && min !== 0) {
     const message = "scaling is disabled since the replica count of the target is zero";
     conditions.set("ScalingActive", false, { reason: "ScalingDisabled", message });
-    return settle(course, { target, replicas: 0, memory, metrics: [], why: message });
+    return applyScale(reconcile, { target, replicas: 0, memory, metrics: [], why: message });
   }
   if (current > spec.maxReplicas) {
     const why = "Current number of replicas above Spec.MaxReplicas";
-    return settle(course, { target, replicas: spec.maxReplicas, memory, metrics: [], why });
+    return applyScale(reconcile, { target, replicas: spec.maxReplicas, memory, metrics: [], why });
   }
   if (current < min) {
     const why = "Current number of replicas below Spec.MinReplicas";
-    return settle(course, { target, replicas: min, memory, metrics: [], why });
+    return applyScale(reconcile, { target, replicas: min, memory, metrics: [], why });
   }
-  const measured = measure(course, target);
+  const measured = measure(reconcile, target);
   if ("problem" in measured) {
-    warn(course, "FailedComputeMetricsReplicas", measured.problem);
-    return { ...leave(course, current, measured.problem, measured.metrics), memory };
+    warn(reconcile, "FailedComputeMetricsReplicas", measured.problem);
+    return { ...keepScale(reconcile, current, measured.problem, measured.metrics), memory };
   }
   const { proposal, metrics } = measured;
   const wanted = normalize(
@@ -138,13 +138,13 @@ function planScale(course: Course, target: Target): Plan {
       max: spec.maxReplicas,
       nowMs: context.monoMs,
       behavior: spec.behavior,
-      downscaleStabilizationMs: course.options.downscaleStabilizationMs,
+      downscaleStabilizationMs: reconcile.options.downscaleStabilizationMs,
     },
     memory,
   );
   conditions.set("AbleToScale", true, wanted.able).set("ScalingLimited", wanted.limited.holds, wanted.limited);
   const why = proposal.replicas > current ? `${proposal.name} above target` : "All metrics below target";
-  return settle(course, { target, replicas: wanted.replicas, memory: wanted.memory, metrics, why });
+  return applyScale(reconcile, { target, replicas: wanted.replicas, memory: wanted.memory, metrics, why });
 }
 
 type Measured =
@@ -152,13 +152,13 @@ type Measured =
   | { readonly problem: string; readonly metrics: readonly MetricStatus[] };
 
 /** Returns the largest proposal. If some metrics failed, it is used only if it does not scale down. */
-function measure(course: Course, { scale }: Target): Measured {
-  const { view, autoscaler, spec, conditions, questions, context, options } = course;
+function measure(reconcile: Reconcile, { scale }: Target): Measured {
+  const { view, autoscaler, spec, conditions, reads, context, options } = reconcile;
   const { namespace = "" } = autoscaler.metadata;
-  const selector = selectorOfScale(course, scale.status.selector);
+  const selector = selectorOfScale(reconcile, scale.status.selector);
   if ("problem" in selector) return { ...selector, metrics: [] };
   const question = {
-    questions,
+    reads,
     namespace,
     selector: scale.status.selector,
     running: scale.status.replicas,
@@ -174,7 +174,7 @@ function measure(course: Course, { scale }: Target): Measured {
   const specs = (spec.metrics ?? []).length === 0 ? defaultMetrics : (spec.metrics ?? []);
   const outcomes = specs.map((metric) => evaluateMetric(question, metric));
   const failed = outcomes.filter((outcome) => !outcome.ok);
-  for (const { reason, problem } of failed) warn(course, reason, problem);
+  for (const { reason, problem } of failed) warn(reconcile, reason, problem);
   const metrics = outcomes.map((outcome) => (outcome.ok ? outcome.value.status : { type: "" }));
   const proposal = largestOf(outcomes);
   const [first] = failed;
@@ -201,43 +201,43 @@ function largestOf(outcomes: readonly MetricOutcome[]): Proposal | undefined {
   return largest;
 }
 
-function toleranceOf({ behavior }: Course["spec"], common: number): Tolerance {
+function toleranceOf({ behavior }: Reconcile["spec"], common: number): Tolerance {
   const own = (rules: HPAScalingRules | undefined): number =>
     rules?.tolerance === undefined ? common : quantityMilliValue(quantityOf(rules.tolerance)) / 1000;
   return { up: own(behavior?.scaleUp), down: own(behavior?.scaleDown) };
 }
 
 /** Parses the target's selector; it is ambiguous if another autoscaler scales the same target. */
-function selectorOfScale(course: Course, text: string): Selector | { readonly problem: string } {
-  const { view, autoscaler, spec } = course;
+function selectorOfScale(reconcile: Reconcile, text: string): Selector | { readonly problem: string } {
+  const { view, autoscaler, spec } = reconcile;
   if (text === "") {
     const message = "the HPA target's scale is missing a selector";
-    return invalidSelector(course, { event: "SelectorRequired", problem: "selector is required", message });
+    return invalidSelector(reconcile, { event: "SelectorRequired", problem: "selector is required", message });
   }
   const parsed = parseSelector(text);
   if (!parsed.ok) {
     const problem = `couldn't convert selector into a corresponding internal selector object: ${parsed.message}`;
-    return invalidSelector(course, { event: "InvalidSelector", problem, message: problem });
+    return invalidSelector(reconcile, { event: "InvalidSelector", problem, message: problem });
   }
   const sharing = view
     .list(type, autoscaler.metadata.namespace ?? "")
     .filter((other) => other.spec !== undefined && sameTarget(other.spec.scaleTargetRef, spec.scaleTargetRef));
   if (sharing.length <= 1) return parsed.selector;
   const problem = `pods by selector ${text} are controlled by multiple HPAs: [${sharing.map(keyOf).join(" ")}]`;
-  return invalidSelector(course, { event: "AmbiguousSelector", problem, message: problem });
+  return invalidSelector(reconcile, { event: "AmbiguousSelector", problem, message: problem });
 }
 
 function invalidSelector(
-  course: Course,
+  reconcile: Reconcile,
   { event, problem, message }: { readonly event: string; readonly problem: string; readonly message: string },
 ): { readonly problem: string } {
-  warn(course, event, problem);
+  warn(reconcile, event, problem);
   const reason = event === "SelectorRequired" ? "InvalidSelector" : event;
-  course.conditions.set("ScalingActive", false, { reason, message });
+  reconcile.conditions.set("ScalingActive", false, { reason, message });
   return { problem };
 }
 
-type Settlement = {
+type ScaleDecision = {
   readonly target: Target;
   readonly replicas: number;
   readonly memory: ScalingMemory;
@@ -246,61 +246,66 @@ type Settlement = {
 };
 
 /** Updates the scale if the replica count changed, then the status. */
-function settle(course: Course, { target, replicas, memory, metrics, why }: Settlement): Plan {
-  const { autoscaler, conditions, context, spec } = course;
+function applyScale(reconcile: Reconcile, { target, replicas, memory, metrics, why }: ScaleDecision): Plan {
+  const { autoscaler, conditions, context, spec } = reconcile;
   const currentReplicas = target.scale.spec.replicas;
   const status = { currentReplicas, desiredReplicas: replicas, currentMetrics: metrics };
   if (replicas === currentReplicas) {
     const { lastScaleTime } = autoscaler.status ?? {};
-    const write = statusOf(course, { ...status, ...(lastScaleTime === undefined ? {} : { lastScaleTime }) });
+    const write = statusOf(reconcile, { ...status, ...(lastScaleTime === undefined ? {} : { lastScaleTime }) });
     return { steps: [], ...withStatus(write), memory, why: "" };
   }
   conditions.set("AbleToScale", true, {
     reason: "SucceededRescale",
     message: `the HPA controller was able to update the target scale to ${replicas}`,
   });
-  const said = `New size: ${replicas}; reason: ${why}`;
-  const failure = { type: "Warning", reason: "FailedRescale", message: `${said}; error: {error}` } as const;
+  const succeeded = `New size: ${replicas}; reason: ${why}`;
+  const failure = { type: "Warning", reason: "FailedRescale", message: `${succeeded}; error: {error}` } as const;
   const scale: Action = {
     verb: "update",
     type: target.type,
     object: { ...target.scale, spec: { replicas } } as Target["scale"],
     subresource: "scale",
-    event: eventAbout(type, autoscaler, { reason: "SuccessfulRescale", message: said }),
+    event: eventAbout(type, autoscaler, { reason: "SuccessfulRescale", message: succeeded }),
     failureEvent: eventAbout(type, autoscaler, failure),
   };
-  const write = statusOf(course, { ...status, lastScaleTime: formatTime(context.nowMs) });
+  const write = statusOf(reconcile, { ...status, lastScaleTime: formatTime(context.nowMs) });
   const event = { change: replicas - currentReplicas, atMs: context.monoMs };
   // The status is a separate step, because it is only true once the scale has been written.
   return {
     steps: write === undefined ? [[scale]] : [[scale], [write]],
     memory: rescaled(memory, event, spec.behavior),
-    why: said,
+    why: succeeded,
   };
 }
 
 /** Why the last scale update was rejected. */
-function refusedScale({ failure }: PlanContext): string | undefined {
+function scaleRejection({ failure }: PlanContext): string | undefined {
   const action = failure?.action;
   return action?.verb === "update" && action.subresource === "scale" ? failure?.message : undefined;
 }
 
 /** Leaves the scale unchanged and reports the reason in the status. */
-function leave(course: Course, currentReplicas: number, why: string, metrics?: readonly MetricStatus[]): Plan {
-  const before = course.autoscaler.status;
+function keepScale(
+  reconcile: Reconcile,
+  currentReplicas: number,
+  why: string,
+  metrics?: readonly MetricStatus[],
+): Plan {
+  const before = reconcile.autoscaler.status;
   const currentMetrics = metrics ?? before?.currentMetrics ?? [];
   const status = { ...before, currentReplicas, desiredReplicas: before?.desiredReplicas ?? 0, currentMetrics };
-  return { steps: [], ...withStatus(statusOf(course, status)), why };
+  return { steps: [], ...withStatus(statusOf(reconcile, status)), why };
 }
 
 function statusOf(
-  { autoscaler, conditions }: Course,
+  { autoscaler, conditions }: Reconcile,
   status: Partial<HorizontalPodAutoscalerStatus>,
 ): Action | undefined {
   const { desiredReplicas = 0 } = status;
   return statusUpdate(type, autoscaler, { ...status, desiredReplicas, conditions: conditions.list });
 }
 
-function warn({ autoscaler, events }: Course, reason: string, message: string): void {
+function warn({ autoscaler, events }: Reconcile, reason: string, message: string): void {
   events.push(eventAbout(type, autoscaler, { type: "Warning", reason, message }));
 }

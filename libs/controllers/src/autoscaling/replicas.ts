@@ -2,8 +2,8 @@
 // Follows upstream's replica calculator.
 import { parseTime, quantityMilliValue, quantityOf, type Pod } from "@keelson/api";
 import { isTerminating, podCondition } from "../shared/pods.ts";
-import type { PodValue, PodValues } from "./measurements.ts";
-import { problem, type Reading } from "./reading.ts";
+import type { PodValue, PodValues } from "./metrics-client.ts";
+import { problem, type Reading } from "./live-reads.ts";
 
 /** How far the usage ratio may deviate from 1 before scaling. */
 export type Tolerance = { readonly up: number; readonly down: number };
@@ -34,12 +34,12 @@ export type Wanted =
   /** Milli-units per pod; `resource` is empty for non-resource metrics. */
   | { readonly resource: string; readonly averageMilli: number };
 
-const nobody = "no pods returned by selector while calculating replica count";
+const noPodsMessage = "no pods returned by selector while calculating replica count";
 
-/** Replicas that bring the average of the pods to the target. */
+/** The replica count that brings the per-pod average to the target. */
 export function replicasForPods(situation: PodSituation, values: PodValues, wanted: Wanted): Reading<Count> {
   const { pods, replicas, tolerance } = situation;
-  if (pods.length === 0) return problem(nobody);
+  if (pods.length === 0) return problem(noPodsMessage);
   const groups = groupPods(situation, values, wanted.resource);
   const counted = new Map([...values].filter(([name]) => !groups.left.has(name)));
   const measure = measureOf(pods, wanted);
@@ -70,18 +70,18 @@ export function replicasForPods(situation: PodSituation, values: PodValues, want
 }
 
 /** Replica count for a Value target: scales the ready pods by the ratio of value to target. */
-export function replicasForTotal(situation: PodSituation, milli: number, targetMilli: number): Reading<number> {
+export function replicasForValue(situation: PodSituation, milli: number, targetMilli: number): Reading<number> {
   const { pods, replicas, tolerance } = situation;
   const ratio = milli / targetMilli;
   if (replicas === 0) return { ok: true, value: Math.ceil(ratio) };
   if (isWithin(tolerance, ratio)) return { ok: true, value: replicas };
-  if (pods.length === 0) return problem(`unable to calculate ready pods: ${nobody}`);
+  if (pods.length === 0) return problem(`unable to calculate ready pods: ${noPodsMessage}`);
   const ready = pods.filter((pod) => pod.status?.phase === "Running" && podCondition(pod, "Ready")?.status === "True");
   return { ok: true, value: Math.ceil(ratio * ready.length) };
 }
 
 /** Replica count for an AverageValue target, where `running` pods currently share the value. */
-export function replicasForShares(
+export function replicasForAverageValue(
   tolerance: Tolerance,
   { milli, targetMilli, running }: { readonly milli: number; readonly targetMilli: number; readonly running: number },
 ): Count {

@@ -1,6 +1,6 @@
 // An autoscaler's scale target: any built-in or custom object with a scale subresource.
 import { objectKey, parseApiVersion, resources, resourceType, type ObjectLike, type ResourceType } from "@keelson/api";
-import { fieldsOf, listOf, pathOf, problem, textOf, type Questions, type Reading } from "./reading.ts";
+import { fieldsOf, listOf, pathOf, problem, textOf, type LiveReads, type Reading } from "./live-reads.ts";
 
 export type ObjectReference = {
   readonly apiVersion?: string | undefined;
@@ -16,11 +16,11 @@ export type Scale = ObjectLike & {
 export type Target = { readonly type: ResourceType; readonly scale: Scale };
 
 /** The scale of the object that `reference` names. */
-export function readTarget(questions: Questions, namespace: string, reference: ObjectReference): Reading<Target> {
-  const type = resourceOfKind(questions, reference);
+export function readTarget(reads: LiveReads, namespace: string, reference: ObjectReference): Reading<Target> {
+  const type = resourceOfKind(reads, reference);
   if (!type.ok) return type;
   const path = pathOf("namespaces", namespace, type.value.resource, reference.name, "scale");
-  const answer = questions.read(`${groupPath(type.value)}/${path}`);
+  const answer = reads.read(`${groupPath(type.value)}/${path}`);
   if (!answer.ok) return answer;
   const { metadata, spec, status } = answer.value;
   const scale: Scale = {
@@ -38,7 +38,7 @@ export function readTarget(questions: Questions, namespace: string, reference: O
 
 /** Maps a kind to its resource, using discovery for custom kinds. */
 export function resourceOfKind(
-  questions: Questions,
+  reads: LiveReads,
   { apiVersion = "v1", kind }: Pick<ObjectReference, "apiVersion" | "kind">,
 ): Reading<ResourceType> {
   const version = parseApiVersion(apiVersion);
@@ -47,7 +47,7 @@ export function resourceOfKind(
   if (builtIn !== undefined) return { ok: true, value: builtIn };
   const unknown = `no matches for kind "${kind}" in group "${version.group}"`;
   if (version.group === "") return problem(unknown);
-  const found = questions.read(`/apis/${pathOf(version.group, version.version)}`);
+  const found = reads.read(`/apis/${pathOf(version.group, version.version)}`);
   if (!found.ok) return found.code === 404 ? problem(unknown) : found;
   const served = listOf(found.value["resources"]).find(
     (resource) => resource["kind"] === kind && !textOf(resource["name"]).includes("/"),

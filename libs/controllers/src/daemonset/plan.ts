@@ -21,7 +21,7 @@ import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart } from "../shared/pod-from-template.ts";
 import { availableAtMs, createdMs, isActive, isReady, isTerminating } from "../shared/pods.ts";
-import { replaceableAtMs } from "../shared/refused.ts";
+import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { claimRevisions, planHistory, revisionHashLabel } from "../shared/revisions.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { daemonTolerations, fitOf, type Fit } from "./nodes.ts";
@@ -30,7 +30,7 @@ const type = resources.daemonsets;
 const defaultHistory = 10;
 
 /** One node and its daemon pods. */
-type Place = { readonly node: Node; readonly fit: Fit; readonly pods: readonly Pod[] };
+type DaemonNode = { readonly node: Node; readonly fit: Fit; readonly pods: readonly Pod[] };
 
 /** Reconciles one DaemonSet. */
 export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
@@ -55,13 +55,13 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
     live: names,
     limit: set.spec.revisionHistoryLimit ?? defaultHistory,
   });
-  const places = placesOf(view, set, claims.mine);
-  const { status, wakeAtMs } = nextStatus(set, places, { hash: history.hash, nowMs: context.nowMs });
+  const daemonNodes = daemonNodesOf(view, set, claims.mine);
+  const { status, wakeAtMs } = nextStatus(set, daemonNodes, { hash: history.hash, nowMs: context.nowMs });
   const write = withStatus(statusUpdate(type, set, status));
-  const managed = manage(set, places, { hash: history.hash, context });
-  const replaced = managed.length === 0 ? replaceOld(set, places, { hash: history.hash, context }) : [];
+  const managed = manage(set, daemonNodes, { hash: history.hash, context });
+  const replaced = managed.length === 0 ? replaceOld(set, daemonNodes, { hash: history.hash, context }) : [];
   const actions = managed.length > 0 ? managed : replaced;
-  const deletions = [...actions.filter(({ verb }) => verb === "delete"), ...strandedOf(view, set, claims.mine)];
+  const deletions = [...actions.filter(({ verb }) => verb === "delete"), ...deleteStrandedPods(view, set, claims.mine)];
   const creations = actions.filter(({ verb }) => verb === "create");
   const steps = [history.actions, deletions, ...slowStart(creations)].filter((step) => step.length > 0);
   if (steps.length === 0 && write.status === undefined) return { ...idlePlan(), ...earliest(wakeAtMs) };
@@ -70,7 +70,7 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
 }
 
 /** Deletes unscheduled daemon pods whose node no longer exists. */
-function strandedOf(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): readonly Action[] {
+function deleteStrandedPods(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): readonly Action[] {
   return pods
     .filter((pod) => (pod.spec?.nodeName ?? "") === "" && !isTerminating(pod))
     .filter((pod) => {
@@ -82,7 +82,7 @@ function strandedOf(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): rea
     .map((pod) => deletePod(type, set, pod));
 }
 
-function placesOf(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): readonly Place[] {
+function daemonNodesOf(view: ObjectView, set: DaemonSet, pods: readonly Pod[]): readonly DaemonNode[] {
   const byNode = new Map<string, Pod[]>();
   for (const pod of pods) {
     const node = nodeOf(pod);
@@ -104,11 +104,11 @@ function nodeOf(pod: Pod): string | undefined {
 /** Creates missing daemon pods, and deletes misscheduled, failed and duplicate ones. */
 function manage(
   set: DaemonSet,
-  places: readonly Place[],
+  daemonNodes: readonly DaemonNode[],
   { hash, context }: { readonly hash: string; readonly context: PlanContext },
 ): readonly Action[] {
   const actions: Action[] = [];
-  for (const { node, fit, pods } of places) {
+  for (const { node, fit, pods } of daemonNodes) {
     const failed = pods.filter((pod) => pod.status?.phase === "Failed" && !isTerminating(pod));
     for (const pod of failed)
       if ((replaceableAtMs(pod) ?? 0) <= context.nowMs)
@@ -117,16 +117,16 @@ function manage(
     if (!fit.stay)
       for (const pod of alive.filter((one) => !isTerminating(one))) actions.push(deletePod(type, set, pod));
     else {
-      const living = alive
+      const notFailed = alive
         .filter((pod) => !isTerminating(pod))
         .sort((a, b) => Number(isReady(b)) - Number(isReady(a)) || createdMs(a) - createdMs(b));
-      const next = living.find((pod) => pod.metadata.labels?.[revisionHashLabel] === hash);
+      const next = notFailed.find((pod) => pod.metadata.labels?.[revisionHashLabel] === hash);
       // With maxSurge the old pod stays until its replacement is available.
       const kept =
-        surgeOf(set, places) === 0 || next === undefined
-          ? living.slice(0, 1)
-          : [next, ...living.filter((pod) => pod !== next && !isUp(set, next, context.nowMs)).slice(0, 1)];
-      for (const pod of living) if (!kept.includes(pod)) actions.push(deletePod(type, set, pod));
+        surgeOf(set, daemonNodes) === 0 || next === undefined
+          ? notFailed.slice(0, 1)
+          : [next, ...notFailed.filter((pod) => pod !== next && !isUp(set, next, context.nowMs)).slice(0, 1)];
+      for (const pod of notFailed) if (!kept.includes(pod)) actions.push(deletePod(type, set, pod));
       if (fit.start && pods.length === 0) actions.push(daemonOn(set, node, { hash, context }));
     }
   }
@@ -134,9 +134,9 @@ function manage(
 }
 
 /** Number of nodes that may run a second daemon pod during an update. */
-function surgeOf(set: DaemonSet, places: readonly Place[]): number {
+function surgeOf(set: DaemonSet, daemonNodes: readonly DaemonNode[]): number {
   const { type: strategy = "RollingUpdate", rollingUpdate } = set.spec?.updateStrategy ?? {};
-  const nodes = places.filter(({ fit }) => fit.start).length;
+  const nodes = daemonNodes.filter(({ fit }) => fit.start).length;
   return strategy === "RollingUpdate" ? (scaledValue(rollingUpdate?.maxSurge ?? 0, nodes, "up") ?? 0) : 0;
 }
 
@@ -176,20 +176,20 @@ function daemonOn(
 /** Deletes outdated pods within maxUnavailable or, with maxSurge, creates their replacements first. */
 function replaceOld(
   set: DaemonSet,
-  places: readonly Place[],
+  daemonNodes: readonly DaemonNode[],
   { hash, context }: { readonly hash: string; readonly context: PlanContext },
 ): readonly Action[] {
   const { nowMs } = context;
   const strategy = set.spec?.updateStrategy;
   if ((strategy?.type ?? "RollingUpdate") !== "RollingUpdate") return [];
-  const wanted = places.filter(({ fit }) => fit.start);
-  const surge = surgeOf(set, places);
+  const wanted = daemonNodes.filter(({ fit }) => fit.start);
+  const surge = surgeOf(set, daemonNodes);
   if (surge > 0) {
     const isNew = (pod: Pod): boolean => pod.metadata.labels?.[revisionHashLabel] === hash;
     const outdated = wanted.filter(({ pods }) => pods.length > 0 && !pods.some(isNew));
     const down = outdated.filter(({ pods }) => !pods.some((pod) => isUp(set, pod, nowMs)));
-    const doubled = wanted.filter(({ pods }) => pods.some(isNew) && !pods.every(isNew)).length;
-    const rest = outdated.filter((place) => !down.includes(place)).slice(0, Math.max(0, surge - doubled));
+    const surging = wanted.filter(({ pods }) => pods.some(isNew) && !pods.every(isNew)).length;
+    const rest = outdated.filter((place) => !down.includes(place)).slice(0, Math.max(0, surge - surging));
     return [...down, ...rest].map(({ node }) => daemonOn(set, node, { hash, context }));
   }
   const budget = Math.max(1, scaledValue(strategy?.rollingUpdate?.maxUnavailable ?? 1, wanted.length, "up") ?? 1);
@@ -206,13 +206,13 @@ function replaceOld(
 
 function nextStatus(
   set: DaemonSet,
-  places: readonly Place[],
+  daemonNodes: readonly DaemonNode[],
   { hash, nowMs }: { readonly hash: string; readonly nowMs: number },
 ): { status: DaemonSetStatus; wakeAtMs: number | undefined } {
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
   const counts = { desired: 0, current: 0, misscheduled: 0, ready: 0, available: 0, updated: 0 };
   let wakeAtMs: number | undefined;
-  for (const { fit, pods } of places) {
+  for (const { fit, pods } of daemonNodes) {
     for (const pod of pods) {
       const atMs = replaceableAtMs(pod) ?? availableAtMs(pod, minReadySeconds) ?? 0;
       if (atMs > nowMs) wakeAtMs = Math.min(wakeAtMs ?? Infinity, atMs);

@@ -1,7 +1,7 @@
 // The annotations by which Deployment and ReplicaSet keep track of each other; kubectl's rollout commands read them.
 import type { Deployment, ReplicaSet } from "@keelson/api";
 import { revisionHistoryBytesMax } from "../limits.ts";
-import { maxSurge } from "./fences.ts";
+import { maxSurge } from "./rollout-limits.ts";
 
 export const revisionAnnotation = "deployment.kubernetes.io/revision";
 export const revisionHistoryAnnotation = "deployment.kubernetes.io/revision-history";

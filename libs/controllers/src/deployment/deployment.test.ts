@@ -4,15 +4,15 @@ import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
 import { orphanReplicaSets } from "../shared/indexes.ts";
 import { controllerReference } from "../shared/owners.ts";
-import { maxSurge, maxUnavailable } from "./fences.ts";
+import { maxSurge, maxUnavailable } from "./rollout-limits.ts";
 import { planDeployment } from "./plan.ts";
 
-type Fences = { readonly maxSurge?: number | string; readonly maxUnavailable?: number | string };
+type RolloutLimits = { readonly maxSurge?: number | string; readonly maxUnavailable?: number | string };
 
 function deployment(
   replicas: number,
   image: string,
-  more: { fences?: Fences; spec?: object; status?: object; annotations?: Record<string, string> } = {},
+  more: { rolloutLimits?: RolloutLimits; spec?: object; status?: object; annotations?: Record<string, string> } = {},
 ): Deployment {
   return {
     apiVersion: "apps/v1",
@@ -28,7 +28,7 @@ function deployment(
     spec: {
       replicas,
       selector: { matchLabels: { app: "web" } },
-      strategy: { type: "RollingUpdate", rollingUpdate: more.fences ?? {} },
+      strategy: { type: "RollingUpdate", rollingUpdate: more.rolloutLimits ?? {} },
       template: template(image),
       ...more.spec,
     },
@@ -97,8 +97,8 @@ function sizes(made: Plan): Record<string, number | undefined> {
   return out;
 }
 
-describe("fences", () => {
-  it.each<[number, Fences, number, number]>([
+describe("maxSurge and maxUnavailable", () => {
+  it.each<[number, RolloutLimits, number, number]>([
     [4, {}, 1, 1],
     [3, {}, 1, 0],
     [10, { maxSurge: "25%", maxUnavailable: "25%" }, 3, 2],
@@ -106,9 +106,9 @@ describe("fences", () => {
     [5, { maxSurge: "0%", maxUnavailable: "10%" }, 0, 1],
     [2, { maxSurge: 0, maxUnavailable: 5 }, 0, 2],
     [0, {}, 0, 0],
-  ])("of %i replicas with %o: surge %i, unavailable %i", (replicas, fences, surge, unavailable) => {
-    expect(maxSurge(deployment(replicas, "a", { fences }))).toBe(surge);
-    expect(maxUnavailable(deployment(replicas, "a", { fences }))).toBe(unavailable);
+  ])("of %i replicas with %o: surge %i, unavailable %i", (replicas, rolloutLimits, surge, unavailable) => {
+    expect(maxSurge(deployment(replicas, "a", { rolloutLimits }))).toBe(surge);
+    expect(maxUnavailable(deployment(replicas, "a", { rolloutLimits }))).toBe(unavailable);
   });
 });
 
@@ -117,7 +117,7 @@ describe("a rolling update", () => {
 
   it("begins the new set within the surge", () => {
     const made = plan([
-      deployment(10, "b", { fences: { maxSurge: 3, maxUnavailable: 2 } }),
+      deployment(10, "b", { rolloutLimits: { maxSurge: 3, maxUnavailable: 2 } }),
       replicaSet("old", "a", { replicas: 10, revision: 1, desired: 10, max: 13 }),
     ]);
     expect(Object.values(sizes(made))).toEqual([3]);
@@ -136,7 +136,7 @@ describe("a rolling update", () => {
     });
   });
 
-  it.each<[string, Fences, SetFacts, SetFacts, Record<string, number>]>([
+  it.each<[string, RolloutLimits, SetFacts, SetFacts, Record<string, number>]>([
     [
       "shrinks the old set by what may be missing",
       { maxSurge: 3, maxUnavailable: 2 },
@@ -145,7 +145,7 @@ describe("a rolling update", () => {
       { old: 8 },
     ],
     [
-      "grows the new set into the room that made",
+      "scales the new set up into the freed capacity",
       { maxSurge: 3, maxUnavailable: 2 },
       { replicas: 8, revision: 1 },
       { replicas: 3, ready: 0, revision: 2 },
@@ -179,9 +179,9 @@ describe("a rolling update", () => {
       { replicas: 12, revision: 2 },
       { new: 10 },
     ],
-  ])("%s", (_what, fences, old, current, expected) => {
+  ])("%s", (_what, rolloutLimits, old, current, expected) => {
     const made = plan([
-      deployment(10, "b", { fences, ...annotated }),
+      deployment(10, "b", { rolloutLimits, ...annotated }),
       replicaSet("old", "a", { ...old, desired: 10, age: 60 }),
       replicaSet("new", "b", { ...current, desired: 10 }),
     ]);
@@ -193,7 +193,7 @@ describe("scaling in the middle of a rollout", () => {
   it("is spread over the sets by their share; the largest gets what rounding leaves", () => {
     const objects = [
       deployment(15, "b", {
-        fences: { maxSurge: 3, maxUnavailable: 2 },
+        rolloutLimits: { maxSurge: 3, maxUnavailable: 2 },
         annotations: { "deployment.kubernetes.io/revision": "2" },
       }),
       replicaSet("old", "a", { replicas: 8, revision: 1, desired: 10, max: 13, age: 60 }),
@@ -284,19 +284,19 @@ describe("revisions", () => {
     ]);
   });
 
-  it("take another name when the hash is taken by a stranger", () => {
+  it("take another name when the hash collides with an unrelated ReplicaSet", () => {
     const first = plan([deployment(1, "a")]).steps.flat()[0];
     const name = first !== undefined && "object" in first ? (first.object.metadata?.name ?? "") : "";
-    const stranger: ReplicaSet = {
+    const unrelated: ReplicaSet = {
       apiVersion: "apps/v1",
       kind: "ReplicaSet",
       metadata: { name, namespace: "d", uid: "S" },
       spec: { replicas: 0, selector: { matchLabels: { x: "y" } } },
     };
-    const second = plan([deployment(1, "a"), stranger]);
+    const second = plan([deployment(1, "a"), unrelated]);
     expect(second.steps).toEqual([]);
     expect(second.status).toMatchObject({ subresource: "status", object: { status: { collisionCount: 1 } } });
-    const third = plan([deployment(1, "a", { status: { collisionCount: 1 } }), stranger]).steps.flat()[0];
+    const third = plan([deployment(1, "a", { status: { collisionCount: 1 } }), unrelated]).steps.flat()[0];
     expect(third !== undefined && "object" in third ? third.object.metadata?.name : name).not.toBe(name);
   });
 });

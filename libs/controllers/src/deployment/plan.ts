@@ -21,7 +21,7 @@ import { isFinished, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { nextAnnotations, revisionAnnotation, revisionOf, templateHashLabel } from "./annotations.ts";
 import { active, byAge, type Family, familyOf, nextRevision, replicasOf } from "./family.ts";
-import { isRolling } from "./fences.ts";
+import { isRolling } from "./rollout-limits.ts";
 import { currentSize, planRolling } from "./rolling.ts";
 import { planScaling, present, scaleTo, wasScaled } from "./scale.ts";
 import {

@@ -1,7 +1,7 @@
 // Advances a rolling update: scales the current ReplicaSet up within maxSurge, and the old ones down within
 // maxUnavailable.
 import type { Action } from "@keelson/api";
-import { isRolling, maxSurge, maxUnavailable, wantedReplicas } from "./fences.ts";
+import { isRolling, maxSurge, maxUnavailable, wantedReplicas } from "./rollout-limits.ts";
 import { availableOf, replicasOf, sum, type Family } from "./family.ts";
 import { present, scaleTo } from "./scale.ts";
 
@@ -9,9 +9,9 @@ import { present, scaleTo } from "./scale.ts";
 export function currentSize({ deployment, current, all }: Family): number {
   const wanted = wantedReplicas(deployment);
   if (!isRolling(deployment)) return wanted;
-  const room = wanted + maxSurge(deployment) - sum(all, replicasOf);
-  if (room <= 0) return replicasOf(current);
-  return replicasOf(current) + Math.min(room, wanted - replicasOf(current));
+  const headroom = wanted + maxSurge(deployment) - sum(all, replicasOf);
+  if (headroom <= 0) return replicasOf(current);
+  return replicasOf(current) + Math.min(headroom, wanted - replicasOf(current));
 }
 
 /** The next step of a rolling update: the current ReplicaSet first, then the old ones. Empty if none can be scaled. */
@@ -28,11 +28,11 @@ function shrinkOld({ deployment, current, old, all }: Family): readonly Action[]
   if (sum(old, replicasOf) === 0) return [];
   const minAvailable = wantedReplicas(deployment) - maxUnavailable(deployment);
   const currentUnavailable = replicasOf(current) - availableOf(current);
-  const mayGo = sum(all, replicasOf) - minAvailable - currentUnavailable;
-  if (mayGo <= 0) return [];
+  const maxScaleDown = sum(all, replicasOf) - minAvailable - currentUnavailable;
+  if (maxScaleDown <= 0) return [];
   const sizes = new Map(old.map((set) => [set, replicasOf(set)]));
   // Remove unhealthy pods first, since that does not reduce availability.
-  let left = mayGo;
+  let left = maxScaleDown;
   for (const set of old) {
     const unhealthy = Math.max(0, replicasOf(set) - availableOf(set));
     const cut = Math.min(left, unhealthy);

@@ -1,8 +1,8 @@
-// Changing the size of ReplicaSets, one write and one Event each.
+// Scales ReplicaSets, with one write and one Event each.
 import { resources, type Action, type Deployment, type ReplicaSet } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { desiredReplicas, maxReplicas, replicasAnnotations } from "./annotations.ts";
-import { isRolling, maxSurge, wantedReplicas } from "./fences.ts";
+import { isRolling, maxSurge, wantedReplicas } from "./rollout-limits.ts";
 import { active, availableOf, byAge, replicasOf, sum, type Family } from "./family.ts";
 
 /** Sets a ReplicaSet's size and replica annotations; undefined if both are already correct. */
@@ -22,7 +22,7 @@ export function scaleTo(deployment: Deployment, set: ReplicaSet, size: number): 
   return { verb: "update", type: resources.replicasets, object, ...(before === size ? {} : { event }) };
 }
 
-/** True when the Deployment was scaled since its active ReplicaSets were. */
+/** True if the Deployment's replica count changed after its active ReplicaSets were last scaled. */
 export function wasScaled({ deployment, all }: Family): boolean {
   return active(all).some((set) => {
     const desired = desiredReplicas(set);
@@ -57,7 +57,7 @@ function isSaturated(deployment: Deployment, set: ReplicaSet): boolean {
   return replicasOf(set) === wanted && desiredReplicas(set) === wanted && availableOf(set) === wanted;
 }
 
-/** Each set grows or shrinks by its share; what rounding leaves over goes to the first. */
+/** Scales each ReplicaSet proportionally; the rounding remainder goes to the first. */
 function proportional(deployment: Deployment, sets: readonly ReplicaSet[]): readonly Action[] {
   const wanted = wantedReplicas(deployment);
   const allowed = wanted > 0 ? wanted + maxSurge(deployment) : 0;

@@ -1,6 +1,6 @@
 // Deployment status: the sums over its ReplicaSets and the conditions that kubectl's rollout status and wait read.
 import { formatTime, parseTime, type Deployment, type DeploymentCondition, type DeploymentStatus } from "@keelson/api";
-import { maxUnavailable, wantedReplicas } from "./fences.ts";
+import { maxUnavailable, wantedReplicas } from "./rollout-limits.ts";
 import { availableOf, replicasOf, sum, type Family } from "./family.ts";
 
 export type Condition = {

@@ -1,4 +1,5 @@
-// PodDisruptionBudget: how many of its pods may be evicted at the moment. `kubectl drain` and preemption go by its status.
+// Disruption controller: computes how many of a PodDisruptionBudget's pods may be evicted now. `kubectl drain` and
+// preemption rely on that status.
 import {
   formatSelector,
   formatTime,

@@ -44,7 +44,7 @@ export function planEndpoints(view: ObjectView, key: string): Plan {
   const service = view.get(resources.services, key);
   const present = view.get(resources.endpoints, key);
   if (service === undefined) {
-    // Delete Endpoints whose Service is gone, unless they are a leader election lock.
+    // Without a Service, delete only Endpoints that this controller manages and are not an election lock.
     if (
       present === undefined ||
       present.metadata.annotations?.[leaderAnnotation] !== undefined ||

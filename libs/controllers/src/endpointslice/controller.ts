@@ -1,4 +1,4 @@
-// EndpointSlices: the addresses behind a Service in slices of bounded size, so that a change rewrites one slice.
+// EndpointSlice controller: keeps a Service's addresses in slices of bounded size, so that a change rewrites only one.
 import {
   idlePlan,
   keyOf,

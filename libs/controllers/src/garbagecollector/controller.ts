@@ -33,9 +33,9 @@ function keysOf(
   const keys: string[] = [];
   const object = change.object ?? change.previous;
   const uid = object?.metadata?.uid ?? "";
-  if (change.kind !== "deleted" && needsLook(graph, change, view)) keys.push(nodeKey(type, change.key));
+  if (change.kind !== "deleted" && needsReconcile(graph, change, view)) keys.push(nodeKey(type, change.key));
   const replaced = change.kind === "updated" && change.previous.metadata?.uid !== change.object.metadata?.uid;
-  const going = change.object !== undefined && isGoing(change.object);
+  const going = change.object !== undefined && isBeingDeleted(change.object);
   if (change.kind === "deleted" || going || replaced) {
     const uids = replaced ? [change.previous.metadata?.uid ?? "", uid] : [uid];
     for (const owner of uids)
@@ -55,22 +55,22 @@ function keysOf(
  * Filters out changes that cannot make an object garbage, such as status updates. Later changes to its owners trigger
  * through the owners.
  */
-function needsLook(
+function needsReconcile(
   graph: OwnerGraph,
   change: Change<ObjectLike> & { readonly object: ObjectLike },
   view: ObjectView,
 ): boolean {
   const { object } = change;
-  if (isGoing(object)) return (object.metadata?.finalizers?.length ?? 0) > 0;
+  if (isBeingDeleted(object)) return (object.metadata?.finalizers?.length ?? 0) > 0;
   const isKnown = change.kind === "updated" && change.previous.metadata?.uid === object.metadata?.uid;
   if (isKnown && !referencesChanged(change)) return false;
   return (object.metadata?.ownerReferences ?? []).some((reference) => {
     const owner = graph.owner(view, object, reference);
-    return owner.state !== "present" || isGoing(owner.object);
+    return owner.state !== "present" || isBeingDeleted(owner.object);
   });
 }
 
-function isGoing({ metadata }: ObjectLike): boolean {
+function isBeingDeleted({ metadata }: ObjectLike): boolean {
   return (metadata?.deletionTimestamp ?? undefined) !== undefined;
 }
 

@@ -25,7 +25,7 @@ export function planGarbage(graph: OwnerGraph, view: ObjectView, key: string, co
   const node = graph.node(key);
   const object = node === undefined ? undefined : view.get(node.type, node.key);
   if (node === undefined || object === undefined) return idlePlan();
-  if (isGoing(object)) {
+  if (isBeingDeleted(object)) {
     if (hasFinalizer(object, orphan)) return planOrphaning(graph, view, { node, object, context });
     return hasFinalizer(object, foreground) ? planForeground(graph, view, node, object) : idlePlan();
   }
@@ -69,7 +69,7 @@ function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }
     };
   }
   const dependents = graph.dependents(view, object.metadata?.uid ?? "");
-  const isCycle = dependents.some((each) => isGoing(each.object) && hasFinalizer(each.object, foreground));
+  const isCycle = dependents.some((each) => isBeingDeleted(each.object) && hasFinalizer(each.object, foreground));
   if (waiting.length > 0 && isCycle) {
     const open = references.map((reference) => ({ ...reference, blockOwnerDeletion: false }));
     return {
@@ -100,7 +100,7 @@ function isWaitingFor(reference: OwnerReferenceLike, owner: OwnerState): boolean
   return (
     owner.state === "present" &&
     reference.blockOwnerDeletion === true &&
-    isGoing(owner.object) &&
+    isBeingDeleted(owner.object) &&
     hasFinalizer(owner.object, foreground)
   );
 }
@@ -171,7 +171,7 @@ function dropFinalizer(type: ResourceType, object: ObjectLike, name: string): Ac
   return { verb: "patch", type, key: keyOf(object), patchType: "merge", patch };
 }
 
-function isGoing(object: ObjectLike): boolean {
+function isBeingDeleted(object: ObjectLike): boolean {
   return (object.metadata?.deletionTimestamp ?? undefined) !== undefined;
 }
 

@@ -2,7 +2,7 @@
 // as upstream.
 import type { Job, Pod, PodFailurePolicyRule } from "@keelson/api";
 
-export type FailureJudgement =
+export type FailurePolicyResult =
   /** Counts towards backoffLimit. */
   | { readonly action: "Count" }
   /** Counts as a failure, and the index is not retried. */
@@ -11,7 +11,7 @@ export type FailureJudgement =
   | { readonly action: "Ignore" }
   | { readonly action: "FailJob"; readonly message: string };
 
-export function judgeFailure(job: Job, pod: Pod): FailureJudgement {
+export function matchFailurePolicy(job: Job, pod: Pod): FailurePolicyResult {
   for (const [index, rule] of (job.spec?.podFailurePolicy?.rules ?? []).entries()) {
     const finding = findingOf(rule, pod);
     if (finding === undefined) continue;
@@ -23,7 +23,7 @@ export function judgeFailure(job: Job, pod: Pod): FailureJudgement {
 }
 
 /** Whether the Job replaces a pod only after it has fully terminated. */
-export function waitsForEnds({ spec }: Job): boolean {
+export function waitsForTermination({ spec }: Job): boolean {
   return spec?.podReplacementPolicy === "Failed" || spec?.podFailurePolicy !== undefined;
 }
 

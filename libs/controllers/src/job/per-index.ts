@@ -3,7 +3,7 @@
 // its finalizer until its replacement exists. Follows upstream's job controller.
 import { parseTime, type Job, type Pod } from "@keelson/api";
 import { createdMs, podCondition } from "../shared/pods.ts";
-import { judgeFailure } from "./failure-policy.ts";
+import { matchFailurePolicy } from "./failure-policy.ts";
 import { completionIndex, parseIndexes } from "./indexes.ts";
 import { retryDelayMs } from "./retry.ts";
 import { hasFailed, isTracked } from "./tally.ts";
@@ -34,7 +34,7 @@ export function indexFailures(job: Job, { pods, active, completed }: Known): Ind
     return index === undefined || index >= completions ? [] : [{ index, pod }];
   });
   const given = failures.filter(({ pod }) => {
-    const { action } = judgeFailure(job, pod);
+    const { action } = matchFailurePolicy(job, pod);
     return action === "FailIndex" || (action !== "Ignore" && count(pod, failuresAnnotation) >= limit);
   });
   const before = [...parseIndexes(job.status?.failedIndexes)].filter((index) => index < completions);
@@ -58,7 +58,7 @@ export function indexRetryAtMs(pod: Pod): number {
 export function failureAnnotations(job: Job, replaced: Pod | undefined): Readonly<Record<string, string>> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   if (replaced === undefined) return { [failuresAnnotation]: "0" };
-  const isIgnored = judgeFailure(job, replaced).action === "Ignore";
+  const isIgnored = matchFailurePolicy(job, replaced).action === "Ignore";
   const ignored = count(replaced, ignoredAnnotation) + (isIgnored ? 1 : 0);
   return {
     [failuresAnnotation]: String(count(replaced, failuresAnnotation) + (isIgnored ? 0 : 1)),

@@ -25,7 +25,7 @@ import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { deletePod, slowStart } from "../shared/pod-from-template.ts";
 import { createdMs, isActive, isReady, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
-import { judgeFailure, waitsForEnds } from "./failure-policy.ts";
+import { matchFailurePolicy, waitsForTermination } from "./failure-policy.ts";
 import { completionIndex, formatIndexes, parseIndexes } from "./indexes.ts";
 import { indexFailures, indexRetryAtMs, type IndexFailures } from "./per-index.ts";
 import { jobPods } from "./pods.ts";
@@ -52,7 +52,7 @@ type Facts = {
 /** Reconciles one Job. */
 export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const job = view.get(type, key);
-  const left = planLeftPods(view, key, { job, nowMs: context.nowMs });
+  const left = planOrphanedPods(view, key, { job, nowMs: context.nowMs });
   if (left !== undefined) return left;
   if (
     job?.spec === undefined ||
@@ -69,7 +69,7 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
   const tally = tallyOf(job, claims.mine);
   const active = claims.mine.filter(isActive);
   if (isEnded(job) || isTerminating(job)) {
-    const steps = [tally.letGo, isEnded(job) ? active.map((pod) => deletePod(type, job, pod)) : []].filter(
+    const steps = [tally.allReleases, isEnded(job) ? active.map((pod) => deletePod(type, job, pod)) : []].filter(
       (step) => step.length > 0,
     );
     return { steps, why: steps.length === 0 ? "" : "has finished: removes the finalizers of its pods" };
@@ -81,7 +81,7 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
   const { completions = 0 } = job.spec;
   const isWanted = (index: number | undefined): boolean => index !== undefined && index < completions;
   const beyond = isIndexed ? active.filter((pod) => !isWanted(completionIndex(pod))) : [];
-  if (beyond.length > 0) return { steps: takeBack(job, beyond), why: `has ${completions} completions now` };
+  if (beyond.length > 0) return { steps: deleteUncounted(job, beyond), why: `has ${completions} completions now` };
   const completed = new Set(
     isIndexed ? [...parseIndexes(job.status?.completedIndexes), ...tally.succeededIndexes].filter(isWanted) : [],
   );
@@ -100,7 +100,7 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
 }
 
 /** Removes the finalizer from pods of a deleted Job with this name. Undefined if there are no such pods. */
-function planLeftPods(
+function planOrphanedPods(
   view: ObjectView,
   key: ObjectKey,
   { job, nowMs }: { readonly job: Job | undefined; readonly nowMs: number },
@@ -157,7 +157,7 @@ function verdictOf(facts: Facts): Verdict | undefined {
       message: announced.message ?? "",
     };
   for (const pod of pods) {
-    const judgement = pod.status?.phase === "Failed" ? judgeFailure(job, pod) : undefined;
+    const judgement = pod.status?.phase === "Failed" ? matchFailurePolicy(job, pod) : undefined;
     if (judgement?.action === "FailJob")
       return { kind: "Failed", reason: "PodFailurePolicy", message: judgement.message };
   }
@@ -203,7 +203,9 @@ function planEnding(facts: Facts, verdict: Verdict): Plan {
   const { job, pods, active, tally, context } = facts;
   // Pods still running when the Job succeeds must not count as failed.
   const deletions =
-    verdict.kind === "Complete" ? takeBack(job, active) : stepsOf(active.map((pod) => deletePod(type, job, pod)));
+    verdict.kind === "Complete"
+      ? deleteUncounted(job, active)
+      : stepsOf(active.map((pod) => deletePod(type, job, pod)));
   const { succeeded, failed } = tally.uncounted;
   const settled = active.length === 0 && !pods.some(isRunningOut) && succeeded.length + failed.length === 0;
   const first: JobCondition = condition(
@@ -223,7 +225,7 @@ function planEnding(facts: Facts, verdict: Verdict): Plan {
     steps: [...stepsOf(tally.releases), ...deletions],
     ...withStatus(statusUpdate(type, job, status)),
     events,
-    why: settled ? `is over: ${verdict.reason}` : `${verdict.reason}: waits for its pods to end`,
+    why: settled ? `has finished: ${verdict.reason}` : `${verdict.reason}: waits for its pods to end`,
   };
 }
 
@@ -250,7 +252,8 @@ function planRunning(facts: Facts): Plan {
   const write = withStatus(statusUpdate(type, job, status));
   const wanted = wantedActive(facts);
   const places = wanted - active.length;
-  const missing = places <= 0 ? places : Math.max(0, Math.min(places - endingInPlace(facts).length, burstReplicas));
+  const missing =
+    places <= 0 ? places : Math.max(0, Math.min(places - terminatingUnreplaced(facts).length, burstReplicas));
   const releases = releasesOf(facts);
   const deadline = deadlineMs({ ...job, status });
   const free = freeIndexes(facts, missing);
@@ -277,7 +280,7 @@ function planRunning(facts: Facts): Plan {
           )
           .slice(0, -missing)
       : [];
-  const steps = [...stepsOf(releases), ...takeBack(job, surplus), ...slowStart(creations)];
+  const steps = [...stepsOf(releases), ...deleteUncounted(job, surplus), ...slowStart(creations)];
   const idle = steps.length === 0 && write.status === undefined;
   const why = `${facts.succeeded} succeeded, ${active.length} active of ${wanted} wanted`;
   return { steps, ...write, ...earliest(free.retryMs, deadline), why: idle ? "" : why };
@@ -294,7 +297,7 @@ function stepsOf(actions: readonly Action[]): readonly (readonly Action[])[] {
 }
 
 /** Deletes pods without counting them as failed, by removing their finalizers first. */
-function takeBack(job: Job, pods: readonly Pod[]): readonly (readonly Action[])[] {
+function deleteUncounted(job: Job, pods: readonly Pod[]): readonly (readonly Action[])[] {
   return [...stepsOf(pods.filter(isTracked).map(release)), ...stepsOf(pods.map((pod) => deletePod(type, job, pod)))];
 }
 
@@ -303,7 +306,7 @@ function planSuspended(facts: Facts): Plan {
   const suspended = condition(job, "Suspended", { reason: "JobSuspended", message: "Job suspended" }, context.nowMs);
   const { startTime: _start, ...counted } = countedStatus(facts);
   const status: JobStatus = { ...counted, conditions: withConditions(job, [suspended]) };
-  const steps = [...stepsOf(releasesOf(facts)), ...takeBack(job, active)];
+  const steps = [...stepsOf(releasesOf(facts)), ...deleteUncounted(job, active)];
   const write = withStatus(statusUpdate(type, job, status));
   return { steps, ...write, why: steps.length === 0 && write.status === undefined ? "" : "is suspended" };
 }
@@ -352,8 +355,8 @@ function endedMs(pod: Pod): number | undefined {
 }
 
 /** Terminating pods that are not replaced yet, because the Job waits for their final phase. */
-function endingInPlace({ job, pods }: Facts): readonly Pod[] {
-  return waitsForEnds(job) ? pods.filter(isRunningOut) : [];
+function terminatingUnreplaced({ job, pods }: Facts): readonly Pod[] {
+  return waitsForTermination(job) ? pods.filter(isRunningOut) : [];
 }
 
 type FreeIndexes = {
@@ -366,7 +369,7 @@ type FreeIndexes = {
 function freeIndexes(facts: Facts, count: number): FreeIndexes {
   const { job, active, completed, failures, context } = facts;
   if (job.spec?.completionMode !== "Indexed") return { indexes: [], retryMs: undefined };
-  const taken = new Set([...active, ...endingInPlace(facts)].map(completionIndex));
+  const taken = new Set([...active, ...terminatingUnreplaced(facts)].map(completionIndex));
   const free: number[] = [];
   let retryMs: number | undefined;
   for (let index = 0; index < (job.spec.completions ?? 0) && free.length < count; index++) {

@@ -4,7 +4,7 @@
 import { keyOf, resources, viewIndex, type Action, type Job, type Pod } from "@keelson/api";
 import { controllerReferenceOf } from "../shared/owners.ts";
 import { isTerminating } from "../shared/pods.ts";
-import { judgeFailure, waitsForEnds } from "./failure-policy.ts";
+import { matchFailurePolicy, waitsForTermination } from "./failure-policy.ts";
 import { completionIndex } from "./indexes.ts";
 
 export const trackingFinalizer = "batch.kubernetes.io/job-tracking";
@@ -35,7 +35,7 @@ export type Tally = {
   /** Finalizer removals that are safe now, because the stored status records their pods. */
   readonly releases: readonly Action[];
   /** Removals of all remaining finalizers, for when the Job no longer counts pods. */
-  readonly letGo: readonly Action[];
+  readonly allReleases: readonly Action[];
 };
 
 export function tallyOf(job: Job, pods: readonly Pod[]): Tally {
@@ -67,7 +67,7 @@ export function tallyOf(job: Job, pods: readonly Pod[]): Tally {
     totalFailed: counts.failed + next.failed.length,
     succeededIndexes: indexes.filter((index) => index !== undefined),
     releases,
-    letGo: [...tracked.values()].map(release),
+    allReleases: [...tracked.values()].map(release),
   };
 }
 
@@ -78,13 +78,13 @@ export function isTracked(pod: Pod): boolean {
 function resultOf(job: Job, pod: Pod): "succeeded" | "failed" | "ignored" | undefined {
   if (pod.status?.phase === "Succeeded") return "succeeded";
   if (!hasFailed(job, pod)) return undefined;
-  return pod.status?.phase === "Failed" && judgeFailure(job, pod).action === "Ignore" ? "ignored" : "failed";
+  return pod.status?.phase === "Failed" && matchFailurePolicy(job, pod).action === "Ignore" ? "ignored" : "failed";
 }
 
 /** A terminating pod counts as failed if the Job replaces it immediately. */
 export function hasFailed(job: Job, pod: Pod): boolean {
   const phase = pod.status?.phase;
-  return phase === "Failed" || (phase !== "Succeeded" && isTerminating(pod) && !waitsForEnds(job));
+  return phase === "Failed" || (phase !== "Succeeded" && isTerminating(pod) && !waitsForTermination(job));
 }
 
 /** Removes the tracking finalizer. */

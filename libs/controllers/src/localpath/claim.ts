@@ -32,7 +32,7 @@ const directoryDefault = "/var/lib/keelson/local-volumes";
 export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const claim = view.get(claims, key);
   if (claim === undefined || isTerminating(claim)) return idlePlan();
-  if (isFullyBound(claim)) return planGrowth(view, claim);
+  if (isFullyBound(claim)) return planExpansion(view, claim);
   const asked = claim.metadata.annotations?.[volumeAnnotations.provisioner] === localPath.provisioner;
   const storageClass = view.get(resources.storageclasses, classOfClaim(claim) ?? "");
   if (!asked || storageClass?.provisioner !== localPath.provisioner || (claim.spec?.volumeName ?? "") !== "")
@@ -42,7 +42,7 @@ export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanCo
   if (problem !== undefined) return refuse(claim, problem);
   const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];
   if (selected === undefined && storageClass.volumeBindingMode === "WaitForFirstConsumer") return idlePlan();
-  const node = selected === undefined ? roomiest(view) : view.get(resources.nodes, selected);
+  const node = selected === undefined ? leastLoadedNode(view) : view.get(resources.nodes, selected);
   if (node !== undefined) return create(claim, storageClass, node);
   if (selected === undefined)
     return { ...refuse(claim, "no node is ready to hold the volume"), wakeAtMs: context.nowMs + recheckMs };
@@ -73,7 +73,7 @@ function reschedule(claim: PersistentVolumeClaim, node: string): Plan {
 }
 
 /** For claims with Immediate binding: the ready node with the fewest volumes. */
-function roomiest(view: ObjectView): Node | undefined {
+function leastLoadedNode(view: ObjectView): Node | undefined {
   const held = (node: Node): number => view.by(volumes, "local", node.metadata.name ?? "").length;
   const isReady = ({ spec, status }: Node): boolean =>
     spec?.unschedulable !== true &&
@@ -141,7 +141,7 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
 }
 
 /** A directory has no size, so expansion only updates the capacity: first the volume's, then the claim's. */
-function planGrowth(view: ObjectView, claim: PersistentVolumeClaim): Plan {
+function planExpansion(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   const volume = view.get(volumes, claim.spec?.volumeName ?? "");
   if (volume?.metadata.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return idlePlan();
   const storage = claim.spec?.resources?.requests?.["storage"];

@@ -66,7 +66,7 @@ it("a volume is made where the claim's pod will run, in the directory that the n
   });
 });
 
-it("a claim whose node is gone is placed again", () => {
+it("a claim whose node is gone is rescheduled", () => {
   const made = plan(
     "d/data",
     claim({ ...asked, [selectedNode]: "gone" }),

@@ -43,7 +43,7 @@ export function planNamespace(options: NamespaceOptions, view: ObjectView, key: 
   // Delete pods first: until they have stopped they need their Secrets, and the policies that restrict them.
   const pods = content.filter(({ resource }) => resource === resources.pods);
   const deletions = (pods.length > 0 ? pods : content).flatMap(({ resource, items }) =>
-    items.filter((item) => !isGoing(item)).map((item) => deletion(resource, item)),
+    items.filter((item) => !isBeingDeleted(item)).map((item) => deletion(resource, item)),
   );
   const count = content.reduce((sum, { items }) => sum + items.length, 0);
   if (deletions.length > 0) {
@@ -70,7 +70,7 @@ export function planNamespace(options: NamespaceOptions, view: ObjectView, key: 
   return { steps: [sweep, [finalize(namespace)]], why: "nothing is left in it: finalize" };
 }
 
-function isGoing(item: ObjectLike): boolean {
+function isBeingDeleted(item: ObjectLike): boolean {
   return (item.metadata?.deletionTimestamp ?? undefined) !== undefined;
 }
 

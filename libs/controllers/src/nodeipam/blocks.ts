@@ -12,7 +12,7 @@ export type Blocks = {
 const splitBitsMax = 16;
 
 /** Returns an error message if the range is invalid. */
-export function cutIntoBlocks(range: string, prefixLength: number): Blocks | string {
+export function splitCidr(range: string, prefixLength: number): Blocks | string {
   const [address = "", length = ""] = range.split("/");
   if (!isCidr(range) || ipFamily(address) !== 4) return `must be an IPv4 range such as 10.244.0.0/16, not "${range}"`;
   const splitBits = prefixLength - Number(length);

@@ -2,11 +2,11 @@
 import type { Action, Node, Plan } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, tableView } from "../../test/table-view.ts";
-import { blockAt, blocksWithin, cutIntoBlocks, type Blocks } from "./blocks.ts";
+import { blockAt, blocksWithin, splitCidr, type Blocks } from "./blocks.ts";
 import { nodeIpamController } from "./controller.ts";
 
 function blocksOf(range: string, prefixLength: number): Blocks {
-  const blocks = cutIntoBlocks(range, prefixLength);
+  const blocks = splitCidr(range, prefixLength);
   if (typeof blocks === "string") throw new Error(blocks);
   return blocks;
 }
@@ -107,6 +107,6 @@ it("ranges are cut where they can be", () => {
   expect(blocksWithin(blocks, "10.243.0.0/16")).toEqual([]);
   expect(blocksWithin(blocks, "fd00::/64")).toEqual([]);
   expect(blockAt(blocksOf("192.168.0.0/16", 26), 1023)).toBe("192.168.255.192/26");
-  expect(cutIntoBlocks("fd00::/48", 64)).toContain("must be an IPv4 range");
-  expect(cutIntoBlocks("10.0.0.0/8", 28)).toContain("would be split into too many");
+  expect(splitCidr("fd00::/48", 64)).toContain("must be an IPv4 range");
+  expect(splitCidr("10.0.0.0/8", 28)).toContain("would be split into too many");
 });

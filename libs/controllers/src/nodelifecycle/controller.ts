@@ -18,11 +18,11 @@ export function nodeLifecycleController(options: NodeLifecycleOptions): Controll
       }),
       trigger(resources.pods, (change, view) => {
         const node = change.object?.spec?.nodeName ?? "";
-        const isNews =
+        const isRelevantChange =
           change.object !== undefined &&
           isReady(change.object) &&
           (change.previous === undefined || !isReady(change.previous));
-        return isNews && node !== "" && !isNodeReady(view.get(resources.nodes, node)) ? [node] : [];
+        return isRelevantChange && node !== "" && !isNodeReady(view.get(resources.nodes, node)) ? [node] : [];
       }),
     ],
     plan: (view, key, context) => planNode(options, view, key, context),

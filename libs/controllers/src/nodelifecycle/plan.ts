@@ -28,7 +28,7 @@ const leaseNamespace = "kube-node-lease";
 export type NodeLifecycleOptions = {
   /** Time without a heartbeat after which a node becomes Unknown. */
   readonly monitorGraceMs: number;
-  /** The same for a node that has never reported. */
+  /** The grace period for a node that has never reported. */
   readonly startupGraceMs: number;
 };
 
@@ -37,17 +37,17 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
   const node = view.get(type, key);
   if (node === undefined) return idlePlan();
   const leaseMs = view.seenMs(resources.leases, `${leaseNamespace}/${key}`);
-  const heardMs = Math.max(
+  const lastHeartbeatMs = Math.max(
     leaseMs ?? -Infinity,
     statusSeenMs(view, node, { context, options, hasLease: leaseMs !== undefined }),
   );
   const graceMs = readyCondition(node) === undefined ? options.startupGraceMs : options.monitorGraceMs;
-  const silentMs = context.monoMs - heardMs;
+  const silentMs = context.monoMs - lastHeartbeatMs;
   const silent = silentMs >= graceMs;
   const conditions = silent ? silentConditions(node, context.nowMs) : (node.status?.conditions ?? []);
   const nextNode: Node = { ...node, status: { ...node.status, conditions } };
   const ready = readyCondition(nextNode)?.status;
-  const lost = (ready ?? "True") === "True" ? "few" : lostShare(view, key);
+  const lost = (ready ?? "True") === "True" ? "few" : outageExtent(view, key);
   const taints = nextTaints(nextNode, context.nowMs, lost);
   const steps: (readonly Action[])[] = [];
   const changed = !sameJson(conditions, node.status?.conditions ?? []);
@@ -56,13 +56,13 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
   // The status write makes a new version; the taints follow with the next plan.
   else if (!sameTaints(taints, node.spec?.taints ?? [])) steps.push([taintPatch(node, taints)]);
   // A responsive kubelet reports pod readiness itself, even if its node is NotReady.
-  const unheard = silent ? view.by(resources.pods, "node", key).filter(isReady) : [];
+  const staleReadyPods = silent ? view.by(resources.pods, "node", key).filter(isReady) : [];
   const freshMs = (pod: Pod): number =>
     (view.seenMs(resources.pods, keyOf(pod)) ?? -Infinity) + freshReportMs - context.monoMs;
-  const pods = unheard.filter((pod) => freshMs(pod) <= 0);
+  const pods = staleReadyPods.filter((pod) => freshMs(pod) <= 0);
   if (pods.length > 0 && !changed) steps.push(pods.map((pod) => notReady(pod, context.nowMs)));
   const nextMs = Math.min(
-    silent ? Math.min(...unheard.map(freshMs).filter((ms) => ms > 0)) : graceMs - silentMs,
+    silent ? Math.min(...staleReadyPods.map(freshMs).filter((ms) => ms > 0)) : graceMs - silentMs,
     (ready ?? "True") === "True" ? Infinity : othersRecheckMs,
   );
   const wake = Number.isFinite(nextMs) ? { wakeAtMs: context.nowMs + Math.max(1, nextMs) } : {};
@@ -74,7 +74,7 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
  * Detects a large outage. If no node is ready, or most of a small cluster is not, a network partition is more likely
  * and the remaining nodes could not take the pods. Upstream's threshold: 55% of at most 50 nodes, and more than two.
  */
-function lostShare(view: ObjectView, key: ObjectKey): LostShare {
+function outageExtent(view: ObjectView, key: ObjectKey): OutageExtent {
   const nodes = view.list(type);
   const isDown = (one: Node): boolean => keyOf(one) === key || !isNodeReady(one);
   if (nodes.every(isDown)) return "all";
@@ -83,7 +83,7 @@ function lostShare(view: ObjectView, key: ObjectKey): LostShare {
   return down > 2 && down / nodes.length >= 0.55 ? "most" : "few";
 }
 
-type LostShare = "few" | "most" | "all";
+type OutageExtent = "few" | "most" | "all";
 const smallClusterNodes = 50;
 
 type StatusFacts = {
@@ -169,7 +169,7 @@ const conditionTaints: readonly {
 ];
 const managedKeys = new Set([...conditionTaints.map(({ key }) => key), unschedulableKey]);
 
-function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[] {
+function nextTaints(node: Node, nowMs: number, lost: OutageExtent): readonly Taint[] {
   const present = node.spec?.taints ?? [];
   const wanted: Taint[] = [];
   const add = (key: string, effect: string): void => {
@@ -188,17 +188,20 @@ function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[
   // A node that has not reported yet keeps the taint its kubelet registered with.
   const reported = readyCondition(node) !== undefined;
   const others = present.filter((taint) => !managedKeys.has(taint.key) || (!reported && taint.key === notReadyKey));
-  return [...others.map((taint) => (isUndated(taint) ? { ...taint, timeAdded: formatTime(nowMs) } : taint)), ...wanted];
+  return [
+    ...others.map((taint) => (lacksTimeAdded(taint) ? { ...taint, timeAdded: formatTime(nowMs) } : taint)),
+    ...wanted,
+  ];
 }
 
 /** A NoExecute taint without timeAdded, as `kubectl taint` sets it. tolerationSeconds needs that timestamp. */
-function isUndated({ effect, timeAdded }: Taint): boolean {
+function lacksTimeAdded({ effect, timeAdded }: Taint): boolean {
   return effect === "NoExecute" && timeAdded === undefined;
 }
 
 function sameTaints(a: readonly Taint[], b: readonly Taint[]): boolean {
   const id = (taint: Taint): string =>
-    `${taint.key}=${taint.value ?? ""}:${taint.effect}${isUndated(taint) ? "?" : ""}`;
+    `${taint.key}=${taint.value ?? ""}:${taint.effect}${lacksTimeAdded(taint) ? "?" : ""}`;
   return sameJson([...a].map(id).sort(), [...b].map(id).sort());
 }
 

@@ -32,7 +32,7 @@ export function planClaim(view: ObjectView, key: ObjectKey): Plan {
   const claim = view.get(type, key);
   if (claim === undefined) return idlePlan();
   if (claim.metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined) return planBound(view, claim);
-  return isTerminating(claim) ? idlePlan("is being deleted: gets no volume") : planOpen(view, claim);
+  return isTerminating(claim) ? idlePlan("is being deleted: gets no volume") : planUnbound(view, claim);
 }
 
 /** The claim is already bound: it keeps that volume, or becomes Lost. */
@@ -67,7 +67,7 @@ function lost(claim: PersistentVolumeClaim, reason: string, message: string): Pl
   };
 }
 
-function planOpen(view: ObjectView, claim: PersistentVolumeClaim): Plan {
+function planUnbound(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   const wanted = claim.spec?.volumeName ?? "";
   if (wanted !== "") return planNamed(view, claim, wanted);
   const className = classOfClaim(claim);

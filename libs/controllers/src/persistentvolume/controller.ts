@@ -16,7 +16,7 @@ import { planClaim } from "./claim.ts";
 import { planVolume } from "./volume.ts";
 
 /** Unbound claims by storage class; those without a class are under "". */
-export const openClaims = viewIndex(resources.persistentvolumeclaims, "open", (claim) =>
+export const unboundClaims = viewIndex(resources.persistentvolumeclaims, "open", (claim) =>
   isFullyBound(claim) ? [] : [classOfClaim(claim) ?? ""],
 );
 /** Volumes by their claimRef. */
@@ -25,14 +25,14 @@ export const volumesByClaim = viewIndex(resources.persistentvolumes, "claim", (v
   return key === undefined ? [] : [key];
 });
 /** Volumes without a claimRef, by storage class. */
-export const freeVolumes = viewIndex(resources.persistentvolumes, "free", (volume) =>
+export const availableVolumes = viewIndex(resources.persistentvolumes, "free", (volume) =>
   volume.spec?.claimRef === undefined ? [classOfVolume(volume)] : [],
 );
 
 export const persistentVolumeBinder: ControllerSpec = {
   name: "persistentvolume-binder",
   component: "persistentvolume-controller",
-  indexes: [openClaims, volumesByClaim, freeVolumes],
+  indexes: [unboundClaims, volumesByClaim, availableVolumes],
   triggers: [
     trigger(resources.persistentvolumeclaims, (change, view) => [
       change.key,

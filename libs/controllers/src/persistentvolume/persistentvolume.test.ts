@@ -12,11 +12,11 @@ import {
 import { describe, expect, it } from "vitest";
 import { contextAt, tableView, type TableOptions } from "../../test/table-view.ts";
 import { podsByClaim } from "../shared/claims.ts";
-import { freeVolumes, openClaims, persistentVolumeBinder, volumesByClaim } from "./controller.ts";
+import { availableVolumes, unboundClaims, persistentVolumeBinder, volumesByClaim } from "./controller.ts";
 import { planEphemeralClaims } from "./ephemeral.ts";
 import { planClaimProtection, planVolumeProtection } from "./protection.ts";
 
-const indexes = [openClaims, volumesByClaim, freeVolumes, podsByClaim];
+const indexes = [unboundClaims, volumesByClaim, availableVolumes, podsByClaim];
 
 function claim(
   spec: PersistentVolumeClaim["spec"] = {},

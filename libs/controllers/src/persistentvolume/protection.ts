@@ -39,7 +39,7 @@ export function planClaimProtection(view: ObjectView, key: ObjectKey): Plan {
   if (view.revision(resources.pods) < needsRevision) return { steps: [], why: "", needsRevision };
   const user = view.by(resources.pods, "claim", key).find((pod) => holds(pod, key));
   if (user !== undefined) return idlePlan(`is used by ${keyOf(user)}`);
-  return letGo(type, claim, "kubernetes.io/pvc-protection");
+  return allReleases(type, claim, "kubernetes.io/pvc-protection");
 }
 
 /** A finished pod still holds its volumes; an unscheduled one never had any. */
@@ -70,7 +70,7 @@ export function planVolumeProtection(view: ObjectView, key: ObjectKey): Plan {
   const volume = view.get(type, key);
   if (volume === undefined) return idlePlan();
   if (!isTerminating(volume)) return protect(type, volume, "kubernetes.io/pv-protection");
-  return volume.status?.phase === "Bound" ? idlePlan() : letGo(type, volume, "kubernetes.io/pv-protection");
+  return volume.status?.phase === "Bound" ? idlePlan() : allReleases(type, volume, "kubernetes.io/pv-protection");
 }
 
 function protect(type: ResourceType, object: ObjectLike, finalizer: string): Plan {
@@ -79,7 +79,7 @@ function protect(type: ResourceType, object: ObjectLike, finalizer: string): Pla
   return write(type, object, [...finalizers, finalizer], "is protected while in use");
 }
 
-function letGo(type: ResourceType, object: ObjectLike, finalizer: string): Plan {
+function allReleases(type: ResourceType, object: ObjectLike, finalizer: string): Plan {
   const finalizers = object.metadata?.finalizers ?? [];
   if (!finalizers.includes(finalizer)) return idlePlan();
   return write(

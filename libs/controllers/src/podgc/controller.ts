@@ -22,7 +22,9 @@ export const podGarbageCollector: ControllerSpec = {
   component: "pod-garbage-collector",
   indexes: [podsByNode],
   triggers: [
-    trigger(resources.pods, ({ key, object }, view) => (object !== undefined && isAstray(view, object) ? [key] : [])),
+    trigger(resources.pods, ({ key, object }, view) =>
+      object !== undefined && hasNoKubelet(view, object) ? [key] : [],
+    ),
     trigger(resources.nodes, (change, view) =>
       change.kind === "deleted" ? view.by(resources.pods, "node", change.key).map(keyOf) : [],
     ),
@@ -31,7 +33,7 @@ export const podGarbageCollector: ControllerSpec = {
 };
 
 /** Whether the pod has no kubelet that could finish it. */
-function isAstray(view: ObjectView, pod: Pod): boolean {
+function hasNoKubelet(view: ObjectView, pod: Pod): boolean {
   const node = pod.spec?.nodeName ?? "";
   return node === "" ? isTerminating(pod) : view.get(resources.nodes, node) === undefined;
 }

@@ -21,7 +21,7 @@ export const replicaSetController: ControllerSpec = {
   indexes: [orphanPods],
   triggers: [
     trigger(resources.replicasets, (change) => [change.key]),
-    trigger(resources.pods, (change, view) => (isNews(change) ? podsOwners.keys(change, view) : [])),
+    trigger(resources.pods, (change, view) => (isRelevantChange(change) ? podsOwners.keys(change, view) : [])),
   ],
   plan: planReplicaSet,
 };
@@ -29,13 +29,13 @@ export const replicaSetController: ControllerSpec = {
 const podsOwners = podTrigger(resources.replicasets);
 
 /** Only a pod's existence, readiness and ownership matter; being scheduled, for example, does not. */
-function isNews(change: Change<Pod>): boolean {
+function isRelevantChange(change: Change<Pod>): boolean {
   if (change.kind !== "updated") return true;
-  const essence = (pod: Pod): unknown => {
+  const relevantFields = (pod: Pod): unknown => {
     const { uid, labels, ownerReferences } = pod.metadata;
     return [uid, labels, ownerReferences, isActive(pod), podCondition(pod, "Ready")];
   };
-  return !jsonEqual(essence(change.previous), essence(change.object));
+  return !jsonEqual(relevantFields(change.previous), relevantFields(change.object));
 }
 
 export const replicationController: ControllerSpec = {

@@ -18,12 +18,12 @@ import {
   formatTime,
   hasLabels,
 } from "@keelson/api";
-import { burstReplicas, burstShare } from "../limits.ts";
+import { burstReplicas, burstFraction } from "../limits.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart, type PodMaker } from "../shared/pod-from-template.ts";
 import { availableAtMs, isActive, isReady, isTerminating } from "../shared/pods.ts";
-import { afterRefusalsMs } from "../shared/refused.ts";
+import { rejectionBackoffEndMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { podsToDelete } from "./ranking.ts";
 
@@ -49,7 +49,7 @@ export function planReplicationController(view: ObjectView, key: ObjectKey, cont
 }
 
 /** Plan memory which records that pod creation has succeeded, so that the next plan can skip slow start. */
-const proven = "pod creation has succeeded";
+const creationSucceeded = "pod creation has succeeded";
 
 type Subject = {
   readonly type: ResourceType<ReplicaSet> | ResourceType<ReplicationController>;
@@ -78,22 +78,22 @@ function planReplicas(view: ObjectView, subject: Subject): Plan {
   if (claims.actions.length > 0)
     return { steps: [claims.actions], ...rest, why: `${claims.actions.length} pods to adopt or release` };
   const missing = wanted - active.length;
-  const againMs = missing > 0 ? afterRefusalsMs(claims.mine) : undefined;
+  const againMs = missing > 0 ? rejectionBackoffEndMs(claims.mine) : undefined;
   if (againMs !== undefined && againMs > context.nowMs) {
     const why =
       rest.status === undefined ? "" : `its pods are rejected by their nodes: retrying at ${formatTime(againMs)}`;
     return { steps: [], ...rest, ...earliest(wakeAtMs, againMs), why };
   }
-  const burst = Math.max(burstReplicas, Math.floor(active.length * burstShare));
+  const burst = Math.max(burstReplicas, Math.floor(active.length * burstFraction));
   if (missing > 0) {
     const count = Math.min(missing, burst);
     const actions = creations(subject, count);
     // Skip slow start if the previous batch succeeded.
-    const isProven = context.memory === proven && context.failure === undefined;
+    const skipsSlowStart = context.memory === creationSucceeded && context.failure === undefined;
     return {
-      steps: isProven ? [actions] : slowStart(actions),
+      steps: skipsSlowStart ? [actions] : slowStart(actions),
       ...rest,
-      memory: proven,
+      memory: creationSucceeded,
       why: `${wanted} replicas wanted, ${active.length} there: create ${count}`,
     };
   }

@@ -47,7 +47,7 @@ function planServiceAccount(view: ObjectView, key: string): Plan {
 }
 
 /** Resync interval that propagates a rotated CA bundle. A new CA only starts signing about a year later. */
-const lookAgainMs = 60 * 60 * 1_000;
+const resyncMs = 60 * 60 * 1_000;
 
 /** Publishes `ca` (PEM) to each namespace. Pass a function if the bundle can change. */
 export function rootCaPublisher(ca: string | (() => string)): ControllerSpec {
@@ -64,7 +64,7 @@ export function rootCaPublisher(ca: string | (() => string)): ControllerSpec {
     plan: (view, key, { nowMs }) =>
       typeof ca === "string"
         ? planRootCa(ca, view, key)
-        : { ...planRootCa(ca(), view, key), ...(isActive(view, key) ? { wakeAtMs: nowMs + lookAgainMs } : {}) },
+        : { ...planRootCa(ca(), view, key), ...(isActive(view, key) ? { wakeAtMs: nowMs + resyncMs } : {}) },
   };
 }
 

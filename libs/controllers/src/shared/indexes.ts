@@ -1,8 +1,8 @@
-// Indexes that several controllers look pods and replica sets up by.
+// Pod and ReplicaSet indexes shared by several controllers.
 import { resources, viewIndex, type ObjectLike, type ObjectView, type ResourceType } from "@keelson/api";
 import { controllerReferenceOf } from "./owners.ts";
 
-/** Objects without a controller, by namespace: what adoption looks at. */
+/** Objects without a controller, by namespace: the candidates for adoption. */
 export const orphanPods = viewIndex(resources.pods, "orphans", orphansOf);
 export const orphanRevisions = viewIndex(resources.controllerrevisions, "orphans", orphansOf);
 export const orphanReplicaSets = viewIndex(resources.replicasets, "orphans", orphansOf);

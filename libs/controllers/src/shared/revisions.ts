@@ -33,7 +33,7 @@ export type History = {
   readonly hash: string;
   /** Name of its ControllerRevision. */
   readonly name: string;
-  /** Creates, bumps and removes; empty when history is in order. */
+  /** Writes that create, renumber and delete revisions; empty if the history is up to date. */
   readonly actions: readonly Action[];
   readonly revisions: readonly ControllerRevision[];
 };

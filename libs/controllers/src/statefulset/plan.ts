@@ -17,7 +17,7 @@ import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { availableAtMs, isFinished, isReady, isTerminating } from "../shared/pods.ts";
 import { claimRevisions, planHistory, revisionHashLabel, templateOf, type History } from "../shared/revisions.ts";
-import { replaceableAtMs } from "../shared/refused.ts";
+import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { creationOf, deletionOf, ordinalOf } from "./pods.ts";
 
@@ -92,12 +92,12 @@ function nextSteps(facts: Facts): Steps {
     if (ordered && next.length > 0) return { steps, why: `ordinal ${ordinal} is next` };
   }
   if (steps.length > 0) return { steps: parallel(steps), why: `${steps.length} pods to create or replace` };
-  const condemned = [...byOrdinal]
+  const surplus = [...byOrdinal]
     .filter(([ordinal]) => ordinal < first || ordinal >= first + replicas)
     .sort(([a], [b]) => b - a);
-  if (condemned.length > 0)
+  if (surplus.length > 0)
     return scaleDown(
-      condemned.map(([, pod]) => pod),
+      surplus.map(([, pod]) => pod),
       set,
       ordered,
     );
@@ -133,19 +133,19 @@ function revisionFor(
   return template === undefined ? newest : { revision: currentRevision, template };
 }
 
-function scaleDown(condemned: readonly Pod[], set: StatefulSet, ordered: boolean): Steps {
+function scaleDown(surplus: readonly Pod[], set: StatefulSet, ordered: boolean): Steps {
   if (!ordered) {
-    const going = condemned.filter((pod) => !isTerminating(pod)).map((pod) => deletionOf(set, pod));
-    return { steps: going.length === 0 ? [] : [going], why: `${condemned.length} pods too many` };
+    const going = surplus.filter((pod) => !isTerminating(pod)).map((pod) => deletionOf(set, pod));
+    return { steps: going.length === 0 ? [] : [going], why: `${surplus.length} pods too many` };
   }
-  const [highest] = condemned;
+  const [highest] = surplus;
   if (highest === undefined || isTerminating(highest))
     return { steps: [], why: `waits for ${highest?.metadata.name ?? ""} to terminate` };
   // One unhealthy pod may be deleted; with several, wait for the lowest to become healthy.
-  const ill = condemned.filter((pod) => pod.status?.phase !== "Running" || !isReady(pod));
-  if (ill[0] === highest && ill.length > 1)
-    return { steps: [], why: `waits for ${ill.at(-1)?.metadata.name ?? ""} to be ready before it removes more` };
-  return { steps: [[deletionOf(set, highest)]], why: `${condemned.length} pods too many: the highest goes first` };
+  const unhealthy = surplus.filter((pod) => pod.status?.phase !== "Running" || !isReady(pod));
+  if (unhealthy[0] === highest && unhealthy.length > 1)
+    return { steps: [], why: `waits for ${unhealthy.at(-1)?.metadata.name ?? ""} to be ready before it removes more` };
+  return { steps: [[deletionOf(set, highest)]], why: `${surplus.length} pods too many: the highest goes first` };
 }
 
 function update(facts: Facts): Steps {

@@ -1,4 +1,4 @@
-// Pods of a StatefulSet: their ordinal is in their name, their identity in labels, host name and claims.
+// A StatefulSet's pods: the ordinal is in the name, and the identity in labels, hostname and claims.
 import {
   resources,
   type Action,

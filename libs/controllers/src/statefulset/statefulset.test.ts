@@ -50,7 +50,7 @@ it("the highest goes first, one at a time", () => {
   expect(deleted(true, true, true)).toEqual(["a/web-2"]);
 });
 
-it("one that is ill goes too, but several wait for help", () => {
+it("one unhealthy pod is deleted, but several block the scale-down", () => {
   expect(deleted(true, true, false)).toEqual(["a/web-2"]);
   expect(deleted(false, true, true)).toEqual(["a/web-2"]);
   expect(deleted(false, true, false)).toEqual([]);

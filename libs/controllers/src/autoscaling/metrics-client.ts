@@ -10,7 +10,7 @@ import {
   selectorOf,
   type LabelSelector,
 } from "@keelson/api";
-import { fieldsOf, listOf, pathOf, problem, textOf, type Fields, type Questions, type Reading } from "./reading.ts";
+import { fieldsOf, listOf, pathOf, problem, textOf, type Fields, type LiveReads, type Reading } from "./live-reads.ts";
 import { resourceOfKind, type ObjectReference } from "./target.ts";
 
 /** One pod's metric value, with its timestamp and window. */
@@ -27,12 +27,12 @@ const windowDefaultMs = 60_000;
 
 /** Resource usage of each pod, or of the named container in each pod. */
 export function resourceValues(
-  questions: Questions,
+  reads: LiveReads,
   { namespace, selector }: PodQuery,
   { resource, container }: { readonly resource: string; readonly container: string | undefined },
 ): Reading<PodValues> {
   const query = `labelSelector=${encodeURIComponent(selector)}`;
-  const answer = questions.read(`/apis/metrics.k8s.io/v1beta1/namespaces/${namespace}/pods?${query}`);
+  const answer = reads.read(`/apis/metrics.k8s.io/v1beta1/namespaces/${namespace}/pods?${query}`);
   if (!answer.ok) return problem(`unable to fetch metrics from resource metrics API: ${answer.problem}`);
   const items = listOf(answer.value["items"]);
   if (items.length === 0) return problem("no metrics returned from resource metrics API");
@@ -50,13 +50,9 @@ export function resourceValues(
 }
 
 /** A custom metric of each pod. */
-export function podValues(
-  questions: Questions,
-  { namespace, selector }: PodQuery,
-  metric: MetricName,
-): Reading<PodValues> {
+export function podValues(reads: LiveReads, { namespace, selector }: PodQuery, metric: MetricName): Reading<PodValues> {
   const query = [`labelSelector=${encodeURIComponent(selector)}`, ...metricQuery(metric, "metricLabelSelector")];
-  const answer = readCustom(questions, `namespaces/${namespace}/pods/*/${pathOf(metric.name)}?${query.join("&")}`);
+  const answer = readCustom(reads, `namespaces/${namespace}/pods/*/${pathOf(metric.name)}?${query.join("&")}`);
   if (!answer.ok) return answer;
   const items = listOf(answer.value["items"]);
   if (items.length === 0) return problem("no metrics returned from custom metrics API");
@@ -71,16 +67,16 @@ export function podValues(
 
 /** A custom metric of one object of the namespace, or of the namespace itself. */
 export function objectValue(
-  questions: Questions,
+  reads: LiveReads,
   namespace: string,
   { metric, object }: { readonly metric: MetricName; readonly object: ObjectReference },
 ): Reading<number> {
-  const type = resourceOfKind(questions, object);
+  const type = resourceOfKind(reads, object);
   if (!type.ok) return problem(`unable to fetch metrics from custom metrics API: ${type.problem}`);
   const place = type.value.kind === "Namespace" ? ["metrics"] : [resourceId(type.value), object.name];
   const query = metricQuery(metric, "metricLabelSelector");
   const path = pathOf("namespaces", namespace, ...place, metric.name);
-  const answer = readCustom(questions, query.length === 0 ? path : `${path}?${query.join("&")}`);
+  const answer = readCustom(reads, query.length === 0 ? path : `${path}?${query.join("&")}`);
   if (!answer.ok) return answer;
   const [item] = listOf(answer.value["items"]);
   if (item === undefined)
@@ -91,10 +87,10 @@ export function objectValue(
 }
 
 /** The sum of an external metric's series. */
-export function externalValue(questions: Questions, namespace: string, metric: MetricName): Reading<number> {
+export function externalValue(reads: LiveReads, namespace: string, metric: MetricName): Reading<number> {
   const query = metricQuery(metric, "labelSelector");
   const path = `/apis/external.metrics.k8s.io/v1beta1/${pathOf("namespaces", namespace, metric.name)}`;
-  const answer = questions.read(query.length === 0 ? path : `${path}?${query.join("&")}`);
+  const answer = reads.read(query.length === 0 ? path : `${path}?${query.join("&")}`);
   if (!answer.ok) return problem(`unable to fetch metrics from external metrics API: ${answer.problem}`);
   const items = listOf(answer.value["items"]);
   if (items.length === 0) return problem("no metrics returned from external metrics API");
@@ -102,16 +98,16 @@ export function externalValue(questions: Questions, namespace: string, metric: M
 }
 
 /** Reads a custom metric, after discovering which API version the adapter serves. */
-function readCustom(questions: Questions, path: string): Reading<Fields> {
+function readCustom(reads: LiveReads, path: string): Reading<Fields> {
   const failed = (text: string): Reading<Fields> => problem(`unable to fetch metrics from custom metrics API: ${text}`);
-  const group = questions.read(`/apis/${customGroup}`);
+  const group = reads.read(`/apis/${customGroup}`);
   if (!group.ok) {
     return failed(group.code === 404 ? `no custom metrics API (${customGroup}) registered` : group.problem);
   }
   const served = listOf(group.value["versions"]).map(({ version }) => version);
   const version = customVersions.find((known) => served.includes(known));
   if (version === undefined) return failed("no known available metric versions found");
-  const answer = questions.read(`/apis/${customGroup}/${version}/${path}`);
+  const answer = reads.read(`/apis/${customGroup}/${version}/${path}`);
   return answer.ok ? answer : failed(answer.problem);
 }
 

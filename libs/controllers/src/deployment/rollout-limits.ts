@@ -2,7 +2,7 @@
 // could progress, so one pod may then be unavailable.
 import { scaledValue, type Deployment } from "@keelson/api";
 
-const defaultFence = "25%";
+const defaultRolloutLimit = "25%";
 
 export function isRolling(deployment: Deployment): boolean {
   return (deployment.spec?.strategy?.type ?? "RollingUpdate") === "RollingUpdate";
@@ -14,20 +14,20 @@ export function wantedReplicas(deployment: Deployment): number {
 
 /** Pods allowed above the desired count. */
 export function maxSurge(deployment: Deployment): number {
-  return isRolling(deployment) ? fences(deployment).surge : 0;
+  return isRolling(deployment) ? rolloutLimits(deployment).surge : 0;
 }
 
 /** Pods allowed to be unavailable. */
 export function maxUnavailable(deployment: Deployment): number {
   const replicas = wantedReplicas(deployment);
   if (!isRolling(deployment) || replicas === 0) return 0;
-  return Math.min(fences(deployment).unavailable, replicas);
+  return Math.min(rolloutLimits(deployment).unavailable, replicas);
 }
 
-function fences(deployment: Deployment): { readonly surge: number; readonly unavailable: number } {
+function rolloutLimits(deployment: Deployment): { readonly surge: number; readonly unavailable: number } {
   const replicas = wantedReplicas(deployment);
   const rolling = deployment.spec?.strategy?.rollingUpdate;
-  const surge = scaledValue(rolling?.maxSurge ?? defaultFence, replicas, "up") ?? 0;
-  const unavailable = scaledValue(rolling?.maxUnavailable ?? defaultFence, replicas, "down") ?? 0;
+  const surge = scaledValue(rolling?.maxSurge ?? defaultRolloutLimit, replicas, "up") ?? 0;
+  const unavailable = scaledValue(rolling?.maxUnavailable ?? defaultRolloutLimit, replicas, "down") ?? 0;
   return { surge, unavailable: surge === 0 && unavailable === 0 ? 1 : unavailable };
 }

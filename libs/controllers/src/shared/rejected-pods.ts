@@ -7,17 +7,17 @@ const reasons = /^(NodeAffinity|NodePorts|OutOf.+)$/;
 const firstPauseMs = 1_000;
 const longestPauseMs = 300_000;
 /** How long a rejected pod with a fixed name is kept before it is deleted and recreated. */
-const staysMs = 10_000;
+const rejectedPodKeptMs = 10_000;
 
-function isRefused({ status }: Pod): boolean {
+function isRejected({ status }: Pod): boolean {
   return status?.phase === "Failed" && reasons.test(status.reason ?? "");
 }
 
 /**
  * When the next pod may be created: one second after a rejection, doubled for each further rejected pod that exists.
  */
-export function afterRefusalsMs(pods: readonly Pod[]): number | undefined {
-  const refused = pods.filter(isRefused);
+export function rejectionBackoffEndMs(pods: readonly Pod[]): number | undefined {
+  const refused = pods.filter(isRejected);
   if (refused.length === 0) return undefined;
   const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** Math.min(refused.length - 1, 10));
   return Math.max(...refused.map(createdMs)) + pauseMs;
@@ -25,5 +25,5 @@ export function afterRefusalsMs(pods: readonly Pod[]): number | undefined {
 
 /** When a finished pod may be replaced by one of the same name; undefined for immediately. */
 export function replaceableAtMs(pod: Pod): number | undefined {
-  return isRefused(pod) ? createdMs(pod) + staysMs : undefined;
+  return isRejected(pod) ? createdMs(pod) + rejectedPodKeptMs : undefined;
 }

@@ -16,7 +16,7 @@ export function problem<T>(text: string): Reading<T> {
  * The responses received so far, and the paths still to be read. While any path is pending the plan's result is
  * discarded: it requests the reads and runs again.
  */
-export class Questions {
+export class LiveReads {
   readonly #answers: ReadonlyMap<string, ApiAnswer>;
   readonly #open = new Set<string>();
 
