@@ -4,7 +4,7 @@ import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { ClusterView } from "./cluster/cluster-view.ts";
 import type { NodeState } from "./cluster/node-state.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
-import { withNode } from "./cluster/trial-view.ts";
+import { withNode } from "./cluster/hypothetical-view.ts";
 import { elsewhere, onlyNode } from "./filters/node-filters.ts";
 import type { Rejection, SlotFilter } from "./framework.ts";
 import { sampleGrowsUntil, sampleNodesMin } from "./limits.ts";
@@ -14,7 +14,7 @@ import { Rejections } from "./rejections.ts";
 import type { ScheduleInput } from "./schedule.ts";
 
 /** The first rejection by plug-ins that look at more than one node; undefined when none has anything to check. */
-export function filterAcross(pod: PodInfo, view: ClusterView, profile: SchedulingProfile): SlotFilter | undefined {
+export function crossNodeFilter(pod: PodInfo, view: ClusterView, profile: SchedulingProfile): SlotFilter | undefined {
   const filters = profile.filters.flatMap((plugin) =>
     "ofCluster" in plugin ? (plugin.ofCluster(pod, view) ?? []) : [],
   );
@@ -38,11 +38,15 @@ export type Found = {
 /** Finds enough feasible nodes to score, visiting nodes in name order from a random start. */
 export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podClass: PodClass): Found {
   const { size } = view.slots;
-  const across = filterAcross(pod, view, profile);
-  const beside = filterBeside(pod, view, profile, across !== undefined || pod.claims.length > 0);
+  const across = crossNodeFilter(pod, view, profile);
+  const beside = withNominatedPods(pod, view, profile, across !== undefined || pod.claims.length > 0);
   const only = onlyNode(pod);
   if (only !== undefined)
-    return askOne(view, only, (node) => podClass.ask(node, pod.key) ?? across?.(node.slot) ?? beside?.(node.slot));
+    return evaluateOnlyNode(
+      view,
+      only,
+      (node) => podClass.ask(node, pod.key) ?? across?.(node.slot) ?? beside?.(node.slot),
+    );
   const own = view.node(view.promises.nodeOf(pod.key) ?? "");
   // The nominated node may be rejected for the rest of the class, and so have no cached score.
   if (own !== undefined) podClass.assess(own);
@@ -86,7 +90,7 @@ function gatherWith(reject: SlotFilter, start: number, into: Int32Array, { slots
 }
 
 /** Evaluates only the node that the pod is pinned to. */
-function askOne(view: ClusterCache, name: string, ask: (node: NodeState) => Rejection | undefined): Found {
+function evaluateOnlyNode(view: ClusterCache, name: string, ask: (node: NodeState) => Rejection | undefined): Found {
   const node = view.node(name);
   const rejection = node === undefined ? elsewhere : ask(node);
   const [evaluated, others] = [view.nodeCount, view.nodeCount - (node === undefined ? 0 : 1)];
@@ -99,18 +103,18 @@ function askOne(view: ClusterCache, name: string, ask: (node: NodeState) => Reje
 }
 
 /** Cross-node filters must also pass with the node's nominated pods added. */
-function filterBeside(
+function withNominatedPods(
   pod: PodInfo,
   view: ClusterCache,
   profile: SchedulingProfile,
-  looksAcross: boolean,
+  hasCrossNodeFilters: boolean,
 ): SlotFilter | undefined {
-  if (view.promises.size === 0 || !(looksAcross || view.promises.anyStated)) return undefined;
+  if (view.promises.size === 0 || !(hasCrossNodeFilters || view.promises.anyStated)) return undefined;
   return (slot) => {
     const node = view.at(slot);
-    const promised = node === undefined ? [] : view.promisedBefore(pod, node.name);
-    if (node === undefined || promised.length === 0) return undefined;
-    return filterAcross(pod, withNode(view, node.with(promised)), profile)?.(slot);
+    const nominated = node === undefined ? [] : view.promisedBefore(pod, node.name);
+    if (node === undefined || nominated.length === 0) return undefined;
+    return crossNodeFilter(pod, withNode(view, node.with(nominated)), profile)?.(slot);
   };
 }
 

@@ -2,14 +2,14 @@
 // after it changes.
 import type { ObjectKey } from "@keelson/api";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
-import { type ChangeReader, fitted } from "./cluster/node-slots.ts";
+import { type ChangeReader, ensureLength } from "./cluster/node-slots.ts";
 import type { NodeState, NodeView } from "./cluster/node-state.ts";
 import { needsKey, type PodNeeds } from "./cluster/pod-info.ts";
 import { onlyNode } from "./filters/node-filters.ts";
 import type { NodeFilter, Rejection, ScorePlugin, SlotFilter } from "./framework.ts";
 import { rejectionsKeptMax } from "./limits.ts";
 import type { SchedulingProfile } from "./profile.ts";
-import { stretch } from "./scores/normalize.ts";
+import { normalizeScores } from "./scores/normalize.ts";
 import { Victims } from "./victims.ts";
 
 /** `amounts` holds raw scores by slot. It exists only for normalized scores, once some node has a non-zero one. */
@@ -66,9 +66,9 @@ export class PodClass {
   catchUp(): void {
     if (this.#rejections.length > rejectionsKeptMax) this.#forget();
     const { end } = this.#cluster.slots;
-    this.#verdicts = fitted(this.#verdicts, end);
-    this.#fixed = fitted(this.#fixed, end);
-    for (const score of this.#scores) if (score.amounts !== undefined) score.amounts = fitted(score.amounts, end);
+    this.#verdicts = ensureLength(this.#verdicts, end);
+    this.#fixed = ensureLength(this.#fixed, end);
+    for (const score of this.#scores) if (score.amounts !== undefined) score.amounts = ensureLength(score.amounts, end);
     this.#read(this.#renew);
   }
 
@@ -85,7 +85,7 @@ export class PodClass {
       const slot = order[at] as number;
       at = at + 1 === size ? 0 : at + 1;
       const verdict = verdicts[slot] as number;
-      if ((verdict === unknown ? this.#judge(slot) : verdict) !== fits) continue;
+      if ((verdict === unknown ? this.#evaluate(slot) : verdict) !== fits) continue;
       if (others === undefined || others(slot) === undefined) into[found++] = slot;
     }
     return { found, seen };
@@ -94,7 +94,7 @@ export class PodClass {
   /** Why the node is rejected for the whole class, given its existing and nominated pods. */
   rejectionOf(slot: number): Rejection | undefined {
     const verdict = this.#verdicts[slot] as number;
-    return this.#rejections[verdict === unknown ? this.#judge(slot) : verdict];
+    return this.#rejections[verdict === unknown ? this.#evaluate(slot) : verdict];
   }
 
   /** Runs the per-node filters on this node. */
@@ -110,8 +110,8 @@ export class PodClass {
   ask(node: NodeState, except?: ObjectKey): Rejection | undefined {
     const rejection = this.filter(node);
     if (rejection !== undefined || this.#cluster.promises.size === 0) return rejection;
-    const promised = this.#cluster.promises.before({ key: except ?? "", priority: this.#needs.priority }, node.name);
-    const beside = promised.length === 0 ? undefined : this.filter(node.with(promised));
+    const nominated = this.#cluster.promises.before({ key: except ?? "", priority: this.#needs.priority }, node.name);
+    const beside = nominated.length === 0 ? undefined : this.filter(node.with(nominated));
     return beside === undefined ? undefined : { ...beside, isForOthers: true };
   }
 
@@ -139,7 +139,7 @@ export class PodClass {
     return counts;
   }
 
-  /** For each node the weighted sum of the scores that need no other node. */
+  /** For each node, the weighted sum of the per-node scores that need no normalization. */
   fixedScores(nodes: Int32Array): Float64Array {
     const fixed = this.#fixed;
     const scores = this.#cluster.room.take(nodes.length);
@@ -168,7 +168,7 @@ export class PodClass {
       raw[i] = amount;
       any |= amount;
     }
-    return scale === "least" && any === 0 ? undefined : stretch(raw, scale === "least");
+    return scale === "least" && any === 0 ? undefined : normalizeScores(raw, scale === "least");
   }
 
   readonly #renew = (slot: number): void => {
@@ -183,7 +183,7 @@ export class PodClass {
     if (this.#changed.push(slot) > this.#cluster.nodeCount) this.#isComplete = false;
   };
 
-  #judge(slot: number): number {
+  #evaluate(slot: number): number {
     const node = this.#cluster.at(slot);
     if (node === undefined) return unknown;
     const rejection = this.ask(node);

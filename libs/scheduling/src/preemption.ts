@@ -4,8 +4,8 @@ import { type PodDisruptionBudget, labelsMatch } from "@keelson/api";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { NodeState } from "./cluster/node-state.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
-import { withNode } from "./cluster/trial-view.ts";
-import { filterAcross } from "./feasible.ts";
+import { withNode } from "./cluster/hypothetical-view.ts";
+import { crossNodeFilter } from "./feasible.ts";
 import { preemptionCandidatesMax } from "./limits.ts";
 import { preemptionMessage, preemptionNeverMessage } from "./messages.ts";
 import { classOf, type PodClass } from "./pod-class.ts";
@@ -32,7 +32,7 @@ export function planPreemption(input: PreemptionInput): Preemption {
   if (pod.pod.spec?.preemptionPolicy === "Never") return { kind: "none", message: preemptionNeverMessage };
   let best: Candidate | undefined;
   for (const candidate of findCandidates(input))
-    if (best === undefined || leastHarm(candidate, best) < 0) best = candidate;
+    if (best === undefined || compareCandidates(candidate, best) < 0) best = candidate;
   if (best === undefined) {
     let helpful = 0;
     for (const [{ resolvable }, nodes] of rejections.counts) if (resolvable) helpful += nodes;
@@ -56,45 +56,45 @@ function findCandidates(input: PreemptionInput): Candidate[] {
   const { victims } = podClass;
   victims.heed(budgets);
   // A node's result can be cached until the node changes, unless it depends on other nodes or on a nomination.
-  const isLasting = !looksAcross(input) && view.promises.nodeOf(pod.key) === undefined;
+  const isCacheable = !hasCrossNodeFilters(input) && view.promises.nodeOf(pod.key) === undefined;
   const { order, size } = view.slots;
   for (let i = 0; i < size && candidates.length < preemptionCandidatesMax; i++) {
     const slot = order[i] as number;
-    if (isLasting && victims.isUseless(slot)) continue;
+    if (isCacheable && victims.isUseless(slot)) continue;
     const node = view.at(slot);
     if (node === undefined || rejections.at(slot)?.resolvable !== true) continue;
     const find = (): Candidate | undefined => tryNode(node, input, podClass);
-    const candidate = isLasting ? victims.at(slot, find) : find();
+    const candidate = isCacheable ? victims.at(slot, find) : find();
     if (candidate !== undefined) candidates.push(candidate);
   }
   return candidates;
 }
 
 /** Whether any cross-node filter applies to the pod. */
-function looksAcross({ view, pod, profile }: PreemptionInput): boolean {
-  return view.promises.anyStated || filterAcross(pod, view, profile) !== undefined;
+function hasCrossNodeFilters({ view, pod, profile }: PreemptionInput): boolean {
+  return view.promises.anyStated || crossNodeFilter(pod, view, profile) !== undefined;
 }
 
 function tryNode(node: NodeState, input: PreemptionInput, podClass: PodClass): Candidate | undefined {
   const { view, pod, budgets, profile } = input;
   const lower = [...node.pods.values()].filter((other) => other.priority < pod.priority);
   if (lower.length === 0) return undefined;
-  const trial = node.with(view.promisedBefore(pod, node.name));
-  for (const other of lower) trial.remove(other.key);
-  const across = looksAcross(input);
+  const candidateNode = node.with(view.promisedBefore(pod, node.name));
+  for (const other of lower) candidateNode.remove(other.key);
+  const across = hasCrossNodeFilters(input);
   const fits = (): boolean => {
-    if (podClass.filter(trial) !== undefined) return false;
-    return !across || filterAcross(pod, withNode(view, trial), profile)?.(trial.slot) === undefined;
+    if (podClass.filter(candidateNode) !== undefined) return false;
+    return !across || crossNodeFilter(pod, withNode(view, candidateNode), profile)?.(candidateNode.slot) === undefined;
   };
   if (!fits()) return undefined;
   const victims: PodInfo[] = [];
   let violations = 0;
-  const protectedPods = beyondBudgets(lower, budgets);
+  const protectedPods = violatingBudgets(lower, budgets);
   const ordered = [...protectedPods, ...lower.filter((other) => !protectedPods.includes(other)).sort(moreImportant)];
   for (const other of ordered) {
-    trial.add(other);
+    candidateNode.add(other);
     if (fits()) continue;
-    trial.remove(other.key);
+    candidateNode.remove(other.key);
     victims.push(other);
     if (protectedPods.includes(other)) violations++;
   }
@@ -110,7 +110,7 @@ function moreImportant(a: PodInfo, b: PodInfo): number {
  * Fewest PodDisruptionBudget violations, then lowest top victim priority, lowest priority sum, fewest victims, and
  * youngest victims.
  */
-function leastHarm(a: Candidate, b: Candidate): number {
+function compareCandidates(a: Candidate, b: Candidate): number {
   const highest = (candidate: Candidate): number => candidate.victims[0]?.priority ?? Number.NEGATIVE_INFINITY;
   const sum = (candidate: Candidate): number =>
     candidate.victims.reduce((total, victim) => total + victim.priority + 2 ** 31, 0);
@@ -126,7 +126,7 @@ function leastHarm(a: Candidate, b: Candidate): number {
 }
 
 /** Pods whose eviction would violate a PodDisruptionBudget, most important first. They are reprieved first. */
-function beyondBudgets(pods: readonly PodInfo[], budgets: readonly PodDisruptionBudget[]): readonly PodInfo[] {
+function violatingBudgets(pods: readonly PodInfo[], budgets: readonly PodDisruptionBudget[]): readonly PodInfo[] {
   const left = new Map(budgets.map((budget) => [budget, budget.status?.disruptionsAllowed ?? 0]));
   return [...pods].sort(moreImportant).filter((pod) => {
     const covering = budgets.filter((budget) => covers(budget, pod));

@@ -7,7 +7,7 @@ import { nodeResourcesFit } from "./filters/resources-fit.ts";
 import { podTopologySpread } from "./filters/topology-spread.ts";
 import { volumeBinding, volumeRestrictions } from "./filters/volume-filters.ts";
 import { podAffinityScore } from "./scores/affinity-score.ts";
-import { discouragingTaints, imageLocality, preferredNodeAffinity } from "./scores/preference-scores.ts";
+import { taintTolerationScore, imageLocality, preferredNodeAffinity } from "./scores/preference-scores.ts";
 import { balancedAllocation, leastAllocated } from "./scores/resource-scores.ts";
 import { spread } from "./scores/spread-score.ts";
 
@@ -35,7 +35,7 @@ export const defaultProfile: SchedulingProfile = {
     interPodAffinity,
   ],
   scores: [
-    discouragingTaints,
+    taintTolerationScore,
     preferredNodeAffinity,
     leastAllocated,
     spread,

@@ -67,7 +67,7 @@ function decide(view: ClusterCache, item: Pod, seed = "test"): Decision {
 
 function messageOf(decision: Decision): string {
   return decision.kind === "placed"
-    ? `placed on ${decision.node}`
+    ? `scheduled on ${decision.node}`
     : unschedulableMessage(decision.nodes, decision.rejections, undefined);
 }
 
@@ -160,7 +160,7 @@ describe("filters", () => {
       says: "0/1 nodes are available: 1 node(s) didn't match pod anti-affinity rules.",
     },
     {
-      what: "anti-affinity of a placed pod",
+      what: "anti-affinity of an existing pod",
       view: cluster([node("a")], [[pod("x", { spec: antiAffinity("w") }), "a"]]),
       pod: pod("p", { labels: { app: "w" } }),
       says: "0/1 nodes are available: 1 node(s) didn't satisfy existing pods anti-affinity rules.",
@@ -175,7 +175,7 @@ describe("filters", () => {
       what: "affinity to itself, the first of its group",
       view: cluster([node("a")]),
       pod: pod("p", { labels: { app: "db" }, spec: affinity("db") }),
-      says: "placed on a",
+      says: "scheduled on a",
     },
     {
       what: "a skewed spread",
@@ -202,7 +202,7 @@ describe("filters", () => {
       what: "a DaemonSet pod's node",
       view: cluster([node("a"), node("b")]),
       pod: pod("p", { spec: onNode("b") }),
-      says: "placed on b",
+      says: "scheduled on b",
     },
     {
       what: "a DaemonSet pod's full node",
@@ -214,7 +214,7 @@ describe("filters", () => {
       what: "a tolerated taint",
       view: cluster([node("a", { spec: { taints: [{ key: "k", value: "v", effect: "NoSchedule" }] } })]),
       pod: pod("p", { spec: { tolerations: [{ key: "k", operator: "Equal", value: "v", effect: "NoSchedule" }] } }),
-      says: "placed on a",
+      says: "scheduled on a",
     },
   ];
   for (const { what, view, pod: item, says } of table) {
@@ -245,7 +245,7 @@ describe("scores", () => {
 
   it("prefers the emptier node, and the preferred one over it", () => {
     const view = cluster([node("a", { labels: { disk: "ssd" } }), node("b")], [[pod("x", { cpu: "1" }), "a"]]);
-    expect(messageOf(decide(view, pod("p", { cpu: "1" })))).toBe("placed on b");
+    expect(messageOf(decide(view, pod("p", { cpu: "1" })))).toBe("scheduled on b");
     const prefers = {
       affinity: {
         nodeAffinity: {
@@ -255,7 +255,7 @@ describe("scores", () => {
         },
       },
     };
-    expect(messageOf(decide(view, pod("p", { cpu: "1", spec: prefers })))).toBe("placed on a");
+    expect(messageOf(decide(view, pod("p", { cpu: "1", spec: prefers })))).toBe("scheduled on a");
   });
 
   it("decides the same for the same seed", () => {
@@ -273,7 +273,7 @@ describe("preemption", () => {
       spec: { priority, containers: [{ name: "main", image: "nginx", resources: { requests: { cpu: "2" } } }] },
     });
 
-  it("removes the least important pods that make room, and only as many as needed", () => {
+  it("preempts the lowest-priority pods, and only as many as needed", () => {
     const view = cluster(
       [node("a"), node("b")],
       [
@@ -354,16 +354,16 @@ describe("preemption", () => {
     expect(victims.filter((name) => name.startsWith("web")).length).toBeLessThanOrEqual(1);
   });
 
-  it("keeps pods away from a node whom one that waits for room there does not want near it", () => {
+  it("respects the anti-affinity of a node's nominated pods", () => {
     const view = cluster([node("a")]);
     view.promises.promise(podInfo(pod("first", { spec: antiAffinity("w") })), "a");
     expect(messageOf(decide(view, pod("p", { labels: { app: "w" } })))).toBe(
       "0/1 nodes are available: 1 node(s) didn't satisfy existing pods anti-affinity rules.",
     );
-    expect(messageOf(decide(view, pod("q")))).toBe("placed on a");
+    expect(messageOf(decide(view, pod("q")))).toBe("scheduled on a");
   });
 
-  it("keeps the room that was made for a pod from those who are less important", () => {
+  it("reserves a nominated pod's resources against lower-priority pods", () => {
     const view = cluster([node("a")]);
     const waiting = podInfo(low("hi", 100));
     view.promises.promise({ ...waiting, request: podInfo(pod("x", { cpu: "3" })).request }, "a");

@@ -1,5 +1,5 @@
 // One scheduling cycle: filter, score, select. Pure: the same view, pod, seed and profile always give the same result,
-// which `keelson replay` relies on.
+// so a decision can be replayed.
 import type { Prng } from "@keelson/base";
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";

@@ -1,6 +1,6 @@
 // Caches preemption results per node for one equivalence class: the victims, or that preemption cannot help.
 import type { PodDisruptionBudget } from "@keelson/api";
-import { fitted } from "./cluster/node-slots.ts";
+import { ensureLength } from "./cluster/node-slots.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
 
 export type Candidate = { readonly node: string; readonly victims: readonly PodInfo[]; readonly violations: number };
@@ -33,7 +33,7 @@ export class Victims {
     const known = this.#candidates.get(slot);
     const candidate = known ?? find();
     if (candidate === undefined) {
-      this.#useless = fitted(this.#useless, slot + 1);
+      this.#useless = ensureLength(this.#useless, slot + 1);
       this.#useless[slot] = 1;
     } else if (known === undefined) this.#candidates.set(slot, candidate);
     return candidate;

@@ -37,12 +37,12 @@ export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): Volume
   const reserve: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[] = [];
   const provision: PersistentVolumeClaim[] = [];
   const awaited: PersistentVolumeClaim[] = [];
-  // The smallest claim first: it must not take the volume that a larger one needs.
+  // Match the smallest claim first, so that it does not take a volume that a larger one needs.
   for (const claim of claims.toSorted((a, b) => compareQuantity(sizeOf(a), sizeOf(b)))) {
     if (isFullyBound(claim)) {
       const volume = volumes.volume(claim.spec?.volumeName ?? "");
       if (volume === undefined) return "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
-      if (!reaches(volume, node)) return "node(s) had volume node affinity conflict";
+      if (!matchesVolumeAffinity(volume, node)) return "node(s) had volume node affinity conflict";
       continue;
     }
     const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];
@@ -52,12 +52,12 @@ export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): Volume
       continue;
     }
     const free = volumes.candidates(claim).filter((each) => !reserve.some(({ volume }) => volume === each));
-    const volume = findVolume(claim, { volumes: free, reaches: (each) => reaches(each, node) });
+    const volume = findVolume(claim, { volumes: free, reaches: (each) => matchesVolumeAffinity(each, node) });
     if (volume !== undefined) {
       const isReserved = volume.spec?.claimRef?.uid === claim.metadata.uid;
       if (isReserved) awaited.push(claim);
       else reserve.push({ claim, volume });
-    } else if (canBeMade(claim, node, view)) provision.push(claim);
+    } else if (canProvision(claim, node, view)) provision.push(claim);
     else return "node(s) didn't find available persistent volumes to bind";
   }
   return { reserve, provision, awaited };
@@ -68,12 +68,12 @@ function sizeOf({ spec }: PersistentVolumeClaim): ReturnType<typeof quantityOf> 
 }
 
 /** Whether the node may use the volume. */
-function reaches({ spec }: PersistentVolume, node: Node): boolean {
+function matchesVolumeAffinity({ spec }: PersistentVolume, node: Node): boolean {
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms;
   return terms === undefined || terms.some((term) => nodeMatchesTerm(node, term));
 }
 
-function canBeMade(claim: PersistentVolumeClaim, node: Node, { volumes }: ClusterView): boolean {
+function canProvision(claim: PersistentVolumeClaim, node: Node, { volumes }: ClusterView): boolean {
   const storageClass = volumes.storageClass(classOfClaim(claim) ?? "");
   if (storageClass === undefined || storageClass.provisioner === "kubernetes.io/no-provisioner") return false;
   const topologies = storageClass.allowedTopologies ?? [];

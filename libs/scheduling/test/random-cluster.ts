@@ -62,8 +62,8 @@ export function randomPod(prng: Prng, name: string, nodes: readonly string[]): P
 }
 
 function randomAffinity(prng: Prng, nodes: readonly string[]): PodSpec["affinity"] {
-  const some = <T>(chance: number, make: () => T): readonly T[] =>
-    Array.from({ length: prng.chance(chance) ? 1 + prng.below(2) : 0 }, make);
+  const some = <T>(sometimes: number, make: () => T): readonly T[] =>
+    Array.from({ length: prng.chance(sometimes) ? 1 + prng.below(2) : 0 }, make);
   const weighted = () => ({ weight: 1 + prng.below(10), podAffinityTerm: randomTerm(prng) });
   const preferred = () => ({
     weight: 1 + prng.below(10),

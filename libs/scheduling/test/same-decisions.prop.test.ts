@@ -9,8 +9,8 @@ import { noVolumes } from "../src/cluster/volume-view.ts";
 import { planPreemption } from "../src/preemption.ts";
 import { defaultProfile } from "../src/profile.ts";
 import { type Decision, schedulePod } from "../src/schedule.ts";
-import { decidePlainly, type PlainDecision } from "./plain.ts";
-import { planPlainly } from "./plain-preemption.ts";
+import { referenceDecision, type ReferenceDecision } from "./reference-scheduler.ts";
+import { referencePreemption } from "./reference-preemption.ts";
 import { randomNode, randomPod } from "./random-cluster.ts";
 
 const seen = { placed: 0, refused: 0, evicted: 0, hopeless: 0, promised: 0, sampled: 0 };
@@ -51,7 +51,7 @@ class History {
     this.answers = [];
     const prng = this.#prng;
     const dice = prng.below(100);
-    if (dice < 60 || this.#nodes.size < 3) return this.#decide();
+    if (dice < 60 || this.#nodes.size < 3) return this.#scheduleOne();
     if (dice < 70) return this.#remove();
     if (dice < 78) return this.#setNode(prng.pick([...this.#nodes.keys()]));
     if (dice < 82) return this.#setNode(`node-${1_000 + this.#made++}`);
@@ -73,14 +73,14 @@ class History {
     this.cache.setNode(node);
   }
 
-  #decide(): void {
+  #scheduleOne(): void {
     const { cache } = this;
     const [prng, seed] = [this.#prng, `decision ${this.#made}`];
     const again = this.#waiting.length > 0 && prng.chance(0.3);
     const info = again
       ? (this.#waiting.splice(prng.below(this.#waiting.length), 1)[0] as PodInfo)
       : podInfo(randomPod(prng, `pod-${this.#made++}`, [...this.#nodes.keys()]));
-    const plain = decidePlainly(cache, info, defaultProfile, createPrng(seed));
+    const plain = referenceDecision(cache, info, defaultProfile, createPrng(seed));
     const decision = schedulePod({ view: cache, pod: info, profile: defaultProfile, prng: createPrng(seed) });
     this.answers.push({ given: told(decision, cache), plain });
     if (decision.kind === "unschedulable") return this.#preempt(info, decision);
@@ -99,7 +99,7 @@ class History {
     const plan = planPreemption(input);
     const victims = plan.kind === "none" ? undefined : plan.victims.map(({ key }) => key);
     const node = plan.kind === "none" ? undefined : plan.node;
-    this.answers.push({ given: { node, victims }, plain: planPlainly(input) });
+    this.answers.push({ given: { node, victims }, plain: referencePreemption(input) });
     if (plan.kind === "none") return void seen.hopeless++;
     seen.evicted++;
     cache.promises.promise(pod, plan.node);
@@ -128,7 +128,7 @@ class History {
   }
 }
 
-function told(decision: Decision, cache: ClusterCache): PlainDecision {
+function told(decision: Decision, cache: ClusterCache): ReferenceDecision {
   if (decision.kind === "placed") {
     const { kind, node, scores, feasible } = decision;
     return { kind, node, scores, feasible };

@@ -1,12 +1,12 @@
 // Pod affinity and anti-affinity terms: which pods they match, and the pod count queries derived from them.
 import { type Labels, labelsMatch, type PodAffinityTerm } from "@keelson/api";
 import type { ClusterView } from "./cluster-view.ts";
-import type { PodQuestion } from "./pod-counts.ts";
-import { podsIn } from "./crowd.ts";
+import type { PodCountQuery } from "./pod-counts.ts";
+import { podsIn } from "./pod-set.ts";
 import type { PodInfo } from "./pod-info.ts";
 
 /** A term together with one pod that declares it. Pods that declare the same term share its id. */
-export type StatedTerm = {
+export type DeclaredTerm = {
   readonly id: string;
   readonly owner: PodInfo;
   readonly term: PodAffinityTerm;
@@ -17,8 +17,8 @@ export type StatedTerm = {
 /** A required affinity term also scores as a weak preference (upstream's hardPodAffinityWeight). */
 const requiredTermWeight = 1;
 
-export function statedTerms(owner: PodInfo): readonly StatedTerm[] {
-  const stated = (term: PodAffinityTerm, weight: number | undefined): StatedTerm => ({
+export function declaredTerms(owner: PodInfo): readonly DeclaredTerm[] {
+  const stated = (term: PodAffinityTerm, weight: number | undefined): DeclaredTerm => ({
     id: JSON.stringify([weight, owner.namespace, term, ownValues(owner, term)]),
     owner,
     term,
@@ -60,7 +60,7 @@ export function matchingPods(
   terms: readonly PodAffinityTerm[],
   topologyKey: string,
   view: ClusterView,
-): PodQuestion {
+): PodCountQuery {
   const isAnywhere = terms.some((term) => term.namespaceSelector !== undefined);
   const values = terms.map((term) => ownValues(owner, term));
   return {
@@ -72,7 +72,7 @@ export function matchingPods(
 }
 
 /** Query for pods that declare the term. */
-export function statingPods({ id, owner, term }: StatedTerm): PodQuestion {
+export function declaringPods({ id, owner, term }: DeclaredTerm): PodCountQuery {
   return {
     key: `state ${id}`,
     topologyKey: term.topologyKey,

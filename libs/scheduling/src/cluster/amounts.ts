@@ -92,7 +92,7 @@ type AmountsOfContainer = (container: Container) => Amounts;
 const requested: AmountsOfContainer = (container) => amountsOf(container.resources?.requests);
 
 /** For scoring, a container without requests gets small defaults; otherwise such pods would pile up on one node. */
-const atLeastSmall: AmountsOfContainer = (container) => {
+const nonZeroRequests: AmountsOfContainer = (container) => {
   const asked = requested(container);
   const requests = container.resources?.requests ?? {};
   return {
@@ -108,30 +108,30 @@ export function podRequest(spec: PodSpec | undefined): Amounts {
 }
 
 /** The pod's non-zero requests, used for scoring. `request` is its actual request. */
-export function podWeight(spec: PodSpec | undefined, request: Amounts): Amounts {
+export function podNonZeroRequest(spec: PodSpec | undefined, request: Amounts): Amounts {
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const saysAll = containers.every(({ resources }) => {
     const requests = resources?.requests;
     return requests?.["cpu"] !== undefined && requests["memory"] !== undefined;
   });
-  return saysAll ? request : podAmounts(spec, atLeastSmall);
+  return saysAll ? request : podAmounts(spec, nonZeroRequests);
 }
 
 function podAmounts(spec: PodSpec | undefined, of: AmountsOfContainer): Amounts {
   let running = noAmounts;
   for (const container of spec?.containers ?? []) running = addAmounts(running, of(container));
   let sidecars = noAmounts;
-  let hungriestStep = noAmounts;
+  let largestInitStep = noAmounts;
   for (const container of spec?.initContainers ?? []) {
     const own = of(container);
     if (container.restartPolicy === "Always") {
       sidecars = addAmounts(sidecars, own);
-      hungriestStep = maxAmounts(hungriestStep, sidecars);
+      largestInitStep = maxAmounts(largestInitStep, sidecars);
     } else {
-      hungriestStep = maxAmounts(hungriestStep, addAmounts(sidecars, own));
+      largestInitStep = maxAmounts(largestInitStep, addAmounts(sidecars, own));
     }
   }
-  const total = maxAmounts(addAmounts(running, sidecars), hungriestStep);
+  const total = maxAmounts(addAmounts(running, sidecars), largestInitStep);
   // Pod-level requests take precedence over the sum of the containers.
   const asked = spec?.resources?.requests;
   const own = amountsOf(asked);

@@ -3,18 +3,18 @@
 import { keyOf, type Labels, type Node, type ObjectKey, type Pod } from "@keelson/api";
 import { countsMax, groupsMax, podClassesMax, topologiesMax } from "../limits.ts";
 import type { PodClass } from "../pod-class.ts";
-import type { StatedTerm } from "./affinity-terms.ts";
+import type { DeclaredTerm } from "./affinity-terms.ts";
 import type { ClusterView } from "./cluster-view.ts";
-import { DecisionRoom } from "./decision-room.ts";
+import { ScratchBuffers } from "./scratch-buffers.ts";
 import { ImageIndex } from "./image-index.ts";
 import { NodeGroup } from "./node-group.ts";
 import { NodeSlots } from "./node-slots.ts";
 import { NodeState, type NodeView } from "./node-state.ts";
-import { PodCounts, type PodQuestion } from "./pod-counts.ts";
+import { PodCounts, type PodCountQuery } from "./pod-counts.ts";
 import { PodIndex } from "./pod-index.ts";
 import { podInfo, type PodInfo, renewedInfo } from "./pod-info.ts";
-import { PromisedPlaces } from "./promised-places.ts";
-import { Recent } from "./recent.ts";
+import { Nominator } from "./nominator.ts";
+import { LruCache } from "./lru-cache.ts";
 import { Topology } from "./topology.ts";
 import { noVolumes, type VolumeView } from "./volume-view.ts";
 
@@ -23,20 +23,20 @@ type Placement = { readonly node: string; readonly info: PodInfo; readonly assum
 
 export class ClusterCache implements ClusterView {
   readonly slots = new NodeSlots();
-  readonly room = new DecisionRoom();
+  readonly room = new ScratchBuffers();
   readonly #states = new Map<string, NodeState>();
   readonly #placements = new Map<ObjectKey, Placement>();
   /** Pods whose node is not known (yet), by node name. */
-  readonly #homeless = new Map<string, Map<ObjectKey, PodInfo>>();
+  readonly #podsWithoutNode = new Map<string, Map<ObjectKey, PodInfo>>();
   readonly #lookups: Lookups;
-  readonly promises = new PromisedPlaces((node) => this.#note(node));
+  readonly promises = new Nominator((node) => this.#note(node));
   readonly #pods = new PodIndex();
   readonly #images = new ImageIndex();
   /** Cluster-wide derived data, computed on first use and then updated incrementally. */
-  readonly #topologies = new Recent<Topology>(topologiesMax);
-  readonly #groups = new Recent<NodeGroup>(groupsMax);
-  readonly #counts = new Recent<PodCounts>(countsMax);
-  readonly classes = new Recent<PodClass>(podClassesMax);
+  readonly #topologies = new LruCache<Topology>(topologiesMax);
+  readonly #groups = new LruCache<NodeGroup>(groupsMax);
+  readonly #counts = new LruCache<PodCounts>(countsMax);
+  readonly classes = new LruCache<PodClass>(podClassesMax);
   #namespacesChanged = 0;
   #choices = 0;
 
@@ -62,7 +62,7 @@ export class ClusterCache implements ClusterView {
     return this.#states.get(name);
   }
 
-  count(question: PodQuestion): PodCounts {
+  count(question: PodCountQuery): PodCounts {
     const { key, topologyKey, among } = question;
     const counts = this.#counts.get(key, () => {
       const present = among === undefined ? undefined : this.#pods.slotsOf(among);
@@ -78,7 +78,7 @@ export class ClusterCache implements ClusterView {
     return group;
   }
 
-  termsAbout(pod: PodInfo): readonly StatedTerm[] {
+  termsAbout(pod: PodInfo): readonly DeclaredTerm[] {
     return this.#pods.termsAbout(pod, this);
   }
 
@@ -129,8 +129,8 @@ export class ClusterCache implements ClusterView {
     this.slots.add(state);
     this.#states.set(name, state);
     this.#images.add(state.images, state.slot);
-    for (const info of this.#homeless.get(name)?.values() ?? []) this.#count(state, info);
-    this.#homeless.delete(name);
+    for (const info of this.#podsWithoutNode.get(name)?.values() ?? []) this.#count(state, info);
+    this.#podsWithoutNode.delete(name);
   }
 
   #update(state: NodeState, node: Node): void {
@@ -145,7 +145,7 @@ export class ClusterCache implements ClusterView {
     const state = this.#states.get(name);
     if (state === undefined) return;
     for (const info of state.pods.values()) this.#pods.remove(info, state.slot);
-    if (state.pods.size > 0) this.#homeless.set(name, new Map(state.pods));
+    if (state.pods.size > 0) this.#podsWithoutNode.set(name, new Map(state.pods));
     this.#images.remove(state.images, state.slot);
     this.#states.delete(name);
     this.slots.remove(state);
@@ -160,7 +160,7 @@ export class ClusterCache implements ClusterView {
     if (renewed === undefined) return this.#place(podInfo(pod), node, false);
     // Nothing that plug-ins read has changed: only the status, or the binding was confirmed.
     this.#placements.set(key, { node, info: renewed, assumed: false });
-    (this.#states.get(node)?.pods ?? this.#homeless.get(node))?.set(key, renewed);
+    (this.#states.get(node)?.pods ?? this.#podsWithoutNode.get(node))?.set(key, renewed);
   }
 
   removePod(key: ObjectKey): void {
@@ -169,7 +169,7 @@ export class ClusterCache implements ClusterView {
     this.#placements.delete(key);
     const state = this.#states.get(placement.node);
     if (state === undefined) {
-      this.#homeless.get(placement.node)?.delete(key);
+      this.#podsWithoutNode.get(placement.node)?.delete(key);
       return;
     }
     this.#pods.remove(placement.info, state.slot);
@@ -208,8 +208,8 @@ export class ClusterCache implements ClusterView {
     this.#placements.set(info.key, { node, info, assumed });
     const state = this.#states.get(node);
     if (state !== undefined) return this.#count(state, info);
-    const waiting = this.#homeless.get(node) ?? new Map<ObjectKey, PodInfo>();
-    this.#homeless.set(node, waiting.set(info.key, info));
+    const waiting = this.#podsWithoutNode.get(node) ?? new Map<ObjectKey, PodInfo>();
+    this.#podsWithoutNode.set(node, waiting.set(info.key, info));
   }
 
   #count(state: NodeState, info: PodInfo): void {

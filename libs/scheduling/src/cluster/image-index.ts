@@ -1,4 +1,4 @@
-// Which nodes have an image, by every name it has there.
+// An index from each image name to the nodes that have the image.
 
 export class ImageIndex {
   readonly #nodes = new Map<string, Map<number, number>>();

@@ -1,5 +1,5 @@
 // The nodes that are eligible for a pod count query, and the number of topology domains that they span.
-import { type ChangeReader, fitted, type NodeSlots } from "./node-slots.ts";
+import { type ChangeReader, ensureLength, type NodeSlots } from "./node-slots.ts";
 import type { NodeView } from "./node-state.ts";
 import type { Topology } from "./topology.ts";
 
@@ -32,8 +32,8 @@ export class NodeGroup {
 
   catchUp(): void {
     this.#topology.catchUp();
-    this.#countedIn = fitted(this.#countedIn, this.#slots.end);
-    this.#nodes = fitted(this.#nodes, this.#topology.end);
+    this.#countedIn = ensureLength(this.#countedIn, this.#slots.end);
+    this.#nodes = ensureLength(this.#nodes, this.#topology.end);
     this.#read(this.#renew);
   }
 

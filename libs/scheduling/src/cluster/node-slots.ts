@@ -40,10 +40,10 @@ export class NodeSlots {
     const slot = this.#free.pop() ?? this.#states.length;
     state.slot = slot;
     this.#states[slot] = state;
-    this.lastChosen = fitted(this.lastChosen, this.#states.length);
+    this.lastChosen = ensureLength(this.lastChosen, this.#states.length);
     this.lastChosen[slot] = 0;
     const at = this.#placeOf(state.name);
-    this.#order = fitted(this.#order, this.#size + 1);
+    this.#order = ensureLength(this.#order, this.#size + 1);
     this.#order.copyWithin(at + 1, at, this.#size++);
     this.#order[at] = slot;
     this.note(slot);
@@ -95,7 +95,7 @@ export class NodeSlots {
 }
 
 /** Returns the array, or a longer zero-padded copy of it. */
-export function fitted<T extends Int32Array | Uint16Array | Float64Array>(array: T, length: number): T {
+export function ensureLength<T extends Int32Array | Uint16Array | Float64Array>(array: T, length: number): T {
   if (array.length >= length) return array;
   const longer = new (array.constructor as new (length: number) => T)(Math.max(length, 2 * array.length));
   longer.set(array);

@@ -60,7 +60,7 @@ export class NodeState implements NodeView {
   update(node: Node): boolean {
     const before = this.node;
     this.node = node;
-    if (jsonEqual(essenceOf(before), essenceOf(node))) return false;
+    if (jsonEqual(schedulingFieldsOf(before), schedulingFieldsOf(node))) return false;
     this.#read(node);
     return true;
   }
@@ -132,7 +132,7 @@ export class NodeState implements NodeView {
   }
 }
 
-function essenceOf({ metadata, spec, status }: Node): unknown {
+function schedulingFieldsOf({ metadata, spec, status }: Node): unknown {
   return [metadata?.labels, spec, status?.allocatable, status?.images];
 }
 

@@ -1,17 +1,17 @@
 // Counts matching pods per topology domain, for topology spread and inter-pod affinity. The candidate pods are counted
 // once; after that only nodes that changed are recounted.
 import type { NodeGroup } from "./node-group.ts";
-import { type ChangeReader, fitted, type NodeSlots } from "./node-slots.ts";
-import type { Crowd } from "./crowd.ts";
+import { type ChangeReader, ensureLength, type NodeSlots } from "./node-slots.ts";
+import type { PodSet } from "./pod-set.ts";
 import type { PodInfo } from "./pod-info.ts";
 import type { Topology } from "./topology.ts";
 
-export type PodQuestion = {
+export type PodCountQuery = {
   /** Identifies every input of the query except the pods. Queries with equal keys share one count. */
   readonly key: string;
   readonly topologyKey: string;
   /** Restricts the query to these sets of pods; undefined for all pods. */
-  readonly among: readonly Crowd[] | undefined;
+  readonly among: readonly PodSet[] | undefined;
   /** How much a pod counts, 0 for not at all. */
   readonly weigh: (pod: PodInfo) => number;
   /** Pods on other nodes do not count. */
@@ -32,7 +32,7 @@ export interface DomainCounts {
 }
 
 export class PodCounts implements DomainCounts {
-  readonly #question: PodQuestion;
+  readonly #question: PodCountQuery;
   readonly #slots: NodeSlots;
   readonly #topology: Topology;
   readonly #read: ChangeReader;
@@ -47,7 +47,7 @@ export class PodCounts implements DomainCounts {
   #occupied = 0;
 
   /** `present`: the nodes that have pods that may count. */
-  constructor(question: PodQuestion, slots: NodeSlots, topology: Topology, present: Iterable<number> | undefined) {
+  constructor(question: PodCountQuery, slots: NodeSlots, topology: Topology, present: Iterable<number> | undefined) {
     this.#question = question;
     this.#slots = slots;
     this.#topology = topology;
@@ -107,9 +107,9 @@ export class PodCounts implements DomainCounts {
   #fit(): void {
     this.#topology.catchUp();
     this.#question.group?.catchUp();
-    this.#sums = fitted(this.#sums, this.#slots.end);
-    this.#countedIn = fitted(this.#countedIn, this.#slots.end);
-    this.#totals = fitted(this.#totals, this.#topology.end);
+    this.#sums = ensureLength(this.#sums, this.#slots.end);
+    this.#countedIn = ensureLength(this.#countedIn, this.#slots.end);
+    this.#totals = ensureLength(this.#totals, this.#topology.end);
   }
 
   readonly #renew = (slot: number): void => {

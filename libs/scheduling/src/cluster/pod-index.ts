@@ -1,17 +1,17 @@
 // Indexes of scheduled pods, so that a query visits only the pods that may match.
 import type { ObjectKey } from "@keelson/api";
-import { namespacesOf, termMatches, type StatedTerm } from "./affinity-terms.ts";
-import { type Crowd, podsIn, podsOf } from "./crowd.ts";
+import { namespacesOf, termMatches, type DeclaredTerm } from "./affinity-terms.ts";
+import { type PodSet, podsIn, podsOf } from "./pod-set.ts";
 import type { ClusterView } from "./cluster-view.ts";
 import type { PodInfo } from "./pod-info.ts";
 
 /** A multiset. */
 type Counted<K> = Map<K, number>;
-type Use = { readonly stated: StatedTerm; pods: number };
+type Use = { readonly stated: DeclaredTerm; pods: number };
 
 export class PodIndex {
   /** Pod set → slots of the nodes that run its pods. */
-  readonly #slots = new Map<Crowd, Counted<number>>();
+  readonly #slots = new Map<PodSet, Counted<number>>();
   readonly #priorities: Counted<number> = new Map();
   /** Claim → slots of the nodes that have pods with it, by pod. */
   readonly #claims = new Map<ObjectKey, Map<ObjectKey, number>>();
@@ -36,8 +36,8 @@ export class PodIndex {
   }
 
   /** Nodes that run pods of these sets. */
-  slotsOf(crowds: readonly Crowd[]): ReadonlySet<number> {
-    return new Set(crowds.flatMap((crowd) => [...(this.#slots.get(crowd)?.keys() ?? [])]));
+  slotsOf(podSets: readonly PodSet[]): ReadonlySet<number> {
+    return new Set(podSets.flatMap((podSet) => [...(this.#slots.get(podSet)?.keys() ?? [])]));
   }
 
   /** Scheduled pods that use the claim, with the slots of their nodes. */
@@ -51,9 +51,9 @@ export class PodIndex {
   }
 
   /** Terms of existing pods that the pod matches. */
-  termsAbout(pod: PodInfo, view: ClusterView): readonly StatedTerm[] {
+  termsAbout(pod: PodInfo, view: ClusterView): readonly DeclaredTerm[] {
     if (this.#terms.size === 0) return nothing;
-    const found: StatedTerm[] = [];
+    const found: DeclaredTerm[] = [];
     for (const namespace of [pod.namespace, anyNamespace])
       for (const label of [anyLabel, ...Object.entries(pod.labels)])
         for (const { stated } of this.#terms.get(placeOf(namespace, label))?.values() ?? [])
@@ -74,14 +74,14 @@ export class PodIndex {
     }
   }
 
-  #settle(crowd: Crowd, slot: number, by: 1 | -1): void {
-    const slots = this.#slots.get(crowd) ?? new Map<number, number>();
+  #settle(podSet: PodSet, slot: number, by: 1 | -1): void {
+    const slots = this.#slots.get(podSet) ?? new Map<number, number>();
     count(slots, slot, by);
-    if (slots.size === 0) this.#slots.delete(crowd);
-    else this.#slots.set(crowd, slots);
+    if (slots.size === 0) this.#slots.delete(podSet);
+    else this.#slots.set(podSet, slots);
   }
 
-  #use(place: string, stated: StatedTerm, by: 1 | -1): void {
+  #use(place: string, stated: DeclaredTerm, by: 1 | -1): void {
     const terms = this.#terms.get(place) ?? new Map<string, Use>();
     const use = terms.get(stated.id) ?? { stated, pods: 0 };
     use.pods += by;
@@ -99,7 +99,7 @@ function placeOf(namespace: string, [key, value]: readonly [string, string]): st
   return `${namespace}/${key}=${value}`;
 }
 
-const nothing: readonly StatedTerm[] = [];
+const nothing: readonly DeclaredTerm[] = [];
 
 function count<K>(counted: Counted<K>, key: K, by: 1 | -1): void {
   const now = (counted.get(key) ?? 0) + by;

@@ -15,8 +15,8 @@ import {
   type TopologySpreadConstraint,
   type Labels,
 } from "@keelson/api";
-import { type StatedTerm, statedTerms } from "./affinity-terms.ts";
-import { podRequest, podWeight, type Amounts } from "./amounts.ts";
+import { type DeclaredTerm, declaredTerms } from "./affinity-terms.ts";
+import { podRequest, podNonZeroRequest, type Amounts } from "./amounts.ts";
 
 export type HostPort = { readonly ip: string; readonly protocol: string; readonly port: number };
 export type WeightedTerm = { readonly weight: number; readonly term: PodAffinityTerm };
@@ -47,7 +47,7 @@ export type PodInfo = {
   readonly preferredAntiAffinity: readonly WeightedTerm[];
   readonly spread: readonly TopologySpreadConstraint[];
   /** The pod's affinity and anti-affinity terms. */
-  readonly stated: readonly StatedTerm[];
+  readonly stated: readonly DeclaredTerm[];
   /** Empty: any node. */
   readonly nodeName: string;
   readonly nodeSelector: Labels | undefined;
@@ -106,7 +106,7 @@ export function podInfo(pod: Pod): PodInfo {
     terminating: typeof metadata?.deletionTimestamp === "string",
     ownerUid: controllerOf(pod)?.uid,
     request,
-    weight: podWeight(spec, request),
+    weight: podNonZeroRequest(spec, request),
     hostPorts: hostPortsOf(pod),
     claims: claimsOf(pod),
     tolerations: spec?.tolerations ?? [],
@@ -121,8 +121,8 @@ export function podInfo(pod: Pod): PodInfo {
     requiredNodeTerms: nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms,
     preferredNodeTerms: nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [],
   };
-  const statesNothing = affinity?.podAffinity === undefined && affinity?.podAntiAffinity === undefined;
-  return statesNothing ? info : { ...info, stated: statedTerms(info) };
+  const declaresNothing = affinity?.podAffinity === undefined && affinity?.podAntiAffinity === undefined;
+  return declaresNothing ? info : { ...info, stated: declaredTerms(info) };
 }
 
 /** Reuses `info` for a new version of a scheduled pod; undefined if a field that plug-ins read has changed. */

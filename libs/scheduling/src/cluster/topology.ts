@@ -1,6 +1,6 @@
 // Maps the values of one node label to small integers, one per topology domain. The numbers of domains that have no
 // nodes left are reused.
-import { type ChangeReader, fitted, type NodeSlots } from "./node-slots.ts";
+import { type ChangeReader, ensureLength, type NodeSlots } from "./node-slots.ts";
 
 export class Topology {
   readonly #key: string;
@@ -30,7 +30,7 @@ export class Topology {
   }
 
   catchUp(): void {
-    this.#domains = fitted(this.#domains, this.#slots.end);
+    this.#domains = ensureLength(this.#domains, this.#slots.end);
     this.#read(this.#renew);
   }
 
@@ -53,7 +53,7 @@ export class Topology {
   }
 
   #spanOf(nodes: Int32Array): number {
-    this.#seen = fitted(this.#seen, this.end);
+    this.#seen = ensureLength(this.#seen, this.end);
     const count = ++this.#counts;
     let span = 0;
     for (let i = 0; i < nodes.length; i++) {

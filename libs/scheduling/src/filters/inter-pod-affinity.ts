@@ -1,13 +1,13 @@
 // The InterPodAffinity filter: the pod's required affinity and anti-affinity, and the required anti-affinity of
 // existing pods. Two nodes are in the same domain if they have the same value for the term's topology key.
-import { matchingPods, statingPods, termMatches } from "../cluster/affinity-terms.ts";
+import { matchingPods, declaringPods, termMatches } from "../cluster/affinity-terms.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
 
 const name = "InterPodAffinity";
 const unmetAffinity = reject(name, "node(s) didn't match pod affinity rules", false);
 const unmetAntiAffinity = reject(name, "node(s) didn't match pod anti-affinity rules", true);
-const unwelcome = reject(name, "node(s) didn't satisfy existing pods anti-affinity rules", true);
+const existingAntiAffinity = reject(name, "node(s) didn't satisfy existing pods anti-affinity rules", true);
 
 export const interPodAffinity: FilterPlugin = {
   name,
@@ -31,7 +31,7 @@ export const interPodAffinity: FilterPlugin = {
         counts: view.count(matchingPods(pod, [term], term.topologyKey, view)),
         rejection: unmetAntiAffinity,
       })),
-      ...refusals.map((stated) => ({ counts: view.count(statingPods(stated)), rejection: unwelcome })),
+      ...refusals.map((stated) => ({ counts: view.count(declaringPods(stated)), rejection: existingAntiAffinity })),
     ].filter(({ counts }) => counts.occupied > 0);
     return (slot) => {
       for (let i = 0; i < near.length; i++) if (!isNear(near[i] as DomainCounts, slot)) return unmetAffinity;

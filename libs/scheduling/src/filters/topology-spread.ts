@@ -4,7 +4,7 @@ import { type LabelSelector, type TopologySpreadConstraint, labelsMatch, type La
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { NodeGroup } from "../cluster/node-group.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
-import { podsIn } from "../cluster/crowd.ts";
+import { podsIn } from "../cluster/pod-set.ts";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
 import { matchesNodeAffinity } from "./node-filters.ts";
@@ -53,18 +53,18 @@ export function spreadPods(
   const { topologyKey } = constraint;
   const { namespace } = pod;
   const selector = spreadSelector(constraint, pod.labels);
-  const heedsAffinity = (constraint.nodeAffinityPolicy ?? "Honor") === "Honor";
-  const heedsTaints = (constraint.nodeTaintsPolicy ?? "Ignore") === "Honor";
+  const honorsAffinity = (constraint.nodeAffinityPolicy ?? "Honor") === "Honor";
+  const honorsTaints = (constraint.nodeTaintsPolicy ?? "Ignore") === "Honor";
   const key = JSON.stringify([
     topologyKey,
     keys.filter((other) => other !== topologyKey),
-    heedsAffinity && [pod.nodeSelector, pod.requiredNodeTerms],
-    heedsTaints && pod.tolerations,
+    honorsAffinity && [pod.nodeSelector, pod.requiredNodeTerms],
+    honorsTaints && pod.tolerations,
   ]);
   const group = view.group(key, topologyKey, (node) => {
     if (keys.some((other) => node.labels[other] === undefined)) return false;
-    if (heedsAffinity && !matchesNodeAffinity(pod, node)) return false;
-    return !heedsTaints || untolerated(node.taints, pod.tolerations, ["NoSchedule", "NoExecute"]) === undefined;
+    if (honorsAffinity && !matchesNodeAffinity(pod, node)) return false;
+    return !honorsTaints || untolerated(node.taints, pod.tolerations, ["NoSchedule", "NoExecute"]) === undefined;
   });
   const counts = view.count({
     key: `spread ${key} ${JSON.stringify([namespace, selector])}`,

@@ -22,10 +22,10 @@ type Entry = {
   readonly addedMs: number;
   /** When the pod was last queued. A pod that failed goes behind waiting pods of the same priority. */
   queuedMs: number;
-  place: Place;
+  place: SubQueue;
   readonly order: number;
 };
-type Place =
+type SubQueue =
   | { readonly kind: "active" }
   | { readonly kind: "backoff"; readonly dueMs: number }
   | { readonly kind: "unschedulable"; readonly dueMs: number; readonly sinceMs: number; readonly group: Group }
@@ -36,21 +36,21 @@ type Group = { readonly plugins: readonly string[]; readonly entries: Set<Entry>
 type Due = { readonly entry: Entry; readonly dueMs: number };
 
 /** By plug-in, the events that requeue the pods that it rejected (queueing hints). */
-export type HelpTable = ReadonlyMap<string, readonly ClusterEvent[]>;
+export type QueueingHints = ReadonlyMap<string, readonly ClusterEvent[]>;
 
 export class SchedulingQueue {
   readonly #entries = new Map<ObjectKey, Entry>();
-  /** Both heaps may hold stale entries, which are skipped; `#tidy` bounds their number. */
-  #active = new MinHeap<Entry>(mostUrgent);
+  /** Both heaps may hold stale entries, which are skipped; `#dropStaleEntries` bounds their number. */
+  #active = new MinHeap<Entry>(byPriority);
   #due = new MinHeap<Due>((a, b) => a.dueMs - b.dueMs);
   readonly #groups = new Map<string, Group>();
   /** Entries of pods that have PersistentVolumeClaims. */
   readonly #claiming = new Set<Entry>();
-  readonly #help: HelpTable;
+  readonly #hints: QueueingHints;
   #order = 0;
 
-  constructor(help: HelpTable) {
-    this.#help = help;
+  constructor(help: QueueingHints) {
+    this.#hints = help;
   }
 
   get size(): number {
@@ -73,13 +73,14 @@ export class SchedulingQueue {
   put(info: PodInfo, nowMs: number): void {
     const present = this.#entries.get(info.key);
     if (present !== undefined && present.info.uid === info.uid) {
-      const isNews = present.place.kind === "unschedulable" && essenceOf(present.info) !== essenceOf(info);
+      const hasChanged =
+        present.place.kind === "unschedulable" && schedulingFieldsOf(present.info) !== schedulingFieldsOf(info);
       present.info = info;
-      if (isNews) this.#move(present, { kind: "active" });
+      if (hasChanged) this.#move(present, { kind: "active" });
       return;
     }
     if (present !== undefined) this.#drop(present);
-    const place: Place = { kind: "deciding" };
+    const place: SubQueue = { kind: "deciding" };
     const entry: Entry = { info, attempts: 0, addedMs: nowMs, queuedMs: nowMs, place, order: this.#order++ };
     this.#entries.set(info.key, entry);
     if (info.claims.length > 0) this.#claiming.add(entry);
@@ -150,7 +151,7 @@ export class SchedulingQueue {
     for (const entry of this.#claiming) {
       if (!entry.info.claims.some(({ key }) => key === claim)) continue;
       if (entry.place.kind === "expecting") this.#move(entry, { kind: "active" });
-      else if (entry.place.kind === "unschedulable") this.#reconsider(entry, entry.place.sinceMs, nowMs);
+      else if (entry.place.kind === "unschedulable") this.#requeue(entry, entry.place.sinceMs, nowMs);
     }
   }
 
@@ -159,12 +160,12 @@ export class SchedulingQueue {
     for (const { plugins, entries } of this.#groups.values()) {
       if (entries.size === 0 || !this.#helps(event, plugins)) continue;
       for (const entry of entries)
-        if (entry.place.kind === "unschedulable") this.#reconsider(entry, entry.place.sinceMs, nowMs);
+        if (entry.place.kind === "unschedulable") this.#requeue(entry, entry.place.sinceMs, nowMs);
     }
   }
 
   /** Requeues the pod after its remaining backoff. */
-  #reconsider(entry: Entry, sinceMs: number, nowMs: number): void {
+  #requeue(entry: Entry, sinceMs: number, nowMs: number): void {
     const dueMs = sinceMs + backoffMs(entry.attempts);
     this.#move(entry, dueMs <= nowMs ? { kind: "active" } : { kind: "backoff", dueMs });
   }
@@ -181,23 +182,23 @@ export class SchedulingQueue {
 
   #helps(event: ClusterEvent, plugins: readonly string[]): boolean {
     // If no plug-in is recorded, any event may help.
-    return plugins.length === 0 || plugins.some((plugin) => this.#help.get(plugin)?.includes(event) ?? true);
+    return plugins.length === 0 || plugins.some((plugin) => this.#hints.get(plugin)?.includes(event) ?? true);
   }
 
-  #move(entry: Entry, place: Place): void {
+  #move(entry: Entry, place: SubQueue): void {
     if (entry.place.kind === "unschedulable") entry.place.group.entries.delete(entry);
     entry.place = place;
     if (place.kind === "unschedulable") place.group.entries.add(entry);
     if (place.kind === "active") this.#active.push(entry);
     else if (place.kind !== "deciding") this.#due.push({ entry, dueMs: place.dueMs });
-    this.#tidy();
+    this.#dropStaleEntries();
   }
 
   #drop(entry: Entry): void {
     this.#move(entry, { kind: "deciding" });
     this.#entries.delete(entry.info.key);
     this.#claiming.delete(entry);
-    this.#tidy();
+    this.#dropStaleEntries();
   }
 
   #nextActive(): Entry | undefined {
@@ -217,10 +218,10 @@ export class SchedulingQueue {
   }
 
   /** Drops stale entries. A standby never pops, so pods that the leader scheduled would otherwise accumulate. */
-  #tidy(): void {
+  #dropStaleEntries(): void {
     const most = 2 * this.#entries.size + staleEntriesMax;
     if (this.#active.size > most) {
-      this.#active = new MinHeap<Entry>(mostUrgent);
+      this.#active = new MinHeap<Entry>(byPriority);
       for (const entry of this.#entries.values()) if (entry.place.kind === "active") this.#active.push(entry);
     }
     if (this.#due.size <= most) return;
@@ -232,7 +233,7 @@ export class SchedulingQueue {
   }
 }
 
-function dueOf(place: Place): number | undefined {
+function dueOf(place: SubQueue): number | undefined {
   return "dueMs" in place ? place.dueMs : undefined;
 }
 
@@ -240,11 +241,11 @@ function backoffMs(attempts: number): number {
   return Math.min(podBackoffMaxMs, podBackoffMinMs * 2 ** Math.max(0, attempts - 1));
 }
 
-function mostUrgent(a: Entry, b: Entry): number {
+function byPriority(a: Entry, b: Entry): number {
   return b.info.priority - a.info.priority || a.queuedMs - b.queuedMs || a.order - b.order;
 }
 
 /** The mutable fields of a pending pod that filters read. */
-function essenceOf({ pod }: PodInfo): string {
+function schedulingFieldsOf({ pod }: PodInfo): string {
   return JSON.stringify([pod.metadata?.labels, pod.spec?.tolerations, pod.spec?.schedulingGates]);
 }

@@ -2,7 +2,7 @@
 import { nodeScoreMax } from "../limits.ts";
 
 /** Largest becomes 100; with `reverse` the largest becomes 0. All zero: all 0, or all 100 reversed. */
-export function stretch(raw: Float64Array, reverse = false): Float64Array {
+export function normalizeScores(raw: Float64Array, reverse = false): Float64Array {
   let largest = 0;
   for (let i = 0; i < raw.length; i++) largest = Math.max(largest, raw[i] as number);
   if (largest === 0) return raw.fill(reverse ? nodeScoreMax : 0);
@@ -14,7 +14,7 @@ export function stretch(raw: Float64Array, reverse = false): Float64Array {
 }
 
 /** Smallest becomes 0 and largest 100; all equal: all 0. */
-export function stretchRange(raw: Float64Array): Float64Array {
+export function normalizeRange(raw: Float64Array): Float64Array {
   let smallest = Number.POSITIVE_INFINITY;
   let largest = Number.NEGATIVE_INFINITY;
   for (let i = 0; i < raw.length; i++) {

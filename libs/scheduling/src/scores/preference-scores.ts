@@ -14,7 +14,7 @@ export const preferredNodeAffinity: ScorePlugin = {
           terms.reduce((sum, { weight, preference }) => sum + (nodeMatchesTerm(node, preference) ? weight : 0), 0),
 };
 
-export const discouragingTaints: ScorePlugin = {
+export const taintTolerationScore: ScorePlugin = {
   name: "TaintToleration",
   weight: 3,
   scale: "least",

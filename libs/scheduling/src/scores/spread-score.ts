@@ -3,7 +3,7 @@
 import { hasLabels } from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
-import { podsIn, podsOf } from "../cluster/crowd.ts";
+import { podsIn, podsOf } from "../cluster/pod-set.ts";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import type { ScorePlugin } from "../framework.ts";
 import { spreadPods } from "../filters/topology-spread.ts";

@@ -1,6 +1,6 @@
 // An LRU cache of computed values. A key must identify every input of its value.
 
-export class Recent<T> {
+export class LruCache<T> {
   readonly #values = new Map<string, T>();
   readonly #sizeMax: number;
 

@@ -8,7 +8,7 @@ import type { PodInfo } from "../src/cluster/pod-info.ts";
 import { matchesNodeAffinity, onlyNode } from "../src/filters/node-filters.ts";
 import type { SchedulingProfile } from "../src/profile.ts";
 
-export type PlainDecision =
+export type ReferenceDecision =
   | {
       readonly kind: "placed";
       readonly node: string;
@@ -23,12 +23,12 @@ type World = {
   readonly profile: SchedulingProfile;
 };
 
-export function decidePlainly(
+export function referenceDecision(
   cache: ClusterCache,
   pod: PodInfo,
   profile: SchedulingProfile,
   prng: Prng,
-): PlainDecision {
+): ReferenceDecision {
   const world: World = { cache, profile, nodes: cache.nodes };
   const { nodes } = world;
   const share = profile.percentageOfNodesToScore || Math.max(5, 50 - Math.floor(nodes.length / 125));
@@ -39,7 +39,7 @@ export function decidePlainly(
   const reasons: Record<string, string> = {};
   for (let i = 0; i < nodes.length && feasible.length < enough; i++) {
     const node = nodes[(start + i) % nodes.length] as NodeState;
-    const reason = refusal(pod, node, world);
+    const reason = rejectionOf(pod, node, world);
     if (reason === undefined) feasible.push(node);
     else reasons[node.name] = reason;
   }
@@ -59,21 +59,21 @@ export function decidePlainly(
 }
 
 /** Why the pod does not fit the node, with or without the node's nominated pods. */
-export function refusal(pod: PodInfo, node: NodeState, world: World): string | undefined {
+export function rejectionOf(pod: PodInfo, node: NodeState, world: World): string | undefined {
   const only = onlyNode(pod);
   if (only !== undefined && only !== node.name) return "node(s) didn't satisfy plugin(s) [NodeAffinity]";
-  const promised = world.cache.promisedBefore(pod, node.name);
-  const trial = node.with(promised);
+  const nominated = world.cache.promisedBefore(pod, node.name);
+  const candidateNode = node.with(nominated);
   return (
     ofNode(pod, node, world.profile) ??
     ofCluster(pod, node, world) ??
-    ofNode(pod, trial, world.profile) ??
-    (promised.length === 0 ? undefined : ofCluster(pod, trial, withTrial(world, trial)))
+    ofNode(pod, candidateNode, world.profile) ??
+    (nominated.length === 0 ? undefined : ofCluster(pod, candidateNode, withCandidate(world, candidateNode)))
   );
 }
 
-export function withTrial(world: World, trial: NodeState): World {
-  return { ...world, nodes: world.nodes.map((node) => (node.name === trial.name ? trial : node)) };
+export function withCandidate(world: World, candidateNode: NodeState): World {
+  return { ...world, nodes: world.nodes.map((node) => (node.name === candidateNode.name ? candidateNode : node)) };
 }
 
 function ofNode(pod: PodInfo, node: NodeState, profile: SchedulingProfile): string | undefined {

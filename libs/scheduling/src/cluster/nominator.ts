@@ -3,7 +3,7 @@
 import type { ObjectKey } from "@keelson/api";
 import type { PodInfo } from "./pod-info.ts";
 
-export class PromisedPlaces {
+export class Nominator {
   readonly #nodes = new Map<ObjectKey, string>();
   readonly #waiting = new Map<string, Map<ObjectKey, PodInfo>>();
   readonly #onChange: (node: string) => void;
@@ -53,9 +53,9 @@ export class PromisedPlaces {
   /** The other pods nominated to `node` whose priority is at least that of the given pod. */
   before({ key, priority }: Pick<PodInfo, "key" | "priority">, node: string): readonly PodInfo[] {
     const waiting = this.#waiting.get(node);
-    if (waiting === undefined) return nobody;
+    if (waiting === undefined) return noPods;
     return [...waiting.values()].filter((other) => other.key !== key && other.priority >= priority);
   }
 }
 
-const nobody: readonly PodInfo[] = [];
+const noPods: readonly PodInfo[] = [];

@@ -5,13 +5,13 @@ import type { ClusterView } from "./cluster-view.ts";
 import type { NodeState } from "./node-state.ts";
 
 /** The same view, with a modified copy of a node replacing the original. */
-export function withNode(view: ClusterCache, trial: NodeState): ClusterView {
-  const { slot } = trial;
+export function withNode(view: ClusterCache, candidateNode: NodeState): ClusterView {
+  const { slot } = candidateNode;
   const present = view.at(slot);
-  const newcomers = [...trial.pods.values()].filter(({ key }) => present?.pods.has(key) !== true);
+  const newcomers = [...candidateNode.pods.values()].filter(({ key }) => present?.pods.has(key) !== true);
   const supposed: ClusterView = {
-    at: (other) => (other === slot ? trial : view.at(other)),
-    count: (question) => view.count(question).with(slot, trial.pods.values()),
+    at: (other) => (other === slot ? candidateNode : view.at(other)),
+    count: (question) => view.count(question).with(slot, candidateNode.pods.values()),
     termsAbout: (pod) => {
       const found = new Map(view.termsAbout(pod).map((stated) => [stated.id, stated]));
       for (const stated of newcomers.flatMap((other) => other.stated))

@@ -2,24 +2,24 @@
 // and adds back those that still fit.
 import type { PodInfo } from "../src/cluster/pod-info.ts";
 import type { PreemptionInput } from "../src/preemption.ts";
-import { refusal, withTrial } from "./plain.ts";
+import { rejectionOf, withCandidate } from "./reference-scheduler.ts";
 
 type Plan = { readonly node: string | undefined; readonly victims: readonly string[] | undefined };
 
-export function planPlainly({ view, pod, rejections, profile }: PreemptionInput): Plan {
+export function referencePreemption({ view, pod, rejections, profile }: PreemptionInput): Plan {
   const world = { cache: view, nodes: view.nodes, profile };
   const candidates = [];
   for (const node of view.nodes) {
     const lower = [...node.pods.values()].filter(({ priority }) => priority < pod.priority);
     if (rejections.get(node.name)?.resolvable !== true || lower.length === 0 || candidates.length === 100) continue;
-    const trial = node.with(view.promisedBefore(pod, node.name));
-    const fits = (): boolean => refusal(pod, trial, withTrial(world, trial)) === undefined;
-    for (const { key } of lower) trial.remove(key);
+    const candidateNode = node.with(view.promisedBefore(pod, node.name));
+    const fits = (): boolean => rejectionOf(pod, candidateNode, withCandidate(world, candidateNode)) === undefined;
+    for (const { key } of lower) candidateNode.remove(key);
     if (!fits()) continue;
     const victims = lower.sort(moreImportant).filter((other) => {
-      trial.add(other);
+      candidateNode.add(other);
       if (fits()) return false;
-      trial.remove(other.key);
+      candidateNode.remove(other.key);
       return true;
     });
     candidates.push({ node: node.name, victims });

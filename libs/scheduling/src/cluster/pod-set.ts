@@ -1,12 +1,12 @@
 // Index keys for sets of pods that are queried together.
 
 /** Identifies the pods of one namespace, or of one controller. */
-export type Crowd = `in ${string}` | `of ${string}`;
+export type PodSet = `in ${string}` | `of ${string}`;
 
-export function podsIn(namespace: string): Crowd {
+export function podsIn(namespace: string): PodSet {
   return `in ${namespace}`;
 }
 
-export function podsOf(controllerUid: string): Crowd {
+export function podsOf(controllerUid: string): PodSet {
   return `of ${controllerUid}`;
 }

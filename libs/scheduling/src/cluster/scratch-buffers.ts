@@ -1,7 +1,7 @@
 // Scratch buffers reused across scheduling cycles. In a large cluster, allocating them for each pod would cost more in
 // garbage collection than the cycle itself.
 
-export class DecisionRoom {
+export class ScratchBuffers {
   #slots = new Int32Array(0);
   readonly #numbers: Float64Array[] = [];
   #taken = 0;
