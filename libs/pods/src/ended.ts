@@ -5,7 +5,7 @@ import { restartsAfter } from "./pod-spec.ts";
 import type { RuntimeContainer } from "./runtime-view.ts";
 
 /** True if the container exited and will not run again. One stopped for a restart runs again whatever its exit code. */
-export function hasEndedForGood(
+export function isPermanentlyTerminated(
   { pod, memory }: { readonly pod: Pod; readonly memory: PodMemory },
   container: Container,
   run: RuntimeContainer | undefined,

@@ -4,7 +4,7 @@
 export const crashBackoffMinMs = 10_000;
 export const crashBackoffMaxMs = 300_000;
 /** The backoff resets once a container has run for this long. */
-export const crashBackoffForgetMs = 600_000;
+export const crashBackoffResetMs = 600_000;
 /** Backoff between image pull attempts. */
 export const pullBackoffMinMs = 10_000;
 export const pullBackoffMaxMs = 300_000;

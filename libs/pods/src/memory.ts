@@ -1,7 +1,7 @@
 // A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
 // results. It is plain data with one function per transition. Losing it in a kubelet restart only resets the backoffs.
 import {
-  crashBackoffForgetMs,
+  crashBackoffResetMs,
   crashBackoffMaxMs,
   crashBackoffMinMs,
   pullBackoffMaxMs,
@@ -35,7 +35,7 @@ export type SetupFailure = {
   readonly delayMs: number;
 };
 
-export type RestartWait = { readonly delayMs: number; readonly finishedMs: number };
+export type RestartBackoff = { readonly delayMs: number; readonly finishedMs: number };
 
 export type ProbeView = {
   /** Undefined until the readiness probe has a result. */
@@ -64,7 +64,7 @@ export type PodMemory = {
   readonly acceptedMs: number;
   /** By container name. */
   readonly images: ReadonlyMap<string, ImageState>;
-  readonly restarts: ReadonlyMap<string, RestartWait>;
+  readonly restarts: ReadonlyMap<string, RestartBackoff>;
   readonly setup: ReadonlyMap<string, SetupFailure>;
   readonly sandbox: SetupFailure | undefined;
   /** Requested stops by container ID, with the pod's grace period in seconds at the time. */
@@ -93,7 +93,7 @@ export function newMemory(acceptedMs: number): PodMemory {
 }
 
 /** Records the decision to fail the pod. The first one wins. */
-export function condemned(memory: PodMemory, verdict: Verdict): PodMemory {
+export function markedFailed(memory: PodMemory, verdict: Verdict): PodMemory {
   return memory.verdict === undefined ? { ...memory, verdict } : memory;
 }
 
@@ -150,7 +150,7 @@ export function containerStarted(
   };
   if (replacedFinishedMs === undefined) return next;
   const before = memory.restarts.get(container);
-  const forgotten = before === undefined || replacedFinishedMs - before.finishedMs > crashBackoffForgetMs;
+  const forgotten = before === undefined || replacedFinishedMs - before.finishedMs > crashBackoffResetMs;
   const delayMs = forgotten ? crashBackoffMinMs : Math.min(crashBackoffMaxMs, before.delayMs * 2);
   return { ...next, restarts: set(memory.restarts, container, { delayMs, finishedMs: replacedFinishedMs }) };
 }
@@ -190,7 +190,7 @@ export function sandboxFailed(
 }
 
 /** The pod cannot run on this node as specified; every container reports the reason. */
-export function podRefused(
+export function podRejected(
   memory: PodMemory,
   containers: readonly { readonly name: string }[],
   failure: { readonly reason: string; readonly message: string; readonly nowMs: number },
@@ -198,7 +198,7 @@ export function podRefused(
   return containers.reduce((known, { name }) => containerFailed(known, name, failure), sandboxFailed(memory, failure));
 }
 
-export function stopAsked(
+export function stopRequested(
   memory: PodMemory,
   containerId: string,
   how: { readonly podGraceSeconds: number; readonly restarts: boolean },

@@ -2,7 +2,7 @@
 export type { CgroupDriver, Cgroups } from "./config/cgroup-parent.ts";
 export { cgroupName, cgroupParent, podCgroupPath } from "./config/cgroup-parent.ts";
 export type { ContainerUser, ImageUser } from "./config/container-user.ts";
-export { asksForImageUser, containerUser } from "./config/container-user.ts";
+export { needsImageUser, containerUser } from "./config/container-user.ts";
 export type { Environment, EnvironmentInput, References } from "./config/environment.ts";
 export { environmentOf, expandReferences, fieldValue } from "./config/environment.ts";
 export {
@@ -22,8 +22,8 @@ export {
 export type { DnsSettings } from "./config/pod-dns.ts";
 export { noDns, parseResolvConf } from "./config/pod-dns.ts";
 export type { Allocatable } from "./config/resource-value.ts";
-export type { RegistryLogin } from "./config/registry-logins.ts";
-export { registryLogins } from "./config/registry-logins.ts";
+export type { RegistryCredential } from "./config/registry-credentials.ts";
+export { registryCredentials } from "./config/registry-credentials.ts";
 export type { ContainerConfigInput, SandboxConfigInput } from "./config/runtime-config.ts";
 export { containerConfig, linuxResources, sandboxConfig } from "./config/runtime-config.ts";
 export { serviceVariables } from "./config/service-variables.ts";
@@ -33,12 +33,12 @@ export { parseLogOptions } from "./logs/log-options.ts";
 export { LogTail } from "./logs/log-tail.ts";
 export type { ImageState, PodMemory, ProbeView, SetupFailure, Verdict } from "./memory.ts";
 export {
-  condemned,
+  markedFailed,
   containerFailed,
   containerResized,
   containerStarted,
   newMemory,
-  podRefused,
+  podRejected,
   probed,
   pullDone,
   pullFailed,
@@ -47,7 +47,7 @@ export {
   sandboxStarted,
   settled,
   startFailed,
-  stopAsked,
+  stopRequested,
   stopFailed,
 } from "./memory.ts";
 export type { Machine, NodeDescription, RuntimeHealth } from "./node/node-object.ts";
@@ -64,7 +64,7 @@ export {
   isTerminalPhase,
   isTerminating,
   mainContainers,
-  mustEnd,
+  runsToCompletion,
   podLabel,
   pullPolicy,
   restartsAfter,
@@ -75,17 +75,17 @@ export type { ContainerPhase, RuntimeContainer, RuntimePod, RuntimeSandbox } fro
 export {
   currentSandbox,
   emptyRuntimePod,
-  livingContainers,
+  activeContainers,
   newestContainer,
   runningContainer,
 } from "./runtime-view.ts";
 export type { ResourceAmounts } from "./resources/amounts.ts";
 export { amountsOfPod } from "./resources/amounts.ts";
-export type { GroupSettings } from "./resources/cgroup-settings.ts";
-export { classGroupSettings, groupFiles, podGroupSettings, sliceProperties } from "./resources/cgroup-settings.ts";
+export type { CgroupSettings } from "./resources/cgroup-settings.ts";
+export { qosCgroupSettings, cgroupFiles, podCgroupSettings, sliceProperties } from "./resources/cgroup-settings.ts";
 export type { ResizeVerdict } from "./resources/resize.ts";
 export { isResizing, resizeVerdict, resourcesText } from "./resources/resize.ts";
-export { refusalOf } from "./unsupported.ts";
+export { unsupportedReason } from "./unsupported.ts";
 export { waitsChangeMs } from "./status/container-status.ts";
 export type { PodStatusInput } from "./status/pod-status.ts";
 export { podStatus } from "./status/pod-status.ts";
@@ -104,7 +104,7 @@ export {
 } from "./volumes/layout.ts";
 export type { MountEntry } from "./volumes/mount-table.ts";
 export { mountsUnder, parseMountTable } from "./volumes/mount-table.ts";
-export { tokenLife } from "./volumes/token-life.ts";
+export { tokenLifetime } from "./volumes/token-lifetime.ts";
 export type {
   FilesSource,
   VolumeFile,
@@ -118,12 +118,13 @@ export { mountProblem, persistentVolumeSetup, volumeSetup } from "./volumes/volu
 export type { StaticPod, StaticPodInput } from "./static-pod.ts";
 export { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
 export { terminationFileBytesMax } from "./limits.ts";
-export type { LastWords } from "./status/termination-message.ts";
-export { asksForLog, terminationMessage } from "./status/termination-message.ts";
+export type { TerminationMessageInput } from "./status/termination-message.ts";
+export { fallsBackToLogs, terminationMessage } from "./status/termination-message.ts";
 export { resourceMetrics } from "./stats/resource-metrics.ts";
 export type { StatsSummary } from "./stats/summary.ts";
 export { statsSummary } from "./stats/summary.ts";
-export type { ContainerUsage, NodeUsage, Space, Usage, UsageReport } from "./stats/usage.ts";
+export type { ContainerUsage, NodeUsage, FilesystemUsage, Usage, UsageReport } from "./stats/usage.ts";
 export type { PressureSignal, Shortage, Thresholds } from "./pressure/thresholds.ts";
 export { defaultThresholds, parseThresholds, shortages } from "./pressure/thresholds.ts";
-export { requested, victims } from "./pressure/victims.ts";
+export { requested, rankForEviction } from "./pressure/eviction-order.ts";
+export * from "./deprecated.ts";

@@ -49,7 +49,7 @@ export function policyOf(pod: Pod, container: Container): string {
 }
 
 /** Whether the pod, or its Job, can only proceed once the container has exited. */
-export function mustEnd(pod: Pod, container: Container): boolean {
+export function runsToCompletion(pod: Pod, container: Container): boolean {
   if (initContainers(pod).includes(container)) return !isSidecar(container);
   return pod.metadata?.ownerReferences?.some(({ kind }) => kind === "Job") === true;
 }

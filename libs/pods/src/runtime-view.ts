@@ -66,6 +66,6 @@ export function currentSandbox(runtime: RuntimePod): RuntimeSandbox | undefined 
 }
 
 /** Containers that may still run. */
-export function livingContainers(runtime: RuntimePod): readonly RuntimeContainer[] {
+export function activeContainers(runtime: RuntimePod): readonly RuntimeContainer[] {
   return runtime.containers.filter((container) => container.phase === "running" || container.phase === "unknown");
 }

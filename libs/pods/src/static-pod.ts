@@ -13,7 +13,7 @@ export type StaticPod = { readonly ok: true; readonly pod: Pod } | { readonly ok
 
 export type StaticPodInput = {
   readonly manifest: Uint8Array;
-  /** Two files may hold the same pod; they are two pods. */
+  /** The manifest's path. Identical manifests in two files are two pods. */
   readonly path: string;
   readonly nodeName: string;
   readonly nowMs: number;

@@ -1,7 +1,7 @@
 // Tests that a pod with an unsupported field is rejected, and that the message names the field.
 import type { PodSpec } from "@keelson/api";
 import { expect, test } from "vitest";
-import { refusalOf } from "./unsupported.ts";
+import { unsupportedReason } from "./unsupported.ts";
 
 const container = { name: "c" };
 const file = { volumeName: "v", path: "env", key: "A" };
@@ -26,6 +26,6 @@ test.each<[Partial<PodSpec>, string | undefined]>([
     "spec.initContainers[0].restartPolicyRules[0].action: RestartAllContainers",
   ],
 ])("%j", (spec, field) => {
-  const refusal = refusalOf({ metadata: {}, spec: { containers: [container], ...spec } });
+  const refusal = unsupportedReason({ metadata: {}, spec: { containers: [container], ...spec } });
   expect(refusal).toBe(field === undefined ? undefined : `${field} is not supported by this node`);
 });

@@ -4,7 +4,7 @@ import type { Container, Pod } from "@keelson/api";
 import { initContainers, mainContainers } from "./pod-spec.ts";
 
 /** A message that names the unsupported field; undefined if a real node can run the pod. */
-export function refusalOf(pod: Pod): string | undefined {
+export function unsupportedReason(pod: Pod): string | undefined {
   const field = unsupportedField(pod);
   return field === undefined ? undefined : `${field} is not supported by this node`;
 }

@@ -1,7 +1,7 @@
 // Tests that runAsNonRoot is enforced, and that runAsGroup alone is combined with the image's user.
 import type { Pod } from "@keelson/api";
 import { expect, test } from "vitest";
-import { asksForImageUser, containerUser } from "./container-user.ts";
+import { needsImageUser, containerUser } from "./container-user.ts";
 
 const named = { uid: undefined, username: "web" };
 const root = { uid: 0, username: "" };
@@ -20,7 +20,7 @@ test.each([
 test("a group alone asks the image, and takes its user", () => {
   const pod: Pod = { metadata: { name: "a" } };
   const container = { name: "c", securityContext: { runAsGroup: 7 } };
-  expect(asksForImageUser(pod, container)).toBe(true);
-  expect(asksForImageUser(pod, { name: "c" })).toBe(false);
+  expect(needsImageUser(pod, container)).toBe(true);
+  expect(needsImageUser(pod, { name: "c" })).toBe(false);
   expect(containerUser(pod, container, { uid: 5, username: "" })).toEqual({ ok: true, imageUid: 5 });
 });

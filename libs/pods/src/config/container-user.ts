@@ -10,7 +10,7 @@ export type ContainerUser =
   | { readonly ok: false; readonly message: string };
 
 /** Whether the image's user must be looked up before the container can be created. */
-export function asksForImageUser(pod: Pod, container: Container): boolean {
+export function needsImageUser(pod: Pod, container: Container): boolean {
   const { group, nonRoot, user } = identityOf(pod, container);
   return user === undefined && (group !== undefined || nonRoot);
 }

@@ -20,7 +20,7 @@ const short: Readonly<Record<string, string>> = {
   '"': '\\"',
 };
 
-/** Letters, marks, numbers, punctuation, symbols and the plain space stand as they are. */
+/** Letters, marks, numbers, punctuation, symbols and the plain space are not escaped. */
 function quoted(value: string): string {
   const body = value.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
     const code = character.codePointAt(0) ?? 0;

@@ -38,8 +38,8 @@ export function podDns(pod: Pod, input: PodDnsInput): DnsSettings {
 function baseOf({ metadata, spec }: Pod, { servers, domain, node }: PodDnsInput): DnsSettings {
   const { dnsPolicy = "ClusterFirst", hostNetwork = false } = spec ?? {};
   if (dnsPolicy === "None") return noDns;
-  const asksCluster = dnsPolicy === "ClusterFirstWithHostNet" || (dnsPolicy === "ClusterFirst" && !hostNetwork);
-  if (!asksCluster || servers.length === 0) return node;
+  const usesClusterDns = dnsPolicy === "ClusterFirstWithHostNet" || (dnsPolicy === "ClusterFirst" && !hostNetwork);
+  if (!usesClusterDns || servers.length === 0) return node;
   // Short names are looked up in the pod's namespace first.
   const services = `svc.${domain}`;
   const searches = [`${metadata?.namespace ?? ""}.${services}`, services, domain, ...node.searches];

@@ -9,7 +9,7 @@ export function podHostname({ metadata, spec }: Pod): string {
   return name.length <= hostnameLengthMax ? name : name.slice(0, hostnameLengthMax).replace(/[-.]+$/, "");
 }
 
-/** Empty for a pod without `subdomain`, and for one whose hostname is its full name. */
+/** Empty for a pod without `subdomain`, or with `hostnameOverride`. */
 export function podDomain({ metadata, spec }: Pod, clusterDomain: string): string {
   const subdomain = spec?.hostnameOverride === undefined ? (spec?.subdomain ?? "") : "";
   return subdomain === "" ? "" : `${subdomain}.${metadata?.namespace}.svc.${clusterDomain}`;

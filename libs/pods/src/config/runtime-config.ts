@@ -3,7 +3,7 @@
 import type { Init } from "@keelson/base";
 import type { AppArmorProfile, Container, Pod, SELinuxOptions } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
-import { graceSeconds, mainContainers, initContainers, mustEnd, specHash } from "../pod-spec.ts";
+import { graceSeconds, mainContainers, initContainers, runsToCompletion, specHash } from "../pod-spec.ts";
 import { amountsOfContainer } from "../resources/amounts.ts";
 import { cpuPeriodUs, cpuQuotaUs, cpuShares } from "../resources/cgroup-settings.ts";
 import { resourcesText } from "../resources/resize.ts";
@@ -151,7 +151,7 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
       [terminationMessagePolicyAnnotation]: container.terminationMessagePolicy ?? "File",
       [gracePeriodAnnotation]: String(graceSeconds(pod)),
       [resourcesAnnotation]: resourcesText(container),
-      ...(mustEnd(pod, container) ? { [runsToEndAnnotation]: "true" } : {}),
+      ...(runsToCompletion(pod, container) ? { [runsToEndAnnotation]: "true" } : {}),
     },
     logPath: containerLogPath(container.name, attempt),
     stdin: container.stdin === true,

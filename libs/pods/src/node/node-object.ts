@@ -190,7 +190,7 @@ function conditions(
 
 /** True when two statuses differ in more than heartbeat times. */
 export function statusDiffers(a: NodeStatus | undefined, b: NodeStatus): boolean {
-  const essence = (status: NodeStatus | undefined): string =>
+  const withoutHeartbeats = (status: NodeStatus | undefined): string =>
     JSON.stringify([
       sorted(amounts(status?.capacity)),
       sorted(amounts(status?.allocatable)),
@@ -202,7 +202,7 @@ export function statusDiffers(a: NodeStatus | undefined, b: NodeStatus): boolean
         .map(({ type, status: value, reason, message }) => JSON.stringify([type, value, reason, message]))
         .sort((x, y) => (x < y ? -1 : 1)),
     ]);
-  return essence(a) !== essence(b);
+  return withoutHeartbeats(a) !== withoutHeartbeats(b);
 }
 
 /** Canonicalizes quantities as the API server does: `102400Mi` becomes `100Gi`. */

@@ -5,13 +5,13 @@ import {
   containerResized,
   containerStarted,
   newMemory,
-  podRefused,
+  podRejected,
   probed,
   pullDone,
   pullFailed,
   pullStarted,
   startFailed,
-  stopAsked,
+  stopRequested,
   stopFailed,
   type PodMemory,
 } from "../memory.ts";
@@ -103,7 +103,7 @@ const rows: readonly Row[] = [
   {
     what: "a pod that cannot run here says why, and is looked at again later",
     runtime: runtime([]),
-    memory: podRefused(fresh, [main], { reason: "CreateContainerConfigError", message: "spec.os", nowMs: now }),
+    memory: podRejected(fresh, [main], { reason: "CreateContainerConfigError", message: "spec.os", nowMs: now }),
     does: [],
     phase: "Pending",
     shows: "CreateContainerConfigError",
@@ -217,7 +217,7 @@ const rows: readonly Row[] = [
   {
     what: "and are on their way back, not at their end",
     runtime: runtime([{ ...sandbox, ready: false }], [dead(0, { attempt: 1 })]),
-    memory: stopAsked(restarted, "c0", { podGraceSeconds: 30, restarts: true }),
+    memory: stopRequested(restarted, "c0", { podGraceSeconds: 30, restarts: true }),
     does: ["run-sandbox 1"],
     phase: "Running",
     shows: "ContainerCreating",
@@ -274,7 +274,7 @@ const rows: readonly Row[] = [
     does: ["stop c0 30"],
   },
   {
-    what: "a created container is made anew",
+    what: "a created container is recreated",
     runtime: runtime([sandbox], [container({ phase: "created" })]),
     memory: withImage(),
     does: ["remove c0", "start main 0"],
@@ -325,7 +325,7 @@ const rows: readonly Row[] = [
     what: "but only once",
     pod: pod({}, { deletionTimestamp: "2026-01-01T00:00:00Z" }),
     runtime: runtime([sandbox], [container()]),
-    memory: stopAsked(fresh, "c0", { podGraceSeconds: 30, restarts: false }),
+    memory: stopRequested(fresh, "c0", { podGraceSeconds: 30, restarts: false }),
     does: [],
   },
   {
@@ -377,14 +377,14 @@ const rows: readonly Row[] = [
     what: "a shorter grace is passed on",
     pod: pod({}, { deletionTimestamp: "2026-01-01T00:00:00Z", deletionGracePeriodSeconds: 5 }),
     runtime: runtime([sandbox], [container()]),
-    memory: stopAsked(fresh, "c0", { podGraceSeconds: 30, restarts: false }),
+    memory: stopRequested(fresh, "c0", { podGraceSeconds: 30, restarts: false }),
     does: ["stop c0 5"],
   },
   {
     what: "what failed its liveness probe runs again though it ended well",
     pod: pod({ restartPolicy: "OnFailure" }),
     runtime: runtime([sandbox], [dead(0)]),
-    memory: stopAsked(withImage(), "c0", { podGraceSeconds: 30, restarts: true }),
+    memory: stopRequested(withImage(), "c0", { podGraceSeconds: 30, restarts: true }),
     does: ["start main 1"],
     phase: "Running",
   },
@@ -596,7 +596,7 @@ describe("conditions", () => {
 it("a stop that failed is asked for again", () => {
   const leaving = pod({}, { deletionTimestamp: "2026-01-01T00:00:00Z" });
   const input = { pod: leaving, runtime: runtime([sandbox], [container()]), nowMs: now };
-  const asked = stopAsked(fresh, "c0", { podGraceSeconds: 30, restarts: false });
+  const asked = stopRequested(fresh, "c0", { podGraceSeconds: 30, restarts: false });
   expect(planPod({ ...input, memory: asked }).actions).toEqual([]);
   expect(planPod({ ...input, memory: stopFailed(asked, "c0") }).actions.map(brief)).toEqual(["stop c0 30"]);
 });

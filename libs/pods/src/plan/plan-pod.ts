@@ -3,7 +3,7 @@
 // pod's containers running adopts them and does nothing.
 import type { Container, Pod } from "@keelson/api";
 import { deadContainersKept, resizeRetryMs } from "../limits.ts";
-import { hasEndedForGood } from "../ended.ts";
+import { isPermanentlyTerminated } from "../ended.ts";
 import { imageState, setupRetryAtMs, type PodMemory } from "../memory.ts";
 import {
   ephemeralContainers,
@@ -19,10 +19,10 @@ import {
   specHash,
 } from "../pod-spec.ts";
 import { resizeOf, type ResizeVerdict } from "../resources/resize.ts";
-import { countedEndMs, restartAtMs } from "../restart-wait.ts";
+import { countedEndMs, restartAtMs } from "../restart-backoff.ts";
 import {
   currentSandbox,
-  livingContainers,
+  activeContainers,
   newestContainer,
   type RuntimeContainer,
   type RuntimePod,
@@ -162,7 +162,7 @@ function endingOf({ pod, memory, nowMs }: Pick<PlanInput, "pod" | "memory" | "no
 /** Undefined if nothing is running; empty while stops are in progress. */
 function stopAll(runtime: RuntimePod, memory: PodMemory, ending: Ending): readonly PodAction[] | undefined {
   const { podGraceSeconds, restarts, sidecars = [], sidecarGraceSeconds = podGraceSeconds } = ending;
-  const living = livingContainers(runtime);
+  const living = activeContainers(runtime);
   if (living.length === 0) return undefined;
   const others = living.filter(({ name }) => !sidecars.includes(name));
   const last = sidecars.findLast((sidecar) => living.some(({ name }) => name === sidecar));
@@ -185,13 +185,18 @@ function planRun(input: PlanInput): PodPlan {
   const { pod, runtime, memory, nowMs } = input;
   const sandbox = currentSandbox(runtime);
   if (sandbox === undefined) return planSandbox(input);
-  if (isOver(input, sandbox)) {
+  if (isFinished(input, sandbox)) {
     // Only sidecars can remain. They are not restarted, and the pod finishes once they have stopped.
     const ending = stopAll(runtime, memory, endingOf(input));
     const why = "all containers have ended";
-    return { actions: [...tidy(runtime), ...(ending ?? [])], wakeAtMs: undefined, finished: ending === undefined, why };
+    return {
+      actions: [...removeDeadContainers(runtime), ...(ending ?? [])],
+      wakeAtMs: undefined,
+      finished: ending === undefined,
+      why,
+    };
   }
-  const steps: Step[] = [{ actions: tidy(runtime) }];
+  const steps: Step[] = [{ actions: removeDeadContainers(runtime) }];
   const initialized = planInit(input, sandbox, steps);
   if (initialized) for (const container of mainContainers(pod)) steps.push(planContainer(input, sandbox, container));
   for (const container of ephemeralContainers(pod)) steps.push(planContainer(input, sandbox, container));
@@ -220,7 +225,7 @@ function planSandbox(input: PlanInput): PodPlan {
       why: "the sandbox is gone: its containers are stopped",
     };
   const done = mainContainers(pod).every((container) =>
-    hasEndedForGood(input, container, newestContainer(runtime, container.name)),
+    isPermanentlyTerminated(input, container, newestContainer(runtime, container.name)),
   );
   if (done) return { ...nothing, why: "all containers have ended" };
   const retryAtMs = setupRetryAtMs(memory.sandbox);
@@ -262,13 +267,13 @@ function planInit(input: PlanInput, sandbox: RuntimeSandbox, steps: Step[]): boo
 function planContainer(input: PlanInput, sandbox: RuntimeSandbox, container: Container): Step {
   const { pod, runtime, memory } = input;
   const newest = newestContainer(runtime, container.name, sandbox.id);
-  const everBefore = newestContainer(runtime, container.name);
+  const lastRun = newestContainer(runtime, container.name);
   switch (newest?.phase) {
     case undefined:
       // The container had already finished before the sandbox was lost.
-      if (!initContainers(pod).includes(container) && hasEndedForGood(input, container, everBefore))
+      if (!initContainers(pod).includes(container) && isPermanentlyTerminated(input, container, lastRun))
         return { actions: [] };
-      return startNext(input, sandbox, container, everBefore);
+      return startNext(input, sandbox, container, lastRun);
     case "created": {
       // Created but never started: recreate it.
       const again = start(input, sandbox, container, { attempt: newest.attempt, finishedMs: undefined });
@@ -295,7 +300,9 @@ function planContainer(input: PlanInput, sandbox: RuntimeSandbox, container: Con
             ],
           };
     case "exited":
-      return hasEndedForGood(input, container, newest) ? { actions: [] } : startNext(input, sandbox, container, newest);
+      return isPermanentlyTerminated(input, container, newest)
+        ? { actions: [] }
+        : startNext(input, sandbox, container, newest);
   }
 }
 
@@ -388,10 +395,10 @@ function attemptAfterLoss({ status }: Pod, { name }: Container): number {
 }
 
 /** Whether all main containers have terminated permanently, or an init container has failed permanently. */
-function isOver(input: PlanInput, sandbox: RuntimeSandbox): boolean {
+function isFinished(input: PlanInput, sandbox: RuntimeSandbox): boolean {
   const { pod, runtime } = input;
   const ended = (container: Container): boolean =>
-    hasEndedForGood(input, container, newestContainer(runtime, container.name));
+    isPermanentlyTerminated(input, container, newestContainer(runtime, container.name));
   const initFailed = initContainers(pod).some((container) => {
     const newest = newestContainer(runtime, container.name, sandbox.id);
     return (
@@ -405,7 +412,7 @@ function isOver(input: PlanInput, sandbox: RuntimeSandbox): boolean {
 }
 
 /** Removes exited containers that are no longer needed for the status. */
-function tidy(runtime: RuntimePod): readonly PodAction[] {
+function removeDeadContainers(runtime: RuntimePod): readonly PodAction[] {
   const seen = new Map<string, number>();
   const actions: PodAction[] = [];
   for (const { name, id, phase } of runtime.containers) {

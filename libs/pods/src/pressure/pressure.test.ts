@@ -3,7 +3,7 @@ import type { Pod } from "@keelson/api";
 import { expect, test } from "vitest";
 import type { ContainerUsage, NodeUsage } from "../stats/usage.ts";
 import { defaultThresholds, parseThresholds, shortages } from "./thresholds.ts";
-import { victims } from "./victims.ts";
+import { rankForEviction } from "./eviction-order.ts";
 
 const roomy = { capacityBytes: 1000, availableBytes: 500, inodes: 100, inodesFree: 50 };
 const usage = { atMs: 0, cpuNanoseconds: 0, nanoCores: 0, workingSetBytes: 2 ** 30, rssBytes: 0 };
@@ -64,7 +64,7 @@ test("who takes more than it asked for goes first, then who matters least", () =
     uses("important", 900),
     uses("critical", 9e9),
   ];
-  expect(victims(pods, used, "memory").map(({ metadata }) => metadata?.name)).toEqual([
+  expect(rankForEviction(pods, used, "memory").map(({ metadata }) => metadata?.name)).toEqual([
     "greedier",
     "greedy",
     "important",

@@ -3,7 +3,7 @@
 import { qosClassOf, type Pod } from "@keelson/api";
 import { amountsOfPod, type ResourceAmounts } from "./amounts.ts";
 
-export type GroupSettings = {
+export type CgroupSettings = {
   readonly cpuShares: number;
   /** Millicores; 0 means no limit. */
   readonly cpuLimit: number;
@@ -12,7 +12,7 @@ export type GroupSettings = {
 };
 
 /** A cgroup file. In cgroup v1 each controller has its own hierarchy. */
-export type GroupFile = { readonly controller: "cpu" | "memory"; readonly name: string; readonly text: string };
+export type CgroupFile = { readonly controller: "cpu" | "memory"; readonly name: string; readonly text: string };
 
 export const cpuSharesMin = 2;
 const sharesOfOneCpu = 1024;
@@ -30,20 +30,20 @@ export function cpuQuotaUs(milli: number): number {
   return Math.max(cpuQuotaMinUs, (milli * cpuPeriodUs) / 1000);
 }
 
-export function podGroupSettings(pod: Pod): GroupSettings {
+export function podCgroupSettings(pod: Pod): CgroupSettings {
   const { cpuRequest, cpuLimit, memoryLimitBytes }: ResourceAmounts = amountsOfPod(pod);
   return { cpuShares: cpuShares(cpuRequest), cpuLimit, memoryLimitBytes };
 }
 
 /** Settings of the Burstable and BestEffort QoS cgroups, given all pods of the node. */
-export function classGroupSettings(pods: readonly Pod[]): Readonly<Record<"burstable" | "besteffort", GroupSettings>> {
+export function qosCgroupSettings(pods: readonly Pod[]): Readonly<Record<"burstable" | "besteffort", CgroupSettings>> {
   const burstable = pods.filter((pod) => qosClassOf(pod) === "Burstable").map((pod) => amountsOfPod(pod).cpuRequest);
-  const shared = (milli: number): GroupSettings => ({ cpuShares: cpuShares(milli), cpuLimit: 0, memoryLimitBytes: 0 });
+  const shared = (milli: number): CgroupSettings => ({ cpuShares: cpuShares(milli), cpuLimit: 0, memoryLimitBytes: 0 });
   return { burstable: shared(burstable.reduce((sum, milli) => sum + milli, 0)), besteffort: shared(0) };
 }
 
 /** The files to write for cgroup v1 or v2 (cgroups(7)). */
-export function groupFiles(version: 1 | 2, settings: GroupSettings): readonly GroupFile[] {
+export function cgroupFiles(version: 1 | 2, settings: CgroupSettings): readonly CgroupFile[] {
   const { cpuLimit, memoryLimitBytes } = settings;
   const quota = cpuLimit === 0 ? undefined : cpuQuotaUs(cpuLimit);
   if (version === 2)
@@ -62,7 +62,7 @@ export function groupFiles(version: 1 | 2, settings: GroupSettings): readonly Gr
 }
 
 /** Slice properties (systemd.resource-control(5)). systemd would overwrite direct writes to the cgroup files. */
-export function sliceProperties({ cpuLimit, cpuShares: shares, memoryLimitBytes }: GroupSettings): readonly string[] {
+export function sliceProperties({ cpuLimit, cpuShares: shares, memoryLimitBytes }: CgroupSettings): readonly string[] {
   return [
     `CPUWeight=${cpuWeight(shares)}`,
     `CPUQuota=${cpuLimit === 0 ? "" : `${Math.max(1, Math.ceil(cpuLimit / 10))}%`}`,

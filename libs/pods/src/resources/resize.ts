@@ -59,13 +59,13 @@ export function resizeVerdict(pod: Pod, others: readonly Pod[], allocatable: All
   const own = amountsOfPod(pod);
   const taken = others.filter(({ status }) => !isTerminalPhase(status?.phase)).map(amountsOfPod);
   const [cpu, memory] = [parseQuantity(allocatable["cpu"] ?? ""), parseQuantity(allocatable["memory"] ?? "")];
-  const room = {
+  const available = {
     cpuRequest: cpu === undefined ? Number.POSITIVE_INFINITY : quantityMilliValue(cpu),
     memoryRequestBytes: memory === undefined ? Number.POSITIVE_INFINITY : quantityValue(memory),
   };
   const names = ["cpuRequest", "memoryRequestBytes"] as const;
-  if (names.some((name) => own[name] > room[name])) return "Infeasible";
+  if (names.some((name) => own[name] > available[name])) return "Infeasible";
   const total = (name: (typeof names)[number]): number =>
     taken.reduce((sum, amounts) => sum + amounts[name], own[name]);
-  return names.some((name) => total(name) > room[name]) ? "Deferred" : undefined;
+  return names.some((name) => total(name) > available[name]) ? "Deferred" : undefined;
 }

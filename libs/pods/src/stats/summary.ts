@@ -1,6 +1,6 @@
 // `/stats/summary` of a kubelet: the document that metrics collectors and eviction tools read, in upstream's fields.
 import { formatTime } from "@keelson/api";
-import type { ContainerUsage, Space, Usage, UsageReport } from "./usage.ts";
+import type { ContainerUsage, FilesystemUsage, Usage, UsageReport } from "./usage.ts";
 
 export type StatsSummary = { readonly node: object; readonly pods: readonly object[] };
 
@@ -62,7 +62,11 @@ function timed(usage: Usage, memory: object = {}): object {
   };
 }
 
-function space({ capacityBytes, availableBytes, inodes, inodesFree }: Space, usedBytes: number, atMs: number): object {
+function space(
+  { capacityBytes, availableBytes, inodes, inodesFree }: FilesystemUsage,
+  usedBytes: number,
+  atMs: number,
+): object {
   const inodesUsed = inodes - inodesFree;
   return { time: formatTime(atMs), availableBytes, capacityBytes, usedBytes, inodes, inodesFree, inodesUsed };
 }

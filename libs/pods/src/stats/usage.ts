@@ -12,7 +12,7 @@ export type Usage = {
   readonly rssBytes: number;
 };
 
-export type Space = {
+export type FilesystemUsage = {
   readonly capacityBytes: number;
   readonly availableBytes: number;
   readonly inodes: number;
@@ -33,9 +33,9 @@ export type NodeUsage = Usage & {
   readonly startedMs: number;
   readonly availableBytes: number;
   /** The file system of pods and logs (nodefs). */
-  readonly disk: Space;
+  readonly disk: FilesystemUsage;
   /** The file system of images (imagefs), and the space that they use. */
-  readonly images: Space & { readonly usedBytes: number };
+  readonly images: FilesystemUsage & { readonly usedBytes: number };
 };
 
 export type UsageReport = {

@@ -8,11 +8,11 @@ import {
   type Pod,
 } from "@keelson/api";
 import { pullErrorShownMs } from "../limits.ts";
-import { hasEndedForGood } from "../ended.ts";
+import { isPermanentlyTerminated } from "../ended.ts";
 import { imageState, setupRetryAtMs, type PodMemory } from "../memory.ts";
 import { isSidecar, podLabel } from "../pod-spec.ts";
 import { actualResources } from "../resources/resize.ts";
-import { restartAtMs } from "../restart-wait.ts";
+import { restartAtMs } from "../restart-backoff.ts";
 import { currentSandbox, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
 import { shortened } from "./termination-message.ts";
 
@@ -37,9 +37,9 @@ export function containerStatus(input: StatusInput, container: Container): Conta
   const running = newest?.phase === "running" && waiting === undefined;
   const probe = newest === undefined ? undefined : input.memory.probes.get(newest.id);
   // An ordinary init container is ready when it is done, never while it runs.
-  const mustEnd = isInit(input.pod, container) && !isSidecar(container);
-  const started = running && !mustEnd && (container.startupProbe === undefined || probe?.started === true);
-  const done = mustEnd && newest?.phase === "exited" && newest.exitCode === 0;
+  const runsToCompletion = isInit(input.pod, container) && !isSidecar(container);
+  const started = running && !runsToCompletion && (container.startupProbe === undefined || probe?.started === true);
+  const done = runsToCompletion && newest?.phase === "exited" && newest.exitCode === 0;
   return {
     name: container.name,
     image:
@@ -117,7 +117,7 @@ function waitingState(
   const sandbox = currentSandbox(runtime);
   // Init containers run again in a new sandbox; other finished containers stay finished.
   const isThere = !isInit(pod, container) || sandbox === undefined || newest?.sandboxId === sandbox.id;
-  if (isThere && hasEndedForGood(input, container, newest)) return undefined;
+  if (isThere && isPermanentlyTerminated(input, container, newest)) return undefined;
   const image = imageState(memory, container);
   if (image?.kind === "failed") {
     const shown = nowMs < image.sinceMs + pullErrorShownMs || image.reason !== "ErrImagePull";

@@ -1,7 +1,7 @@
 // Tests the status of ephemeral containers, and of a pod that the kubelet rejected.
 import type { Container, Pod } from "@keelson/api";
 import { expect, it } from "vitest";
-import { condemned, newMemory, type PodMemory } from "../memory.ts";
+import { markedFailed, newMemory, type PodMemory } from "../memory.ts";
 import { specHash } from "../pod-spec.ts";
 import type { RuntimeContainer } from "../runtime-view.ts";
 import { podStatus } from "./pod-status.ts";
@@ -54,7 +54,7 @@ it("a container that was added to look around has a status of its own", () => {
 });
 
 it("a pod that its node refused has failed, and says why", () => {
-  const refused = condemned(newMemory(now), { reason: "NodePorts", message: "Pod was rejected: no port" });
+  const refused = markedFailed(newMemory(now), { reason: "NodePorts", message: "Pod was rejected: no port" });
   const status = statusOf(pod, [], refused);
   expect(status).toMatchObject({ phase: "Failed", reason: "NodePorts", message: "Pod was rejected: no port" });
   // `kubectl get` would show what a container waits for in place of the reason.

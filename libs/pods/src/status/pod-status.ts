@@ -21,7 +21,7 @@ import {
   restartsAfter,
 } from "../pod-spec.ts";
 import { isResizing, type ResizeVerdict } from "../resources/resize.ts";
-import { currentSandbox, livingContainers, type RuntimePod } from "../runtime-view.ts";
+import { currentSandbox, activeContainers, type RuntimePod } from "../runtime-view.ts";
 import { containerStatus, type StatusInput } from "./container-status.ts";
 
 export type PodStatusInput = {
@@ -37,7 +37,7 @@ export type PodStatusInput = {
 /** The status of a pod as this node sees it. */
 export function podStatus(input: PodStatusInput): PodStatus {
   const { pod, runtime, memory, nowMs, hostIps } = input;
-  const initial: StatusInput = { ...input, ending: isTerminating(pod) && livingContainers(runtime).length === 0 };
+  const initial: StatusInput = { ...input, ending: isTerminating(pod) && activeContainers(runtime).length === 0 };
   const initStatuses = initContainers(pod).map((container) => containerStatus(initial, container));
   const initialized = isInitialized(pod, initStatuses);
   const statuses = mainContainers(pod).map((container) => containerStatus(initial, container));
@@ -48,11 +48,11 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const found = phaseOf(input, initStatuses, statuses, verdict !== undefined);
   const stated = pod.status?.phase;
   // Report a terminal phase only once nothing is running, because controllers then replace the pod.
-  const isEarly = isTerminalPhase(found) && !isTerminalPhase(stated) && livingContainers(runtime).length > 0;
+  const isEarly = isTerminalPhase(found) && !isTerminalPhase(stated) && activeContainers(runtime).length > 0;
   const phase = isEarly ? (stated ?? "Running") : found;
   const ips = podIps(input);
   // A rejected pod has no container statuses.
-  const isRefused =
+  const isRejected =
     phase === "Failed" && runtime.containers.length + (pod.status?.containerStatuses ?? []).length === 0;
   const { generation } = pod.metadata;
   return {
@@ -65,8 +65,8 @@ export function podStatus(input: PodStatusInput): PodStatus {
     ...(hostIps[0] === undefined ? {} : { hostIP: hostIps[0], hostIPs: hostIps.map((ip) => ({ ip })) }),
     ...(ips[0] === undefined ? {} : { podIP: ips[0], podIPs: ips.map((ip) => ({ ip })) }),
     startTime: formatTime(startMs(pod, memory)),
-    ...(isRefused || initStatuses.length === 0 ? {} : { initContainerStatuses: initStatuses }),
-    ...(isRefused ? {} : { containerStatuses: statuses }),
+    ...(isRejected || initStatuses.length === 0 ? {} : { initContainerStatuses: initStatuses }),
+    ...(isRejected ? {} : { containerStatuses: statuses }),
     ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
     qosClass: pod.status?.qosClass ?? qosClassOf(pod),
     ...(isResizing(pod, runtime, memory) ? { resize: input.resizeVerdict ?? "InProgress" } : {}),
@@ -103,15 +103,15 @@ function phaseOf(
   input: PodStatusInput,
   initStatuses: readonly ContainerStatus[],
   statuses: readonly ContainerStatus[],
-  isCondemned: boolean,
+  isMarkedFailed: boolean,
 ): string {
   const { pod } = input;
   const stated = pod.status?.phase;
   if (isTerminalPhase(stated)) return stated as string;
-  if (isCondemned) return "Failed";
-  const living = livingContainers(input.runtime).length > 0;
+  if (isMarkedFailed) return "Failed";
+  const living = activeContainers(input.runtime).length > 0;
   const initFailed = initContainers(pod).some(
-    (container, i) => !isSidecar(container) && isOver(pod, container, initStatuses[i]) === "failed",
+    (container, i) => !isSidecar(container) && finalOutcome(pod, container, initStatuses[i]) === "failed",
   );
   if (initFailed) return "Failed";
   const ended = statuses.filter(
@@ -122,16 +122,21 @@ function phaseOf(
     statuses.length - running.length - ended.filter((status) => status.state?.running === undefined).length;
   // A terminating pod starts nothing more, so it has failed unless all containers succeeded.
   if (isTerminating(pod) && !living) return allSucceeded(statuses) ? "Succeeded" : "Failed";
-  // What ran once does not become Pending again when the runtime loses it.
+  // A pod that was Running does not return to Pending when the runtime loses its containers.
   if (neverRan > 0) return stated === "Running" ? "Running" : "Pending";
   if (running.length > 0) return "Running";
   if (statuses.some((status) => status.state?.waiting !== undefined)) return "Running";
-  if (mainContainers(pod).some((container, i) => isOver(pod, container, statuses[i]) === undefined)) return "Running";
+  if (mainContainers(pod).some((container, i) => finalOutcome(pod, container, statuses[i]) === undefined))
+    return "Running";
   return allSucceeded(statuses) ? "Succeeded" : "Failed";
 }
 
 /** The outcome of a container that will not run again. */
-function isOver(pod: Pod, container: Container, status: ContainerStatus | undefined): "done" | "failed" | undefined {
+function finalOutcome(
+  pod: Pod,
+  container: Container,
+  status: ContainerStatus | undefined,
+): "done" | "failed" | undefined {
   const exitCode = status?.state?.terminated?.exitCode;
   if (exitCode === undefined || restartsAfter(pod, container, exitCode)) return undefined;
   return exitCode === 0 ? "done" : "failed";

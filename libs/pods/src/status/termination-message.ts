@@ -3,7 +3,7 @@ import { text, utf8 } from "@keelson/base";
 import { LogLines, TailFinder } from "../logs/log-lines.ts";
 import { terminationLogBytesMax, terminationLogLinesMax, terminationMessagesBytesMax } from "../limits.ts";
 
-export type LastWords = {
+export type TerminationMessageInput = {
   /** The runtime's own message; usually empty. */
   readonly runtimeMessage: string;
   /** Tail of the termination message file. */
@@ -12,13 +12,13 @@ export type LastWords = {
   readonly log: Uint8Array | undefined;
 };
 
-export function terminationMessage({ runtimeMessage, file, log }: LastWords): string {
+export function terminationMessage({ runtimeMessage, file, log }: TerminationMessageInput): string {
   const own = file.length > 0 || log === undefined ? text(file) : endOfLog(log);
   return runtimeMessage === "" || own === "" ? `${runtimeMessage}${own}` : `${runtimeMessage}: ${own}`;
 }
 
 /** Whether to use the log: the policy is `FallbackToLogsOnError` and the container failed. */
-export function asksForLog(policy: string | undefined, exitCode: number): boolean {
+export function fallsBackToLogs(policy: string | undefined, exitCode: number): boolean {
   return policy === "FallbackToLogsOnError" && exitCode !== 0;
 }
 

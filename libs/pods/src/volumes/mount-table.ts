@@ -1,4 +1,4 @@
-// What is mounted on a machine, as /proc/self/mountinfo says it (proc(5)).
+// Parses the mount table in /proc/self/mountinfo (proc(5)).
 
 export type MountEntry = { readonly target: string; readonly type: string };
 

@@ -7,7 +7,7 @@ import { shortened, terminationMessage } from "../status/termination-message.ts"
 import { containerMounts } from "./container-mounts.ts";
 import { hostsFile } from "./hosts-file.ts";
 import { mountsUnder, parseMountTable } from "./mount-table.ts";
-import { tokenLife } from "./token-life.ts";
+import { tokenLifetime } from "./token-lifetime.ts";
 import { persistentVolumeSetup, volumeSetup } from "./volume-setup.ts";
 
 const pod: Pod = { metadata: { name: "p", namespace: "n" }, spec: { containers: [{ name: "c" }] } };
@@ -140,12 +140,12 @@ it("mounts below a directory come innermost first, names unescaped", () => {
 
 it("a token is replaced after 80 % of its life, or a day", () => {
   const token = (life: number) => `h.${btoa(JSON.stringify({ aud: ["x"], exp: 1000 + life, iat: 1000 }))}.s`;
-  expect(tokenLife(token(3600))).toEqual({ expiresMs: 4_600_000, refreshMs: 1_000_000 + 2_880_000 });
-  expect(tokenLife(token(31_536_000))?.refreshMs).toBe(1_000_000 + 86_400_000);
-  expect(tokenLife("opaque")).toBeUndefined();
+  expect(tokenLifetime(token(3600))).toEqual({ expiresMs: 4_600_000, refreshMs: 1_000_000 + 2_880_000 });
+  expect(tokenLifetime(token(31_536_000))?.refreshMs).toBe(1_000_000 + 86_400_000);
+  expect(tokenLifetime("opaque")).toBeUndefined();
 });
 
-it("last words: the file, else the log's end, never more than a status may hold", () => {
+it("the termination message is the file or the log's tail, within the size limit", () => {
   const log = utf8("2026-01-01T00:00:00Z stdout F one\n2026-01-01T00:00:01Z stderr F two\n");
   const said = (file: string, runtimeMessage = "") => terminationMessage({ runtimeMessage, file: utf8(file), log });
   expect([said("mine"), said(""), said("mine", "oom")]).toEqual(["mine", "one\ntwo\n", "oom: mine"]);

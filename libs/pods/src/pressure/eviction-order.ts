@@ -10,7 +10,11 @@ const criticalPriority = 2_000_000_000;
 export type Resource = "memory" | "ephemeral-storage";
 
 /** Pods in eviction order. */
-export function victims(pods: readonly Pod[], usage: readonly ContainerUsage[], resource: Resource): readonly Pod[] {
+export function rankForEviction(
+  pods: readonly Pod[],
+  usage: readonly ContainerUsage[],
+  resource: Resource,
+): readonly Pod[] {
   const ranked = pods
     .filter((pod) => !isStatic(pod) && (pod.spec?.priority ?? 0) < criticalPriority)
     .map((pod) => {

@@ -2,7 +2,7 @@
 import type { Secret } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
-import { registryLogins } from "./registry-logins.ts";
+import { registryCredentials } from "./registry-credentials.ts";
 
 const secret = (text: string, type = "kubernetes.io/dockerconfigjson"): Secret => ({
   metadata: { name: "s" },
@@ -30,11 +30,11 @@ test.each([
   ["a.eu.cloud.example/a", []],
   ["localhost/nginx", []],
 ])("%s", (image, users) => {
-  expect(registryLogins(image, [config]).map(({ username }) => username)).toEqual(users);
+  expect(registryCredentials(image, [config]).map(({ username }) => username)).toEqual(users);
 });
 
 test("the password may hold colons, the old format works, and nonsense opens nothing", () => {
   const old = secret(JSON.stringify({ "http://r.example/v2/": auth("old") }), "kubernetes.io/dockercfg");
-  expect(registryLogins("r.example/a", [old])).toEqual([{ username: "old", password: "p:w", identityToken: "" }]);
-  expect(registryLogins("r.example/a", [secret("no json"), secret('{"auths":{"r.example":7}}')])).toEqual([]);
+  expect(registryCredentials("r.example/a", [old])).toEqual([{ username: "old", password: "p:w", identityToken: "" }]);
+  expect(registryCredentials("r.example/a", [secret("no json"), secret('{"auths":{"r.example":7}}')])).toEqual([]);
 });

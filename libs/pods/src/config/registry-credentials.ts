@@ -3,12 +3,16 @@
 import type { Secret } from "@keelson/api";
 import { decodeBase64Loose, text } from "@keelson/base";
 
-export type RegistryLogin = { readonly username: string; readonly password: string; readonly identityToken: string };
+export type RegistryCredential = {
+  readonly username: string;
+  readonly password: string;
+  readonly identityToken: string;
+};
 
-type Entry = { readonly address: string; readonly login: RegistryLogin };
+type Entry = { readonly address: string; readonly login: RegistryCredential };
 
 /** Credentials that match the image, in the order to try them: most specific address first. */
-export function registryLogins(image: string, secrets: readonly Secret[]): readonly RegistryLogin[] {
+export function registryCredentials(image: string, secrets: readonly Secret[]): readonly RegistryCredential[] {
   const wanted = addressOf(image);
   return secrets
     .flatMap(entriesOf)
@@ -75,7 +79,7 @@ function partFits(wanted: string, pattern: string): boolean {
   return true;
 }
 
-function loginIn(value: unknown): RegistryLogin | undefined {
+function loginIn(value: unknown): RegistryCredential | undefined {
   const entry = isRecord(value) ? value : {};
   const field = (name: string): string => (typeof entry[name] === "string" ? entry[name] : "");
   const [username = "", ...password] = decoded(field("auth")).split(":");

@@ -1,6 +1,6 @@
 // The restart backoff (CrashLoopBackOff). A container that the kubelet stopped itself (failed liveness probe, lost
 // sandbox) restarts immediately unless its previous run also exited recently, as upstream.
-import { crashBackoffForgetMs } from "./limits.ts";
+import { crashBackoffResetMs } from "./limits.ts";
 import type { PodMemory } from "./memory.ts";
 import type { RuntimePod } from "./runtime-view.ts";
 
@@ -17,6 +17,6 @@ export function countedEndMs({ memory, runtime }: Known, container: string): num
 export function restartAtMs(known: Known, container: string): number {
   const endedMs = countedEndMs(known, container);
   const wait = known.memory.restarts.get(container);
-  if (endedMs === undefined || wait === undefined || endedMs - wait.finishedMs > crashBackoffForgetMs) return 0;
+  if (endedMs === undefined || wait === undefined || endedMs - wait.finishedMs > crashBackoffResetMs) return 0;
   return endedMs + wait.delayMs;
 }

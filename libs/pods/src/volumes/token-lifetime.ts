@@ -2,7 +2,7 @@
 // its pods' volumes.
 import { decodeBase64Loose, text } from "@keelson/base";
 
-export type TokenLife = {
+export type TokenLifetime = {
   readonly expiresMs: number;
   /** After 80% of the token's lifetime, or one day if that is sooner. */
   readonly refreshMs: number;
@@ -12,7 +12,7 @@ const lifeShare = 0.8;
 const ageMaxMs = 24 * 3_600_000;
 
 /** Undefined unless the token is a JWT with `iat` and `exp`. */
-export function tokenLife(token: string): TokenLife | undefined {
+export function tokenLifetime(token: string): TokenLifetime | undefined {
   const claims = decodeBase64Loose(token.split(".")[1] ?? "");
   if (claims === undefined || claims.length === 0) return undefined;
   const { iat, exp } = times(text(claims));
