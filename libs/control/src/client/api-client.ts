@@ -16,7 +16,7 @@ import type {
   WriteOptions,
 } from "./contract.ts";
 import { callJson, type Exchange, openStream } from "./exchange.ts";
-import { dropOwners } from "./field-owners.ts";
+import { dropManagedFields } from "./managed-fields.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { listPageSize } from "./limits.ts";
 import { collectionPath, objectPath, withQuery } from "./paths.ts";
@@ -200,7 +200,7 @@ async function listAll<T extends ObjectLike>(
     if (!outcome.ok) return outcome;
     const page = outcome.object as RawList;
     for (const item of page.items ?? []) {
-      const object = withKind(type, options.withoutOwners === true ? dropOwners(item) : item);
+      const object = withKind(type, options.withoutOwners === true ? dropManagedFields(item) : item);
       items.push(options.transform?.(object) ?? object);
     }
     // All pages are at the same revision; take it from the first page that reports one.

@@ -2,8 +2,8 @@
 import { AppError, concatBytes, messageOf, text } from "@keelson/base";
 import type { HttpClientResponse } from "@keelson/ports";
 import type { ApiFailure } from "./contract.ts";
-import { withoutOwners } from "./field-owners.ts";
-import { answerBytesMax, watchLineBytesMax } from "./limits.ts";
+import { withoutOwners } from "./managed-fields.ts";
+import { responseBytesMax, watchLineBytesMax } from "./limits.ts";
 
 /** Reads and parses the whole response. Throws AppError `api.malformed`, or the connection's error. */
 export async function readJson(response: HttpClientResponse): Promise<unknown> {
@@ -19,9 +19,9 @@ async function readAll(response: HttpClientResponse): Promise<Uint8Array> {
   let length = 0;
   for await (const part of response.body) {
     length += part.length;
-    if (length > answerBytesMax) {
+    if (length > responseBytesMax) {
       response.cancel();
-      throw new AppError("api.malformed", `response is larger than ${answerBytesMax} bytes`);
+      throw new AppError("api.malformed", `response is larger than ${responseBytesMax} bytes`);
     }
     parts.push(part);
   }

@@ -11,7 +11,7 @@ import {
 
 export type Correlated = {
   readonly note: EventNote;
-  /** Equal for Events that are written as one. */
+  /** Events with the same series key are written as one object. */
   readonly series: string;
 };
 

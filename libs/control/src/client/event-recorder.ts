@@ -42,7 +42,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   const correlator = new EventCorrelator();
   const known = new Map<string, Series>();
   const waiting = new Deque<Pending>();
-  const pace = new Pace(clock);
+  const pace = new RateLimiter(clock);
   let writers = 0;
   let dropped = 0;
 
@@ -82,7 +82,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
 }
 
 /** Rate limiter for Event writes. */
-class Pace {
+class RateLimiter {
   readonly #clock: Clock;
   /** Time at which the full burst is available again. */
   #fullMs = 0;
@@ -132,11 +132,11 @@ async function write(options: EventRecorderOptions, pending: Pending): Promise<v
     series.written = created.ok || created.status.reason === "AlreadyExists";
     // A terminating or deleted namespace rejects Events; that is not worth a warning.
     if (!created.ok && !series.written && created.status.code !== 403 && created.status.code !== 404) {
-      logger.log("warn", "event refused", { reason: created.status.message });
+      logger.log("warn", "event was rejected", { reason: created.status.message });
     }
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    logger.log("warn", "event lost", { reason: error.message });
+    logger.log("warn", "failed to write event", { reason: error.message });
   }
 }
 

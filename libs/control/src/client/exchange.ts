@@ -11,7 +11,7 @@ import {
   retryAfterMaxSeconds,
   retryBaseMs,
   retryMaxMs,
-  whyLengthMax,
+  reasonLengthMax,
 } from "./limits.ts";
 import type { Server, Servers } from "./servers.ts";
 
@@ -90,7 +90,7 @@ async function withRetries<T>(
       const timeoutMs = Math.min(Math.ceil(leftMs), attemptTimeoutMs);
       try {
         const outcome = await attempt(server, timeoutMs);
-        const waitMs = busyFor(outcome);
+        const waitMs = retryDelayOf(outcome);
         if (waitMs === undefined || clock.monoMs() + waitMs >= deadline) return outcome;
         pauseMs = Math.max(pauseMs, waitMs);
       } catch (error) {
@@ -121,7 +121,7 @@ function givenUp({ method, target }: Call, why: string, cause: unknown): AppErro
 }
 
 /** The delay that the server requested before a retry; undefined if the response is final. */
-function busyFor(outcome: ApiOutcome<unknown>): number | undefined {
+function retryDelayOf(outcome: ApiOutcome<unknown>): number | undefined {
   if (outcome.ok) return undefined;
   const { code, retryAfterSeconds } = outcome.status;
   if (code !== 429 && !(code >= 500 && retryAfterSeconds !== undefined)) return undefined;
@@ -149,7 +149,7 @@ function requestOf(exchange: Exchange, server: Server, call: Call, timeoutMs: nu
 
 /** Headers are ASCII. */
 function headerText(text: string): string {
-  return encodeURIComponent(text.slice(0, whyLengthMax).toWellFormed());
+  return encodeURIComponent(text.slice(0, reasonLengthMax).toWellFormed());
 }
 
 function sleep(clock: Clock, delayMs: number): Promise<void> {

@@ -35,7 +35,7 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   if (cluster === undefined) throw invalid(`cluster "${clusterName}" is not defined`);
   const server = string(cluster["server"]);
   if (server === undefined) throw invalid(`cluster "${clusterName}" has no server`);
-  refuse(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify", "tls-server-name", "proxy-url"]);
+  rejectUnsupported(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify", "tls-server-name", "proxy-url"]);
   const ca = material(cluster, "certificate-authority", readFile);
   const servers = [server];
   for (const [name, other] of clusters) {
@@ -45,7 +45,14 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   }
   const userName = string(context["user"]);
   const user = (userName === undefined ? undefined : users.get(userName)) ?? {};
-  refuse(user, `user "${userName ?? ""}"`, ["exec", "auth-provider", "username", "password", "as", "as-groups"]);
+  rejectUnsupported(user, `user "${userName ?? ""}"`, [
+    "exec",
+    "auth-provider",
+    "username",
+    "password",
+    "as",
+    "as-groups",
+  ]);
   const tokenFile = string(user["tokenFile"]);
   return {
     servers: servers.map((address) => address.replace(/\/+$/, "")),
@@ -58,9 +65,11 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
 }
 
 /** Rejects unsupported settings that would change the client's identity or connection, rather than ignoring them. */
-function refuse(fields: Fields, owner: string, names: readonly string[]): void {
-  const asked = names.filter((name) => fields[name] !== undefined && fields[name] !== false && fields[name] !== "");
-  if (asked.length > 0) throw invalid(`${owner} uses unsupported settings: ${asked.join(", ")}`);
+function rejectUnsupported(fields: Fields, owner: string, names: readonly string[]): void {
+  const unsupported = names.filter(
+    (name) => fields[name] !== undefined && fields[name] !== false && fields[name] !== "",
+  );
+  if (unsupported.length > 0) throw invalid(`${owner} uses unsupported settings: ${unsupported.join(", ")}`);
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -10,11 +10,11 @@ export const listPageSize = 500;
 export const retryBaseMs = 50;
 export const retryMaxMs = 1_000;
 /** An unreachable server is tried last for this long. */
-export const serverRestMs = 500;
+export const serverCooldownMs = 500;
 /** Upper limit on the delay taken from a Retry-After header. */
 export const retryAfterMaxSeconds = 5;
 /** Largest response that is read into memory (one page of a list). */
-export const answerBytesMax = 64 * 1024 * 1024;
+export const responseBytesMax = 64 * 1024 * 1024;
 /** Longest line of a watch stream. */
 export const watchLineBytesMax = 8 * 1024 * 1024;
 /** Distinct Events remembered for deduplication. */
@@ -36,4 +36,4 @@ export const eventsOfObjectEveryMs = 300_000;
 /** Message length of an Event, as the API allows. */
 export const eventMessageMax = 1_024;
 /** Maximum length of the reason sent with a request. */
-export const whyLengthMax = 200;
+export const reasonLengthMax = 200;

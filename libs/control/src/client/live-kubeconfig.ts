@@ -14,7 +14,7 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
   /** Throws AppError `kubeconfig.invalid` or `file.unreadable`. */
   constructor(path: string, readFile: ReadFile, secrets: Pick<Secrets, "isPair">) {
     const folder = path.slice(0, path.lastIndexOf("/") + 1);
-    const read = unlessSame(readFile, (readNew) =>
+    const read = memoizedOnFiles(readFile, (readNew) =>
       parseKubeconfig(readNew(path), (name) => readNew(name.startsWith("/") ? name : `${folder}${name}`)),
     );
     const { servers, namespace } = read();
@@ -49,7 +49,7 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
 }
 
 /** Memoizes `parse`: it runs again only when a file that it read has changed. Its errors propagate. */
-function unlessSame<Value>(readFile: ReadFile, parse: (readFile: ReadFile) => Value): () => Value {
+function memoizedOnFiles<Value>(readFile: ReadFile, parse: (readFile: ReadFile) => Value): () => Value {
   let known: { readonly files: ReadonlyMap<string, string>; readonly value: Value } | undefined;
   return () => {
     if (known !== undefined && [...known.files].every(([path, text]) => readFile(path) === text)) return known.value;

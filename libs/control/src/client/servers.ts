@@ -1,7 +1,7 @@
 // Chooses the API server for the next request. The client sticks to one server while it responds, so that it reads its
 // own writes from one watch cache. An unreachable server is briefly tried last.
 import type { ClientTls, Clock, HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
-import { serverRestMs } from "./limits.ts";
+import { serverCooldownMs } from "./limits.ts";
 
 export type Server = {
   readonly url: string;
@@ -35,22 +35,22 @@ export function createServers(options: ServersOptions): Servers {
     const [, url = address, path = ""] = /^(https?:\/\/[^/]+)(\/.*)?$/.exec(address) ?? [];
     return { url, path: path.replace(/\/+$/, ""), origin: options.http.origin(url, options.tls) };
   });
-  const restsUntil = new Map<Server, number>();
+  const cooldownUntil = new Map<Server, number>();
   const open = new Map(servers.map((server) => [server, new Set<HttpClientResponse>()]));
   let preferred = options.preferred % Math.max(1, servers.length);
   return {
     order: () => {
       const now = options.clock.monoMs();
       const turned = servers.map((_, i) => servers[(preferred + i) % servers.length] as Server);
-      const resting = (server: Server): boolean => (restsUntil.get(server) ?? 0) > now;
+      const resting = (server: Server): boolean => (cooldownUntil.get(server) ?? 0) > now;
       return [...turned.filter((server) => !resting(server)), ...turned.filter(resting)];
     },
     answered: (server) => {
-      restsUntil.delete(server);
+      cooldownUntil.delete(server);
       preferred = servers.indexOf(server);
     },
     failed: (server, silent) => {
-      restsUntil.set(server, options.clock.monoMs() + serverRestMs);
+      cooldownUntil.set(server, options.clock.monoMs() + serverCooldownMs);
       if (silent) for (const stream of open.get(server) ?? []) stream.cancel();
     },
     streams: (server, stream) => {

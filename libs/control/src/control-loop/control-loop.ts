@@ -15,22 +15,29 @@ import type { Clock, Scope, Span, Telemetry } from "@keelson/ports";
 import type { ApiClient, ApiFailure, Authority, RequestCause } from "../client/contract.ts";
 import type { EventRecorder } from "../client/event-recorder.ts";
 import type { Informers } from "../informer/contract.ts";
-import { withAnswers } from "./ask.ts";
+import { withLiveReads } from "./live-reads.ts";
 import type { Decision } from "./contract.ts";
 import type { DecisionLog } from "./decisions.ts";
-import { type ActionResult, type Executor, executeStep, type Expectation, isRace, isUnanswered } from "./execute.ts";
+import {
+  type ActionResult,
+  type Executor,
+  executeStep,
+  type Expectation,
+  isRace,
+  isOutcomeUnknown,
+} from "./execute.ts";
 import {
   concurrencyDefault,
   conflictBaseMs,
   conflictMaxMs,
-  newsPauseMs,
-  restMs,
+  progressBatchMs,
+  pausedLeaderPollMs,
   retryBaseMs,
   retryMaxMs,
 } from "./limits.ts";
-import { OpenNames } from "./open-names.ts";
+import { PendingNames } from "./pending-names.ts";
 import { Pacing } from "./pacing.ts";
-import { Expectations } from "./settle.ts";
+import { Expectations } from "./expectations.ts";
 import { untilStopped } from "@keelson/process";
 import { type KeyCause, type QueueItem, WorkQueue } from "./work-queue.ts";
 
@@ -65,7 +72,7 @@ function resourcesOf(spec: ControllerSpec): readonly ResourceType[] {
 }
 
 /** The result of reconciling a key once. */
-type Ending = {
+type ReconcileResult = {
   readonly outcome: Decision["outcome"];
   readonly detail?: string;
   readonly failure?: PlanFailure;
@@ -80,13 +87,13 @@ class ControlLoop {
   readonly #executor: Executor;
   readonly #expectations: Expectations;
   readonly #pacing = new Pacing();
-  readonly #openNames: OpenNames;
+  readonly #pendingNames: PendingNames;
   readonly #failures = new Map<ObjectKey, PlanFailure>();
   readonly #memories = new Map<ObjectKey, unknown>();
   readonly #settling = new Set<ObjectKey>();
   /** Keys that cannot be reconciled until the view reaches the given revision. */
-  readonly #lacking = new Map<ObjectKey, number>();
-  #isAsking = false;
+  readonly #awaitingRevision = new Map<ObjectKey, number>();
+  #isRequestingProgress = false;
   #plans = 0;
 
   constructor(world: ControlLoopWorld, spec: ControllerSpec) {
@@ -97,7 +104,7 @@ class ControlLoop {
     const { client, recorder, authority } = world;
     this.#executor = { client, recorder, component: spec.component, authority };
     this.#expectations = new Expectations(world.informers, world.clock, resourcesOf(spec));
-    this.#openNames = new OpenNames(world.clock);
+    this.#pendingNames = new PendingNames(world.clock);
   }
 
   run(scope: Scope): void {
@@ -130,10 +137,10 @@ class ControlLoop {
     for (let item = await this.#queue.take(); item !== undefined; item = await this.#queue.take()) {
       try {
         // Pause while the Lease is not renewed: failures during that time must not increase the key's backoff.
-        while (!scope.stopped && !this.#mayAct()) await scope.sleep(restMs);
+        while (!scope.stopped && !this.#mayAct()) await scope.sleep(pausedLeaderPollMs);
         await this.#process(scope, item);
       } catch (error) {
-        this.#survive(item.key, error);
+        this.#handlePlanError(item.key, error);
       } finally {
         this.#release(scope, item.key);
       }
@@ -151,7 +158,7 @@ class ControlLoop {
   }
 
   /** An error on one object must not stop the controller from reconciling the others. */
-  #survive(key: ObjectKey, error: unknown): void {
+  #handlePlanError(key: ObjectKey, error: unknown): void {
     if (error instanceof AssertionFailure) throw error; // the process state can no longer be trusted
     this.#world.telemetry.logger.log("error", "reconcile failed", { controller: this.#spec.name, key, cause: error });
     this.#queue.retry(key, { baseMs: retryBaseMs, maxMs: retryMaxMs });
@@ -161,7 +168,7 @@ class ControlLoop {
     const { key } = item;
     if (scope.stopped) return;
     if (!this.#expectations.settled(key)) {
-      this.#settleLater(scope, item);
+      this.#requeueWhenSettled(scope, item);
       return;
     }
     const nowMs = this.#world.clock.wallMs();
@@ -173,14 +180,14 @@ class ControlLoop {
     const plan =
       first.asks === undefined
         ? first
-        : await withAnswers(this.#world.client, first, (answers) => this.#plan(item, answers));
+        : await withLiveReads(this.#world.client, first, (answers) => this.#plan(item, answers));
     const actions = plan.steps.reduce((sum, step) => sum + step.length, plan.status === undefined ? 0 : 1);
-    const ending: Ending = actions === 0 ? { outcome: "done" } : await this.#carryOut(scope, item, plan);
+    const ending: ReconcileResult = actions === 0 ? { outcome: "done" } : await this.#executePlan(scope, item, plan);
     for (const event of plan.events ?? []) this.#world.recorder.record(event, this.#spec.component);
     this.#conclude(key, plan, ending);
     if (plan.needsRevision !== undefined) this.#planAgainAt(scope, key, plan.needsRevision);
     if (plan.why === "" && actions === 0) return;
-    this.#remember({
+    this.#recordDecision({
       atMs: nowMs,
       controller: this.#spec.name,
       key,
@@ -206,7 +213,7 @@ class ControlLoop {
   }
 
   /** Requeues the key, with its original cause, when its expectations may be met. Does not block a worker. */
-  #settleLater(scope: Scope, { key, cause }: QueueItem): void {
+  #requeueWhenSettled(scope: Scope, { key, cause }: QueueItem): void {
     if (this.#settling.has(key)) return;
     this.#settling.add(key);
     scope.run("settle", async () => {
@@ -218,23 +225,23 @@ class ControlLoop {
 
   /** Waiting keys are batched, so that idle watches are asked for progress once for all of them. */
   #planAgainAt(scope: Scope, key: ObjectKey, revision: number): void {
-    this.#lacking.set(key, revision);
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+    this.#awaitingRevision.set(key, revision);
+    if (this.#isRequestingProgress) return;
+    this.#isRequestingProgress = true;
     scope.run("ask for news", async () => {
-      while (this.#lacking.size > 0 && !scope.stopped) {
-        await scope.sleep(newsPauseMs); // an unserved resource never catches up: avoid a hot loop
-        const waiting = [...this.#lacking];
-        this.#lacking.clear();
+      while (this.#awaitingRevision.size > 0 && !scope.stopped) {
+        await scope.sleep(progressBatchMs); // an unserved resource never catches up: avoid a hot loop
+        const waiting = [...this.#awaitingRevision];
+        this.#awaitingRevision.clear();
         await this.#world.informers.reached(scope, Math.max(...waiting.map(([, needed]) => needed)));
         if (scope.stopped) return;
         for (const [each] of waiting) this.#enqueue(each, {});
       }
-      this.#isAsking = false;
+      this.#isRequestingProgress = false;
     });
   }
 
-  async #carryOut(scope: Scope, item: QueueItem, plan: Plan): Promise<Ending> {
+  async #executePlan(scope: Scope, item: QueueItem, plan: Plan): Promise<ReconcileResult> {
     const span: Span = this.#world.telemetry.span(`reconcile ${this.#spec.name}`, {
       parent: item.cause.traceparent === "" ? undefined : item.cause.traceparent,
       attributes: {
@@ -258,8 +265,8 @@ class ControlLoop {
     scope: Scope,
     key: ObjectKey,
     { plan, cause }: { readonly plan: Plan; readonly cause: RequestCause },
-  ): Promise<Ending> {
-    let ending: Ending = { outcome: "done" };
+  ): Promise<ReconcileResult> {
+    let ending: ReconcileResult = { outcome: "done" };
     for (const step of plan.steps) {
       if (scope.stopped || !this.#mayAct()) return { outcome: "failed", detail: "not the leader any more" };
       ending = await this.#runStep(key, step, cause);
@@ -276,22 +283,22 @@ class ControlLoop {
     return this.#world.authority?.holds() ?? true;
   }
 
-  async #runStep(key: ObjectKey, planned: readonly Action[], cause: RequestCause): Promise<Ending> {
-    const step = this.#openNames.take(key, planned);
+  async #runStep(key: ObjectKey, planned: readonly Action[], cause: RequestCause): Promise<ReconcileResult> {
+    const step = this.#pendingNames.take(key, planned);
     const results = await executeStep(this.#executor, step, cause);
     const expectations: Expectation[] = [];
-    let ending: Ending = { outcome: "done" };
+    let ending: ReconcileResult = { outcome: "done" };
     for (const [i, result] of results.entries()) {
       const action = step[i] as Action;
       if (result.kind !== "lost" && result.expectation !== undefined) expectations.push(result.expectation);
-      if (result.kind !== "done") ending = worse(ending, endingOf(action, result));
-      if (isUnanswered(result)) this.#openNames.keep(key, action);
+      if (result.kind !== "done") ending = worse(ending, reconcileResultOf(action, result));
+      if (isOutcomeUnknown(result)) this.#pendingNames.keep(key, action);
     }
     this.#expectations.expect(key, expectations);
     return ending;
   }
 
-  #conclude(key: ObjectKey, plan: Plan, ending: Ending): void {
+  #conclude(key: ObjectKey, plan: Plan, ending: ReconcileResult): void {
     if (ending.failure === undefined) this.#failures.delete(key);
     else this.#failures.set(key, ending.failure);
     if (plan.memory === undefined) this.#memories.delete(key);
@@ -309,7 +316,7 @@ class ControlLoop {
     if (plan.wakeAtMs !== undefined) this.#queue.addAfter(key, Math.max(1, plan.wakeAtMs - this.#world.clock.wallMs()));
   }
 
-  #remember(decision: Decision): void {
+  #recordDecision(decision: Decision): void {
     const { telemetry, decisions } = this.#world;
     decisions.add(decision);
     const labels = { controller: decision.controller, outcome: decision.outcome };
@@ -321,7 +328,7 @@ class ControlLoop {
   }
 }
 
-function endingOf(action: Action, result: Exclude<ActionResult, { kind: "done" }>): Ending {
+function reconcileResultOf(action: Action, result: Exclude<ActionResult, { kind: "done" }>): ReconcileResult {
   if (result.kind === "lost") return { outcome: "failed", detail: result.error.message };
   if (isRace(result.failure)) return { outcome: "conflict", detail: result.failure.message };
   // The object was deleted after the view was read; the informer is about to see that.
@@ -336,6 +343,6 @@ function failureOf(action: Action, { code, reason, message }: ApiFailure): PlanF
 
 const severity: Readonly<Record<Decision["outcome"], number>> = { done: 0, conflict: 1, failed: 2, refused: 3 };
 
-function worse(a: Ending, b: Ending): Ending {
+function worse(a: ReconcileResult, b: ReconcileResult): ReconcileResult {
   return severity[b.outcome] > severity[a.outcome] ? b : a;
 }

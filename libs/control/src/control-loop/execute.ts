@@ -66,13 +66,14 @@ export async function execute(executor: Executor, action: Action, cause: Request
     // The object is already gone, or its resource is no longer served.
     if ((action.verb === "delete" || action.verb === "deleteCollection") && outcome.status.code === 404)
       return { kind: "done", expectation: expectationOf(action, undefined) };
-    if (action.verb === "create" && isNamespaceEnding(outcome.status)) return { kind: "done", expectation: undefined };
+    if (action.verb === "create" && isNamespaceTerminating(outcome.status))
+      return { kind: "done", expectation: undefined };
     if (action.failureEvent !== undefined && !isRace(outcome.status))
       note(executor, action.failureEvent, outcome.status.message);
     return {
       kind: "refused",
       failure: outcome.status,
-      expectation: await whatStands(executor, action, outcome.status),
+      expectation: await existingObject(executor, action, outcome.status),
     };
   } catch (error) {
     if (error instanceof AppError) return { kind: "lost", error };
@@ -81,7 +82,7 @@ export async function execute(executor: Executor, action: Action, cause: Request
 }
 
 /** Whether the outcome is unknown: the action may have been applied, or may still be. */
-export function isUnanswered(result: ActionResult): boolean {
+export function isOutcomeUnknown(result: ActionResult): boolean {
   return result.kind === "lost" || (result.kind === "refused" && result.failure.code >= 500);
 }
 
@@ -89,7 +90,7 @@ export function isUnanswered(result: ActionResult): boolean {
  * Looks up the object after a create failed with AlreadyExists. It is most likely from an earlier attempt whose
  * response was lost; reconciling again before the view shows it would create a duplicate.
  */
-async function whatStands(
+async function existingObject(
   { client }: Executor,
   action: Action,
   { reason }: ApiFailure,
@@ -104,7 +105,7 @@ export function isRace(failure: ApiFailure): boolean {
   return failure.code === 409 && (failure.reason === "Conflict" || failure.reason === "AlreadyExists");
 }
 
-function isNamespaceEnding({ details }: ApiFailure): boolean {
+function isNamespaceTerminating({ details }: ApiFailure): boolean {
   const { causes } = (details ?? {}) as { readonly causes?: readonly { readonly reason?: string }[] };
   return causes?.some(({ reason }) => reason === "NamespaceTerminating") === true;
 }

@@ -6,7 +6,7 @@ export const queueKeysMax = 200_000;
 export const retryBaseMs = 10;
 export const retryMaxMs = 30_000;
 /** How often a paused leader checks whether it may write again. */
-export const restMs = 100;
+export const pausedLeaderPollMs = 100;
 /** Backoff after a write conflict; short, because the view is about to show the newer object. */
 export const conflictBaseMs = 5;
 export const conflictMaxMs = 2_000;
@@ -23,12 +23,12 @@ export const slowKeysMax = 1_000;
 /** Decisions kept for `why`. */
 export const decisionsMax = 5_000;
 /** Keys that need a newer view are batched for this long before watches are asked for progress. */
-export const newsPauseMs = 100;
+export const progressBatchMs = 100;
 /** How long a create without a response may still be applied: the call, plus the API server's own retries. */
-export const openNameMs = 30_000;
+export const pendingNameMs = 30_000;
 /** Expectations expire if the view has not shown the write after this long. */
-export const settleMaxMs = 60_000;
+export const expectationsTimeoutMs = 60_000;
 /** Rounds of live reads in one reconcile; anything still unknown is left for a later one. */
-export const askRoundsMax = 8;
+export const liveReadRoundsMax = 8;
 /** Live reads per round. */
-export const asksMax = 64;
+export const liveReadsMax = 64;

@@ -13,13 +13,13 @@ import { emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import type { RevisionEvent } from "@keelson/wire";
 import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } from "@keelson/feeds";
-import { withoutOwners } from "../client/field-owners.ts";
+import { withoutOwners } from "../client/managed-fields.ts";
 import { revisionPauseMs } from "./limits.ts";
 import { objectKeyOf, storageKey } from "./storage-key.ts";
-import { followWatch, keptWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
+import { followWatch, trackWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
 
 /** Prefixes of values that are encrypted at rest, or stored in upstream's protobuf encoding. */
-const othersPrefixes = [utf8("k8s:enc:"), utf8("k8s\0")];
+const opaquePrefixes = [utf8("k8s:enc:"), utf8("k8s\0")];
 
 export type FeedChange<T> = { readonly key: ObjectKey; readonly object: T | undefined; readonly origin: ChangeOrigin };
 
@@ -46,8 +46,8 @@ export function decodeFeedEvent<T extends ObjectLike>(
 }
 
 /** Whether the value is encrypted or protobuf-encoded, so that only an API server can decode it. */
-export function isSealed({ value }: ResourceEvent): boolean {
-  return othersPrefixes.some((prefix) => startsWithBytes(value, prefix));
+export function isOpaque({ value }: ResourceEvent): boolean {
+  return opaquePrefixes.some((prefix) => startsWithBytes(value, prefix));
 }
 
 /** Undefined if the value is not an object: any client of the store can write arbitrary bytes under these keys. */
@@ -69,7 +69,7 @@ export function apiRepairSource(
   return {
     open: ({ resource, after }, sink) => {
       const type = must(types.get(resource), "the feed repairs only declared resources");
-      const revisions = new WholeRevisions(world.clock, sink);
+      const revisions = new RevisionBatcher(world.clock, sink);
       const stream = followWatch(
         world,
         { type, after, selection: {} },
@@ -85,7 +85,7 @@ export function apiRepairSource(
           expired: () => sink.compacted(),
         },
       );
-      keptWhileOpen(stream, open).catch((error: unknown) => sink.failed(error));
+      trackWhileOpen(stream, open).catch((error: unknown) => sink.failed(error));
       return {
         close: () => {
           revisions.close();
@@ -97,7 +97,7 @@ export function apiRepairSource(
 }
 
 /** Groups the events of one transaction into one record; otherwise all but the first would look like duplicates. */
-class WholeRevisions {
+class RevisionBatcher {
   readonly #clock: Clock;
   readonly #sink: RepairSink;
   #events: RevisionEvent[] = [];

@@ -8,7 +8,7 @@ import {
   type ObjectLike,
   type ResourceType,
 } from "@keelson/api";
-import { dropOwners } from "../client/field-owners.ts";
+import { dropManagedFields } from "../client/managed-fields.ts";
 import type { Informer, InformerOptions } from "./contract.ts";
 import { ObjectStore } from "./store.ts";
 
@@ -92,28 +92,28 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
 
   /** Replaces the contents with a complete list at `revision`. The items must already be transformed. */
   replace(items: readonly T[], revision: number): void {
-    for (const change of this.#store.replace(items, revision)) this.#tell(change);
+    for (const change of this.#store.replace(items, revision)) this.#notify(change);
     this.#synced = true;
     this.#advance(revision);
   }
 
   /** The resource is not served: its objects are unknown, which is not the same as deleted. */
   lose(): void {
-    for (const change of this.#store.lose(this.#revision)) this.#tell(change);
+    for (const change of this.#store.lose(this.#revision)) this.#notify(change);
     this.#synced = true;
     this.#advance(this.#revision);
   }
 
   put(key: ObjectKey, object: T, origin: ChangeOrigin): void {
     if (origin.revision < this.#revision || this.#isHeld(key, origin.revision)) return;
-    this.#tell(this.#store.put(key, this.#kept(object), origin));
+    this.#notify(this.#store.put(key, this.#kept(object), origin));
     this.#advance(origin.revision);
   }
 
   delete(key: ObjectKey, origin: ChangeOrigin): void {
     if (origin.revision < this.#revision) return;
     const change = this.#store.delete(key, origin);
-    if (change !== undefined) this.#tell(change);
+    if (change !== undefined) this.#notify(change);
     this.#advance(origin.revision);
   }
 
@@ -138,7 +138,7 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
   }
 
   #kept(object: T): T {
-    const whole = dropOwners(object);
+    const whole = dropManagedFields(object);
     return this.options.transform?.(whole) ?? whole;
   }
 
@@ -146,7 +146,7 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
     return this.#store.get(key)?.metadata?.resourceVersion === String(revision);
   }
 
-  #tell(change: Change<T>): void {
+  #notify(change: Change<T>): void {
     for (const handler of this.#handlers) handler(change);
   }
 

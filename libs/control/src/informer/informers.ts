@@ -7,11 +7,11 @@ import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "../client/contract.ts";
 import { type RepairSource, type ResourceEvent, type ResourceFeed, undelivered } from "@keelson/feeds";
 import type { Informer, InformerOptions, Informers, InformerSource } from "./contract.ts";
-import { apiRepairSource, decodeFeedEvent, isSealed } from "./feed.ts";
+import { apiRepairSource, decodeFeedEvent, isOpaque } from "./feed.ts";
 import { ResourceInformer } from "./informer.ts";
 import { listTimeoutMs, reachedPollMs, retryBaseMs, retryMaxMs, unservedRetryMs } from "./limits.ts";
 import { logResource } from "./storage-key.ts";
-import { followWatch, keptWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
+import { followWatch, trackWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
 
 /** Callbacks used to create a resource feed; see the event log's contract. */
 export type FeedHooks = {
@@ -170,7 +170,7 @@ class SharedInformers implements Informers {
   #takeFeedEvent(event: ResourceEvent): void {
     const informer = this.#fed.get(event.resource);
     if (informer === undefined) return;
-    if (isSealed(event)) return this.#leaveFeed(event.resource, informer);
+    if (isOpaque(event)) return this.#leaveFeed(event.resource, informer);
     const change = decodeFeedEvent(informer.type, event);
     if (change === undefined) return;
     if (change.object === undefined) informer.delete(change.key, change.origin);
@@ -186,11 +186,11 @@ class SharedInformers implements Informers {
 
   #follow(scope: Scope, informer: ResourceInformer<ObjectLike>): void {
     scope.run(`informer ${resourceId(informer.type)}`, () =>
-      this.#keepUp(scope, informer).catch((error: unknown) => Promise.reject(undelivered(error))),
+      this.#listAndWatch(scope, informer).catch((error: unknown) => Promise.reject(undelivered(error))),
     );
   }
 
-  async #keepUp(scope: Scope, informer: ResourceInformer<ObjectLike>): Promise<void> {
+  async #listAndWatch(scope: Scope, informer: ResourceInformer<ObjectLike>): Promise<void> {
     const { clock } = this.#world;
     let pauseMs = 0;
     while (!scope.stopped) {
@@ -235,7 +235,7 @@ class SharedInformers implements Informers {
           pauseMs = unservedRetryMs;
         } else {
           const { code, message } = outcome.status;
-          this.#world.logger.log("warn", "list refused", {
+          this.#world.logger.log("warn", "list was rejected", {
             resource: resourceId(informer.type),
             code,
             reason: message,
@@ -263,7 +263,7 @@ class SharedInformers implements Informers {
       },
     );
     const forget = scope.onStop(() => stream.close());
-    await keptWhileOpen(stream, this.#watches);
+    await trackWhileOpen(stream, this.#watches);
     forget();
   }
 

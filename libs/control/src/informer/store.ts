@@ -2,12 +2,12 @@
 import { keyOf, type Change, type ChangeOrigin, type ObjectKey, type ObjectLike } from "@keelson/api";
 import { assert } from "@keelson/base";
 import { tombstonesMax } from "./limits.ts";
-import { Shelf } from "./shelf.ts";
+import { SortedStore } from "./sorted-store.ts";
 
 export type IndexFunction<T> = (object: T) => readonly string[];
 
 export class ObjectStore<T extends ObjectLike> {
-  readonly #objects = new Shelf<T>();
+  readonly #objects = new SortedStore<T>();
   readonly #indexes = new Map<string, Index<T>>();
   readonly #seenMs = new Map<ObjectKey, number>();
   /** Uids of deleted objects, oldest first. */
@@ -69,7 +69,7 @@ export class ObjectStore<T extends ObjectLike> {
     const previous = this.#objects.get(key);
     this.#objects.set(key, object);
     this.#seenMs.set(key, this.#monoMs());
-    this.#bury(previous, object.metadata?.uid);
+    this.#addTombstone(previous, object.metadata?.uid);
     for (const index of this.#indexes.values()) {
       const values = index.values(object);
       if (previous !== undefined) remove(index, key, previous, values);
@@ -86,13 +86,13 @@ export class ObjectStore<T extends ObjectLike> {
     if (previous === undefined) return undefined;
     this.#objects.delete(key);
     this.#seenMs.delete(key);
-    if (!isLost) this.#bury(previous, undefined);
+    if (!isLost) this.#addTombstone(previous, undefined);
     for (const index of this.#indexes.values()) remove(index, key, previous, []);
     return { kind: "deleted", key, object: undefined, previous, ...origin };
   }
 
   /** Records a tombstone for `previous`, unless it is replaced by an object with the same UID. */
-  #bury(previous: T | undefined, uidNow: string | undefined): void {
+  #addTombstone(previous: T | undefined, uidNow: string | undefined): void {
     const uid = previous?.metadata?.uid;
     if (uid === undefined || uid === uidNow) return;
     this.#gone.add(uid);
@@ -126,12 +126,12 @@ export class ObjectStore<T extends ObjectLike> {
   }
 }
 
-type Index<T> = { readonly values: IndexFunction<T>; readonly buckets: Map<string, Shelf<T>> };
+type Index<T> = { readonly values: IndexFunction<T>; readonly buckets: Map<string, SortedStore<T>> };
 
 function insert<T>(index: Index<T>, values: readonly string[], key: ObjectKey, object: T): void {
   for (const value of values) {
     let bucket = index.buckets.get(value);
-    if (bucket === undefined) index.buckets.set(value, (bucket = new Shelf<T>()));
+    if (bucket === undefined) index.buckets.set(value, (bucket = new SortedStore<T>()));
     bucket.set(key, object);
   }
 }

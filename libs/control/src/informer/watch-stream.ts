@@ -57,7 +57,7 @@ export function followWatch<T extends ObjectLike>(
 }
 
 /** Keeps the watch in `open` until it ends, then resolves. */
-export async function keptWhileOpen(stream: WatchFollower, open: Set<WatchFollower>): Promise<void> {
+export async function trackWhileOpen(stream: WatchFollower, open: Set<WatchFollower>): Promise<void> {
   open.add(stream);
   try {
     await stream.ended;
@@ -75,10 +75,10 @@ class WatchStream<T extends ObjectLike> {
   #closed = false;
   #wanted = 0;
   /** Until this time the open stream may still deliver its first bookmark. */
-  #patientUntilMs = 0;
+  #bookmarkDueMs = 0;
   #reopening = false;
   /** Consecutive reopens that delivered nothing. */
-  #unanswered = 0;
+  #emptyReopens = 0;
   #open: ApiWatch<T> | undefined;
   #wakeUp: (() => void) | undefined;
 
@@ -102,13 +102,13 @@ class WatchStream<T extends ObjectLike> {
 
   want(revision: number): void {
     this.#wanted = Math.max(this.#wanted, revision);
-    if (this.#world.clock.monoMs() >= this.#patientUntilMs) this.#reopenIfBehind();
+    if (this.#world.clock.monoMs() >= this.#bookmarkDueMs) this.#reopenIfBehind();
   }
 
   #reopenIfBehind(): void {
     if (this.#open === undefined || this.#reopening || this.#revision >= this.#wanted) return;
     this.#reopening = true;
-    this.#unanswered += 1;
+    this.#emptyReopens += 1;
     this.#open.cancel();
   }
 
@@ -120,7 +120,7 @@ class WatchStream<T extends ObjectLike> {
       const before = this.#revision;
       const end = await this.#once();
       if (this.#closed) return;
-      if (end === "expired" || this.#unanswered > reopensMax) return this.#sink.expired();
+      if (end === "expired" || this.#emptyReopens > reopensMax) return this.#sink.expired();
       // The first reopen is immediate; further ones back off, so that a lagging server is not polled in a hot loop.
       const moved = this.#revision > before || (this.#reopening && pauseMs === 0);
       this.#reopening = false;
@@ -137,7 +137,7 @@ class WatchStream<T extends ObjectLike> {
       const outcome = await client.watch(this.#type, { ...this.#selection, revision: this.#revision, timeoutSeconds });
       if (!outcome.ok) {
         if (outcome.status.code === 410 || outcome.status.code === 404) return "expired";
-        logger.log("warn", "watch refused", {
+        logger.log("warn", "watch was rejected", {
           resource: this.#type.resource,
           code: outcome.status.code,
           reason: outcome.status.message,
@@ -155,7 +155,7 @@ class WatchStream<T extends ObjectLike> {
 
   async #consume(watch: ApiWatch<T>): Promise<"ended" | "broken" | "expired"> {
     this.#open = watch;
-    this.#patientUntilMs = this.#world.clock.monoMs() + firstBookmarkMs;
+    this.#bookmarkDueMs = this.#world.clock.monoMs() + firstBookmarkMs;
     let silence: Timer | undefined;
     const restart = (): void => {
       silence?.cancel();
@@ -178,13 +178,13 @@ class WatchStream<T extends ObjectLike> {
   }
 
   #deliver(event: Exclude<WatchEvent<T>, { type: "ERROR" }>): void {
-    this.#unanswered = 0;
+    this.#emptyReopens = 0;
     if (event.type === "BOOKMARK") this.#sink.progress(event.revision);
     else if (event.type === "DELETED") this.#sink.delete(keyOf(event.object), event.object, event.revision);
     else this.#sink.put(keyOf(event.object), event.object, event.revision, event.traceparent);
     this.#revision = Math.max(this.#revision, event.revision);
     if (event.type !== "BOOKMARK") return;
-    this.#patientUntilMs = 0;
+    this.#bookmarkDueMs = 0;
     this.#reopenIfBehind();
   }
 

@@ -9,7 +9,7 @@ export type LeadershipOptions = {
   readonly name: string;
   /** Written as holderIdentity; unique per process. */
   readonly identity: string;
-  /** How long an unresponsive holder keeps the Lease. Extended when API latency is high (`lease-length.ts`). */
+  /** How long an unresponsive holder keeps the Lease. Extended when API latency is high (`lease-duration.ts`). */
   readonly leaseDurationMs: number;
   /** A holder that has not renewed for this long stops writing. Less than `leaseDurationMs`, and scales with it. */
   readonly renewDeadlineMs: number;

@@ -7,7 +7,7 @@ import { defaultLeadershipTerms } from "./contract.ts";
 
 const away = () => ({ code: 503, reason: "ServiceUnavailable", message: "no leader" });
 
-/** The one that leads, and the other of two. */
+/** Returns the leader and the standby of two candidates. */
 async function elected(election: Election): Promise<readonly [leader: Candidate, standby: Candidate]> {
   await election.clock.until(() => election.acting.length === 1, 10_000);
   const [leader] = election.acting;

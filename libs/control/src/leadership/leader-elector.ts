@@ -14,8 +14,14 @@ import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
 import { followWatch } from "../informer/watch-stream.ts";
 import { lifelineAnnotation, type Lead, type Leadership, type LeadershipOptions } from "./contract.ts";
-import { HolderLife } from "./holder-life.ts";
-import { AnswerTime, beatenLeaseLeftMs, beatenLeaseMs, leaseLengthMs, wholeSeconds } from "./lease-length.ts";
+import { HolderMonitor } from "./holder-monitor.ts";
+import {
+  PeakLatency,
+  heartbeatLeaseRemainingMs,
+  heartbeatLeaseMs,
+  effectiveLeaseMs,
+  wholeSeconds,
+} from "./lease-duration.ts";
 
 export type LeadershipWorld = {
   readonly client: ApiClient;
@@ -42,11 +48,11 @@ type Lease = ObjectLike & { readonly spec?: LeaseSpec | undefined };
 /** Delay after a failed attempt, unless the retry period is shorter. */
 const attemptPauseMaxMs = 250;
 /** Delay after a failed attempt to replace a holder whose process has exited. */
-const successionRetryMs = 20;
+const takeoverRetryMs = 20;
 /** Lower bound of a request's timeout. */
 const requestTimeoutMinMs = 100;
 /** After this many fast retries, the failure is not a race with the dead holder's last renewal. */
-const successionAttemptsMax = 50;
+const takeoverAttemptsMax = 50;
 
 const leases = resourceType<Lease>("coordination.k8s.io", "v1", "leases", "Lease", true);
 
@@ -65,9 +71,9 @@ class LeaderElector implements Leadership {
   /** Number of standbys that received our last heartbeat. */
   #followers = 0;
   /** As leader, the latency of our renewals; as standby, that of the last read before a takeover. */
-  readonly #answerTime = new AnswerTime();
+  readonly #latency = new PeakLatency();
   /** Whether the standby's last read of the Lease failed. */
-  #isApiAway = false;
+  #isApiDown = false;
   /** Monotonic time before which a living holder is not replaced, whatever its Lease says. */
   #notBeforeMs = 0;
   /** Counts the terms that have ended. */
@@ -77,15 +83,15 @@ class LeaderElector implements Leadership {
   /** The leaseTransitions value of our latest term; unique per term. */
   #transitions = -1;
   #wakeUp: (() => void) | undefined;
-  readonly #life: HolderLife;
+  readonly #holderMonitor: HolderMonitor;
 
   constructor(world: LeadershipWorld, options: LeadershipOptions) {
     this.#world = world;
     this.#options = options;
-    this.#life = new HolderLife(world.lifelines, world.clock, (isEnd) => {
+    this.#holderMonitor = new HolderMonitor(world.lifelines, world.clock, (isEnd) => {
       const which = { lease: options.name, holder: this.holder ?? "" };
       if (isEnd) world.logger.log("info", "the leader's process has exited", which);
-      else this.#answerTime.is(0);
+      else this.#latency.is(0);
       this.#wakeUp?.();
     });
     this.#key = objectKey(options.namespace, options.name);
@@ -110,7 +116,7 @@ class LeaderElector implements Leadership {
   }
 
   start(scope: Scope, lead: Lead): void {
-    scope.onStop(() => this.#life.close());
+    scope.onStop(() => this.#holderMonitor.close());
     scope.run("lease watch", () => this.#watch(scope));
     scope.run("leadership", async () => {
       const { logger } = this.#world;
@@ -152,10 +158,10 @@ class LeaderElector implements Leadership {
     while (!scope.stopped) {
       if (this.#mustWaitMs() <= 0 && (await this.#isOverdue()) && (await this.#tryWrite())) return;
       const waitMs = this.#mustWaitMs();
-      if (!this.#life.ended) refused = 0;
+      if (!this.#holderMonitor.ended) refused = 0;
       // The attempt may have conflicted with the dead holder's last renewal, so retry quickly.
-      const isSuccession = this.#life.ended && refused++ < successionAttemptsMax;
-      const attemptPauseMs = isSuccession ? successionRetryMs : this.#attemptPauseMs;
+      const isTakeover = this.#holderMonitor.ended && refused++ < takeoverAttemptsMax;
+      const attemptPauseMs = isTakeover ? takeoverRetryMs : this.#attemptPauseMs;
       await this.#pause(
         scope,
         waitMs > 0 ? waitMs + this.#world.prng.below(20) : attemptPauseMs * (1 + this.#world.prng.float() / 5),
@@ -168,15 +174,15 @@ class LeaderElector implements Leadership {
    * probably slow too, and its renewal is only late.
    */
   async #isOverdue(): Promise<boolean> {
-    if (!this.#heldByOther() || this.#life.ended) return true;
+    if (!this.#heldByOther() || this.#holderMonitor.ended) return true;
     const { clock } = this.#world;
-    const askedMs = clock.monoMs();
-    const wasAway = this.#isApiAway;
-    this.#isApiAway = !(await this.#attempt(() => this.#look()));
-    if (this.#isApiAway) return false;
+    const sentMs = clock.monoMs();
+    const wasApiDown = this.#isApiDown;
+    this.#isApiDown = !(await this.#attempt(() => this.#readLease()));
+    if (this.#isApiDown) return false;
     // The API was unavailable, so give the holder the first chance to renew.
-    if (wasAway) this.#notBeforeMs = clock.monoMs() + this.#options.retryPeriodMs;
-    if (this.#seen !== undefined && this.#seen.atMs < askedMs) this.#answerTime.is(clock.monoMs() - askedMs);
+    if (wasApiDown) this.#notBeforeMs = clock.monoMs() + this.#options.retryPeriodMs;
+    if (this.#seen !== undefined && this.#seen.atMs < sentMs) this.#latency.is(clock.monoMs() - sentMs);
     return this.#mustWaitMs() <= 0;
   }
 
@@ -189,13 +195,13 @@ class LeaderElector implements Leadership {
         if (this.#isDeposed()) return;
         await scope.sleep(this.#attemptPauseMs);
       }
-      if (!scope.stopped) this.#followers = this.#world.lifelines?.beat(this.#lengthMs()) ?? 0;
+      if (!scope.stopped) this.#followers = this.#world.lifelines?.beat(this.#durationMs()) ?? 0;
     }
   }
 
   /** Whether heartbeats can replace writes. Not when latency is high: the extended duration must be in the Lease. */
-  get #isBeaten(): boolean {
-    return this.#followers > 0 && this.#lengthMs() <= this.#options.leaseDurationMs;
+  get #usesHeartbeats(): boolean {
+    return this.#followers > 0 && this.#durationMs() <= this.#options.leaseDurationMs;
   }
 
   /** Renews without a write; false when the Lease has to be written. */
@@ -204,12 +210,12 @@ class LeaderElector implements Leadership {
     const { leaseDurationMs, renewDeadlineMs } = this.#options;
     const term = this.#term;
     const startedMs = clock.monoMs();
-    if (!this.#isBeaten || this.#writtenUntilMs - startedMs < beatenLeaseLeftMs) return false;
-    if (!(await this.#attempt(() => this.#look()))) return false;
+    if (!this.#usesHeartbeats || this.#writtenUntilMs - startedMs < heartbeatLeaseRemainingMs) return false;
+    if (!(await this.#attempt(() => this.#readLease()))) return false;
     if (term !== this.#term || this.#seen === undefined || this.#isDeposed()) return false;
-    this.#answerTime.note(clock.monoMs() - dueMs);
+    this.#latency.note(clock.monoMs() - dueMs);
     this.#renewedMs = startedMs;
-    this.#actsUntilMs = startedMs + (this.#lengthMs() * renewDeadlineMs) / leaseDurationMs;
+    this.#actsUntilMs = startedMs + (this.#durationMs() * renewDeadlineMs) / leaseDurationMs;
     return true;
   }
 
@@ -231,22 +237,22 @@ class LeaderElector implements Leadership {
 
   /** How long to wait before the current holder may be replaced. */
   #mustWaitMs(): number {
-    if (this.#seen === undefined || !this.#heldByOther() || this.#life.ended) return 0;
+    if (this.#seen === undefined || !this.#heldByOther() || this.#holderMonitor.ended) return 0;
     const seconds = this.#seen.lease.spec?.leaseDurationSeconds ?? 0;
     const own = this.#options.leaseDurationMs;
     // The Lease stores whole seconds. If they match our configuration, assume our exact duration.
-    const saidMs = seconds === wholeSeconds(own) ? own : seconds * 1000;
-    const grownMs = this.#lengthMs() > own ? this.#lengthMs() : 0;
-    let untilMs = this.#seen.atMs + Math.max(saidMs, grownMs);
-    const { beat } = this.#life;
+    const statedMs = seconds === wholeSeconds(own) ? own : seconds * 1000;
+    const extendedMs = this.#durationMs() > own ? this.#durationMs() : 0;
+    let untilMs = this.#seen.atMs + Math.max(statedMs, extendedMs);
+    const { beat } = this.#holderMonitor;
     // A holder with high latency writes every renewal and its heartbeats are late; then only the Lease counts.
-    if (beat !== undefined && saidMs >= beatenLeaseMs)
-      untilMs = Math.min(untilMs, Math.max(beat.atMs, this.#seen.atMs) + Math.max(beat.patienceMs, grownMs));
+    if (beat !== undefined && statedMs >= heartbeatLeaseMs)
+      untilMs = Math.min(untilMs, Math.max(beat.atMs, this.#seen.atMs) + Math.max(beat.patienceMs, extendedMs));
     return Math.max(this.#notBeforeMs, untilMs) - this.#world.clock.monoMs();
   }
 
-  #lengthMs(): number {
-    return leaseLengthMs(this.#options, this.#answerTime.ms);
+  #durationMs(): number {
+    return effectiveLeaseMs(this.#options, this.#latency.ms);
   }
 
   /** Acquires or renews the Lease; `dueMs` is when that was due. Returns true on success. */
@@ -255,27 +261,27 @@ class LeaderElector implements Leadership {
     const { leaseDurationMs, renewDeadlineMs } = this.#options;
     const term = this.#term;
     return await this.#attempt(async () => {
-      if (this.#seen === undefined) await this.#look();
+      if (this.#seen === undefined) await this.#readLease();
       if (this.#inTerm ? this.#isDeposed() : this.#mustWaitMs() > 0) return false;
       const startedMs = clock.monoMs();
-      this.#answerTime.note(startedMs - dueMs);
-      const lengthMs = this.#lengthMs();
+      this.#latency.note(startedMs - dueMs);
+      const lengthMs = this.#durationMs();
       const actsUntilMs = startedMs + (lengthMs * renewDeadlineMs) / leaseDurationMs;
       // Standbys may see a shortened duration before we receive the response.
       if (this.#inTerm) this.#actsUntilMs = Math.min(this.#actsUntilMs, actsUntilMs);
-      const writtenMs = this.#isBeaten ? Math.max(lengthMs, beatenLeaseMs) : lengthMs;
+      const writtenMs = this.#usesHeartbeats ? Math.max(lengthMs, heartbeatLeaseMs) : lengthMs;
       const spec = this.#nextSpec(writtenMs);
       const outcome = await this.#write(this.#seen?.lease, spec);
       if (!outcome.ok) {
         // Another process wrote in between: re-read before the next attempt.
-        if (outcome.status.code === 409 || outcome.status.code === 404) await this.#look();
-        else logger.log("warn", "lease refused", { lease: this.#key, reason: outcome.status.message });
+        if (outcome.status.code === 409 || outcome.status.code === 404) await this.#readLease();
+        else logger.log("warn", "lease write was rejected", { lease: this.#key, reason: outcome.status.message });
         return false;
       }
-      this.#see(outcome.object);
+      this.#observe(outcome.object);
       // A response that arrives after its term has ended grants nothing.
       if (term !== this.#term) return false;
-      this.#answerTime.note(clock.monoMs() - dueMs);
+      this.#latency.note(clock.monoMs() - dueMs);
       this.#transitions = spec.leaseTransitions;
       this.#renewedMs = startedMs;
       this.#writtenUntilMs = startedMs + writtenMs;
@@ -332,9 +338,9 @@ class LeaderElector implements Leadership {
   }
 
   /** Reads the Lease; false if the read failed. */
-  async #look(): Promise<boolean> {
+  async #readLease(): Promise<boolean> {
     const outcome = await this.#world.client.get(leases, this.#key, { timeoutMs: this.#timeoutMs() });
-    if (outcome.ok) this.#see(outcome.object);
+    if (outcome.ok) this.#observe(outcome.object);
     else if (outcome.status.code === 404) this.#seen = undefined;
     return outcome.ok || outcome.status.code === 404;
   }
@@ -342,17 +348,17 @@ class LeaderElector implements Leadership {
   /** Request timeout, short enough to fail over to another server before the renew deadline. */
   #timeoutMs(): number {
     const leftMs = this.#actsUntilMs - this.#world.clock.monoMs();
-    return Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#lengthMs()) / 2));
+    return Math.max(requestTimeoutMinMs, Math.floor((leftMs > 0 ? leftMs : this.#durationMs()) / 2));
   }
 
-  #see(lease: Lease): void {
+  #observe(lease: Lease): void {
     const known = Number(this.#seen?.lease.metadata?.resourceVersion ?? -1);
     const same = this.#seen?.lease.metadata?.uid === lease.metadata?.uid;
     // The watch may be behind our own writes.
     if (same && Number(lease.metadata?.resourceVersion ?? 0) <= known) return;
     this.#seen = { lease, atMs: this.#world.clock.monoMs() };
-    this.#life.of(this.#heldByOther() ? lease.metadata?.annotations?.[lifelineAnnotation] : undefined);
-    if (this.#heldByOther()) this.#answerTime.is(0);
+    this.#holderMonitor.of(this.#heldByOther() ? lease.metadata?.annotations?.[lifelineAnnotation] : undefined);
+    if (this.#heldByOther()) this.#latency.is(0);
   }
 
   /** Follows the Lease, so that a standby learns of a release at once. */
@@ -369,7 +375,7 @@ class LeaderElector implements Leadership {
         this.#world,
         { type: leases, after: list, selection },
         {
-          put: (_key, lease) => this.#noticed(() => this.#see(lease)),
+          put: (_key, lease) => this.#noticed(() => this.#observe(lease)),
           delete: () => this.#noticed(() => (this.#seen = undefined)),
           progress: () => undefined,
           expired: () => undefined,
@@ -388,7 +394,7 @@ class LeaderElector implements Leadership {
       const outcome = await this.#world.client.list(leases, { namespace, fieldSelector: `metadata.name=${name}` });
       if (!outcome.ok) return undefined;
       const lease = outcome.object.items[0];
-      if (lease !== undefined) this.#see(lease);
+      if (lease !== undefined) this.#observe(lease);
       return outcome.object.revision;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

@@ -5,7 +5,7 @@ import { createPrng } from "@keelson/base";
 import { expect, test } from "vitest";
 import { type Candidate, Election, Lives } from "../../test/candidates.ts";
 import { followWatch } from "../informer/watch-stream.ts";
-import { grownLeaseMaxMs, leaseLengthMs } from "./lease-length.ts";
+import { extendedLeaseMaxMs, effectiveLeaseMs } from "./lease-duration.ts";
 import { defaultLeadershipTerms } from "./contract.ts";
 
 type Lease = ObjectLike & {
@@ -28,11 +28,11 @@ async function three(lives?: Lives): Promise<readonly [Election, Candidate]> {
 }
 
 test("a Lease is as short as configured while answers are fast, and outlasts slow ones", () => {
-  const length = (answerMs: number): number => leaseLengthMs(defaultLeadershipTerms, answerMs);
+  const length = (answerMs: number): number => effectiveLeaseMs(defaultLeadershipTerms, answerMs);
   expect([0, 50, 300].map(length)).toEqual([3_800, 3_800, 3_800]);
-  expect([500, 1_000, 3_000, 60_000].map(length)).toEqual([5_000, 7_000, 17_000, grownLeaseMaxMs]);
+  expect([500, 1_000, 3_000, 60_000].map(length)).toEqual([5_000, 7_000, 17_000, extendedLeaseMaxMs]);
   const patient = { leaseDurationMs: 60_000, retryPeriodMs: 2_000 };
-  expect([0, 60_000].map((answerMs) => leaseLengthMs(patient, answerMs))).toEqual([60_000, 60_000]);
+  expect([0, 60_000].map((answerMs) => effectiveLeaseMs(patient, answerMs))).toEqual([60_000, 60_000]);
 });
 
 test("a leader stays while the API server takes seconds for every answer, and the Lease shrinks again", async () => {

@@ -1,7 +1,7 @@
 // Intervals for reconciling a published Service.
 
 /** Resync interval after a success. */
-export const lookAgainMs = 15_000;
+export const resyncMs = 15_000;
 /** Retry interval after a failure. */
 export const retryMs = 1_000;
 /** How long shutdown waits for the endpoint to be removed. */

@@ -13,7 +13,7 @@ import {
 import { AppError } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome } from "../client/contract.ts";
-import { lookAgainMs, retryMs, withdrawTimeoutMs } from "./limits.ts";
+import { resyncMs, retryMs, withdrawTimeoutMs } from "./limits.ts";
 
 export type PublishedPort = {
   readonly name: string;
@@ -60,7 +60,7 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
       if (problem === undefined && !isPublished)
         world.logger.log("info", "published", { service: publication.name, address: publication.address });
       isPublished = problem === undefined;
-      await own.sleep(isPublished ? lookAgainMs : retryMs);
+      await own.sleep(isPublished ? resyncMs : retryMs);
     }
   });
   return {
@@ -112,7 +112,8 @@ async function withOthers(client: ApiClient, publication: Publication): Promise<
 async function keep<T extends ObjectLike>(client: ApiClient, type: ResourceType<T>, wanted: T): Promise<ApiOutcome<T>> {
   const key = objectKey(wanted.metadata?.namespace, wanted.metadata?.name ?? "");
   const present = await client.get(type, key);
-  if (present.ok) return holds(present.object, wanted) ? present : client.patch(type, key, wanted, { type: "merge" });
+  if (present.ok)
+    return isSubset(present.object, wanted) ? present : client.patch(type, key, wanted, { type: "merge" });
   if (present.status.code !== 404) return present;
   const created = await client.create(type, wanted);
   // Another instance was faster.
@@ -120,12 +121,12 @@ async function keep<T extends ObjectLike>(client: ApiClient, type: ResourceType<
 }
 
 /** Whether `wanted` is a subset of `present`; list items are compared the same way. */
-function holds(present: unknown, wanted: unknown): boolean {
+function isSubset(present: unknown, wanted: unknown): boolean {
   if (typeof wanted !== "object" || wanted === null) return present === wanted;
   if (typeof present !== "object" || present === null) return false;
   if (Array.isArray(wanted) && (!Array.isArray(present) || present.length !== wanted.length)) return false;
   return Object.entries(wanted).every(
-    ([name, value]) => value === undefined || holds((present as Readonly<Record<string, unknown>>)[name], value),
+    ([name, value]) => value === undefined || isSubset((present as Readonly<Record<string, unknown>>)[name], value),
   );
 }
 

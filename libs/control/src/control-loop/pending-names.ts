@@ -3,14 +3,14 @@
 // arrives second fails with AlreadyExists.
 import { resourceId, type Action, type ObjectKey } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
-import { openNameMs } from "./limits.ts";
+import { pendingNameMs } from "./limits.ts";
 
-type OpenName = { readonly family: string; readonly name: string; readonly untilMs: number };
+type PendingName = { readonly family: string; readonly name: string; readonly untilMs: number };
 
-export class OpenNames {
+export class PendingNames {
   readonly #clock: Clock;
   /** Ordered by when each key last received a pending name. */
-  readonly #names = new Map<ObjectKey, readonly OpenName[]>();
+  readonly #names = new Map<ObjectKey, readonly PendingName[]>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -21,7 +21,7 @@ export class OpenNames {
     const family = familyOf(action);
     if (family === undefined || action.verb !== "create") return;
     this.#forgetOld();
-    const open = { family, name: action.object.metadata?.name ?? "", untilMs: this.#clock.monoMs() + openNameMs };
+    const open = { family, name: action.object.metadata?.name ?? "", untilMs: this.#clock.monoMs() + pendingNameMs };
     const others = this.#names.get(key) ?? [];
     this.#names.delete(key);
     this.#names.set(key, [...others, open]);

@@ -3,18 +3,18 @@
 import { idlePlan, type ApiAnswer, type Plan } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "../client/contract.ts";
-import { askRoundsMax, asksMax } from "./limits.ts";
+import { liveReadRoundsMax, liveReadsMax } from "./limits.ts";
 
 /** Returns the first plan that requests no further reads. `decide` is called with all results so far. */
-export async function withAnswers(
+export async function withLiveReads(
   client: Pick<ApiClient, "read">,
   first: Plan,
   decide: (answers: ReadonlyMap<string, ApiAnswer>) => Plan,
 ): Promise<Plan> {
   const answers = new Map<string, ApiAnswer>();
   let plan = first;
-  for (let round = 0; round < askRoundsMax; round++) {
-    const asks = [...new Set(plan.asks ?? [])].filter((path) => !answers.has(path)).slice(0, asksMax);
+  for (let round = 0; round < liveReadRoundsMax; round++) {
+    const asks = [...new Set(plan.asks ?? [])].filter((path) => !answers.has(path)).slice(0, liveReadsMax);
     if (asks.length === 0) return plan;
     const read = await Promise.all(asks.map((path) => ask(client, path)));
     for (const [at, path] of asks.entries()) answers.set(path, read[at] as ApiAnswer);

@@ -1,6 +1,6 @@
 // Tests that only metadata.managedFields is removed, wherever it appears and whatever the surrounding strings contain.
 import { expect, it } from "vitest";
-import { withoutOwners } from "./field-owners.ts";
+import { withoutOwners } from "./managed-fields.ts";
 
 const managedFields = [
   { manager: 'a "quoted" ]}, name', fieldsV1: { "f:spec": { 'k:{"name":"c"}': {}, "v:]\\": {} } } },

@@ -3,7 +3,7 @@ import type { ApiAnswer, Plan } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { expect, it } from "vitest";
 import type { ApiOutcome } from "../client/contract.ts";
-import { withAnswers } from "./ask.ts";
+import { withLiveReads } from "./live-reads.ts";
 
 const read = async (path: string): Promise<ApiOutcome<unknown>> => {
   if (path === "/down") throw new AppError("api.unreachable", "nobody answers");
@@ -14,7 +14,7 @@ const asking = (...asks: readonly string[]): Plan => ({ steps: [], asks, why: ""
 
 it("answers what each plan asks, and keeps the answers for the next", async () => {
   const seen: ReadonlyMap<string, ApiAnswer>[] = [];
-  const plan = await withAnswers({ read }, asking("/a", "/secret", "/down"), (answers) => {
+  const plan = await withLiveReads({ read }, asking("/a", "/secret", "/down"), (answers) => {
     seen.push(new Map(answers));
     return answers.has("/b") ? { steps: [], why: "decided" } : asking("/a", "/b");
   });
@@ -29,7 +29,7 @@ it("answers what each plan asks, and keeps the answers for the next", async () =
 
 it("does nothing for a plan that never stops asking", async () => {
   let asked = 0;
-  const plan = await withAnswers({ read }, asking("/0"), () => asking(`/${++asked}`));
+  const plan = await withLiveReads({ read }, asking("/0"), () => asking(`/${++asked}`));
   expect(asked).toBe(8);
   expect(plan).toMatchObject({ steps: [], why: "the plan requested too many API reads" });
 });

@@ -4,7 +4,7 @@ import type { ObjectLike } from "@keelson/api";
 
 /** The prefix with which API servers serialize an object, alone or inside a watch event. */
 const head = /^(?:\{"type":"[A-Z]*","object":)?\{"kind":"[^"\\]*","apiVersion":"[^"\\]*","metadata":\{/;
-const owners = '"managedFields":[';
+const managedFieldsKey = '"managedFields":[';
 
 const quote = 0x22;
 const backslash = 0x5c;
@@ -14,24 +14,24 @@ const comma = 0x2c;
 export function withoutOwners(json: string): string {
   const begin = head.exec(json)?.[0].length;
   if (begin === undefined) return json;
-  const from = findOwners(json, begin);
+  const from = findManagedFields(json, begin);
   if (from === undefined) return json;
-  const to = endOfValue(json, from + owners.length - 1);
+  const to = endOfValue(json, from + managedFieldsKey.length - 1);
   // Also remove one adjacent comma.
   if (json.charCodeAt(to) === comma) return json.slice(0, from) + json.slice(to + 1);
   return json.slice(0, json.charCodeAt(from - 1) === comma ? from - 1 : from) + json.slice(to);
 }
 
 /** Removes managedFields from a parsed object. */
-export function dropOwners<T extends ObjectLike>(object: T): T {
+export function dropManagedFields<T extends ObjectLike>(object: T): T {
   const { managedFields, ...metadata } = (object.metadata ?? {}) as { readonly managedFields?: unknown };
   return managedFields === undefined ? object : { ...object, metadata };
 }
 
 /** Offset of the managedFields key among the fields that start at `begin`. */
-function findOwners(json: string, begin: number): number | undefined {
+function findManagedFields(json: string, begin: number): number | undefined {
   for (let at = begin; at < json.length;) {
-    if (json.startsWith(owners, at)) return at;
+    if (json.startsWith(managedFieldsKey, at)) return at;
     if (json.charCodeAt(at) !== quote) return undefined; // the end of the metadata
     at = endOfValue(json, endOfString(json, at) + 1);
     if (json.charCodeAt(at) === comma) at++;

@@ -2,7 +2,7 @@
 // ten thousand pods after every change, and few changes add or remove a key.
 import type { ObjectKey } from "@keelson/api";
 
-export class Shelf<T> {
+export class SortedStore<T> {
   readonly #objects = new Map<ObjectKey, T>();
   /** Sorted. May include deleted keys, and lacks those added since the last list. */
   #keys: readonly ObjectKey[] = [];

@@ -8,17 +8,17 @@ export type LeaseTerms = {
 };
 
 /** The Lease covers the retry period plus this many times the slowest recent latency. */
-const slowAnswersOutlasted = 5;
+const latencyMultiple = 5;
 /** Upper bound of the extended duration. */
-export const grownLeaseMaxMs = 30_000;
+export const extendedLeaseMaxMs = 30_000;
 /** The duration written while heartbeats are in use, and the remaining time below which it is written again. */
-export const beatenLeaseMs = 30_000;
-export const beatenLeaseLeftMs = 10_000;
+export const heartbeatLeaseMs = 30_000;
+export const heartbeatLeaseRemainingMs = 10_000;
 /** Decay applied to the peak latency on each new sample. */
-const memoryPerAnswer = 0.95;
+const latencyDecay = 0.95;
 
 /** The decaying peak of recent API latencies. */
-export class AnswerTime {
+export class PeakLatency {
   #ms = 0;
 
   get ms(): number {
@@ -27,7 +27,7 @@ export class AnswerTime {
 
   /** Records a request that took `tookMs`, or has been pending for that long. */
   note(tookMs: number): void {
-    this.#ms = Math.max(tookMs, this.#ms * memoryPerAnswer);
+    this.#ms = Math.max(tookMs, this.#ms * latencyDecay);
   }
 
   /** Resets the estimate to this sample. */
@@ -37,10 +37,10 @@ export class AnswerTime {
 }
 
 /** The configured duration if it is long enough, otherwise a longer one in whole seconds. */
-export function leaseLengthMs({ leaseDurationMs, retryPeriodMs }: LeaseTerms, answerMs: number): number {
-  const neededSeconds = wholeSeconds(retryPeriodMs + slowAnswersOutlasted * answerMs);
+export function effectiveLeaseMs({ leaseDurationMs, retryPeriodMs }: LeaseTerms, latencyMs: number): number {
+  const neededSeconds = wholeSeconds(retryPeriodMs + latencyMultiple * latencyMs);
   if (neededSeconds <= wholeSeconds(leaseDurationMs)) return leaseDurationMs;
-  return Math.max(leaseDurationMs, Math.min(grownLeaseMaxMs, neededSeconds * 1000));
+  return Math.max(leaseDurationMs, Math.min(extendedLeaseMaxMs, neededSeconds * 1000));
 }
 
 /** Rounds up to whole seconds, the unit of leaseDurationSeconds. */

@@ -4,32 +4,32 @@
 import type { Clock, Lifelines } from "@keelson/ports";
 
 /** A heartbeat. If no other follows within `patienceMs`, the holder is no longer acting as leader. */
-export type Beat = { readonly atMs: number; readonly patienceMs: number };
+export type Heartbeat = { readonly atMs: number; readonly patienceMs: number };
 
-export class HolderLife {
+export class HolderMonitor {
   readonly #lifelines: Lifelines | undefined;
   readonly #clock: Clock;
-  readonly #onNews: (isEnd: boolean) => void;
+  readonly #onChange: (isEnd: boolean) => void;
   /** The annotation that is followed. */
   #followed: string | undefined;
   #held: { close(): void } | undefined;
   #ended = false;
-  #beat: Beat | undefined;
+  #beat: Heartbeat | undefined;
 
-  /** `onNews` is called on every heartbeat and when the holder's process exits. */
-  constructor(lifelines: Lifelines | undefined, clock: Clock, onNews: (isEnd: boolean) => void) {
+  /** `onChange` is called on every heartbeat and when the holder's process exits. */
+  constructor(lifelines: Lifelines | undefined, clock: Clock, onChange: (isEnd: boolean) => void) {
     this.#lifelines = lifelines;
     this.#clock = clock;
-    this.#onNews = onNews;
+    this.#onChange = onChange;
   }
 
-  /** True once the holder that the Lease names is proven dead. */
+  /** True once the Lease holder's process is known to have exited. */
   get ended(): boolean {
     return this.#ended;
   }
 
   /** The last heartbeat; undefined if none are being received. */
-  get beat(): Beat | undefined {
+  get beat(): Heartbeat | undefined {
     return this.#beat;
   }
 
@@ -43,12 +43,12 @@ export class HolderLife {
     const ended = (): void => {
       if (this.#followed !== annotation) return;
       this.#ended = true;
-      this.#onNews(true);
+      this.#onChange(true);
     };
     this.#held = this.#lifelines?.follow({ address, boot, network }, ended, (patienceMs) => {
       if (this.#followed !== annotation) return;
       this.#beat = patienceMs === undefined ? undefined : { atMs: this.#clock.monoMs(), patienceMs };
-      if (patienceMs !== undefined) this.#onNews(false);
+      if (patienceMs !== undefined) this.#onChange(false);
     });
   }
 

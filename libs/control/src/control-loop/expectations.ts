@@ -4,7 +4,7 @@ import type { ObjectKey, ObjectLike, ResourceType } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { Informer, Informers } from "../informer/contract.ts";
 import type { Expectation } from "./execute.ts";
-import { settleMaxMs } from "./limits.ts";
+import { expectationsTimeoutMs } from "./limits.ts";
 
 type Open = { readonly expectation: Expectation; readonly untilMs: number };
 
@@ -22,7 +22,7 @@ export class Expectations {
   }
 
   expect(key: ObjectKey, expectations: readonly Expectation[]): void {
-    const untilMs = this.#clock.monoMs() + settleMaxMs;
+    const untilMs = this.#clock.monoMs() + expectationsTimeoutMs;
     const added = expectations
       .filter(({ type }) => this.#watched.has(idOf(type)))
       .map((expectation) => ({ expectation, untilMs }));
