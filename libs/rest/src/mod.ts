@@ -25,13 +25,14 @@ export { bootstrapRoleBindings, bootstrapRoles } from "./rbac/bootstrap-namespac
 export { bootstrapClusterRoleBindings, bootstrapClusterRoles } from "./rbac/bootstrap-roles.ts";
 export type { BootstrapBinding, BootstrapRole } from "./rbac/bootstrap-rule.ts";
 export type { Attributes, PolicyRule, UserInfo } from "./rbac/rules.ts";
-export { missingRights } from "./rbac/missing-rights.ts";
+export { missingPermissions } from "./rbac/missing-permissions.ts";
 export { firstUncovered, resourceAttributes, ruleAllows } from "./rbac/rules.ts";
 // Verbs
 export type { VerbResult } from "./verbs/create.ts";
 export { bindToPath, finishCreate, nameForCreate } from "./verbs/create.ts";
 export type { DeleteDecision } from "./verbs/delete.ts";
 export { decideDelete } from "./verbs/delete.ts";
-export type { Drawn, Strategy, VerbTarget } from "./verbs/strategy.ts";
+export type { GeneratedFields, Strategy, VerbTarget } from "./verbs/strategy.ts";
 export type { UpdateResult } from "./verbs/update.ts";
 export { checkIdentity, checkPreconditions, finishUpdate, hasFinalizers } from "./verbs/update.ts";
+export * from "./deprecated.ts";

@@ -62,7 +62,7 @@ export function parseRequestInfo(method: string, path: string, query: Query): Re
   const start = parts[0] === "api" ? 2 : parts[0] === "apis" ? 3 : 0;
   if (start === 0 || parts.length <= start) return base;
   if (parts.some((part) => part === "." || part === ".." || part.includes("/"))) {
-    // Names never reach the key space with a separator or a dot segment; proxy paths may hold them further back.
+    // A name must not contain a separator or be a dot segment. The rest of a proxy path may.
     if (parts.slice(0, start + 5).some((part) => part === "." || part === ".." || part.includes("/"))) return undefined;
   }
   const group = start === 3 ? (parts[1] ?? "") : "";

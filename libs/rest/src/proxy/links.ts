@@ -32,17 +32,17 @@ export class HtmlLinks {
   }
 
   push(piece: Uint8Array): Uint8Array {
-    const text = this.#held + oneCharEach(piece);
+    const text = this.#held + decodeLatin1(piece);
     const open = text.lastIndexOf("<");
     // Buffer an incomplete tag until the rest arrives, unless it exceeds the maximum tag length.
     const isOpen = open >= 0 && !text.includes(">", open) && text.length - open < tagLengthMax;
     this.#held = isOpen ? text.slice(open) : "";
-    return oneByteEach(this.#rewrite(isOpen ? text.slice(0, open) : text));
+    return encodeLatin1(this.#rewrite(isOpen ? text.slice(0, open) : text));
   }
 
   /** Flushes the buffered remainder. */
   end(): Uint8Array {
-    const last = oneByteEach(this.#held);
+    const last = encodeLatin1(this.#held);
     this.#held = "";
     return last;
   }
@@ -63,13 +63,13 @@ const tag = /<[a-z][^<>]*>/gi;
 const linkAttribute =
   /(\s(?:action|background|cite|classid|codebase|data|formaction|href|icon|longdesc|manifest|poster|profile|src|usemap)\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/gi;
 
-function oneCharEach(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   let text = "";
   for (let at = 0; at < bytes.length; at += 8_192) text += String.fromCharCode(...bytes.subarray(at, at + 8_192));
   return text;
 }
 
-function oneByteEach(text: string): Uint8Array {
+function encodeLatin1(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
   return bytes;

@@ -29,18 +29,18 @@ export type RbacSource = {
 export type Decision = { readonly allowed: boolean; readonly reason: string };
 
 /** Decides one request. */
-export function rbacAuthorize(asked: Attributes, source: RbacSource): Decision {
-  for (const grant of grants(asked.user, asked.namespace, source))
-    if (grant.rules.some((rule) => ruleAllows(rule, asked))) return allowedBy(grant);
+export function rbacAuthorize(attributes: Attributes, source: RbacSource): Decision {
+  for (const grant of grants(attributes.user, attributes.namespace, source))
+    if (grant.rules.some((rule) => ruleAllows(rule, attributes))) return allowedBy(grant);
   return { allowed: false, reason: "" };
 }
 
 /** Decides a request for all object names at once; undefined if the result depends on the name. */
-export function rbacAuthorizeAny(asked: Attributes, source: RbacSource): Decision | undefined {
-  for (const grant of grants(asked.user, asked.namespace, source)) {
+export function rbacAuthorizeAny(attributes: Attributes, source: RbacSource): Decision | undefined {
+  for (const grant of grants(attributes.user, attributes.namespace, source)) {
     for (const rule of grant.rules) {
       const { resourceNames = [], ...anyName } = rule;
-      if (!ruleAllows(anyName, asked)) continue;
+      if (!ruleAllows(anyName, attributes)) continue;
       return resourceNames.length === 0 ? allowedBy(grant) : undefined;
     }
   }
@@ -99,10 +99,12 @@ function describeSubject(subject: Subject): string {
 }
 
 /** The message of upstream's Forbidden status. */
-export function forbiddenMessage(asked: Attributes): string {
-  const user = JSON.stringify(asked.user.name);
-  if (!asked.isResource) return `User ${user} cannot ${asked.verb} path ${JSON.stringify(asked.path)}`;
-  const resource = asked.subresource === "" ? asked.resource : `${asked.resource}/${asked.subresource}`;
-  const where = asked.namespace === "" ? "at the cluster scope" : `in the namespace ${JSON.stringify(asked.namespace)}`;
-  return `User ${user} cannot ${asked.verb} resource ${JSON.stringify(resource)} in API group ${JSON.stringify(asked.group)} ${where}`;
+export function forbiddenMessage(attributes: Attributes): string {
+  const user = JSON.stringify(attributes.user.name);
+  if (!attributes.isResource) return `User ${user} cannot ${attributes.verb} path ${JSON.stringify(attributes.path)}`;
+  const resource =
+    attributes.subresource === "" ? attributes.resource : `${attributes.resource}/${attributes.subresource}`;
+  const where =
+    attributes.namespace === "" ? "at the cluster scope" : `in the namespace ${JSON.stringify(attributes.namespace)}`;
+  return `User ${user} cannot ${attributes.verb} resource ${JSON.stringify(resource)} in API group ${JSON.stringify(attributes.group)} ${where}`;
 }

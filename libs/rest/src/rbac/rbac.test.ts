@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { type Binding, forbiddenMessage, rbacAuthorize, type RbacSource } from "./authorize.ts";
 import { bootstrapClusterRoleBindings, bootstrapClusterRoles } from "./bootstrap-roles.ts";
-import { missingRights } from "./missing-rights.ts";
+import { missingPermissions } from "./missing-permissions.ts";
 import { type Attributes, firstUncovered, type PolicyRule, ruleAllows } from "./rules.ts";
 
 const asked = (change: Partial<Attributes> = {}): Attributes => ({
@@ -97,11 +97,11 @@ it("what is not held is told as rules, the verbs of one resource together", () =
     { verbs: ["get"], apiGroups: ["apps"], resources: ["deployments"], resourceNames: ["web"] },
     { verbs: ["get"], nonResourceURLs: ["/metrics"] },
   ];
-  expect(missingRights(held, wanted)).toEqual([
+  expect(missingPermissions(held, wanted)).toEqual([
     '{APIGroups:[""], Resources:["nodes"], Verbs:["get" "list" "watch"]}',
     '{APIGroups:[""], Resources:["pods"], Verbs:["list" "watch"]}',
     '{APIGroups:["apps"], Resources:["deployments"], ResourceNames:["web"], Verbs:["get"]}',
     '{NonResourceURLs:["/metrics"], Verbs:["get"]}',
   ]);
-  expect(missingRights([{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }], wanted.slice(0, 2))).toEqual([]);
+  expect(missingPermissions([{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }], wanted.slice(0, 2))).toEqual([]);
 });

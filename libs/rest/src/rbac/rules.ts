@@ -35,19 +35,30 @@ export type Attributes = {
 
 /** Attributes of a resource request; omitted fields are empty. */
 export function resourceAttributes(
-  asked: Pick<Attributes, "user" | "verb" | "resource"> & Partial<Attributes>,
+  attributes: Pick<Attributes, "user" | "verb" | "resource"> & Partial<Attributes>,
 ): Attributes {
-  return { isResource: true, group: "", version: "", subresource: "", namespace: "", name: "", path: "", ...asked };
+  return {
+    isResource: true,
+    group: "",
+    version: "",
+    subresource: "",
+    namespace: "",
+    name: "",
+    path: "",
+    ...attributes,
+  };
 }
 
-/** True when `rule` allows what `asked` names. */
-export function ruleAllows(rule: PolicyRule, asked: Omit<Attributes, "user">): boolean {
-  if (!has(rule.verbs, asked.verb)) return false;
-  if (!asked.isResource) return (rule.nonResourceURLs ?? []).some((url) => urlMatches(url, asked.path));
+/** True when `rule` allows what `attributes` names. */
+export function ruleAllows(rule: PolicyRule, attributes: Omit<Attributes, "user">): boolean {
+  if (!has(rule.verbs, attributes.verb)) return false;
+  if (!attributes.isResource) return (rule.nonResourceURLs ?? []).some((url) => urlMatches(url, attributes.path));
   return (
-    has(rule.apiGroups, asked.group) &&
-    resourceMatches(rule.resources ?? [], asked.resource, asked.subresource) &&
-    (rule.resourceNames === undefined || rule.resourceNames.length === 0 || rule.resourceNames.includes(asked.name))
+    has(rule.apiGroups, attributes.group) &&
+    resourceMatches(rule.resources ?? [], attributes.resource, attributes.subresource) &&
+    (rule.resourceNames === undefined ||
+      rule.resourceNames.length === 0 ||
+      rule.resourceNames.includes(attributes.name))
   );
 }
 

@@ -8,7 +8,7 @@ import {
   pathSegmentProblems,
 } from "@keelson/api";
 import { withMeta } from "../object.ts";
-import type { Drawn, Strategy, VerbTarget } from "./strategy.ts";
+import type { GeneratedFields, Strategy, VerbTarget } from "./strategy.ts";
 
 export type VerbResult =
   | { readonly ok: true; readonly object: KubeObject }
@@ -41,15 +41,20 @@ export function nameForCreate(object: KubeObject, suffix: string): string {
 }
 
 /** Fills in the system fields of a new object and validates it. Runs after mutating admission. */
-export function finishCreate(object: KubeObject, target: VerbTarget, strategy: Strategy, drawn: Drawn): VerbResult {
+export function finishCreate(
+  object: KubeObject,
+  target: VerbTarget,
+  strategy: Strategy,
+  generated: GeneratedFields,
+): VerbResult {
   if ((object.metadata.resourceVersion ?? "") !== "") {
     return { ok: false, status: badRequest("resourceVersion should not be set on objects to be created") };
   }
-  const name = nameForCreate(object, drawn.suffix);
+  const name = nameForCreate(object, generated.suffix);
   const identified = withMeta(object, {
     ...(name === "" ? {} : { name }),
-    uid: drawn.uid,
-    creationTimestamp: drawn.now,
+    uid: generated.uid,
+    creationTimestamp: generated.now,
     deletionTimestamp: undefined,
     deletionGracePeriodSeconds: undefined,
     resourceVersion: undefined,

@@ -13,7 +13,7 @@ const deployments = must(builtinKinds.byResource("apps", "v1", "deployments"), "
 const pods = must(builtinKinds.byResource("", "v1", "pods"), "pods are served");
 const namespaces = must(builtinKinds.byResource("", "v1", "namespaces"), "namespaces are served");
 const nowMs = Date.parse("2026-01-02T03:04:05.678Z");
-const drawn = { now: "2026-01-02T03:04:05Z", uid: "u-1", suffix: "abcde" };
+const generated = { now: "2026-01-02T03:04:05Z", uid: "u-1", suffix: "abcde" };
 
 const strategy: Strategy = {
   prepareForCreate: (object) => object,
@@ -51,16 +51,19 @@ describe("create", () => {
     const body: KubeObject = {
       metadata: { generateName: "web-", uid: "mine", creationTimestamp: "1999-01-01T00:00:00Z", generation: 9 },
     };
-    const created = finishCreate(body, { ...target, name: "" }, strategy, drawn);
+    const created = finishCreate(body, { ...target, name: "" }, strategy, generated);
     expect(created).toMatchObject({
       ok: true,
-      object: { metadata: { name: "web-abcde", uid: "u-1", creationTimestamp: drawn.now, generation: 1 } },
+      object: { metadata: { name: "web-abcde", uid: "u-1", creationTimestamp: generated.now, generation: 1 } },
     });
   });
 
   it("wants a name and no resource version", () => {
-    expect(finishCreate({ metadata: {} }, target, strategy, drawn)).toMatchObject({ ok: false, status: { code: 422 } });
-    expect(finishCreate({ metadata: { name: "x", resourceVersion: "1" } }, target, strategy, drawn)).toMatchObject({
+    expect(finishCreate({ metadata: {} }, target, strategy, generated)).toMatchObject({
+      ok: false,
+      status: { code: 422 },
+    });
+    expect(finishCreate({ metadata: { name: "x", resourceVersion: "1" } }, target, strategy, generated)).toMatchObject({
       ok: false,
       status: { code: 400 },
     });
@@ -94,7 +97,12 @@ describe("update", () => {
   it("keeps what only the server may set", () => {
     const forged = {
       ...stored,
-      metadata: { name: "web", uid: "other", creationTimestamp: "1999-01-01T00:00:00Z", deletionTimestamp: drawn.now },
+      metadata: {
+        name: "web",
+        uid: "other",
+        creationTimestamp: "1999-01-01T00:00:00Z",
+        deletionTimestamp: generated.now,
+      },
     };
     const result = finishUpdate(forged, stored, target, strategy);
     expect(result).toMatchObject({
@@ -119,7 +127,7 @@ describe("update", () => {
       ...stored,
       metadata: {
         ...stored.metadata,
-        deletionTimestamp: drawn.now,
+        deletionTimestamp: generated.now,
         deletionGracePeriodSeconds: 0,
         finalizers: ["x/y"],
       },

@@ -6,7 +6,7 @@ import { uncovered, type PolicyRule } from "./rules.ts";
 const namedMax = 100;
 
 /** One line per rule, in order; empty when everything is held. */
-export function missingRights(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly string[] {
+export function missingPermissions(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): readonly string[] {
   const verbs = new Map<string, { readonly rule: PolicyRule; readonly verbs: Set<string> }>();
   let named = 0;
   for (const single of uncovered(held, wanted)) {
