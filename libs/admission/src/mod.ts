@@ -7,9 +7,9 @@ export type { Selectable, Selectors } from "./webhooks/selection.ts";
 export { isSelected } from "./webhooks/selection.ts";
 export type { ReviewSubject, ReviewVersion } from "./webhooks/review.ts";
 export { admissionReview, reviewVersionOf } from "./webhooks/review.ts";
-export type { Verdict, VerdictResult } from "./webhooks/verdict.ts";
-export { readVerdict } from "./webhooks/verdict.ts";
-export { Rounds } from "./webhooks/rounds.ts";
+export type { Verdict, VerdictResult } from "./webhooks/response.ts";
+export { readVerdict } from "./webhooks/response.ts";
+export { Reinvocation } from "./webhooks/reinvocation.ts";
 
 // Admission policies (CEL)
 export type { ConditionMatch, Conditions } from "./policies/conditions.ts";
@@ -43,3 +43,4 @@ export {
   securityViolations,
 } from "./pod-security/policy.ts";
 export type { SecuredPod, Violation } from "./pod-security/subject.ts";
+export * from "./deprecated.ts";

@@ -49,7 +49,7 @@ type Common = {
   readonly variables?: readonly Variable[] | undefined;
 };
 
-/** Conditions and variables, and the expressions that may name all variables. */
+/** Validates match conditions, variables, and the expressions that may reference any variable. */
 function commonProblems(
   spec: Common,
   structs: readonly string[],

@@ -112,7 +112,7 @@ function check(rule: Rule, values: Values, budget: { left: number }): Omit<Polic
   if (result.value === true) return undefined;
   const spoken = rule.messageProgram?.ok === true ? runWithin(rule.messageProgram.program, values, budget) : undefined;
   const said = spoken?.ok === true && typeof spoken.value === "string" ? spoken.value.trim() : "";
-  // A message of several lines would look like several messages.
+  // A multi-line message would look like several messages, so it is ignored.
   const dynamic = said.includes("\n") ? "" : said;
   return { message: dynamic || rule.message || `failed expression: ${expression.trim()}`, reason, isError: false };
 }

@@ -61,14 +61,14 @@ export function podAmounts(spec: PodSpec | undefined, kind: "requests" | "limits
   let running = nothing;
   for (const container of spec?.containers ?? []) running = addAmounts(running, of(container));
   let sidecars = nothing;
-  let hungriest = nothing;
+  let largestInitStep = nothing;
   for (const container of spec?.initContainers ?? []) {
     const own = of(container);
     const isSidecar = container.restartPolicy === "Always";
     if (isSidecar) sidecars = addAmounts(sidecars, own);
-    hungriest = larger(hungriest, isSidecar ? sidecars : addAmounts(sidecars, own));
+    largestInitStep = larger(largestInitStep, isSidecar ? sidecars : addAmounts(sidecars, own));
   }
-  const total = new Map(larger(addAmounts(running, sidecars), hungriest));
+  const total = new Map(larger(addAmounts(running, sidecars), largestInitStep));
   // Pod-level resources take precedence over the sum of the containers.
   for (const [name, amount] of amountsOf(spec?.resources?.[kind])) total.set(name, amount);
   const overhead = amountsOf(spec?.overhead);

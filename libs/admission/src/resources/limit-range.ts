@@ -90,9 +90,9 @@ export function claimRangeProblems(claim: PersistentVolumeClaim, range: LimitRan
 function problemsOf(limit: LimitRangeItem, asked: Asked): readonly string[] {
   const { type } = limit;
   return [
-    ...each(limit.min, (name, bound) => tooLittle(type, name, bound, asked)),
-    ...each(limit.max, (name, bound) => tooMuch(type, name, bound, asked)),
-    ...each(limit.maxLimitRequestRatio, (name, bound) => tooWide(type, name, bound, asked)),
+    ...each(limit.min, (name, bound) => belowMin(type, name, bound, asked)),
+    ...each(limit.max, (name, bound) => aboveMax(type, name, bound, asked)),
+    ...each(limit.maxLimitRequestRatio, (name, bound) => aboveRatio(type, name, bound, asked)),
   ];
 }
 
@@ -103,7 +103,7 @@ function each(
   return [...amountsOf(bounds)].flatMap(([name, bound]) => check(name, bound) ?? []);
 }
 
-function tooLittle(type: string, name: string, bound: Quantity, { requests, limits }: Asked): string | undefined {
+function belowMin(type: string, name: string, bound: Quantity, { requests, limits }: Asked): string | undefined {
   const text = `minimum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   const [request, limit] = [requests.get(name), limits.get(name)];
   if (request === undefined) return `${text}.  No request is specified`;
@@ -113,7 +113,7 @@ function tooLittle(type: string, name: string, bound: Quantity, { requests, limi
     : undefined;
 }
 
-function tooMuch(type: string, name: string, bound: Quantity, { requests, limits }: Asked): string | undefined {
+function aboveMax(type: string, name: string, bound: Quantity, { requests, limits }: Asked): string | undefined {
   const text = `maximum ${name} usage per ${type} is ${formatQuantity(bound)}`;
   const [request, limit] = [requests.get(name), limits.get(name)];
   if (limit === undefined) return `${text}.  No limit is specified`;
@@ -123,7 +123,7 @@ function tooMuch(type: string, name: string, bound: Quantity, { requests, limits
     : undefined;
 }
 
-function tooWide(type: string, name: string, bound: Quantity, { requests, limits }: Asked): string | undefined {
+function aboveRatio(type: string, name: string, bound: Quantity, { requests, limits }: Asked): string | undefined {
   const text = `${name} max limit to request ratio per ${type} is ${formatQuantity(bound)}`;
   const [request, limit] = [requests.get(name), limits.get(name)];
   if (request === undefined || request.nanos === 0n) return `${text}, but no request is specified or request is 0`;

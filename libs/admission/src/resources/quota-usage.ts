@@ -41,7 +41,7 @@ export function usageOf(kind: Counted, object: KubeObject, nowMs: number): Amoun
   if (bareNames.has(kind.resource)) usage.set(kind.resource, one);
   switch (kind.resource) {
     case "pods":
-      if (!isOver(object as Pod, nowMs)) addPod(usage, object as Pod);
+      if (!isFinished(object as Pod, nowMs)) addPod(usage, object as Pod);
       break;
     case "services":
       addService(usage, object as Service);
@@ -54,7 +54,7 @@ export function usageOf(kind: Counted, object: KubeObject, nowMs: number): Amoun
   return usage;
 }
 
-function isOver({ metadata, status }: Pod, nowMs: number): boolean {
+function isFinished({ metadata, status }: Pod, nowMs: number): boolean {
   if (status?.phase === "Succeeded" || status?.phase === "Failed") return true;
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
   if (deletionTimestamp === undefined || deletionTimestamp === null || deletionGracePeriodSeconds === undefined)
@@ -79,15 +79,15 @@ function addPod(usage: Usage, pod: Pod): void {
 
 function addService(usage: Usage, { spec }: Service): void {
   const ports = spec?.ports ?? [];
-  const isBalanced = spec?.type === "LoadBalancer";
+  const isLoadBalancer = spec?.type === "LoadBalancer";
   const withNodePort =
-    spec?.type === "NodePort" || (isBalanced && spec.allocateLoadBalancerNodePorts !== false)
+    spec?.type === "NodePort" || (isLoadBalancer && spec.allocateLoadBalancerNodePorts !== false)
       ? ports.length
-      : isBalanced
+      : isLoadBalancer
         ? ports.filter(({ nodePort = 0 }) => nodePort !== 0).length
         : 0;
   usage.set("services.nodeports", quantityFromValue(withNodePort));
-  usage.set("services.loadbalancers", quantityFromValue(isBalanced ? 1 : 0));
+  usage.set("services.loadbalancers", quantityFromValue(isLoadBalancer ? 1 : 0));
 }
 
 function addClaim(usage: Usage, claim: PersistentVolumeClaim): void {
@@ -128,13 +128,13 @@ function isInScope(pod: Pod, { scopeName, operator, values = [] }: ScopedResourc
       return operator === "In" ? values.includes(name) : !values.includes(name);
     }
     case "CrossNamespacePodAffinity":
-      return hasForeignAffinity(pod);
+      return hasCrossNamespaceAffinity(pod);
     default:
       return false;
   }
 }
 
-function hasForeignAffinity({ spec }: Pod): boolean {
+function hasCrossNamespaceAffinity({ spec }: Pod): boolean {
   const terms = [spec?.affinity?.podAffinity, spec?.affinity?.podAntiAffinity].flatMap((affinity) => [
     ...(affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
     ...(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm),

@@ -36,7 +36,7 @@ function scopeMatches(scope: string | undefined, namespaced: boolean): boolean {
   return scope === "Cluster" ? !namespaced : true;
 }
 
-/** `pods`, `pods/status`, `pods/*`, `*`, `x/scale`: the part behind the slash is the subresource, absent means none. */
+/** Matches `pods`, `pods/status`, `pods/*`, `*` or `x/scale`. The part after the slash is the subresource. */
 function resourceMatches(text: string, { resource, subresource }: Target): boolean {
   const [name = "", sub = ""] = text.split("/", 2);
   return (name === "*" || name === resource) && (sub === "*" || sub === subresource);

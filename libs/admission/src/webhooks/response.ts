@@ -35,14 +35,14 @@ export function readVerdict(body: string, expected: Expected): VerdictResult {
     );
   const review = parsed.value;
   const response = child(review, "response");
-  if (response === undefined) return invalidAnswer("webhook response was absent");
+  if (response === undefined) return invalidResponse("webhook response was absent");
   if (expected.version === "v1") {
     const uid = textAt(response, "uid");
     if (uid !== expected.uid)
-      return invalidAnswer(`expected response.uid=${JSON.stringify(expected.uid)}, got ${JSON.stringify(uid)}`);
+      return invalidResponse(`expected response.uid=${JSON.stringify(expected.uid)}, got ${JSON.stringify(uid)}`);
     const [apiVersion, kind] = [textAt(review, "apiVersion"), textAt(review, "kind")];
     if (apiVersion !== "admission.k8s.io/v1" || kind !== "AdmissionReview")
-      return invalidAnswer(
+      return invalidResponse(
         `expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ${apiVersion}, Kind=${kind}`,
       );
   }
@@ -53,7 +53,7 @@ export function readVerdict(body: string, expected: Expected): VerdictResult {
     ok: true,
     verdict: {
       allowed,
-      refusal: allowed ? undefined : refusalOf(expected.webhook, child(response, "status")),
+      refusal: allowed ? undefined : denialOf(expected.webhook, child(response, "status")),
       patch: allowed ? patch.operations : [],
       warnings: strings(response, "warnings"),
       annotations: annotationsOf(child(response, "auditAnnotations")),
@@ -65,7 +65,7 @@ function wrong(problem: string): { readonly ok: false; readonly problem: string 
   return { ok: false, problem };
 }
 
-function invalidAnswer(problem: string): { readonly ok: false; readonly problem: string } {
+function invalidResponse(problem: string): { readonly ok: false; readonly problem: string } {
   return wrong(`received invalid webhook response: ${problem}`);
 }
 
@@ -77,16 +77,16 @@ function readPatch(response: JsonObject, { version, mutating }: Expected): Patch
   const text = textAt(response, "patch");
   const type = response["patchType"] ?? undefined;
   if (!mutating) {
-    if (version === "v1" && text !== "") return invalidAnswer("validating webhook may not return response.patch");
+    if (version === "v1" && text !== "") return invalidResponse("validating webhook may not return response.patch");
     if (version === "v1" && type !== undefined)
-      return invalidAnswer("validating webhook may not return response.patchType");
+      return invalidResponse("validating webhook may not return response.patchType");
     return { ok: true, operations: [] };
   }
   if (version === "v1" && text !== "" && type === undefined)
-    return invalidAnswer("webhook returned response.patch but not response.patchType");
+    return invalidResponse("webhook returned response.patch but not response.patchType");
   if (version === "v1" && text === "" && type !== undefined)
-    return invalidAnswer("webhook returned response.patchType but not response.patch");
-  if (type === "") return invalidAnswer('webhook returned invalid response.patchType of ""');
+    return invalidResponse("webhook returned response.patchType but not response.patch");
+  if (type === "") return invalidResponse('webhook returned invalid response.patchType of ""');
   if (text === "") return { ok: true, operations: [] };
   if (type !== undefined && type !== "JSONPatch") return wrong(`unsupported patch type ${JSON.stringify(type)}`);
   const decoded = decodeBase64(text);
@@ -98,7 +98,7 @@ function readPatch(response: JsonObject, { version, mutating }: Expected): Patch
 }
 
 /** A denial always has an error code, whatever code the webhook returned. */
-function refusalOf(webhook: string, status: JsonObject | undefined): FailureStatus {
+function denialOf(webhook: string, status: JsonObject | undefined): FailureStatus {
   const denied = `admission webhook ${JSON.stringify(webhook)} denied the request`;
   const reason = textAt(status, "reason");
   const why = textAt(status, "message") || reason;

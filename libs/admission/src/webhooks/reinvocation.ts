@@ -2,7 +2,7 @@
 // the webhooks with reinvocationPolicy IfNeeded that were called before a change.
 import { jsonEqual, type KubeObject } from "@keelson/api";
 
-export class Rounds {
+export class Reinvocation {
   #isSecond = false;
   #changed = false;
   #calledBefore = new Set<string>();
@@ -21,7 +21,7 @@ export class Rounds {
 
   /** Call before a round's webhooks. Changes that plug-ins made since the first round also trigger reinvocation. */
   begin(object: KubeObject): void {
-    if (this.#isSecond && !jsonEqual(object, this.#output)) this.#oweThoseBefore();
+    if (this.#isSecond && !jsonEqual(object, this.#output)) this.#markEarlierForReinvocation();
   }
 
   end(object: KubeObject): void {
@@ -36,13 +36,13 @@ export class Rounds {
   /** Records a call to `webhook`, and whether it changed the object. */
   called(webhook: string, did: { readonly change: boolean; readonly wantsMore: boolean }): void {
     if (did.change) {
-      this.#oweThoseBefore();
+      this.#markEarlierForReinvocation();
       this.#changed = true;
     }
     if (did.wantsMore) this.#calledBefore.add(webhook);
   }
 
-  #oweThoseBefore(): void {
+  #markEarlierForReinvocation(): void {
     for (const webhook of this.#calledBefore) this.#due.add(webhook);
     this.#calledBefore = new Set();
   }
