@@ -62,7 +62,7 @@ export function truncated(event: AuditEvent, bytesMax: number): AuditEvent | und
   return sizeOf(smaller) <= bytesMax ? smaller : undefined;
 }
 
-/** UTF-8 bytes of the event's JSON: at most three for each unit of UTF-16, counted only where it matters. */
+/** The size of the event's JSON in UTF-8 bytes. */
 function sizeOf(event: AuditEvent): number {
   const json = JSON.stringify(event);
   let bytes = json.length;

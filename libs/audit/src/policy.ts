@@ -104,35 +104,35 @@ function stagesOf(fields: ConfigFields): AuditStage[] {
 }
 
 /** Evaluates the policy for a request, which may be unauthenticated. */
-export function recordingOf(policy: AuditPolicy, asked: Attributes, isAuthenticated = true): Recording {
-  return policy.rules.find((rule) => fits(rule, asked, isAuthenticated))?.recording ?? nothing;
+export function recordingOf(policy: AuditPolicy, attributes: Attributes, isAuthenticated = true): Recording {
+  return policy.rules.find((rule) => ruleMatches(rule, attributes, isAuthenticated))?.recording ?? nothing;
 }
 
-function fits(rule: Rule, asked: Attributes, isAuthenticated: boolean): boolean {
-  const { user } = asked;
+function ruleMatches(rule: Rule, attributes: Attributes, isAuthenticated: boolean): boolean {
+  const { user } = attributes;
   if (rule.users.length > 0 && !(isAuthenticated && rule.users.includes(user.name))) return false;
   if (rule.userGroups.length > 0 && !(isAuthenticated && user.groups.some((group) => rule.userGroups.includes(group))))
     return false;
-  if (rule.verbs.length > 0 && !rule.verbs.includes(asked.verb)) return false;
-  if (rule.namespaces.length > 0 || rule.resources.length > 0) return fitsResource(rule, asked);
+  if (rule.verbs.length > 0 && !rule.verbs.includes(attributes.verb)) return false;
+  if (rule.namespaces.length > 0 || rule.resources.length > 0) return matchesResourceRule(rule, attributes);
   if (rule.nonResourceURLs.length === 0) return true;
-  return !asked.isResource && rule.nonResourceURLs.some((url) => pathFits(url, asked.path));
+  return !attributes.isResource && rule.nonResourceURLs.some((url) => pathMatches(url, attributes.path));
 }
 
-function fitsResource(rule: Rule, asked: Attributes): boolean {
-  if (!asked.isResource) return false;
-  if (rule.namespaces.length > 0 && !rule.namespaces.includes(asked.namespace)) return false;
+function matchesResourceRule(rule: Rule, attributes: Attributes): boolean {
+  if (!attributes.isResource) return false;
+  if (rule.namespaces.length > 0 && !rule.namespaces.includes(attributes.namespace)) return false;
   if (rule.resources.length === 0) return true;
   return rule.resources.some(({ group, resources, resourceNames }) => {
-    if (group !== asked.group) return false;
+    if (group !== attributes.group) return false;
     if (resources.length === 0) return true;
-    if (resourceNames.length > 0 && !resourceNames.includes(asked.name)) return false;
-    return resources.some((resource) => resourceFits(resource, asked));
+    if (resourceNames.length > 0 && !resourceNames.includes(attributes.name)) return false;
+    return resources.some((resource) => resourceMatches(resource, attributes));
   });
 }
 
 /** `pods` does not match its subresources; `*` matches everything. */
-function resourceFits(pattern: string, { resource, subresource }: Attributes): boolean {
+function resourceMatches(pattern: string, { resource, subresource }: Attributes): boolean {
   const whole = subresource === "" ? resource : `${resource}/${subresource}`;
   return (
     pattern === "*" ||
@@ -142,6 +142,6 @@ function resourceFits(pattern: string, { resource, subresource }: Attributes): b
   );
 }
 
-function pathFits(pattern: string, path: string): boolean {
+function pathMatches(pattern: string, path: string): boolean {
   return pattern === path || (pattern.endsWith("*") && path.startsWith(pattern.slice(0, -1)));
 }
