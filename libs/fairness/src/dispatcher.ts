@@ -4,7 +4,7 @@ import type { Level, LevelSeats } from "./level.ts";
 import { seatsOfLevels } from "./level.ts";
 import { FairQueues } from "./queues.ts";
 
-export type Refusal = "queue-full" | "concurrency-limit";
+export type RejectReason = "queue-full" | "concurrency-limit";
 
 /** An executing or queued request, compared by identity. */
 export type Ticket = { readonly level: string; readonly flow: string; readonly seats: number };
@@ -34,12 +34,12 @@ export class Dispatcher {
   /** Applies new levels. Returns the queued requests of removed or reshaped levels, which the caller must resubmit. */
   configure(levels: readonly Level[]): readonly Ticket[] {
     const seats = seatsOfLevels(levels, this.#total);
-    const homeless: Ticket[] = [];
+    const displaced: Ticket[] = [];
     const wanted = new Map(levels.map((level) => [level.name, level]));
     for (const [name, state] of this.#states) {
       const next = wanted.get(name);
       if (next !== undefined && JSON.stringify(next) === JSON.stringify(state.level)) continue;
-      for (let item = state.queues?.take(); item !== undefined; item = state.queues?.take()) homeless.push(item);
+      for (let item = state.queues?.take(); item !== undefined; item = state.queues?.take()) displaced.push(item);
       this.#states.delete(name);
       if (next !== undefined) this.#states.set(name, newState(next, state));
     }
@@ -48,11 +48,11 @@ export class Dispatcher {
       state.seats = seats.get(level.name) ?? state.seats;
       this.#states.set(level.name, state);
     }
-    return homeless;
+    return displaced;
   }
 
   /** `running`: the request has its seats. `waiting`: it is queued, and a later `finish` starts it. */
-  ask(ticket: Ticket): "running" | "waiting" | Refusal {
+  ask(ticket: Ticket): "running" | "waiting" | RejectReason {
     const state = this.#states.get(ticket.level);
     if (state === undefined) return "concurrency-limit";
     if (state.level.isExempt || ((state.queues?.length ?? 0) === 0 && this.#fits(state, ticket.seats))) {

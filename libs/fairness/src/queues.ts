@@ -82,7 +82,7 @@ export function dealHand(hash: number, queues: number, size: number): readonly n
   while (hand.length < Math.min(size, queues)) {
     state = mixed(state + 0x9e3779b9);
     let card = state % (queues - hand.length);
-    // The card counts only what has not been dealt; `hand` is kept in order for that.
+    // The card indexes only the queues not yet dealt, which is why `hand` is kept sorted.
     for (const dealt of hand) if (card >= dealt) card++;
     hand.push(card);
     hand.sort((a, b) => a - b);

@@ -29,19 +29,20 @@ export function schemaOf(object: KubeObject): Schema {
 }
 
 /** Whether one rule matches both the user and the request. */
-export function schemaMatches({ rules }: Schema, asked: Attributes): boolean {
+export function schemaMatches({ rules }: Schema, attributes: Attributes): boolean {
   return rules.some(
     (rule) =>
-      items(rule, "subjects").some((subject) => isSubject(subject, asked.user)) &&
-      (asked.isResource
-        ? items(rule, "resourceRules").some((entry) => isResource(entry, asked))
-        : items(rule, "nonResourceRules").some((entry) => isPath(entry, asked))),
+      items(rule, "subjects").some((subject) => isSubject(subject, attributes.user)) &&
+      (attributes.isResource
+        ? items(rule, "resourceRules").some((entry) => isResource(entry, attributes))
+        : items(rule, "nonResourceRules").some((entry) => isPath(entry, attributes))),
   );
 }
 
 /** Requests of one flow share queues. */
-export function flowOf({ name, distinguisher }: Schema, asked: Attributes): string {
-  const by = distinguisher === "ByUser" ? asked.user.name : distinguisher === "ByNamespace" ? asked.namespace : "";
+export function flowOf({ name, distinguisher }: Schema, attributes: Attributes): string {
+  const by =
+    distinguisher === "ByUser" ? attributes.user.name : distinguisher === "ByNamespace" ? attributes.namespace : "";
   return `${name}\n${by}`;
 }
 
@@ -62,24 +63,30 @@ function isSubject(subject: JsonObject, user: UserInfo): boolean {
   }
 }
 
-function isResource(rule: JsonObject, asked: Attributes): boolean {
-  const resource = asked.subresource === "" ? asked.resource : `${asked.resource}/${asked.subresource}`;
-  const isPlace =
-    asked.namespace === "" ? rule["clusterScope"] === true : has(strings(rule, "namespaces"), asked.namespace);
+function isResource(rule: JsonObject, attributes: Attributes): boolean {
+  const resource =
+    attributes.subresource === "" ? attributes.resource : `${attributes.resource}/${attributes.subresource}`;
+  const matchesNamespace =
+    attributes.namespace === ""
+      ? rule["clusterScope"] === true
+      : has(strings(rule, "namespaces"), attributes.namespace);
   return (
-    isPlace &&
-    has(strings(rule, "verbs"), asked.verb) &&
-    has(strings(rule, "apiGroups"), asked.group) &&
+    matchesNamespace &&
+    has(strings(rule, "verbs"), attributes.verb) &&
+    has(strings(rule, "apiGroups"), attributes.group) &&
     has(strings(rule, "resources"), resource)
   );
 }
 
-function isPath(rule: JsonObject, asked: Attributes): boolean {
+function isPath(rule: JsonObject, attributes: Attributes): boolean {
   const paths = strings(rule, "nonResourceURLs");
   const isNamed = paths.some(
-    (path) => path === "*" || path === asked.path || (path.endsWith("/*") && asked.path.startsWith(path.slice(0, -1))),
+    (path) =>
+      path === "*" ||
+      path === attributes.path ||
+      (path.endsWith("/*") && attributes.path.startsWith(path.slice(0, -1))),
   );
-  return isNamed && has(strings(rule, "verbs"), asked.verb);
+  return isNamed && has(strings(rule, "verbs"), attributes.verb);
 }
 
 function has(names: readonly string[], name: string): boolean {
