@@ -16,7 +16,7 @@ const indexPattern = /^\[(-?\d+)\]/;
 const allPattern = /^(?:\[\*\]|\.\*)/;
 const filterPattern = /^\[\?\(\s*@((?:[^=!<>()"'])+?)\s*(==|!=)\s*(?:"([^"]*)"|'([^']*)'|([\w.-]+))\s*\)\]/;
 
-/** Undefined for what is no path of this kind. */
+/** Undefined if the text is not such a path. */
 export function parseJsonPath(text: string): JsonPath | undefined {
   let rest = text
     .trim()

@@ -1,4 +1,4 @@
-// Pruning: fields that the schema does not declare are dropped and named. Follows structural pruning.
+// Pruning: drops the fields that the schema does not declare, and reports their paths. Follows upstream.
 import { conform, emptyObject, isJsonObject } from "@keelson/api";
 import { isMap, itemsOf, propertyOf, type Schema, typeFields, valuesOf } from "./schema.ts";
 

@@ -10,7 +10,7 @@ export function matchesPattern(text: string, schema: Schema): boolean {
   return compiled.get(schema)?.matcher(text).find() === true;
 }
 
-/** Undefined when it is no regular expression. */
+/** Undefined if the pattern is invalid. */
 export function compile(pattern: string): RE2JS | undefined {
   try {
     return RE2JS.compile(pattern);
