@@ -1,5 +1,5 @@
-// Which streams an exec or attach has, as its query says: `stdin=true&stdout=true…` to the API server, `input=1&output=1…`
-// to a kubelet.
+// Parses which streams an exec or attach requests: `stdin=true&stdout=true…` at the API server, `input=1&output=1…` at
+// the kubelet.
 
 export type ExecStreams = {
   readonly stdin: boolean;
@@ -26,7 +26,7 @@ export function kubeletQuery(streams: ExecStreams): string {
     .join("&");
 }
 
-/** A terminal has one output: with it there is no stderr. */
+/** With a TTY there is no separate stderr. */
 function streamsBy(query: Query, names: { stdin: string; stdout: string; stderr: string }): ExecStreams {
   const is = (name: string): boolean => !/^(0|false)$/i.test(query.get(name)?.[0] ?? "0");
   const tty = is("tty");

@@ -5,16 +5,16 @@ import { opcodes, WebSocketReader } from "./frame-reader.ts";
 import { closeCodes, closeFrame, webSocketFrame } from "./frame-writer.ts";
 
 /** `first`: the piece begins a message; `last`: it ends one. */
-export type OnPiece = (bytes: Uint8Array, first: boolean, last: boolean) => void;
+export type OnChunk = (bytes: Uint8Array, first: boolean, last: boolean) => void;
 
 export class WebSocketEnd {
   readonly #reader = new WebSocketReader("client");
   readonly #outbox = new Outbox();
-  readonly #onPiece: OnPiece;
+  readonly #onChunk: OnChunk;
   #over = false;
 
-  constructor(onPiece: OnPiece) {
-    this.#onPiece = onPiece;
+  constructor(onChunk: OnChunk) {
+    this.#onChunk = onChunk;
   }
 
   /** A close was sent or received: the connection can end once what `take` hands out is sent. */
@@ -25,9 +25,9 @@ export class WebSocketEnd {
   receive(bytes: Uint8Array): void {
     for (const event of this.#reader.push(bytes)) {
       if (this.#over) return;
-      if (event.kind === "data") this.#onPiece(event.bytes, event.first, event.last);
+      if (event.kind === "data") this.#onChunk(event.bytes, event.first, event.last);
       else if (event.kind === "ping") this.#outbox.put(webSocketFrame(opcodes.pong, event.bytes));
-      else if (event.kind === "close") this.#answerClose(event.bytes);
+      else if (event.kind === "close") this.#replyToClose(event.bytes);
       else if (event.kind === "broken") this.close(closeCodes.protocolError, event.problem);
     }
   }
@@ -57,7 +57,7 @@ export class WebSocketEnd {
     return this.#outbox.take();
   }
 
-  #answerClose(bytes: Uint8Array): void {
+  #replyToClose(bytes: Uint8Array): void {
     this.#outbox.put(webSocketFrame(opcodes.close, bytes.length < 2 ? emptyBytes : bytes.subarray(0, 2)));
     this.#over = true;
   }
