@@ -31,7 +31,7 @@ export async function translate(translation: Translation): Promise<void> {
 async function readServer(translation: Translation, onReady: () => void): Promise<void> {
   const { client, server, translator } = translation;
   // Wait only for the client: a program that does not read its input may still produce output.
-  for await (const chunk of untilCut(server)) {
+  for await (const chunk of untilDisconnect(server)) {
     translator.fromServer(chunk);
     if (!send(translation, onReady).client) await client.drained();
   }
@@ -41,31 +41,31 @@ async function readServer(translation: Translation, onReady: () => void): Promis
 
 async function readClient(translation: Translation): Promise<void> {
   const { client, server, translator } = translation;
-  for await (const chunk of untilCut(client)) {
+  for await (const chunk of untilDisconnect(client)) {
     if (translator.over) continue;
     translator.fromClient(chunk);
-    const room = send(translation);
-    if (!room.server) await server.drained();
-    if (!room.client) await client.drained(); // bounds the queue of pong replies
+    const writable = send(translation);
+    if (!writable.server) await server.drained();
+    if (!writable.client) await client.drained(); // bounds the queue of pong replies
   }
   server.end();
 }
 
 /** Sends all pending output in order, and reports which sides can accept more. */
 function send({ client, server, translator }: Translation, onReady?: () => void): { client: boolean; server: boolean } {
-  const room = { client: true, server: true };
-  for (const bytes of translator.takeForServer()) room.server = server.write(bytes);
-  for (const bytes of translator.takeForClient()) room.client = client.write(bytes);
+  const writable = { client: true, server: true };
+  for (const bytes of translator.takeForServer()) writable.server = server.write(bytes);
+  for (const bytes of translator.takeForClient()) writable.client = client.write(bytes);
   if (translator.takesClient || translator.over) onReady?.();
   if (translator.over) {
     client.end();
     server.end();
   }
-  return room;
+  return writable;
 }
 
 /** Treats a broken connection as a normal end; the translator decides what that means. */
-async function* untilCut(stream: ByteStream): AsyncGenerator<Uint8Array> {
+async function* untilDisconnect(stream: ByteStream): AsyncGenerator<Uint8Array> {
   try {
     yield* stream.incoming;
   } catch (error) {

@@ -23,7 +23,7 @@ const upgradeHeaders = [
   "sec-websocket-version",
 ];
 
-export type Passing = {
+export type ProxyRequest = {
   readonly origin: HttpOrigin;
   /** Path with query at the other server. */
   readonly target: string;
@@ -40,12 +40,12 @@ export type Passing = {
 const upgradeTimeoutMs = 30_000;
 
 /** Proxies an upgrade request; its response must have `switchProtocols`. Resolves at the end with the status sent. */
-export async function passUpgrade(passing: Passing): Promise<number> {
-  const { origin, target, request, response, repeated, clock } = passing;
-  const headers = { ...passing.headers, ...only(request.headers, upgradeHeaders) };
+export async function proxyUpgrade(proxied: ProxyRequest): Promise<number> {
+  const { origin, target, request, response, repeated, clock } = proxied;
+  const headers = { ...proxied.headers, ...only(request.headers, upgradeHeaders) };
   const sent = { method: request.method, target, headers, ...(repeated === undefined ? {} : { repeated }) };
   const answer = await origin.upgrade({ ...sent, timeoutMs: upgradeTimeoutMs });
-  if (!answer.switched) return await passResponse(answer.response, response);
+  if (!answer.switched) return await proxyResponse(answer.response, response);
   const client = response.switchProtocols?.(only(answer.headers, upgradeHeaders));
   if (client === undefined) answer.stream.cut();
   else await relay(client, answer.stream, clock);
@@ -53,13 +53,13 @@ export async function passUpgrade(passing: Passing): Promise<number> {
 }
 
 /** Forwards a backend's response, adding `headers` to its own. */
-export async function passResponse(
+export async function proxyResponse(
   upstream: HttpClientResponse,
   response: HttpResponse,
   headers: HttpHeaders = {},
 ): Promise<number> {
   response.onClose(() => upstream.cancel());
-  response.head(upstream.status, { ...withoutHops(upstream.headers), ...headers }, { flush: true });
+  response.head(upstream.status, { ...withoutHopByHopHeaders(upstream.headers), ...headers }, { flush: true });
   try {
     for await (const chunk of upstream.body) {
       if (response.closed) break;
@@ -74,7 +74,7 @@ export async function passResponse(
 }
 
 /** Hop-by-hop headers (RFC 9110, section 7.6.1), which are not forwarded. */
-const hopHeaders: ReadonlySet<string> = new Set([
+const hopByHopHeaders: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
   "proxy-authenticate",
@@ -87,9 +87,9 @@ const hopHeaders: ReadonlySet<string> = new Set([
 ]);
 
 /** Headers that may travel on to the next server. */
-export function withoutHops(headers: HttpHeaders): HttpHeaders {
+export function withoutHopByHopHeaders(headers: HttpHeaders): HttpHeaders {
   const named = new Set((headers["connection"] ?? "").toLowerCase().split(/\s*,\s*/));
-  return Object.fromEntries(Object.entries(headers).filter(([name]) => !hopHeaders.has(name) && !named.has(name)));
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !hopByHopHeaders.has(name) && !named.has(name)));
 }
 
 function only(headers: HttpHeaders, names: readonly string[]): HttpHeaders {
