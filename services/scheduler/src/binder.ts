@@ -44,17 +44,22 @@ export async function bindPod(
     if (outcome.ok) return bound(world, info, node);
     const { code, message } = outcome.status;
     // Most likely an earlier attempt, whose response was lost, bound it to this node; it must stay counted there.
-    if (code === 409) return await whereItIs(world, info, node, message);
+    if (code === 409) return await readBindingOutcome(world, info, node, message);
     return code === 404 ? { kind: "moot", message } : { kind: "failed", message };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     if (error.code !== "api.uncertain") return { kind: "failed", message: error.message };
-    return await whereItIs(world, info, node, error.message);
+    return await readBindingOutcome(world, info, node, error.message);
   }
 }
 
 /** Reads the pod to find the outcome of a binding that conflicted or got no response. */
-async function whereItIs(world: BinderWorld, info: PodInfo, node: string, message: string): Promise<BindOutcome> {
+async function readBindingOutcome(
+  world: BinderWorld,
+  info: PodInfo,
+  node: string,
+  message: string,
+): Promise<BindOutcome> {
   try {
     const outcome = await world.client.get<Pod>(resources.pods, info.key);
     if (!outcome.ok)

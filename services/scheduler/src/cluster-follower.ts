@@ -69,7 +69,7 @@ export class ClusterFollower {
       return wake();
     }
     this.cache.setNode(change.object);
-    if (change.kind === "updated" && !nodeMatters(change.previous, change.object)) return;
+    if (change.kind === "updated" && !nodeChangeMatters(change.previous, change.object)) return;
     queue.onEvent(change.kind === "added" ? "node-added" : "node-changed", clock.monoMs());
     wake();
   }
@@ -84,15 +84,15 @@ export class ClusterFollower {
     if (change.kind === "deleted" || (over && nodeName !== "")) {
       const counted = this.cache.nodeOf(key) !== undefined;
       this.cache.removePod(key);
-      const promised = this.#leaveQueue(key) !== undefined;
-      if (counted || promised) queue.onEvent("pod-removed", clock.monoMs());
+      const nominatedTo = this.#leaveQueue(key) !== undefined;
+      if (counted || nominatedTo) queue.onEvent("pod-removed", clock.monoMs());
     } else if (nodeName !== "") {
       const news = this.cache.nodeOf(key) === undefined || this.cache.isAssumed(key, uid);
       this.cache.setPod(pod);
-      const promised = this.#leaveQueue(key);
-      if (promised !== undefined && promised !== nodeName) queue.onEvent("pod-removed", clock.monoMs());
+      const nominatedTo = this.#leaveQueue(key);
+      if (nominatedTo !== undefined && nominatedTo !== nodeName) queue.onEvent("pod-removed", clock.monoMs());
       if (news) queue.onEvent("pod-placed", clock.monoMs());
-      else if (change.kind === "updated" && podMatters(change.previous, pod))
+      else if (change.kind === "updated" && podChangeMatters(change.previous, pod))
         queue.onEvent("pod-changed", clock.monoMs());
     } else if (over || !this.#isOurs(pod)) {
       this.#leaveQueue(key);
@@ -100,7 +100,7 @@ export class ClusterFollower {
       this.cache.removePod(key); // an earlier pod of the same name, whose binding is in flight
       if (change.traceparent !== undefined) this.traces.set(key, change.traceparent);
       const info = podInfo(pod);
-      this.#keepPromise(info, change.kind === "updated" ? change.previous : undefined);
+      this.#restoreNomination(info, change.kind === "updated" ? change.previous : undefined);
       queue.put(info, clock.monoMs());
     }
     wake();
@@ -114,7 +114,7 @@ export class ClusterFollower {
   }
 
   /** Restores nominations from pod status, so that they survive a failover. */
-  #keepPromise(info: PodInfo, previous: Pod | undefined): void {
+  #restoreNomination(info: PodInfo, previous: Pod | undefined): void {
     const nominated = info.pod.status?.nominatedNodeName ?? "";
     if (nominated !== "") this.cache.promises.promise(info, nominated);
     else if ((previous?.status?.nominatedNodeName ?? "") !== "") this.cache.promises.withdraw(info.key);
@@ -138,18 +138,18 @@ function labelKey(namespace: string, [key, value]: readonly [string, string]): s
 }
 
 /** Pod status changes constantly; only the fields that filters read, and the start of termination, matter. */
-function podMatters(before: Pod, after: Pod): boolean {
+function podChangeMatters(before: Pod, after: Pod): boolean {
   const isLeaving = ({ metadata }: Pod): boolean => typeof metadata.deletionTimestamp === "string";
   return isLeaving(before) !== isLeaving(after) || !jsonEqual(before.metadata.labels, after.metadata.labels);
 }
 
 /** Heartbeats update a node every few seconds; only the fields that filters read matter. */
-function nodeMatters(before: Node, after: Node): boolean {
-  const essence = ({ metadata, spec, status }: Node): unknown => [
+function nodeChangeMatters(before: Node, after: Node): boolean {
+  const relevantFields = ({ metadata, spec, status }: Node): unknown => [
     metadata.labels,
     spec?.taints,
     spec?.unschedulable,
     status?.allocatable,
   ];
-  return !jsonEqual(essence(before), essence(after));
+  return !jsonEqual(relevantFields(before), relevantFields(after));
 }

@@ -3,7 +3,7 @@
 /** Maximum number of bindings in flight; scheduling pauses at this limit. */
 export const bindingsInFlightMax = 64;
 /** Scheduling cycles between yields to the event loop. */
-export const decisionsPerTurnMax = 16;
+export const cyclesPerTurnMax = 16;
 /** Time between yields, so that expensive cycles do not delay lease renewal. */
 export const turnMsMax = 50;
 /** Maximum number of unschedulable reports (condition and Event) in flight. */

@@ -23,7 +23,7 @@ const pod = (cpu: string): Pod => ({
   spec: { containers: [{ name: "c", resources: { requests: { cpu } } }] },
 });
 
-test("a pod made anew while the binding of the old one hangs finds its node", async () => {
+test("a pod that is recreated while its predecessor's binding hangs is scheduled", async () => {
   const clock = createVirtualClock(async () => {
     for (let turn = 0; turn < 5; turn++) await new Promise<void>((resolve) => setImmediate(resolve));
   });

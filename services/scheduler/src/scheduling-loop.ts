@@ -19,7 +19,7 @@ import {
 } from "@keelson/scheduling";
 import { bindPod, evictVictims, mayAct, reportUnschedulable, type BinderWorld } from "./binder.ts";
 import type { ClusterFollower } from "./cluster-follower.ts";
-import { bindingsInFlightMax, decisionsPerTurnMax, idleWaitMaxMs, reportsInFlightMax, turnMsMax } from "./limits.ts";
+import { bindingsInFlightMax, cyclesPerTurnMax, idleWaitMaxMs, reportsInFlightMax, turnMsMax } from "./limits.ts";
 import type { SchedulerMetrics } from "./metrics.ts";
 import { prepareVolumes } from "./volume-binder.ts";
 
@@ -57,7 +57,7 @@ export class SchedulingLoop {
   /** There may be something to do. */
   wake(): void {
     if (this.#wake === undefined) return;
-    const nextMs = this.#mayDecide() ? this.#options.queue.nextWakeMs() : undefined;
+    const nextMs = this.#maySchedule() ? this.#options.queue.nextWakeMs() : undefined;
     if (nextMs !== undefined && nextMs < this.#sleepsUntilMs) this.#wake();
   }
 
@@ -67,29 +67,29 @@ export class SchedulingLoop {
     let turns = 0;
     let sinceMs = clock.monoMs();
     while (!scope.stopped) {
-      const queued = this.#mayDecide() ? queue.pop(clock.monoMs()) : undefined;
+      const queued = this.#maySchedule() ? queue.pop(clock.monoMs()) : undefined;
       if (queued === undefined) {
         await this.#idle(scope);
         turns = 0;
         sinceMs = clock.monoMs();
         continue;
       }
-      this.#tryToDecide(queued, scope);
-      if (++turns < decisionsPerTurnMax && clock.monoMs() - sinceMs < turnMsMax) continue;
+      this.#tryScheduleOne(queued, scope);
+      if (++turns < cyclesPerTurnMax && clock.monoMs() - sinceMs < turnMsMax) continue;
       await new Promise<void>((resolve) => clock.soon(resolve));
       turns = 0;
       sinceMs = clock.monoMs();
     }
   }
 
-  #mayDecide(): boolean {
+  #maySchedule(): boolean {
     return mayAct(this.#options.binder) && this.#bindings < bindingsInFlightMax && this.#reports < reportsInFlightMax;
   }
 
   async #idle(scope: Scope): Promise<void> {
     const { queue, clock } = this.#options;
     const nowMs = clock.monoMs();
-    const wakeMs = this.#mayDecide() ? queue.nextWakeMs() : undefined;
+    const wakeMs = this.#maySchedule() ? queue.nextWakeMs() : undefined;
     const waitMs = wakeMs === undefined ? idleWaitMaxMs : Math.min(idleWaitMaxMs, Math.max(1, wakeMs - nowMs));
     this.#sleepsUntilMs = nowMs + waitMs;
     await new Promise<void>((resolve) => {
@@ -106,9 +106,9 @@ export class SchedulingLoop {
   }
 
   /** An error on one pod must not stop the others from being scheduled. */
-  #tryToDecide(queued: QueuedPod, scope: Scope): void {
+  #tryScheduleOne(queued: QueuedPod, scope: Scope): void {
     try {
-      this.#decide(queued, scope);
+      this.#scheduleOne(queued, scope);
     } catch (error) {
       if (error instanceof AssertionFailure) throw error; // the process state can no longer be trusted
       const { clock, queue, telemetry } = this.#options;
@@ -117,7 +117,7 @@ export class SchedulingLoop {
     }
   }
 
-  #decide(queued: QueuedPod, scope: Scope): void {
+  #scheduleOne(queued: QueuedPod, scope: Scope): void {
     const { clock, follower, profile, prng, metrics, queue, telemetry } = this.#options;
     const { info } = queued;
     follower.cache.forget(info); // it may still be assumed from waiting for its volumes
@@ -240,7 +240,7 @@ export class SchedulingLoop {
     const nominated = info.pod.status?.nominatedNodeName ?? "";
     // Do not wait for a nominated node that can no longer help, for example because its kubelet died.
     const helps = nominated !== "" && decision.rejections.get(nominated)?.resolvable === true;
-    if (helps && this.#victimsLeaving(nominated, info.priority)) {
+    if (helps && this.#victimsTerminating(nominated, info.priority)) {
       return { message: say("not eligible due to terminating pod on the nominated node."), nominated };
     }
     const budgets = informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets).list();
@@ -261,7 +261,7 @@ export class SchedulingLoop {
     return { message: say(undefined), nominated: preemption.node };
   }
 
-  #victimsLeaving(node: string, priority: number): boolean {
+  #victimsTerminating(node: string, priority: number): boolean {
     const state = this.#options.follower.cache.node(node);
     return [...(state?.pods.values() ?? [])].some(
       (other) => other.terminating && other.priority < priority && isVictim(other.pod),

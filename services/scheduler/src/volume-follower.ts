@@ -14,7 +14,7 @@ import type { Informer, Informers } from "@keelson/control";
 import type { VolumeView } from "@keelson/scheduling";
 import type { VolumeRevisions } from "./volume-binder.ts";
 
-export type VolumeNews = {
+export type VolumeCallbacks = {
   /** Something about this claim changed. */
   readonly onClaim: (key: ObjectKey) => void;
   /** A volume or storage class was added or changed, which may help any pod with an unbound claim. */
@@ -28,7 +28,7 @@ export class VolumeFollower implements VolumeView {
   /** Volumes assumed for a claim, until the informer shows the write. */
   readonly #taken = new Map<string, ObjectKey>();
 
-  constructor(informers: Informers, news: VolumeNews) {
+  constructor(informers: Informers, news: VolumeCallbacks) {
     this.#claims = informers.of(resources.persistentvolumeclaims);
     this.#volumes = informers.of(resources.persistentvolumes, {
       indexes: {
