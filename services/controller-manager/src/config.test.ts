@@ -1,6 +1,6 @@
 // Proves that the command line selects controllers as upstream's does, and that every problem is named at once.
 import { describe, expect, it } from "vitest";
-import { controllerNames, controllersOnRequest } from "./controllers.ts";
+import { controllerNames, controllersDisabledByDefault } from "./controllers.ts";
 import { parseControllerManagerConfig } from "./config.ts";
 
 function controllersOf(...flags: string[]): readonly string[] {
@@ -9,7 +9,7 @@ function controllersOf(...flags: string[]): readonly string[] {
 }
 
 describe("--controllers", () => {
-  const usual = controllerNames.filter((name) => !controllersOnRequest.includes(name));
+  const usual = controllerNames.filter((name) => !controllersDisabledByDefault.includes(name));
 
   it("selects all, all but some, some, by short, long and former names", () => {
     expect(controllersOf()).toEqual(usual);
@@ -39,7 +39,7 @@ describe("the command line", () => {
     });
   });
 
-  it("gives signers their authorities, all the same one or each its own", () => {
+  it("configures one CA for all signers, or one per signer", () => {
     const signingOf = (...flags: string[]): unknown => {
       const parsed = parseControllerManagerConfig(["--kubeconfig=k", ...flags], {});
       return parsed.ok ? parsed.config.signing.authorities : parsed.problems;

@@ -4,7 +4,7 @@ import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/contr
 import type { AutoscalerOptions, NodeIpamOptions } from "@keelson/controllers";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import { autoscalerFlags, readAutoscalerFlags } from "./autoscaler-flags.ts";
-import { controllerNames, controllersOnRequest } from "./controllers.ts";
+import { controllerNames, controllersDisabledByDefault } from "./controllers.ts";
 import { nodeIpamFlags, readNodeIpamFlags } from "./node-ipam-flags.ts";
 import { readSigningFlags, signingFlags, type SigningConfig } from "./signing-flags.ts";
 
@@ -15,7 +15,7 @@ const spec = {
   controllers: {
     kind: "list",
     default: ["*"],
-    help: `controllers to run: '*' enables the defaults, 'name' enables one, '-name' disables one. All controllers: ${controllerNames.join(", ")}. Disabled by default: ${controllersOnRequest.join(", ")}`,
+    help: `controllers to run: '*' enables the defaults, 'name' enables one, '-name' disables one. All controllers: ${controllerNames.join(", ")}. Disabled by default: ${controllersDisabledByDefault.join(", ")}`,
   },
   "node-monitor-grace-period": {
     kind: "duration",
@@ -121,7 +121,7 @@ export function parseControllerManagerConfig(
 }
 
 /** Upstream's legacy controller names, which manifests still use. */
-const formerNames = {
+const legacyNames = {
   bootstrapsigner: "bootstrap-signer",
   csrapproving: "certificatesigningrequest-approving",
   csrcleaner: "certificatesigningrequest-cleaner",
@@ -142,10 +142,10 @@ const formerNames = {
 function selectControllers(wanted: readonly string[], problems: string[]): readonly string[] {
   // Upstream accepts both `deployment` and `deployment-controller`.
   const known = new Map<string, string>([
-    ...Object.entries(formerNames),
+    ...Object.entries(legacyNames),
     ...controllerNames.flatMap((name) => [[name, name] as const, [`${name}-controller`, name] as const]),
   ]);
-  const usual = controllerNames.filter((name) => !controllersOnRequest.includes(name));
+  const usual = controllerNames.filter((name) => !controllersDisabledByDefault.includes(name));
   const picked = new Set<string>(wanted.includes("*") ? usual : []);
   for (const item of wanted) {
     if (item === "*") continue;

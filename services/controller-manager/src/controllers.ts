@@ -93,7 +93,7 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
 };
 
 /** Controllers that cover every resource. Their factories receive the custom resources. */
-const catalogueOfEverything: Readonly<Record<string, (custom: readonly ResourceType[]) => ControllerSpec>> = {
+const allResourceCatalogue: Readonly<Record<string, (custom: readonly ResourceType[]) => ControllerSpec>> = {
   namespace: (custom) =>
     namespaceController({
       watched: [...collectable, ...custom].filter(({ namespaced }) => namespaced),
@@ -102,29 +102,29 @@ const catalogueOfEverything: Readonly<Record<string, (custom: readonly ResourceT
   "garbage-collector": (custom) => garbageCollector([...collectable, ...custom]),
 };
 
-export const controllerNames: readonly string[] = [...Object.keys(catalogue), ...Object.keys(catalogueOfEverything)];
+export const controllerNames: readonly string[] = [...Object.keys(catalogue), ...Object.keys(allResourceCatalogue)];
 
 /** Disabled by default: `*` does not include them. */
-export const controllersOnRequest: readonly string[] = ["kubelet-serving-certificate-approving"];
+export const controllersDisabledByDefault: readonly string[] = ["kubelet-serving-certificate-approving"];
 
 export function createControllers(names: readonly string[], settings: ControllerSettings): readonly ControllerSpec[] {
   return names.flatMap((name) => catalogue[name]?.(settings) ?? []);
 }
 
 /** Creates the named controllers among those that cover every resource, including `custom`. */
-export function createControllersOfEverything(
+export function createAllResourceControllers(
   names: readonly string[],
   custom: readonly ResourceType[],
 ): readonly ControllerSpec[] {
-  return names.flatMap((name) => catalogueOfEverything[name]?.(custom) ?? []);
+  return names.flatMap((name) => allResourceCatalogue[name]?.(custom) ?? []);
 }
 
 /** Resources that are not stored or not worth watching: they have no owners and no dependents. */
-const passing = /review|^bindings$|^componentstatuses$|^events(\.|$)|^apiservices|^customresourcedefinitions/;
+const uncollected = /review|^bindings$|^componentstatuses$|^events(\.|$)|^apiservices|^customresourcedefinitions/;
 
 /** Every built-in resource whose objects can own, be owned and be deleted. */
 const collectable: readonly ResourceType[] = distinct(Object.values(resources)).filter(
-  (type) => !passing.test(resourceId(type)),
+  (type) => !uncollected.test(resourceId(type)),
 );
 
 function distinct(types: readonly ResourceType[]): readonly ResourceType[] {

@@ -5,7 +5,7 @@ import { createPrng } from "@keelson/base";
 import { silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { createWorld } from "../../../test/sim/workload-world.ts";
-import { createControllersOfEverything } from "./controllers.ts";
+import { createAllResourceControllers } from "./controllers.ts";
 import { CustomResources } from "./custom-resources.ts";
 
 const widgets = resourceType<KubeObject>("example.com", "v1", "widgets", "Widget", true);
@@ -22,7 +22,7 @@ it("pods of a deleted custom resource go, and a namespace waits for its custom r
   const world = await createWorld([]);
   const { clock, api, scope, informers } = world;
   const everything = new CustomResources(informers, (custom) =>
-    createControllersOfEverything(["namespace", "garbage-collector"], custom),
+    createAllResourceControllers(["namespace", "garbage-collector"], custom),
   );
   const tools = { prng: createPrng("x"), recorder: { record: () => undefined }, decisions: createDecisionLog() };
   const loops = { clock, client: api, informers, telemetry: silentTelemetry, ...tools };
@@ -73,7 +73,7 @@ it("what a custom resource owns stays when its version is not served any more", 
   const world = await createWorld([]);
   const { clock, api, scope, informers } = world;
   const everything = new CustomResources(informers, (custom) =>
-    createControllersOfEverything(["garbage-collector"], custom),
+    createAllResourceControllers(["garbage-collector"], custom),
   );
   const tools = { prng: createPrng("x"), recorder: { record: () => undefined }, decisions: createDecisionLog() };
   scope.run("everything", (inner) =>

@@ -1,5 +1,5 @@
 // Flags of the node IPAM controller, with upstream's names and defaults.
-import { cutIntoBlocks, type NodeIpamOptions } from "@keelson/controllers";
+import { splitCidr, type NodeIpamOptions } from "@keelson/controllers";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
 const text = (help: string) => ({ kind: "string", default: undefined, help }) as const;
@@ -18,7 +18,7 @@ export const nodeIpamFlags = {
     max: 32,
     help: "prefix length of each node's pod CIDR",
   },
-  "node-cidr-mask-size-ipv4": { kind: "int", default: 0, min: 0, max: 32, help: "the same; it wins" },
+  "node-cidr-mask-size-ipv4": { kind: "int", default: 0, min: 0, max: 32, help: "overrides --node-cidr-mask-size" },
   "service-cluster-ip-range": text("CIDR range for Services, excluded from the nodes' pod CIDRs"),
 } as const satisfies FlagSpec;
 
@@ -34,7 +34,7 @@ export function readNodeIpamFlags(
     return undefined;
   }
   const own = values["node-cidr-mask-size-ipv4"];
-  const blocks = cutIntoBlocks(range, own === 0 ? values["node-cidr-mask-size"] : own);
+  const blocks = splitCidr(range, own === 0 ? values["node-cidr-mask-size"] : own);
   if (typeof blocks === "string") {
     problems.push(`--cluster-cidr ${blocks}`);
     return undefined;

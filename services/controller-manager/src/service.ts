@@ -12,9 +12,9 @@ import {
 } from "@keelson/control";
 import type { HmacSha256 } from "@keelson/controllers";
 import type { CertificateAuthority } from "@keelson/ports";
-import { AccessQuestions } from "./access-questions.ts";
+import { AccessReviews } from "./access-reviews.ts";
 import type { ControllerManagerConfig } from "./config.ts";
-import { createControllers, createControllersOfEverything } from "./controllers.ts";
+import { createControllers, createAllResourceControllers } from "./controllers.ts";
 import { CustomResources } from "./custom-resources.ts";
 
 export type ControllerManagerWorld = LeaderWorld & {
@@ -38,14 +38,14 @@ export function createControllerManagerService(
       nodes: config.nodes,
       rootCa: world.rootCa,
       signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
-      mayAsk: new AccessQuestions({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
+      mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
       autoscaling: config.autoscaling,
       nodeIpam: config.nodeIpam,
       hmacSha256: world.hmacSha256,
     });
     declare(tools.informers, controllers);
     const everything = new CustomResources(tools.informers, (custom) =>
-      createControllersOfEverything(config.controllers, custom),
+      createAllResourceControllers(config.controllers, custom),
     );
     const loops: ControlLoopWorld = {
       ...tools,

@@ -16,7 +16,7 @@ const keyOf = (signer: string) => file(`PEM file with the CA private key of the 
 
 export const signingFlags = {
   "cluster-signing-cert-file": file("PEM file with the CA certificate of all kubernetes.io signers"),
-  "cluster-signing-key-file": file("its key (PEM)"),
+  "cluster-signing-key-file": file("PEM file with the CA private key of all kubernetes.io signers"),
   "cluster-signing-duration": {
     kind: "duration",
     default: 8760 * 3_600_000,

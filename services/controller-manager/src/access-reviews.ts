@@ -7,10 +7,10 @@ import type { NodeRight } from "@keelson/controllers";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 
 /** How long a result is cached, since permissions can change. */
-const answerHoldsMs = 10_000;
-const answersMax = 1_000;
+const reviewCacheMs = 10_000;
+const reviewsMax = 1_000;
 
-export type AccessQuestionsWorld = {
+export type AccessReviewsWorld = {
   readonly client: Pick<ApiClient, "create">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -19,12 +19,12 @@ export type AccessQuestionsWorld = {
 
 type Answer = { readonly atMs: number; readonly isAllowed: boolean | undefined };
 
-export class AccessQuestions {
-  readonly #world: AccessQuestionsWorld;
+export class AccessReviews {
+  readonly #world: AccessReviewsWorld;
   /** `isAllowed` is undefined while the review is in flight. */
   readonly #answers = new Map<string, Answer>();
 
-  constructor(world: AccessQuestionsWorld) {
+  constructor(world: AccessReviewsWorld) {
     this.#world = world;
   }
 
@@ -32,8 +32,8 @@ export class AccessQuestions {
     const { clock, scope } = this.#world;
     const id = `${request.metadata.uid ?? ""}/${right}`;
     const known = this.#answers.get(id);
-    if (known !== undefined && clock.monoMs() - known.atMs < answerHoldsMs) return known.isAllowed;
-    if (this.#answers.size >= answersMax) this.#answers.clear();
+    if (known !== undefined && clock.monoMs() - known.atMs < reviewCacheMs) return known.isAllowed;
+    if (this.#answers.size >= reviewsMax) this.#answers.clear();
     this.#answers.set(id, { atMs: clock.monoMs(), isAllowed: undefined });
     scope.run("access question", async () => {
       const isAllowed = await this.#ask(request, right);

@@ -5,14 +5,14 @@ import type { ApiClient } from "@keelson/control";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
-import { AccessQuestions } from "./access-questions.ts";
+import { AccessReviews } from "./access-reviews.ts";
 
 const request: CertificateSigningRequest = {
   metadata: { name: "r", uid: "R" },
   spec: { request: "", signerName: "a.b/c", username: "system:node:n1", groups: ["system:nodes"] },
 };
 
-it("a question is answered once it was asked, and asked anew after a while", async () => {
+it("a review is cached, and repeated after it expires", async () => {
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const scope = createScope("test", { clock, onFailure: (path, error) => expect.fail(`${path}: ${String(error)}`) });
   const asked: unknown[] = [];
@@ -23,9 +23,9 @@ it("a question is answered once it was asked, and asked anew after a while", asy
     asked.push(review.spec);
     return { ok: true, object: { status: { allowed: isAllowed } } };
   }) as unknown as ApiClient["create"];
-  const questions = new AccessQuestions({ client: { create }, clock, scope, logger: silentTelemetry.logger });
+  const reads = new AccessReviews({ client: { create }, clock, scope, logger: silentTelemetry.logger });
   const ask = async (): Promise<boolean | undefined> => {
-    const answer = questions.mayAsk(request, "selfnodeclient");
+    const answer = reads.mayAsk(request, "selfnodeclient");
     await clock.advance(10);
     return answer;
   };
