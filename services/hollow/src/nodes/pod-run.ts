@@ -5,7 +5,7 @@ import {
   initContainers,
   isSidecar,
   mainContainers,
-  mustEnd,
+  runsToCompletion,
   newMemory,
   podStatus,
   restartsAfter,
@@ -14,7 +14,7 @@ import {
   type RuntimePod,
 } from "@keelson/pods";
 import { programStepsPerInstantMax } from "../limits.ts";
-import { askedBehaviour, programOf, type ContainerStart } from "../program/behaviour.ts";
+import { configuredBehaviour, programOf, type ContainerStart } from "../program/behaviour.ts";
 import { digestOf, normalizeImage } from "../runtime/images.ts";
 
 /** How a container ends by itself. */
@@ -62,7 +62,7 @@ function idOf({ metadata }: Pod, { name }: Container): string {
 }
 
 function probeOf(pod: Pod, container: Container): ProbeView {
-  return { started: true, ready: (askedBehaviour(startOf(pod, container))?.probeCode ?? 0) === 0 };
+  return { started: true, ready: (configuredBehaviour(startOf(pod, container))?.probeCode ?? 0) === 0 };
 }
 
 function runtimeOf({ pod, ip, startedMs, ends }: PodRun, nowMs: number): RuntimePod {
@@ -117,7 +117,7 @@ function endOf(pod: Pod, container: Container): End | undefined {
     variables: new Map(),
     hostname: pod.metadata?.name ?? "",
     ignoresTerm: false,
-    endsByItself: mustEnd(pod, container),
+    endsByItself: runsToCompletion(pod, container),
     lastCode: 0,
   });
   let afterMs = 0;

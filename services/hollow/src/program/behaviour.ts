@@ -64,7 +64,7 @@ function amountOf(text: string): Quantity {
 }
 
 /** The behaviour that annotation or image ask for; undefined when the command decides. */
-export function askedBehaviour(start: ContainerStart): Behaviour | undefined {
+export function configuredBehaviour(start: ContainerStart): Behaviour | undefined {
   const annotation =
     start.annotations[behaviourAnnotation + start.name] ?? start.annotations[`${behaviourAnnotation}all`];
   if (annotation !== undefined) return parseBehaviour(annotation);
@@ -77,7 +77,7 @@ export function askedBehaviour(start: ContainerStart): Behaviour | undefined {
 
 /** The program of a container. */
 export function programOf(start: ContainerStart, world: ProgramWorld): Program {
-  const asked = askedBehaviour(start);
+  const asked = configuredBehaviour(start);
   if (asked !== undefined) {
     world.ignoresTerm = asked.ignoresTerm;
     return follow(asked);

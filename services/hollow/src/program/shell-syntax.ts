@@ -198,7 +198,7 @@ function readWord(script: string, start: number, tokens: Token[]): number {
     } else {
       text += char;
       at++;
-      // `2>&1` and `>&2` hold an ampersand that is no operator.
+      // The ampersand in `2>&1` and `>&2` is not an operator.
       if (char === ">" && script.charAt(at) === "&") text += script.charAt(at++);
     }
   }

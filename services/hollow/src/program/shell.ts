@@ -1,5 +1,5 @@
-// Runs parsed scripts as generators that yield what takes time or shows outside: sleeping, output, running for
-// ever. Files are names in a set: enough for `touch /tmp/healthy` and the probe that looks for it.
+// Runs parsed scripts as generators that yield their effects: sleeping, output, or running forever. Files are simulated
+// in memory, enough for `touch /tmp/healthy` and a probe that checks it.
 import { filesPerContainerMax, variableLengthMax } from "../limits.ts";
 import type { ShellNode, Word } from "./shell-syntax.ts";
 
@@ -9,7 +9,7 @@ export type ProgramEffect =
   /** Runs until it is stopped. */
   | { readonly kind: "forever" };
 
-/** How long a program takes that is only known to end. */
+/** Run time of an unknown program that must run to completion. */
 export const unknownProgramMs = 200;
 
 /** Returns the exit code. */
@@ -166,7 +166,7 @@ function* runNamed(
 
 type Answer = { readonly code: number; readonly text?: string };
 
-/** Commands that take no time; undefined for names that stand for a server. */
+/** Commands that take no time; undefined for other names, which are treated as servers. */
 function instantCommand(name: string, args: readonly string[], world: ProgramWorld): Answer | undefined {
   switch (name) {
     case "true":

@@ -218,11 +218,11 @@ export class NodeServer {
     try {
       return operation(nowMs);
     } finally {
-      this.#handOut();
+      this.#publishPending();
     }
   }
 
-  #handOut(): void {
+  #publishPending(): void {
     const { runtime, clock, writeLogs } = this.#options;
     for (const event of runtime.takeEvents()) {
       if (

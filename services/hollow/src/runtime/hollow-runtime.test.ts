@@ -166,10 +166,10 @@ describe("containers", () => {
     expect(() => runtime.startContainer(late.id, 102)).toThrow("is not running");
   });
 
-  it("stop politely, or hard when they ignore it", () => {
-    const polite = start({});
-    polite.runtime.stopContainer(polite.id, 30_000, 100);
-    expect(polite.state(120)).toBe("exited 0");
+  it("stop gracefully, or are killed if they ignore SIGTERM", () => {
+    const graceful = start({});
+    graceful.runtime.stopContainer(graceful.id, 30_000, 100);
+    expect(graceful.state(120)).toBe("exited 0");
     const stubborn = start({ annotations: { "hollow.keelson.dev/c": "ignore-term" } });
     stubborn.state(0);
     stubborn.runtime.stopContainer(stubborn.id, 5_000, 100);

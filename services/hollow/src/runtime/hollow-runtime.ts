@@ -7,7 +7,7 @@ import { RpcError, rpcStatus } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
 import { containersPerNodeMax, pendingLogLinesMax, programStepsPerInstantMax, sandboxesPerNodeMax } from "../limits.ts";
 import {
-  askedBehaviour,
+  configuredBehaviour,
   networkProbeCommand,
   programOf,
   runCommandLine,
@@ -157,7 +157,7 @@ export class HollowRuntime {
       throw new RpcError(rpcStatus.failedPrecondition, `sandbox "${container.sandboxId}" is not running`);
     }
     const start = this.#startOf(container);
-    const startError = askedBehaviour(start)?.startError;
+    const startError = configuredBehaviour(start)?.startError;
     if (startError !== undefined) {
       this.#exit(container, 128, nowMs, { reason: "StartError", message: startError });
       throw new RpcError(rpcStatus.unknown, startError);
@@ -175,8 +175,8 @@ export class HollowRuntime {
     const container = this.containers.get(id);
     if (container === undefined || container.state !== criv1.ContainerState.CONTAINER_RUNNING) return;
     if (graceMs <= 0) return this.#exit(container, 137, nowMs);
-    const politeMs = container.world.ignoresTerm ? graceMs : Math.min(graceMs, this.#options.stopDelayMs);
-    const killMs = nowMs + Math.max(0, politeMs);
+    const gracefulMs = container.world.ignoresTerm ? graceMs : Math.min(graceMs, this.#options.stopDelayMs);
+    const killMs = nowMs + Math.max(0, gracefulMs);
     container.killMs = container.killMs === undefined ? killMs : Math.min(container.killMs, killMs);
     if (container.killMs <= nowMs) this.#stop(container, nowMs);
   }
@@ -203,7 +203,7 @@ export class HollowRuntime {
       throw new RpcError(rpcStatus.failedPrecondition, `container "${id}" is not running`);
     }
     if (command[0] === networkProbeCommand) {
-      return { stdout: "", exitCode: askedBehaviour(this.#startOf(container))?.probeCode ?? 0 };
+      return { stdout: "", exitCode: configuredBehaviour(this.#startOf(container))?.probeCode ?? 0 };
     }
     const program = runCommandLine(command, { ...container.world, endsByItself: true, lastCode: 0 });
     let stdout = "";
@@ -310,7 +310,7 @@ export class HollowRuntime {
 
   /** The behaviour set by the container's annotation or image. */
   behaviourOf(container: HollowContainer): Behaviour | undefined {
-    return askedBehaviour(this.#startOf(container));
+    return configuredBehaviour(this.#startOf(container));
   }
 
   #startOf(container: HollowContainer): ContainerStart {
