@@ -148,7 +148,7 @@ const spec = {
     default: undefined,
     help: "serving certificate of the kubelet API (default: the kubeconfig's certificate)",
   },
-  "tls-private-key-file": { kind: "string", default: undefined, help: "key of --tls-cert-file" },
+  "tls-private-key-file": { kind: "string", default: undefined, help: "private key of --tls-cert-file" },
   "client-ca-file": {
     kind: "string",
     default: undefined,

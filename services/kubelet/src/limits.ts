@@ -30,14 +30,14 @@ export const imageAgeMinMs = 120_000;
 /** Interval between checks for logs to rotate. */
 export const logsEveryMs = 10_000;
 /** Maximum number of parallel image pulls. */
-export const pullsAtOnceMax = 8;
+export const parallelPullsMax = 8;
 /** Pods that do runtime work at the same time. */
 export const podsAtWorkMax = 32;
 /** Wait after a write to the API failed. */
 export const apiRetryMinMs = 200;
 export const apiRetryMaxMs = 5_000;
 /** A newly registered node checks for its pod CIDR and network readiness at this interval, for `newNodeMs`. */
-export const newNodeLookMs = 1_000;
+export const newNodePollMs = 1_000;
 export const newNodeMs = 30_000;
 /** The node's status is written at this interval even if it is unchanged. */
 export const nodeStatusReportMs = 300_000;
@@ -46,9 +46,9 @@ export const runtimeRetryMs = 500;
 /** A sandbox or container whose pod is unknown is removed once it is this old. */
 export const orphanAgeMs = 2_000;
 /** Cache lifetimes and size for the kubelet API's authentication and authorization results. */
-export const accessAllowedKeptMs = 120_000;
-export const accessRefusedKeptMs = 10_000;
-export const accessAnswersMax = 1_000;
+export const accessAllowedTtlMs = 120_000;
+export const accessDeniedTtlMs = 10_000;
+export const accessCacheMax = 1_000;
 /** Retry interval for a port that is in use. */
 export const plainPortRetryMs = 5_000;
 /** Polling interval when following a log file. */
@@ -60,7 +60,7 @@ export const probeRedirectsMax = 10;
 /** Characters of a probe's output that are shown. */
 export const probeOutputMax = 1_024;
 /** How long a transitional pod status is held back, in case a newer one follows. */
-export const passingStatusMs = 250;
+export const transitionalStatusMs = 250;
 /** Images named in the node's status. */
 export const nodeImagesMax = 50;
 /** Minimum grace period after the preStop hook, however long that took. */
@@ -80,7 +80,7 @@ export const tokenJitterMs = 10_000;
 /** Bytes read from the end of a log for a termination message, allowing for each line's CRI prefix. */
 export const terminationLogReadBytes = 16 * 1024;
 /** Interval between cleanups of orphaned pod directories. */
-export const leftoversPollMs = 60_000;
+export const orphanedDirectoriesPollMs = 60_000;
 /** Interval between cleanups of orphaned pod cgroups. */
 export const podCgroupsEveryMs = 15_000;
 /** Interval between checks for local volumes whose data must be deleted. */
@@ -92,7 +92,7 @@ export const lastClientsMaxMs = 5_000;
 /** Time allowed for requests that arrived just before the proxy rules changed. */
 export const lastAnswersMs = 500;
 /** How often pod admission polls for the node's first status. */
-export const nodeLookMs = 100;
+export const nodeStatusPollMs = 100;
 /** Polling interval for a signed certificate, and the delay before a rejected request is repeated. */
 export const certificateLookMs = 1_000;
 export const certificateRetryMs = 5_000;

@@ -36,14 +36,14 @@ import type { KubeletConfig } from "./config.ts";
 import { describeFailure } from "./cri/rpc-words.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
-import { nodeImagesMax, podsAtWorkMax, pullsAtOnceMax, runtimeRetryMs } from "./limits.ts";
+import { nodeImagesMax, podsAtWorkMax, parallelPullsMax, runtimeRetryMs } from "./limits.ts";
 import { realNode, simulatedNode, type NodeParts, type RealNodeWorld } from "./node/node-parts.ts";
 import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
-import { Gate } from "./pods/gate.ts";
+import { Semaphore } from "./pods/semaphore.ts";
 import { PodManager } from "./pods/pod-manager.ts";
 import { followStaticPods } from "./static/static-pods.ts";
-import { lastWords } from "./volumes/last-words.ts";
+import { readTerminationMessage } from "./volumes/termination-message.ts";
 import { UsedObjects } from "./volumes/objects.ts";
 
 export type KubeletWorld = {
@@ -100,7 +100,7 @@ class Kubelet implements KubeletService {
   constructor(world: KubeletWorld, config: KubeletConfig) {
     const { clock, telemetry } = world;
     const { logger } = telemetry;
-    const chance = createPrng(toHex(world.entropy.bytes(8)));
+    const randomness = createPrng(toHex(world.entropy.bytes(8)));
     this.#world = world;
     this.#config = config;
     this.#nodeName = nodeNameOf(config, world.machine);
@@ -110,11 +110,11 @@ class Kubelet implements KubeletService {
       clock,
       config: world.api,
       userAgent: "keelson-kubelet/0.1.0",
-      preferredServer: chance.below(64),
+      preferredServer: randomness.below(64),
     });
     this.#channel = world.rpcClient.connect(config.runtimeEndpoint, undefined);
-    this.#runtime = new RuntimeClient(this.#channel, (status) => lastWords(world.files, status));
-    this.informers = createInformers({ client: this.#client, clock, prng: chance.fork("informers"), logger });
+    this.#runtime = new RuntimeClient(this.#channel, (status) => readTerminationMessage(world.files, status));
+    this.informers = createInformers({ client: this.#client, clock, prng: randomness.fork("informers"), logger });
     this.#pods = this.informers.of<Pod>(resources.pods, { fieldSelector: `spec.nodeName=${this.#nodeName}` });
     this.#cache = new RuntimeCache({
       client: this.#runtime,
@@ -159,15 +159,15 @@ class Kubelet implements KubeletService {
   /** The order matters: list the runtime's pods before following the desired state from the API. */
   async #begin(): Promise<void> {
     const { scope, clock, telemetry } = this.#world;
-    const runtimeName = await reachRuntime(this.#runtime, this.#world);
+    const runtimeName = await waitForRuntime(this.#runtime, this.#world);
     if (runtimeName === undefined) return;
     let cgroupDriver = this.#config.cgroupDriver;
-    await insist(this.#world, "ask the runtime for its cgroup driver", async () => {
+    await retryUntilDone(this.#world, "ask the runtime for its cgroup driver", async () => {
       cgroupDriver = (await this.#runtime.cgroupDriver()) ?? cgroupDriver;
     });
     this.#manager = this.#createManager(runtimeName, cgroupDriver);
-    await insist(this.#world, "list the runtime", () => this.#cache.relist());
-    await insist(this.#world, "serve the kubelet's API", () => this.#serveApi());
+    await retryUntilDone(this.#world, "list the runtime", () => this.#cache.relist());
+    await retryUntilDone(this.#world, "serve the kubelet's API", () => this.#serveApi());
     if (scope.stopped) return;
     this.#reporter.start(scope);
     const lease = {
@@ -188,7 +188,7 @@ class Kubelet implements KubeletService {
     if (scope.stopped) return;
     const manager = this.#manager;
     manager.removeUnknown();
-    scope.run("leftovers of former pods", (own) => manager.removeLeftovers(own));
+    scope.run("leftovers of former pods", (own) => manager.removeOrphanedDirectories(own));
   }
 
   #followStaticPods(manager: PodManager): void {
@@ -214,17 +214,17 @@ class Kubelet implements KubeletService {
 
   #createManager(runtimeName: string, cgroupDriver: CgroupDriver): PodManager {
     const { clock, disk, entropy, machine, scope, telemetry } = this.#world;
-    const chance = createPrng(toHex(entropy.bytes(8)));
+    const randomness = createPrng(toHex(entropy.bytes(8)));
     const client = this.#client;
     const { logger } = telemetry;
-    const events = createEventRecorder({ client, clock, prng: chance, logger, scope, host: this.#nodeName });
+    const events = createEventRecorder({ client, clock, prng: randomness, logger, scope, host: this.#nodeName });
     const allocatable = (): Allocatable => this.#node?.status?.allocatable ?? {};
-    const objects = new UsedObjects({ client, clock, prng: chance, logger, scope });
+    const objects = new UsedObjects({ client, clock, prng: randomness, logger, scope });
     const own = { allocatable, objects, volumesChanged: (uid: string) => this.#manager?.volumesChanged(uid) };
     this.#parts =
       runtimeName === "hollow"
         ? simulatedNode({ ...own, clock, cache: this.#cache, nodeName: this.#nodeName, runtime: this.#runtime })
-        : this.#realNode({ ...own, cgroupDriver, chance, events });
+        : this.#realNode({ ...own, cgroupDriver, randomness, events });
     const executor = {
       ...this.#parts,
       runtime: this.#runtime,
@@ -236,7 +236,7 @@ class Kubelet implements KubeletService {
       scope,
       objects,
       allocatable,
-      pulls: new Gate(pullsAtOnceMax),
+      pulls: new Semaphore(parallelPullsMax),
       nodeName: this.#nodeName,
       hostIp: this.#hostIps[0] ?? "",
       hostIps: this.#hostIps,
@@ -247,13 +247,13 @@ class Kubelet implements KubeletService {
       },
       memoryCapacityBytes: machine.memoryBytes,
     };
-    const work = new Gate(podsAtWorkMax);
+    const work = new Semaphore(podsAtWorkMax);
     const pods = { executor, cache: this.#cache, work, runtimeName, hostIps: this.#hostIps, node: () => this.#node };
     return new PodManager(pods, this.#pods);
   }
 
   #realNode(
-    own: Pick<RealNodeWorld, "allocatable" | "cgroupDriver" | "chance" | "events" | "objects" | "volumesChanged">,
+    own: Pick<RealNodeWorld, "allocatable" | "cgroupDriver" | "randomness" | "events" | "objects" | "volumesChanged">,
   ): NodeParts {
     const { httpClient: http, netProbe: net, rpcClient: rpc, ...world } = this.#world;
     return realNode({
@@ -270,7 +270,7 @@ class Kubelet implements KubeletService {
       client: this.#client,
       informers: this.informers,
       pods: () => this.#manager?.pods() ?? [],
-      condemn: (uid, verdict) => this.#manager?.condemn(uid, verdict),
+      evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
       pressureChanged: () => this.#reporter.wake(),
     });
   }
@@ -305,7 +305,7 @@ class Kubelet implements KubeletService {
 
   async #describe(): Promise<NodeDescription> {
     const { capacity, labels, podCidr, podsMax, providerId, taints, unschedulable } = this.#config;
-    this.#health = await lookAtRuntime(this.#runtime, this.#health);
+    this.#health = await checkRuntime(this.#runtime, this.#health);
     const images = this.#health.problem === undefined ? await this.#runtime.images().catch(() => []) : [];
     return {
       name: this.#nodeName,
@@ -347,7 +347,7 @@ class Kubelet implements KubeletService {
 }
 
 /** Retries until it succeeds, so that a restarting runtime or a port still in use does not leave the node down. */
-async function insist(
+async function retryUntilDone(
   { scope, telemetry }: Pick<KubeletWorld, "scope" | "telemetry">,
   what: string,
   step: () => Promise<void>,
@@ -364,7 +364,7 @@ async function insist(
 }
 
 /** Waits for the runtime and returns its name; undefined if the service stops first. */
-async function reachRuntime(
+async function waitForRuntime(
   runtime: RuntimeClient,
   { scope, telemetry }: Pick<KubeletWorld, "scope" | "telemetry">,
 ): Promise<string | undefined> {
@@ -385,7 +385,7 @@ async function reachRuntime(
   return undefined;
 }
 
-async function lookAtRuntime(runtime: RuntimeClient, before: RuntimeHealth): Promise<RuntimeHealth> {
+async function checkRuntime(runtime: RuntimeClient, before: RuntimeHealth): Promise<RuntimeHealth> {
   try {
     const [version, { status }] = await Promise.all([runtime.version(), runtime.status()]);
     // Other conditions are warnings, such as deprecations, and do not make the node NotReady.

@@ -4,7 +4,7 @@ import type { HttpRequest } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
-import { accessRefusedKeptMs } from "../limits.ts";
+import { accessDeniedTtlMs } from "../limits.ts";
 import { KubeletAccess } from "./access.ts";
 
 const clock = createVirtualClock(() => Promise.resolve());
@@ -34,11 +34,11 @@ test("callers are known, and do what they may", async () => {
   const { client } = createApi();
   const access = new KubeletAccess({ client, clock, nodeName: "n" });
   const admin = { commonName: "a", organizations: ["system:masters"] };
-  expect(await access.judge(request("/pods"))).toEqual({ kind: "unknown" });
-  expect(await access.judge(withToken("/pods", "invented"))).toEqual({ kind: "unknown" });
-  expect(await access.judge(request("/exec/a/b/c", { clientCertificate: admin }))).toEqual({ kind: "allowed" });
-  expect(await access.judge(withToken("/metrics/resource", "of-reader"))).toEqual({ kind: "allowed" });
-  expect(await access.judge({ ...withToken("/exec/a/b/c", "of-reader"), method: "POST" })).toEqual({
+  expect(await access.authorize(request("/pods"))).toEqual({ kind: "unknown" });
+  expect(await access.authorize(withToken("/pods", "invented"))).toEqual({ kind: "unknown" });
+  expect(await access.authorize(request("/exec/a/b/c", { clientCertificate: admin }))).toEqual({ kind: "allowed" });
+  expect(await access.authorize(withToken("/metrics/resource", "of-reader"))).toEqual({ kind: "allowed" });
+  expect(await access.authorize({ ...withToken("/exec/a/b/c", "of-reader"), method: "POST" })).toEqual({
     kind: "forbidden",
     message: "Forbidden (user=reader, verb=create, resource=nodes, subresource=proxy)",
   });
@@ -47,10 +47,10 @@ test("callers are known, and do what they may", async () => {
 test("answers are kept for a moment, not for ever", async () => {
   const { asked, client } = createApi();
   const access = new KubeletAccess({ client, clock, nodeName: "n" });
-  await access.judge(withToken("/pods", "invented"));
-  await access.judge(withToken("/pods", "invented"));
+  await access.authorize(withToken("/pods", "invented"));
+  await access.authorize(withToken("/pods", "invented"));
   expect(asked).toEqual(["TokenReview"]);
-  await clock.advance(accessRefusedKeptMs);
-  await access.judge(withToken("/pods", "invented"));
+  await clock.advance(accessDeniedTtlMs);
+  await access.authorize(withToken("/pods", "invented"));
   expect(asked).toEqual(["TokenReview", "TokenReview"]);
 });

@@ -5,7 +5,7 @@ import { resources, type ResourceType, type SubjectAccessReview, type TokenRevie
 import { AppError } from "@keelson/base";
 import type { Clock, HttpRequest } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { accessAllowedKeptMs, accessAnswersMax, accessRefusedKeptMs } from "../limits.ts";
+import { accessAllowedTtlMs, accessCacheMax, accessDeniedTtlMs } from "../limits.ts";
 
 export type AccessWorld = {
   readonly client: Pick<ApiClient, "create">;
@@ -26,17 +26,17 @@ const subresources: Readonly<Record<string, string>> = { stats: "stats", metrics
 
 export class KubeletAccess {
   readonly #world: AccessWorld;
-  readonly #users: Kept<User | undefined>;
-  readonly #rights: Kept<boolean>;
+  readonly #users: ReviewCache<User | undefined>;
+  readonly #rights: ReviewCache<boolean>;
 
   constructor(world: AccessWorld) {
     this.#world = world;
-    this.#users = new Kept(world.clock, (user) => user !== undefined);
-    this.#rights = new Kept(world.clock, (isAllowed) => isAllowed);
+    this.#users = new ReviewCache(world.clock, (user) => user !== undefined);
+    this.#rights = new ReviewCache(world.clock, (isAllowed) => isAllowed);
   }
 
   /** Throws AppError when the API server does not answer. */
-  async judge(request: HttpRequest): Promise<Access> {
+  async authorize(request: HttpRequest): Promise<Access> {
     const user = await this.#userOf(request);
     if (user === undefined) return { kind: "unknown" };
     // These callers need no review, so logs and exec work for them without an API server.
@@ -77,7 +77,7 @@ export class KubeletAccess {
 }
 
 /** A bounded cache of review results. Positive results live longer; the oldest entry is evicted first. */
-class Kept<Answer> {
+class ReviewCache<Answer> {
   readonly #clock: Clock;
   readonly #isGood: (answer: Answer) => boolean;
   readonly #answers = new Map<string, { readonly answer: Answer; readonly untilMs: number }>();
@@ -92,10 +92,10 @@ class Kept<Answer> {
     if (known !== undefined && this.#clock.monoMs() < known.untilMs) return known.answer;
     const answer = await ask();
     this.#answers.delete(question);
-    const keptMs = this.#isGood(answer) ? accessAllowedKeptMs : accessRefusedKeptMs;
+    const keptMs = this.#isGood(answer) ? accessAllowedTtlMs : accessDeniedTtlMs;
     this.#answers.set(question, { answer, untilMs: this.#clock.monoMs() + keptMs });
     const [oldest] = this.#answers.keys();
-    if (this.#answers.size > accessAnswersMax && oldest !== undefined) this.#answers.delete(oldest);
+    if (this.#answers.size > accessCacheMax && oldest !== undefined) this.#answers.delete(oldest);
     return answer;
   }
 }

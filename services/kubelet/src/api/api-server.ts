@@ -97,7 +97,7 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
     .slice(1)
     .map((part) => decodeSegment(part) ?? part);
   if (isHealth(request)) return plain(response, "ok");
-  const access = await options.access.judge(request);
+  const access = await options.access.authorize(request);
   if (access.kind === "unknown") return fail(response, 401, "Unauthorized", "Unauthorized");
   if (access.kind === "forbidden") return fail(response, 403, "Forbidden", access.message);
   if (isStreamKind(first)) return await streams(options, [first, ...rest], request, response);
@@ -167,7 +167,7 @@ async function logs(
       response,
       400,
       "BadRequest",
-      `container "${container}" in pod "${name}" is waiting to start: ${waitingWords[reason] ?? reason}`,
+      `container "${container}" in pod "${name}" is waiting to start: ${waitingMessages[reason] ?? reason}`,
     );
   }
   await streamLogs({
@@ -183,7 +183,7 @@ async function logs(
   });
 }
 
-const waitingWords: Readonly<Record<string, string>> = {
+const waitingMessages: Readonly<Record<string, string>> = {
   ErrImagePull: "image can't be pulled",
   ImagePullBackOff: "trying and failing to pull image",
 };

@@ -44,7 +44,7 @@ test("all files are one log", async () => {
   expect(tails).toEqual(["", "e", "d e", "c d e", "b c d e", "a b c d e"]);
 });
 
-test("who follows misses nothing while files are put aside", async () => {
+test("a following reader misses nothing across a rotation", async () => {
   const files = new LogFiles(disk, path);
   expect(await rest(files)).toBe("");
   await write("a");

@@ -17,7 +17,7 @@ export class LogFiles {
   #file: DiskFile | undefined;
   #offset = 0;
   /** The rotated files that existed when the active file was opened. */
-  #aside: readonly string[] = [];
+  #rotated: readonly string[] = [];
 
   constructor(disk: Disk, path: string) {
     const slash = path.lastIndexOf("/");
@@ -28,7 +28,7 @@ export class LogFiles {
 
   /** Begins with the last `lines` written lines. */
   async seekTail(lines: number): Promise<void> {
-    const names = [...(await this.#putAside()), this.#current];
+    const names = [...(await this.#listRotated()), this.#current];
     const finder = new LogTail(lines);
     const sizes: number[] = [];
     let fromEnd = lines === 0 ? 0 : undefined;
@@ -54,7 +54,7 @@ export class LogFiles {
       const piece = await this.#readOn();
       if (piece.length > 0) return piece;
       if (this.#next?.length === 0) {
-        const fresh = (await this.#putAside()).filter((name) => !this.#aside.includes(name));
+        const fresh = (await this.#listRotated()).filter((name) => !this.#rotated.includes(name));
         // The runtime keeps writing to the rotated file until the new one exists.
         if (fresh.length === 0 || !(await this.#disk.exists(`${this.#folder}/${this.#current}`))) return emptyBytes;
         const last = await this.#readOn();
@@ -79,7 +79,7 @@ export class LogFiles {
 
   /** False when there is no file to read yet. */
   async #openNext(): Promise<boolean> {
-    const before = await this.#putAside();
+    const before = await this.#listRotated();
     this.#next ??= [...before, this.#current];
     for (const name of [...this.#next]) {
       const file = await this.#open(name);
@@ -87,8 +87,8 @@ export class LogFiles {
       this.#next.shift();
       if (file === undefined) continue;
       if (name === this.#current) {
-        this.#aside = await this.#putAside();
-        const meanwhile = this.#aside.filter((other) => !before.includes(other));
+        this.#rotated = await this.#listRotated();
+        const meanwhile = this.#rotated.filter((other) => !before.includes(other));
         if (meanwhile.length > 0) {
           // The file that we meant to open has been rotated meanwhile.
           await file.close();
@@ -105,7 +105,7 @@ export class LogFiles {
   }
 
   /** Lists the rotated files, oldest first; their names end with a timestamp. */
-  async #putAside(): Promise<readonly string[]> {
+  async #listRotated(): Promise<readonly string[]> {
     if (!(await this.#disk.exists(this.#folder))) return [];
     return (await this.#disk.list(this.#folder)).filter((name) => name.startsWith(`${this.#current}.`));
   }
@@ -120,7 +120,7 @@ export class LogFiles {
   }
 }
 
-/** How many bytes from the end of the whole log its tail begins; undefined when that is not in this file. */
+/** The tail's offset from the end of the whole log; undefined if it does not begin in this file. */
 async function findTail(finder: LogTail, file: DiskFile, size: number): Promise<number | undefined> {
   for (let end = size; end > 0; end -= logReadBytesMax) {
     const start = Math.max(0, end - logReadBytesMax);

@@ -5,7 +5,7 @@ import { messageOf, utf8 } from "@keelson/base";
 import type { Clock, HttpClient, HttpRequest, HttpResponse } from "@keelson/ports";
 import { currentSandbox, newestContainer, type RuntimePod } from "@keelson/pods";
 import type { Query } from "@keelson/rest";
-import { passUpgrade } from "@keelson/relay";
+import { proxyUpgrade } from "@keelson/relay";
 import { streamsOfKubelet } from "@keelson/streams";
 import { describeFailure, isNotFound } from "../cri/rpc-words.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -43,7 +43,7 @@ export async function servePodStreams(options: PodStreamsOptions, asked: StreamR
   const origin = options.http.origin(url, undefined);
   const target = url.replace(/^https?:\/\/[^/]*/, "");
   try {
-    await passUpgrade({ origin, target, request, response, clock: options.clock });
+    await proxyUpgrade({ origin, target, request, response, clock: options.clock });
   } catch (error) {
     refuse(response, 502, `cannot reach the container runtime's streaming server: ${messageOf(error)}`);
   } finally {

@@ -6,7 +6,7 @@ export interface PodCgroups {
   /** Configures the pod's cgroup, which exists once its sandbox does, and the QoS cgroups. */
   set(pod: Pod): Promise<void>;
   /** Lifts the pod-level limits so that its containers can be resized. Call `set` afterwards. */
-  loosen(pod: Pod): Promise<void>;
+  liftLimits(pod: Pod): Promise<void>;
   /** Removes the pod's cgroup, once nothing runs in it. */
   remove(uid: string): Promise<void>;
   /** Removes the cgroups of pods for which `isKnown` is false. */
@@ -16,7 +16,7 @@ export interface PodCgroups {
 /** A no-op implementation for simulated containers. */
 export const noCgroups: PodCgroups = {
   set: () => Promise.resolve(),
-  loosen: () => Promise.resolve(),
+  liftLimits: () => Promise.resolve(),
   remove: () => Promise.resolve(),
   removeUnknown: () => Promise.resolve(),
 };

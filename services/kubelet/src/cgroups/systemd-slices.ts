@@ -4,10 +4,10 @@ import { AppError, messageOf } from "@keelson/base";
 import {
   cgroupName,
   cgroupParent,
-  classGroupSettings,
-  podGroupSettings,
+  qosCgroupSettings,
+  podCgroupSettings,
   sliceProperties,
-  type GroupSettings,
+  type CgroupSettings,
 } from "@keelson/pods";
 import type { Logger, Programs } from "@keelson/ports";
 import type { PodCgroups } from "./contract.ts";
@@ -30,14 +30,14 @@ export class SystemdSlices implements PodCgroups {
   }
 
   async set(pod: Pod): Promise<void> {
-    await this.#write(cgroupParent(pod, this.#cgroups), podGroupSettings(pod));
-    const classes = classGroupSettings(this.#world.pods());
+    await this.#write(cgroupParent(pod, this.#cgroups), podCgroupSettings(pod));
+    const classes = qosCgroupSettings(this.#world.pods());
     for (const name of ["burstable", "besteffort"] as const)
       await this.#write(cgroupName(["kubepods", name], this.#cgroups), classes[name]);
   }
 
-  async loosen(pod: Pod): Promise<void> {
-    const settings = { ...podGroupSettings(pod), cpuLimit: 0, memoryLimitBytes: 0 };
+  async liftLimits(pod: Pod): Promise<void> {
+    const settings = { ...podCgroupSettings(pod), cpuLimit: 0, memoryLimitBytes: 0 };
     await this.#write(cgroupParent(pod, this.#cgroups), settings);
   }
 
@@ -59,7 +59,7 @@ export class SystemdSlices implements PodCgroups {
     return listed.split("\n").flatMap((line) => line.trim().split(/\s+/)[0] || []);
   }
 
-  async #write(slice: string, settings: GroupSettings): Promise<void> {
+  async #write(slice: string, settings: CgroupSettings): Promise<void> {
     await this.#run(["set-property", "--runtime", slice, ...sliceProperties(settings)]);
   }
 

@@ -67,12 +67,12 @@ export class RuntimeCache {
       this.#again.add(uid);
       return await running;
     }
-    const look = this.#look(uid).finally(() => this.#refreshing.delete(uid));
+    const look = this.#refreshPod(uid).finally(() => this.#refreshing.delete(uid));
     this.#refreshing.set(uid, look);
     await look;
   }
 
-  async #look(uid: string): Promise<void> {
+  async #refreshPod(uid: string): Promise<void> {
     do {
       this.#again.delete(uid);
       const pod = (await this.#options.client.pods(uid)).get(uid);

@@ -4,12 +4,12 @@ import { AppError, text } from "@keelson/base";
 import { noDns, parseResolvConf, type DnsSettings } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
 
-const behindStub = "/run/systemd/resolve/resolv.conf";
+const upstreamResolvConf = "/run/systemd/resolve/resolv.conf";
 
 export async function nodeDns(files: FileTree, path: string): Promise<DnsSettings> {
   const own = await read(files, path);
   const isStub = own.servers.length > 0 && own.servers.every((server) => server.startsWith("127.") || server === "::1");
-  const real = isStub ? await read(files, behindStub) : noDns;
+  const real = isStub ? await read(files, upstreamResolvConf) : noDns;
   return real.servers.length > 0 ? real : own;
 }
 

@@ -1,5 +1,5 @@
-// The node's heartbeat: a Lease of its own in kube-node-lease, renewed at a quarter of its duration. Owned by the Node,
-// so that it goes when the Node goes.
+// The node's heartbeat: a Lease in kube-node-lease, renewed at a quarter of its duration. The Node owns it, so it is
+// garbage collected with the Node.
 import { formatMicroTime, resources, type Lease, type Node } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";

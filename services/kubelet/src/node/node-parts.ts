@@ -3,7 +3,7 @@
 import { resources, type Pod, type Service } from "@keelson/api";
 import {
   noDns,
-  refusalOf,
+  unsupportedReason,
   type Allocatable,
   type CgroupDriver,
   type DnsSettings,
@@ -13,16 +13,16 @@ import {
 import type { Clock, FileTree, HttpClient, NetProbe, Programs, RpcClient, Scope, Telemetry } from "@keelson/ports";
 import type { ApiClient, EventRecorder, Informers } from "@keelson/control";
 import { noCgroups, type PodCgroups } from "../cgroups/contract.ts";
-import { KernelGroups } from "../cgroups/kernel-groups.ts";
+import { Cgroupfs } from "../cgroups/cgroupfs.ts";
 import { SystemdSlices } from "../cgroups/systemd-slices.ts";
 import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
-import { note } from "../pods/pod-note.ts";
-import type { PodReach } from "../reach/contract.ts";
+import { note } from "../pods/pod-events.ts";
+import type { Prober } from "../reach/contract.ts";
 import { createLastClients, type LastClients } from "../reach/last-clients.ts";
 import { createNetworkReach } from "../reach/network-reach.ts";
-import { createSimulatedReach } from "../reach/simulated-reach.ts";
+import { createSimulatedProber } from "../reach/simulated-prober.ts";
 import { kernelUsage } from "../stats/kernel-usage.ts";
 import { simulatedUsage } from "../stats/simulated-usage.ts";
 import { UsageMeter } from "../stats/usage-meter.ts";
@@ -41,10 +41,10 @@ export type NodeParts = {
   readonly volumes: PodVolumes;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
-  readonly refusalOf: (pod: Pod) => string | undefined;
+  readonly unsupportedReason: (pod: Pod) => string | undefined;
   /** Directory of local-path volumes; undefined if the node has none. */
   readonly localVolumes: string | undefined;
-  readonly reach: PodReach;
+  readonly prober: Prober;
   readonly lastClients: LastClients;
   /** All Services, once they are known. */
   readonly services: () => Promise<readonly Service[]>;
@@ -75,11 +75,11 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
     },
   });
   return {
-    volumes: createSimulatedVolumes({ ...world, onChance: world.volumesChanged }),
+    volumes: createSimulatedVolumes({ ...world, onUnblocked: world.volumesChanged }),
     cgroups: noCgroups,
-    refusalOf: () => undefined,
+    unsupportedReason: () => undefined,
     localVolumes: undefined,
-    reach: createSimulatedReach(runtime),
+    prober: createSimulatedProber(runtime),
     lastClients: () => Promise.resolve(),
     services: () => Promise.resolve([]),
     nodeDns: () => Promise.resolve(noDns),
@@ -116,10 +116,10 @@ export type RealNodeWorld = {
   readonly http: HttpClient;
   readonly net: NetProbe;
   readonly rpc: RpcClient;
-  readonly chance: ConstructorParameters<typeof DiskVolumes>[0]["prng"];
+  readonly randomness: ConstructorParameters<typeof DiskVolumes>[0]["prng"];
   readonly allocatable: () => Allocatable;
   readonly pods: () => readonly Pod[];
-  readonly condemn: (uid: string, verdict: Verdict) => void;
+  readonly evict: (uid: string, verdict: Verdict) => void;
   /** Signals that something a pod's volumes were waiting for may now exist. */
   readonly volumesChanged: (uid: string) => void;
   readonly pressureChanged: () => void;
@@ -152,26 +152,26 @@ export function realNode(world: RealNodeWorld): NodeParts {
     logger,
     thresholds: config.thresholds,
     pods: world.pods,
-    condemn: (pod, verdict) => world.condemn(pod.metadata?.uid ?? "", verdict),
+    evict: (pod, verdict) => world.evict(pod.metadata?.uid ?? "", verdict),
     freeImages: () => collector.free(),
     onChange: world.pressureChanged,
   });
   const localVolumes = `${config.rootDir}/local-volumes`;
   const groups = { files, logger, programs: world.programs, cgroupRoot: config.cgroupRoot, pods: world.pods };
   return {
-    cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new KernelGroups(groups),
-    refusalOf,
+    cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
+    unsupportedReason,
     localVolumes,
     volumes: new DiskVolumes({
       ...world,
-      prng: world.chance,
+      prng: world.randomness,
       logger,
       root: config.rootDir,
       clusterDomain: config.clusterDomain,
-      onChance: world.volumesChanged,
+      onUnblocked: world.volumesChanged,
       onProblem: (pod, { message }) => note(world, { pod }, "Warning", "FailedMount", message),
     }),
-    reach: createNetworkReach(world),
+    prober: createNetworkReach(world),
     lastClients: createLastClients(world),
     services: async () => {
       await services.until(() => services.synced);

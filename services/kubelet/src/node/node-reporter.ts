@@ -4,7 +4,7 @@ import { resources, type Node } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { apiRetryMaxMs, apiRetryMinMs, newNodeLookMs, newNodeMs, nodeStatusReportMs } from "../limits.ts";
+import { apiRetryMaxMs, apiRetryMinMs, newNodePollMs, newNodeMs, nodeStatusReportMs } from "../limits.ts";
 import {
   newNode,
   nodeAnnotations,
@@ -55,7 +55,7 @@ export class NodeReporter {
       try {
         await this.#report();
         waitMs = apiRetryMinMs;
-        if (this.#isSettlingIn()) pauseMs = Math.min(pauseMs, newNodeLookMs);
+        if (this.#isNewlyRegistered()) pauseMs = Math.min(pauseMs, newNodePollMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         logger.log("warn", "failed to update node status", { reason: messageOf(error) });
@@ -121,7 +121,7 @@ export class NodeReporter {
   }
 
   /** Whether the node is new and may be about to get its pod CIDR, and then its network. */
-  #isSettlingIn(): boolean {
+  #isNewlyRegistered(): boolean {
     return !this.#complete && this.#options.clock.monoMs() - this.#registeredMs < newNodeMs;
   }
 

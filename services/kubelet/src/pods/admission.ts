@@ -5,7 +5,7 @@ import { isTerminalPhase, isTerminating, type Verdict } from "@keelson/pods";
 import { matchesNodeAffinity, NodeState, podInfo, type PodInfo } from "@keelson/scheduling";
 import type { ApiClient } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
-import { nodeLookMs } from "../limits.ts";
+import { nodeStatusPollMs } from "../limits.ts";
 
 export type PodAdmissionWorld = {
   readonly client: Pick<ApiClient, "get">;
@@ -30,7 +30,7 @@ export class PodAdmission {
   /** Admits the pod, or returns the reason for rejecting it. */
   async ask(pod: Pod): Promise<Verdict | undefined> {
     if (isTerminating(pod) || isTerminalPhase(pod.status?.phase)) return undefined;
-    let node = await this.#describedNode();
+    let node = await this.#nodeWithStatus();
     if (node === undefined) return undefined;
     // Re-read the Node: the scheduler may have seen newer labels than this kubelet.
     if (!matchesNodeAffinity(podInfo(pod), new NodeState(node))) {
@@ -44,12 +44,12 @@ export class PodAdmission {
   }
 
   /** Waits for the node's first status, which follows registration. Undefined if the kubelet is stopping. */
-  async #describedNode(): Promise<Node | undefined> {
+  async #nodeWithStatus(): Promise<Node | undefined> {
     const { node, scope } = this.#world;
     while (!scope.stopped) {
       const known = node();
       if (known?.status?.allocatable !== undefined) return known;
-      await scope.sleep(nodeLookMs);
+      await scope.sleep(nodeStatusPollMs);
     }
     return undefined;
   }

@@ -5,11 +5,11 @@ import type { Allocatable, DnsSettings, PodMemory, RuntimePod, SandboxConfigInpu
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
-import type { PodReach } from "../reach/contract.ts";
+import type { Prober } from "../reach/contract.ts";
 import type { LastClients } from "../reach/last-clients.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
-import type { Gate } from "./gate.ts";
+import type { Semaphore } from "./semaphore.ts";
 
 export type ExecutorWorld = {
   readonly runtime: RuntimeClient;
@@ -19,11 +19,11 @@ export type ExecutorWorld = {
   readonly telemetry: Telemetry;
   readonly events: EventRecorder;
   readonly scope: Scope;
-  readonly pulls: Gate;
+  readonly pulls: Semaphore;
   readonly volumes: PodVolumes;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
-  readonly refusalOf: (pod: Pod) => string | undefined;
+  readonly unsupportedReason: (pod: Pod) => string | undefined;
   /** ConfigMaps and Secrets of the node's pods. */
   readonly objects: UsedObjects;
   /** All Services, once they are known. */
@@ -38,7 +38,7 @@ export type ExecutorWorld = {
   readonly nodeDns: () => Promise<DnsSettings>;
   readonly memoryCapacityBytes: number;
   /** For probes and hooks. */
-  readonly reach: PodReach;
+  readonly prober: Prober;
   readonly lastClients: LastClients;
 };
 

@@ -4,17 +4,17 @@ import type { LifecycleHandler } from "@keelson/api";
 import { text } from "@keelson/base";
 import { describeFailure } from "../cri/rpc-words.ts";
 import { probeOutputMax } from "../limits.ts";
-import type { ReachTarget } from "../reach/contract.ts";
+import type { ProbeTarget } from "../reach/contract.ts";
 import type { ExecutorWorld } from "./executor-world.ts";
 
-export type HookWorld = Pick<ExecutorWorld, "reach" | "scope"> & {
+export type HookWorld = Pick<ExecutorWorld, "prober" | "scope"> & {
   readonly runtime: Pick<ExecutorWorld["runtime"], "execSync">;
 };
 
 /** Returns undefined if the hook succeeded within `timeoutMs`, otherwise an error message. */
 export async function runHook(
   world: HookWorld,
-  target: ReachTarget,
+  target: ProbeTarget,
   hook: LifecycleHandler,
   timeoutMs: number,
 ): Promise<string | undefined> {
@@ -30,7 +30,7 @@ export async function runHook(
       return answer.exitCode === 0 ? undefined : `command exited with code ${answer.exitCode}: ${output}`;
     }
     if (hook.httpGet === undefined) return undefined;
-    const answer = await world.reach.http(target, hook.httpGet, timeoutMs);
+    const answer = await world.prober.http(target, hook.httpGet, timeoutMs);
     return answer.passed === true ? undefined : answer.output;
   } catch (error) {
     return describeFailure(error);

@@ -5,11 +5,11 @@ import { messageOf } from "@keelson/base";
 import { isMirror, mirrors, type Verdict } from "@keelson/pods";
 import type { Informer } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
-import { leftoversPollMs } from "../limits.ts";
+import { orphanedDirectoriesPollMs } from "../limits.ts";
 import { PodAdmission } from "./admission.ts";
 import { PodWorker, type WorkerWorld } from "./pod-worker.ts";
 
-type ManagerWorld = Omit<WorkerWorld, "admit" | "neighbours" | "shownAs"> & {
+type ManagerWorld = Omit<WorkerWorld, "admit" | "otherPods" | "apiPodOf"> & {
   /** The node as this kubelet last saw it. */
   readonly node: () => Node | undefined;
 };
@@ -76,19 +76,19 @@ export class PodManager {
   }
 
   /** Removes orphaned pod directories, and retries those that were still in use. */
-  async removeLeftovers(scope: Scope): Promise<void> {
+  async removeOrphanedDirectories(scope: Scope): Promise<void> {
     const { cache, executor } = this.#world;
     while (!scope.stopped) {
       const isKnown = (uid: string): boolean => this.#workers.has(uid) || cache.uids().includes(uid);
       await executor.volumes.removeUnknown(isKnown);
       await executor.cgroups.removeUnknown(isKnown);
-      await scope.sleep(leftoversPollMs);
+      await scope.sleep(orphanedDirectoriesPollMs);
     }
   }
 
   /** Evicts a pod from this node. */
-  condemn(uid: string, verdict: Verdict): void {
-    this.#workers.get(uid)?.condemn(verdict);
+  evict(uid: string, verdict: Verdict): void {
+    this.#workers.get(uid)?.evict(verdict);
   }
 
   /** Signals that something a pod's volumes were waiting for may now exist. */
@@ -118,7 +118,7 @@ export class PodManager {
   }
 
   /** The API object that represents the pod: itself or, for a static pod, its mirror pod if that exists. */
-  #shownAs(pod: Pod): Pod | undefined {
+  #apiPodOf(pod: Pod): Pod | undefined {
     if (!this.#static.has(pod.metadata?.uid ?? "")) return pod;
     return this.#informer.list().find((mirror) => mirrors(mirror, pod));
   }
@@ -133,8 +133,8 @@ export class PodManager {
       ...this.#world,
       // Static pods bypass admission.
       admit: async (own: Pod) => (this.#static.has(uid) ? undefined : await this.#admission.ask(own)),
-      neighbours: () => this.pods().filter(({ metadata }) => metadata?.uid !== uid),
-      shownAs: (own: Pod) => this.#shownAs(own),
+      otherPods: () => this.pods().filter(({ metadata }) => metadata?.uid !== uid),
+      apiPodOf: (own: Pod) => this.#apiPodOf(own),
     };
     const worker = new PodWorker(world, uid, pod, traceparent);
     this.#workers.set(uid, worker);

@@ -4,7 +4,7 @@ import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keel
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
-  condemned,
+  markedFailed,
   graceSeconds,
   isResizing,
   isTerminalPhase,
@@ -27,9 +27,9 @@ import {
 import { describeFailure } from "../cri/rpc-words.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import { apiRetryMaxMs } from "../limits.ts";
-import type { Gate } from "./gate.ts";
+import type { Semaphore } from "./semaphore.ts";
 import { executeAction } from "./pod-executor.ts";
-import { note } from "./pod-note.ts";
+import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
 import { StatusWriter } from "./status-writer.ts";
@@ -37,15 +37,15 @@ import { StatusWriter } from "./status-writer.ts";
 export type WorkerWorld = {
   readonly executor: ExecutorWorld;
   readonly cache: RuntimeCache;
-  readonly work: Gate;
+  readonly work: Semaphore;
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   /** Admits a new pod, or returns the reason for rejecting it. */
   readonly admit: (pod: Pod) => Promise<Verdict | undefined>;
   /** All other pods of the node. */
-  readonly neighbours: () => readonly Pod[];
+  readonly otherPods: () => readonly Pod[];
   /** The object of the API that the pod's status belongs to. */
-  readonly shownAs: (pod: Pod) => Pod | undefined;
+  readonly apiPodOf: (pod: Pod) => Pod | undefined;
 };
 
 export class PodWorker implements ExecutorHost {
@@ -55,7 +55,7 @@ export class PodWorker implements ExecutorHost {
   readonly #world: WorkerWorld;
   #writer: StatusWriter;
   /** Uid of the object that the writer reports to. */
-  #shownUid: string | undefined;
+  #apiUid: string | undefined;
   readonly #probes: ProbeRunner;
   #pod: Pod | undefined;
   #lastPod: Pod | undefined;
@@ -84,7 +84,7 @@ export class PodWorker implements ExecutorHost {
   /** Takes the pod's current API state; undefined if no pod has this UID. */
   update(pod: Pod | undefined, traceparent?: string): void {
     // The worker's own status writes also arrive here, and must not replace the trace context.
-    if (traceparent !== undefined && asksForMore(this.#pod, pod)) this.traceparent = traceparent;
+    if (traceparent !== undefined && hasDesiredStateChanged(this.#pod, pod)) this.traceparent = traceparent;
     this.#pod = pod;
     if (pod === undefined) this.#writer.gone();
     else {
@@ -100,10 +100,10 @@ export class PodWorker implements ExecutorHost {
     this.wake();
   }
 
-  condemn(verdict: Verdict): void {
+  evict(verdict: Verdict): void {
     if (this.#memory.verdict !== undefined) return;
     note(this.#world.executor, this, "Warning", verdict.reason, verdict.told ?? verdict.message);
-    this.setMemory(condemned(this.#memory, verdict));
+    this.setMemory(markedFailed(this.#memory, verdict));
     this.wake();
   }
 
@@ -126,17 +126,17 @@ export class PodWorker implements ExecutorHost {
 
   refresh = (): void => {
     const { scope } = this.#world.executor;
-    if (!scope.stopped) scope.run("refresh", () => this.#look().then(() => this.wake()));
+    if (!scope.stopped) scope.run("refresh", () => this.#refreshRuntime().then(() => this.wake()));
   };
 
   /** Runs until there is nothing left of the pod. */
   async run(scope: Scope): Promise<void> {
     // Only this kubelet creates sandboxes, so a new pod needs no refresh from the runtime.
     const { containers, sandboxes } = this.runtimePod();
-    if (containers.length + sandboxes.length > 0) await this.#look();
+    if (containers.length + sandboxes.length > 0) await this.#refreshRuntime();
     else if (this.#pod !== undefined) {
-      const refusal = await this.#world.admit(this.#pod);
-      if (refusal !== undefined) this.condemn(refusal);
+      const rejection = await this.#world.admit(this.#pod);
+      if (rejection !== undefined) this.evict(rejection);
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
       this.#world.executor.volumes.adopt(this.#pod);
@@ -146,21 +146,21 @@ export class PodWorker implements ExecutorHost {
       this.#memory = settled(this.#memory, runtime);
       const plan = this.#plan();
       if (plan === undefined) {
-        await this.#heldGone("release");
-        return await this.#forgetLogs();
+        await this.#cleanUp("release");
+        return await this.#removeLogs();
       }
       if (this.#pod !== undefined) {
         this.#probes.follow(scope);
         this.#report(this.#pod);
       }
       if (plan.actions.length > 0) {
-        await this.#world.work.through(() => this.#execute(plan.actions, scope));
-        await this.#look();
+        await this.#world.work.withPermit(() => this.#execute(plan.actions, scope));
+        await this.#refreshRuntime();
         continue;
       }
       if (plan.finished && this.#pod !== undefined) {
         if (isTerminating(this.#pod)) await this.#finish(this.#pod, scope);
-        else if (isTerminalPhase(this.#pod.status?.phase)) await this.#heldGone("retire");
+        else if (isTerminalPhase(this.#pod.status?.phase)) await this.#cleanUp("retire");
       }
       await this.#wait(plan.wakeAtMs, scope);
     }
@@ -180,7 +180,7 @@ export class PodWorker implements ExecutorHost {
 
   #resizeVerdict(pod: Pod): ResizeVerdict | undefined {
     if (!isResizing(pod, this.runtimePod(), this.#memory)) return undefined;
-    return resizeVerdict(pod, this.#world.neighbours(), this.#world.executor.allocatable());
+    return resizeVerdict(pod, this.#world.otherPods(), this.#world.executor.allocatable());
   }
 
   #report(pod: Pod): void {
@@ -195,12 +195,12 @@ export class PodWorker implements ExecutorHost {
       hostIps,
       resizeVerdict: this.#resizeVerdict(current),
     });
-    this.#noteWaits(status);
-    const shown = this.#world.shownAs(pod);
+    this.#recordBackoffEvents(status);
+    const shown = this.#world.apiPodOf(pod);
     if (shown === undefined) return; // no mirror pod to report to yet
     const { uid } = shown.metadata ?? {};
-    if (this.#shownUid !== undefined && this.#shownUid !== uid) this.#writer = this.#createWriter();
-    this.#shownUid = uid;
+    if (this.#apiUid !== undefined && this.#apiUid !== uid) this.#writer = this.#createWriter();
+    this.#apiUid = uid;
     this.#writer.report(shown, status, this.traceparent);
   }
 
@@ -216,7 +216,7 @@ export class PodWorker implements ExecutorHost {
   }
 
   /** Records one Event per backoff. */
-  #noteWaits(status: PodStatus): void {
+  #recordBackoffEvents(status: PodStatus): void {
     for (const { name, state, restartCount } of [
       ...(status.initContainerStatuses ?? []),
       ...(status.containerStatuses ?? []),
@@ -275,7 +275,7 @@ export class PodWorker implements ExecutorHost {
   async #finish(pod: Pod, scope: Scope): Promise<void> {
     await this.#writer.flushed();
     // Release volumes first, so that the pod's claims are free once its object is gone.
-    if (scope.stopped || this.#deleted || !(await this.#heldGone("release"))) return;
+    if (scope.stopped || this.#deleted || !(await this.#cleanUp("release"))) return;
     const { client, telemetry } = this.#world.executor;
     const key = objectKey(pod.metadata?.namespace, pod.metadata?.name ?? "");
     try {
@@ -289,7 +289,7 @@ export class PodWorker implements ExecutorHost {
   }
 
   /** Cleans up cgroups and volumes. Returns false if something is still in use; it is retried. */
-  async #heldGone(how: "release" | "retire"): Promise<boolean> {
+  async #cleanUp(how: "release" | "retire"): Promise<boolean> {
     const { cgroups, telemetry, volumes } = this.#world.executor;
     await cgroups.remove(this.uid);
     try {
@@ -305,7 +305,7 @@ export class PodWorker implements ExecutorHost {
     }
   }
 
-  async #forgetLogs(): Promise<void> {
+  async #removeLogs(): Promise<void> {
     const { disk, sandboxes, telemetry } = this.#world.executor;
     const { logRoot } = sandboxes;
     const { metadata } = this.pod;
@@ -322,7 +322,7 @@ export class PodWorker implements ExecutorHost {
       );
   }
 
-  async #look(): Promise<void> {
+  async #refreshRuntime(): Promise<void> {
     const { cache, executor } = this.#world;
     try {
       await cache.refresh(this.uid);
@@ -367,7 +367,7 @@ export class PodWorker implements ExecutorHost {
 }
 
 /** Whether the pod's desired state has changed. */
-function asksForMore(before: Pod | undefined, after: Pod | undefined): boolean {
+function hasDesiredStateChanged(before: Pod | undefined, after: Pod | undefined): boolean {
   return (
     before?.metadata?.deletionTimestamp !== after?.metadata?.deletionTimestamp || !jsonEqual(before?.spec, after?.spec)
   );

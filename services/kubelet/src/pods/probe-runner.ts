@@ -15,9 +15,9 @@ import {
 } from "@keelson/pods";
 import { describeFailure } from "../cri/rpc-words.ts";
 import { probeOutputMax } from "../limits.ts";
-import type { Reached, ReachTarget } from "../reach/contract.ts";
+import type { ProbeResult, ProbeTarget } from "../reach/contract.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
-import { note } from "./pod-note.ts";
+import { note } from "./pod-events.ts";
 
 type Target = {
   readonly container: Container;
@@ -61,10 +61,10 @@ export class ProbeRunner {
     let state = initialProbeState(kind);
     const firstMs = running.startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
     await scope.sleep(Math.max(0, firstMs - clock.wallMs()));
-    while (!scope.stopped && this.#lives(running.id)) {
+    while (!scope.stopped && this.#isRunning(running.id)) {
       if (this.#mayProbe(target)) {
         const result = await this.#probe(target);
-        if (scope.stopped || !this.#lives(running.id)) return;
+        if (scope.stopped || !this.#isRunning(running.id)) return;
         if (result.warning !== undefined)
           note(this.#world, this.#host, "Warning", "ProbeWarning", result.warning, target.container);
         const before = state;
@@ -79,8 +79,8 @@ export class ProbeRunner {
             target.container,
           );
         if (before.passing !== state.passing || before.last === undefined)
-          this.#tell(target, { passing: state.passing });
-        if (wantsRestart(kind, state, probe)) return this.#tell(target, { passing: false, restart: true });
+          this.#recordEvent(target, { passing: state.passing });
+        if (wantsRestart(kind, state, probe)) return this.#recordEvent(target, { passing: false, restart: true });
         if (kind === "startup" && state.passing) return;
       }
       // Poll quickly while waiting for the startup probe; this is cheap, since no probe runs.
@@ -94,7 +94,7 @@ export class ProbeRunner {
     return this.#memory().probes.get(running.id)?.started === true;
   }
 
-  #tell({ kind, running }: Target, verdict: { readonly passing: boolean; readonly restart?: boolean }): void {
+  #recordEvent({ kind, running }: Target, verdict: { readonly passing: boolean; readonly restart?: boolean }): void {
     const view =
       verdict.restart === true
         ? { failedLiveness: kind }
@@ -111,23 +111,23 @@ export class ProbeRunner {
     return this.#host.memory();
   }
 
-  #lives(id: string): boolean {
+  #isRunning(id: string): boolean {
     return this.#host.runtimePod().containers.some((item) => item.id === id && item.phase === "running");
   }
 
-  async #probe(target: Target): Promise<Reached> {
+  async #probe(target: Target): Promise<ProbeResult> {
     const { container, probe, running } = target;
-    const { reach } = this.#world;
+    const { prober } = this.#world;
     const timeoutMs = Math.max(1, probe.timeoutSeconds ?? 1) * 1000;
     const { pod } = this.#host;
-    const where: ReachTarget = { pod, runtime: this.#host.runtimePod(), container, containerId: running.id };
+    const where: ProbeTarget = { pod, runtime: this.#host.runtimePod(), container, containerId: running.id };
     try {
       if (probe.exec !== undefined) return await this.#exec(running.id, probe.exec.command ?? [], timeoutMs);
-      if (probe.httpGet !== undefined) return await reach.http(where, probe.httpGet, timeoutMs);
+      if (probe.httpGet !== undefined) return await prober.http(where, probe.httpGet, timeoutMs);
       if (probe.grpc !== undefined)
-        return await reach.grpc(where, { port: probe.grpc.port, service: probe.grpc.service ?? "" }, timeoutMs);
+        return await prober.grpc(where, { port: probe.grpc.port, service: probe.grpc.service ?? "" }, timeoutMs);
       const { host, port = 0 } = probe.tcpSocket ?? {};
-      return await reach.tcp(where, { host, port }, timeoutMs);
+      return await prober.tcp(where, { host, port }, timeoutMs);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       // A runtime error is not a probe failure, unless the command timed out.
@@ -139,7 +139,7 @@ export class ProbeRunner {
     }
   }
 
-  async #exec(containerId: string, command: readonly string[], timeoutMs: number): Promise<Reached> {
+  async #exec(containerId: string, command: readonly string[], timeoutMs: number): Promise<ProbeResult> {
     const answer = await this.#world.runtime.execSync(containerId, command, Math.ceil(timeoutMs / 1000));
     const output = (text(answer.stdout) + text(answer.stderr)).slice(0, probeOutputMax);
     return { passed: answer.exitCode === 0, output };

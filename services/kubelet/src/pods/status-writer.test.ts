@@ -96,7 +96,7 @@ describe("reports of a pod's status", () => {
     expect(own.reported?.phase).toBe("Succeeded");
   });
 
-  it("are repeated when the kubelet is a stranger for a moment: its certificate is being renewed", async () => {
+  it("are retried when authentication fails briefly during certificate rotation", async () => {
     const { writer: own, patches } = writer([
       () => ({
         ok: false,
@@ -145,7 +145,7 @@ describe("reports of a pod's status", () => {
     });
     own.report(pod, running, undefined);
     await own.flushed();
-    // As it was before, as it is now, with something else changed.
+    // The API's pod before the write, after it, and after an unrelated change.
     for (const same of [at("8", "False"), at("9", "True"), at("10", "True")]) own.report(same, running, undefined);
     await own.flushed();
     expect(patches).toHaveLength(1);

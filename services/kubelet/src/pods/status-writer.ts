@@ -6,7 +6,7 @@ import { AppError } from "@keelson/base";
 import { isTerminalPhase } from "@keelson/pods";
 import type { Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { apiRetryMaxMs, apiRetryMinMs, passingStatusMs } from "../limits.ts";
+import { apiRetryMaxMs, apiRetryMinMs, transitionalStatusMs } from "../limits.ts";
 
 export type StatusWriterOptions = {
   readonly client: ApiClient;
@@ -24,7 +24,7 @@ const ownConditions: ReadonlySet<string> = new Set([
 ]);
 
 /** Whether the status only says that the pod is starting. It is held back briefly, to be merged with the next. */
-function isPassing(status: PodStatus): boolean {
+function isTransitional(status: PodStatus): boolean {
   if (status.phase !== "Pending") return false;
   const states = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].map(
     ({ state }) => state,
@@ -40,7 +40,7 @@ function isLate(status: PodStatus | undefined, present: PodStatus | undefined): 
 }
 
 /** "dropped": the write can never succeed. "outdated": its resourceVersion was stale. */
-type Answer = "written" | "dropped" | "outdated" | "failed";
+type WriteResult = "written" | "dropped" | "outdated" | "failed";
 
 /** One pod's reports. */
 export class StatusWriter {
@@ -51,7 +51,7 @@ export class StatusWriter {
   #latest: Pod | undefined;
   #writing: Promise<void> | undefined;
   /** Ends the delay of a transitional status. */
-  #better: (() => void) | undefined;
+  #onNewerStatus: (() => void) | undefined;
   /** The API has no such pod on this node any more. */
   #gone = false;
   /** The highest resourceVersion returned by this writer's requests. */
@@ -70,10 +70,10 @@ export class StatusWriter {
   report(pod: Pod, status: PodStatus, traceparent: string | undefined): void {
     this.#latest = pod;
     this.#gone = false;
-    if (jsonEqual(status, this.reported ?? pod.status) && (this.#wanted !== undefined || !this.#isUndone(status)))
+    if (jsonEqual(status, this.reported ?? pod.status) && (this.#wanted !== undefined || !this.#isOverwritten(status)))
       return;
     this.#wanted = { pod, status, traceparent };
-    if (!isPassing(status)) this.#better?.();
+    if (!isTransitional(status)) this.#onNewerStatus?.();
     this.#writing ??= this.#write().finally(() => (this.#writing = undefined));
   }
 
@@ -83,7 +83,7 @@ export class StatusWriter {
   }
 
   /** Whether another writer has overwritten it, as the node lifecycle controller does for an unreachable node. */
-  #isUndone(status: PodStatus): boolean {
+  #isOverwritten(status: PodStatus): boolean {
     const { metadata, status: present } = this.#latest ?? {};
     if (this.#revision === 0 || Number(metadata?.resourceVersion ?? 0) <= this.#revision) return false;
     if (isLate(status, present)) return false;
@@ -102,27 +102,27 @@ export class StatusWriter {
     const { scope } = this.#options;
     let waitMs = apiRetryMinMs;
     while (this.#wanted !== undefined && !scope.stopped) {
-      if (isPassing(this.#wanted.status)) await this.#somethingBetter();
+      if (isTransitional(this.#wanted.status)) await this.#waitForNewerStatus();
       const { pod, status, traceparent } = this.#wanted;
       const answer = await this.#attempt(() => this.#patch(pod, status, traceparent));
       if (answer === "written" || answer === "dropped") {
         this.#written = status;
-        const again = answer === "written" && this.#isUndone(status);
+        const again = answer === "written" && this.#isOverwritten(status);
         if (this.#wanted.status === status)
           this.#wanted = again ? { ...this.#wanted, pod: this.#latest ?? pod } : undefined;
         waitMs = apiRetryMinMs;
-      } else if (answer === "failed" || (await this.#attempt(() => this.#look(pod))) === "failed") {
+      } else if (answer === "failed" || (await this.#attempt(() => this.#readLatest(pod))) === "failed") {
         await scope.sleep(waitMs);
         waitMs = Math.min(apiRetryMaxMs, waitMs * 2);
       }
     }
   }
 
-  async #somethingBetter(): Promise<void> {
+  async #waitForNewerStatus(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    this.#better = resolve;
-    await Promise.race([promise, this.#options.scope.sleep(passingStatusMs)]);
-    this.#better = undefined;
+    this.#onNewerStatus = resolve;
+    await Promise.race([promise, this.#options.scope.sleep(transitionalStatusMs)]);
+    this.#onNewerStatus = undefined;
   }
 
   async #attempt<T>(step: () => Promise<T>): Promise<T | "failed"> {
@@ -135,7 +135,7 @@ export class StatusWriter {
     }
   }
 
-  async #patch(pod: Pod, status: PodStatus, traceparent: string | undefined): Promise<Answer> {
+  async #patch(pod: Pod, status: PodStatus, traceparent: string | undefined): Promise<WriteResult> {
     const key = keyOf(pod);
     const revision = Math.max(this.#revision, Number(pod.metadata?.resourceVersion ?? 0));
     const patch = {
@@ -165,12 +165,12 @@ export class StatusWriter {
     if (code === 409) return "outdated";
     this.#options.logger.log("warn", "pod status update was rejected", { pod: key, reason: message });
     // 401 and 403 can be transient while the client certificate is rotated.
-    const mayPass = code >= 500 || [401, 403, 429].includes(code);
-    return mayPass ? "failed" : "dropped";
+    const isTransient = code >= 500 || [401, 403, 429].includes(code);
+    return isTransient ? "failed" : "dropped";
   }
 
   /** Reads the current resourceVersion after a conflict with another writer, or with our own timed-out write. */
-  async #look(pod: Pod): Promise<"found" | "gone" | "failed"> {
+  async #readLatest(pod: Pod): Promise<"found" | "gone" | "failed"> {
     const outcome = await this.#options.client.get(resources.pods, keyOf(pod));
     // The node authorizer hides a pod of the same name on another node.
     const isElsewhere = this.#gone && !outcome.ok && outcome.status.code === 403;

@@ -3,7 +3,7 @@
 import type { Container, HTTPGetAction, Pod } from "@keelson/api";
 import type { RuntimePod } from "@keelson/pods";
 
-export type Reached = {
+export type ProbeResult = {
   /** Undefined if the probe could not be run, which is neither a success nor a failure. */
   readonly passed: boolean | undefined;
   readonly output: string;
@@ -11,24 +11,24 @@ export type Reached = {
   readonly warning?: string;
 };
 
-export type ReachTarget = {
+export type ProbeTarget = {
   readonly pod: Pod;
   readonly runtime: RuntimePod;
   readonly container: Container;
   readonly containerId: string;
 };
 
-export interface PodReach {
+export interface Prober {
   /** Passed: a status from 200 to 399. */
-  http(target: ReachTarget, action: HTTPGetAction, timeoutMs: number): Promise<Reached>;
+  http(target: ProbeTarget, action: HTTPGetAction, timeoutMs: number): Promise<ProbeResult>;
   /** Passed: something accepts the connection. */
-  tcp(target: ReachTarget, where: Place, timeoutMs: number): Promise<Reached>;
+  tcp(target: ProbeTarget, where: Place, timeoutMs: number): Promise<ProbeResult>;
   /** Passed: the standard health service says SERVING. */
   grpc(
-    target: ReachTarget,
+    target: ProbeTarget,
     where: { readonly port: number; readonly service: string },
     timeoutMs: number,
-  ): Promise<Reached>;
+  ): Promise<ProbeResult>;
 }
 
 export type Place = {
@@ -36,3 +36,6 @@ export type Place = {
   readonly host: string | undefined;
   readonly port: number | string;
 };
+
+// The names under which network-reach.ts imports these types.
+export type { Prober as PodReach, ProbeResult as Reached, ProbeTarget as ReachTarget };

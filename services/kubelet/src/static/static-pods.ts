@@ -4,15 +4,15 @@ import type { Scope } from "@keelson/ports";
 import { manifestsEveryMs } from "../limits.ts";
 import type { PodManager } from "../pods/pod-manager.ts";
 import { ManifestFolder, type ManifestFolderOptions } from "./manifest-folder.ts";
-import { keepMirrors, type MirrorKeeperOptions } from "./mirror-keeper.ts";
+import { syncMirrorPods, type MirrorPodsOptions } from "./mirror-pods.ts";
 
-export type StaticPodsOptions = ManifestFolderOptions & MirrorKeeperOptions & { readonly manager: PodManager };
+export type StaticPodsOptions = ManifestFolderOptions & MirrorPodsOptions & { readonly manager: PodManager };
 
 export async function followStaticPods(options: StaticPodsOptions, scope: Scope): Promise<void> {
   const folder = new ManifestFolder(options);
   const mirrors = async (): Promise<void> => {
     while (!scope.stopped) {
-      await keepMirrors(options, options.manager.staticPods());
+      await syncMirrorPods(options, options.manager.staticPods());
       await scope.sleep(manifestsEveryMs);
     }
   };

@@ -42,9 +42,10 @@ async function rotate(
   const size = (await files.look(path))?.sizeBytes ?? 0;
   if (size <= sizeBytesMax) return;
   const [folder, name] = [path.slice(0, path.lastIndexOf("/")), path.slice(path.lastIndexOf("/") + 1)];
-  const aside = (await files.list(folder)).filter((other) => other.startsWith(`${name}.`)).sort();
+  const rotatedFiles = (await files.list(folder)).filter((other) => other.startsWith(`${name}.`)).sort();
   // The limit includes the active file and the one being rotated.
-  for (const old of aside.slice(0, Math.max(0, aside.length - (filesMax - 2)))) await files.remove(`${folder}/${old}`);
+  for (const old of rotatedFiles.slice(0, Math.max(0, rotatedFiles.length - (filesMax - 2))))
+    await files.remove(`${folder}/${old}`);
   const rotated = `${path}.${stamp(clock.wallMs())}`;
   await files.rename(path, rotated);
   try {

@@ -7,7 +7,7 @@ import {
   isTerminating,
   requested,
   shortages,
-  victims,
+  rankForEviction,
   type Shortage,
   type Thresholds,
   type UsageReport,
@@ -23,7 +23,7 @@ export type NodePressureOptions = {
   readonly logger: Logger;
   readonly thresholds: Thresholds;
   readonly pods: () => readonly Pod[];
-  readonly condemn: (pod: Pod, verdict: Verdict) => void;
+  readonly evict: (pod: Pod, verdict: Verdict) => void;
   /** Removes images that nobody uses; true when there were any. */
   readonly freeImages: () => Promise<boolean>;
   readonly onChange: () => void;
@@ -52,14 +52,14 @@ export class NodePressure {
       await scope.sleep(pressureEveryMs);
       if (scope.stopped) return;
       try {
-        await this.#judge(await meter.measure());
+        await this.#checkThresholds(await meter.measure());
       } catch (error) {
         logger.log("warn", "failed to check the eviction thresholds", { reason: messageOf(error) });
       }
     }
   }
 
-  async #judge(report: UsageReport): Promise<void> {
+  async #checkThresholds(report: UsageReport): Promise<void> {
     const { clock, freeImages, logger, onChange, thresholds } = this.#options;
     const before = this.now;
     const short = shortages(report.node, thresholds);
@@ -79,10 +79,10 @@ export class NodePressure {
   }
 
   #evict({ containers }: UsageReport, { signal, threshold, available }: Shortage): void {
-    const { condemn, logger, pods } = this.#options;
+    const { evict, logger, pods } = this.#options;
     const resource = signal === "memory.available" ? "memory" : "ephemeral-storage";
     const living = pods().filter((pod) => !isTerminating(pod) && !isTerminalPhase(pod.status?.phase));
-    const [victim] = victims(living, containers, resource);
+    const [victim] = rankForEviction(living, containers, resource);
     if (victim === undefined) return;
     const uses = containers
       .filter(({ pod }) => pod.uid === victim.metadata?.uid)
@@ -92,7 +92,7 @@ export class NodePressure {
       });
     const message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(threshold)}, available: ${amount(available)}. ${uses.join("")}`;
     logger.log("warn", "evicting a pod", { pod: victim.metadata?.name, resource, signal });
-    condemn(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
+    evict(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
   }
 }
 

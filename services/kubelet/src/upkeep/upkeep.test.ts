@@ -23,7 +23,7 @@ function reportWith(availableBytes: number): UsageReport {
   };
 }
 
-test("images that nobody uses go until there is room, never that of the sandboxes", async () => {
+test("unused images are removed until enough space is free, except the sandbox image", async () => {
   const time = clock();
   const scope = createScope("test", { clock: time, onFailure: () => undefined });
   const image = (name: string): criv1.Image =>
@@ -66,7 +66,7 @@ test("a full disk costs images first, then one pod a round, and the node says so
     logger,
     thresholds: parsed.ok ? parsed.thresholds : {},
     pods: () => pods.filter(({ metadata }) => !verdicts.includes(metadata?.name ?? "")),
-    condemn: ({ metadata }, { reason }: Verdict) => void (reason === "Evicted" && verdicts.push(metadata?.name ?? "")),
+    evict: ({ metadata }, { reason }: Verdict) => void (reason === "Evicted" && verdicts.push(metadata?.name ?? "")),
     freeImages: () => Promise.resolve(images-- > 0),
     onChange: () => undefined,
   });
@@ -86,7 +86,7 @@ test("a full disk costs images first, then one pod a round, and the node says so
   await scope.stop();
 });
 
-test("a log that grew too large is put aside, and the oldest go", async () => {
+test("a log that grew too large is rotated, and the oldest files are deleted", async () => {
   const time = clock();
   const scope = createScope("test", { clock: time, onFailure: () => undefined });
   const { files } = createMemoryMachine();
@@ -119,7 +119,7 @@ test("a log that grew too large is put aside, and the oldest go", async () => {
   await scope.stop();
 });
 
-test("the control groups of pods that are gone go, in each tree; one that is in use is tried again", async () => {
+test("cgroups of deleted pods are removed in each hierarchy, and one in use is retried", async () => {
   const time = clock();
   const scope = createScope("test", { clock: time, onFailure: () => undefined });
   const { files } = createMemoryMachine();

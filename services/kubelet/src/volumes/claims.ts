@@ -5,7 +5,7 @@ import type { ApiClient } from "@keelson/control";
 
 type Place = VolumeSetup & { readonly kind: "path" };
 
-export async function placeOfClaim(
+export async function setupOfClaim(
   { client }: { readonly client: ApiClient },
   pod: Pod,
   { name, ephemeral }: VolumeSetup & { readonly kind: "claim" },

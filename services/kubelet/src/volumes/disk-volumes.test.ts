@@ -41,7 +41,7 @@ async function setUp() {
       root,
       clusterDomain: "cluster.local",
       allocatable: () => ({ memory: "4Gi" }),
-      onChance: (uid) => chances.push(uid),
+      onUnblocked: (uid) => chances.push(uid),
       onProblem: (_, { message }) => problems.push(message),
     });
     return { scope, volumes };

@@ -18,16 +18,16 @@ import {
 import type { Clock, FileTree, Logger, Programs, Scope, Timer } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { volumeRetryMs, volumeWaitMs } from "../limits.ts";
-import { Gate } from "../pods/gate.ts";
+import { Semaphore } from "../pods/semaphore.ts";
 import { replaceFiles } from "./atomic-files.ts";
-import { placeOfClaim } from "./claims.ts";
+import { setupOfClaim } from "./claims.ts";
 import type { ContainerMounts, ContainerMountsRequest, PodVolumes, VolumeProblem } from "./contract.ts";
 import { mountOf, systemMounts } from "./cri-mounts.ts";
 import { makeDirectories } from "./directories.ts";
 import { checkHostPath } from "./host-path.ts";
 import { Mounts } from "./mounts.ts";
 import type { UsedObjects } from "./objects.ts";
-import { giveToGroup } from "./ownership.ts";
+import { applyFsGroup } from "./ownership.ts";
 import { sourceObjects } from "./source-objects.ts";
 import { PodTokens, type TokenAnswer } from "./pod-tokens.ts";
 
@@ -45,7 +45,7 @@ export type DiskVolumesWorld = {
   readonly clusterDomain: string;
   readonly allocatable: () => Allocatable;
   /** Called when whatever blocked a pod's volumes is resolved. */
-  readonly onChance: (uid: string) => void;
+  readonly onUnblocked: (uid: string) => void;
   /** A running pod's volume cannot be brought up to date. */
   readonly onProblem: (pod: Pod, problem: VolumeProblem) => void;
 };
@@ -58,7 +58,7 @@ type Known = {
   /** Where each volume is on this machine. */
   readonly places: Map<string, string>;
   /** Serializes the operations on one pod. */
-  readonly turns: Gate;
+  readonly turns: Semaphore;
   /** Its containers may start, or have. */
   ready: boolean;
   refresh: Timer | undefined;
@@ -77,7 +77,7 @@ export class DiskVolumes implements PodVolumes {
 
   prepare(pod: Pod): Promise<VolumeProblem | undefined> {
     const known = this.#know(pod);
-    return known.turns.through(async () => {
+    return known.turns.withPermit(async () => {
       if (known.ready) return undefined; // and kept up to date since
       const problem = await this.#setUpAll(known);
       known.ready = problem === undefined;
@@ -100,7 +100,7 @@ export class DiskVolumes implements PodVolumes {
       pod,
       tokens: new PodTokens(this.#world),
       places: new Map<string, string>(),
-      turns: new Gate(1),
+      turns: new Semaphore(1),
       ready: false,
       refresh: undefined,
     };
@@ -210,7 +210,7 @@ export class DiskVolumes implements PodVolumes {
     this.#pods.delete(uid);
     known.refresh?.cancel();
     this.#world.objects.release(uid);
-    await known.turns.through(remove);
+    await known.turns.withPermit(remove);
   }
 
   /** Returns an error message, or undefined on success. */
@@ -229,7 +229,7 @@ export class DiskVolumes implements PodVolumes {
         case "path":
           return await this.#usePath(known, volume, setup);
         case "claim": {
-          const place = await placeOfClaim(this.#world, pod, setup);
+          const place = await setupOfClaim(this.#world, pod, setup);
           return typeof place === "string" ? place : await this.#usePath(known, volume, place);
         }
       }
@@ -250,7 +250,7 @@ export class DiskVolumes implements PodVolumes {
     const { fsGroup: gid, fsGroupChangePolicy: policy = "Always" } = pod.spec?.securityContext ?? {};
     // Apply fsGroup only once, not while containers are using the volume.
     if (setup.owned && gid !== undefined && !places.has(volume.name))
-      await giveToGroup(files, setup.path, { gid, policy });
+      await applyFsGroup(files, setup.path, { gid, policy });
     places.set(volume.name, setup.path);
     return undefined;
   }
@@ -317,14 +317,14 @@ export class DiskVolumes implements PodVolumes {
     const known = this.#pods.get(uid);
     if (known === undefined) return;
     this.#world.scope.run("update volumes", () =>
-      known.turns.through(async () => {
+      known.turns.withPermit(async () => {
         if (this.#pods.get(uid) !== known) return;
         const problem = await this.#setUpAll(known);
         if (known.ready) {
           if (problem !== undefined) this.#world.onProblem(known.pod, problem);
         } else if (problem === undefined) {
           known.ready = true;
-          this.#world.onChance(uid);
+          this.#world.onUnblocked(uid);
         }
       }),
     );

@@ -39,7 +39,7 @@ test("data go with their volume, and nothing else does", async () => {
     clock,
     files,
     logger: silentTelemetry.logger,
-    chance: createPrng("v"),
+    randomness: createPrng("v"),
     nodeName: "n1",
     directory,
   };

@@ -13,38 +13,42 @@ export type LocalVolumesWorld = {
   readonly clock: Clock;
   readonly files: FileTree;
   readonly logger: Logger;
-  readonly chance: Prng;
+  readonly randomness: Prng;
   readonly nodeName: string;
   /** Nothing outside is ever deleted. */
   readonly directory: string;
 };
 
 export async function followLocalVolumes(world: LocalVolumesWorld, scope: Scope): Promise<void> {
-  const { client, clock, logger, chance, nodeName } = world;
+  const { client, clock, logger, randomness, nodeName } = world;
   // Separate informers: other API servers do not let nodes list volumes, and pods must not wait for this sync.
-  const informers = createInformers({ client, clock, prng: chance.fork("local volumes"), logger });
+  const informers = createInformers({ client, clock, prng: randomness.fork("local volumes"), logger });
   const labelSelector = `${localPath.nodeLabel}=${nodeName}`;
   const volumes = informers.of<PersistentVolume>(resources.persistentvolumes, { labelSelector });
-  const leaving = (): readonly PersistentVolume[] => volumes.list().filter((volume) => isLeaving(volume, nodeName));
+  const leaving = (): readonly PersistentVolume[] =>
+    volumes.list().filter((volume) => isTerminatingHere(volume, nodeName));
   informers.start(scope);
   while (!scope.stopped) {
     await untilStopped(
       scope,
       volumes.until(() => leaving().length > 0),
     );
-    for (const volume of leaving()) if (!scope.stopped) await letGo(world, volume);
+    for (const volume of leaving()) if (!scope.stopped) await removeFinalizer(world, volume);
     await scope.sleep(localVolumePauseMs);
   }
 }
 
 /** Rechecks the node rather than trusting the server's selector, since other nodes' data may be next to ours. */
-function isLeaving({ metadata }: PersistentVolume, nodeName: string): boolean {
+function isTerminatingHere({ metadata }: PersistentVolume, nodeName: string): boolean {
   const { deletionTimestamp, finalizers = [], labels } = metadata;
   const isOurs = labels?.[localPath.nodeLabel] === nodeName && finalizers.includes(localPath.finalizer);
   return isOurs && (deletionTimestamp ?? undefined) !== undefined;
 }
 
-async function letGo({ client, directory, files, logger }: LocalVolumesWorld, volume: PersistentVolume): Promise<void> {
+async function removeFinalizer(
+  { client, directory, files, logger }: LocalVolumesWorld,
+  volume: PersistentVolume,
+): Promise<void> {
   const { metadata, spec } = volume;
   const path = spec?.hostPath?.path ?? "";
   const isOurs = parentOf(path) === directory && !path.endsWith("/..");

@@ -1,4 +1,4 @@
-// `fsGroup`: the group that may use a volume, whoever its containers run as.
+// Applies `fsGroup`, the group that can use a volume whichever user the containers run as.
 import type { FileFacts, FileTree } from "@keelson/ports";
 
 export type GroupOwnership = {
@@ -8,9 +8,9 @@ export type GroupOwnership = {
 };
 
 /** Recursively gives the group ownership and read-write access; new files inherit the group. */
-export async function giveToGroup(files: FileTree, directory: string, { gid, policy }: GroupOwnership): Promise<void> {
+export async function applyFsGroup(files: FileTree, directory: string, { gid, policy }: GroupOwnership): Promise<void> {
   const root = await files.look(directory);
-  if (root === undefined || (policy === "OnRootMismatch" && isGivenTo(root, gid))) return;
+  if (root === undefined || (policy === "OnRootMismatch" && hasFsGroup(root, gid))) return;
   // Children first, so that a correct root directory implies that everything in it is done.
   const visit = async (path: string, facts: FileFacts): Promise<void> => {
     if (facts.kind === "directory")
@@ -23,7 +23,7 @@ export async function giveToGroup(files: FileTree, directory: string, { gid, pol
   await visit(directory, root);
 }
 
-function isGivenTo(facts: FileFacts, gid: number): boolean {
+function hasFsGroup(facts: FileFacts, gid: number): boolean {
   return facts.gid === gid && (facts.mode & groupBits(facts)) === groupBits(facts);
 }
 

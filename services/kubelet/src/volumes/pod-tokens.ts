@@ -2,7 +2,7 @@
 // still valid if the API is unavailable.
 import { resources, type Pod, type ServiceAccountTokenProjection } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
-import { tokenLife } from "@keelson/pods";
+import { tokenLifetime } from "@keelson/pods";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { tokenJitterMs, volumeRetryMs } from "../limits.ts";
@@ -42,7 +42,7 @@ export class PodTokens {
   }
 
   #hold(id: string, token: string | undefined): Held | undefined {
-    const life = token === undefined ? undefined : tokenLife(token);
+    const life = token === undefined ? undefined : tokenLifetime(token);
     if (token === undefined || life === undefined) return undefined;
     const held = {
       token,

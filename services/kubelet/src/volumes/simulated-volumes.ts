@@ -11,12 +11,12 @@ export type SimulatedVolumesWorld = {
   readonly objects: UsedObjects;
   readonly allocatable: () => Allocatable;
   /** Called when whatever blocked a pod's volumes may be resolved. */
-  readonly onChance: (uid: string) => void;
+  readonly onUnblocked: (uid: string) => void;
 };
 
 export function createSimulatedVolumes(world: SimulatedVolumesWorld): PodVolumes {
   const waiting = new Set<string>();
-  world.objects.onChange((uid) => waiting.has(uid) && world.onChance(uid));
+  world.objects.onChange((uid) => waiting.has(uid) && world.onUnblocked(uid));
   const nothing = (): Promise<undefined> => Promise.resolve(undefined);
   return {
     prepare: async (pod) => {

@@ -1,10 +1,10 @@
 // Action: ensures that a container's image is present, according to its pull policy.
 import type { Container, EventNote } from "@keelson/api";
-import { pullDone, pullFailed, registryLogins, type RegistryLogin } from "@keelson/pods";
+import { pullDone, pullFailed, registryCredentials, type RegistryCredential } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
 import type { RuntimeClient } from "../../cri/runtime-client.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
-import { note, spanOf } from "../pod-note.ts";
+import { note, spanOf } from "../pod-events.ts";
 import { fetchPullSecrets } from "./references.ts";
 
 export async function pullImage(
@@ -31,12 +31,15 @@ export async function pullImage(
     } else {
       say("Normal", "Pulling", `Pulling image "${image}"`);
       const askedMs = world.clock.monoMs();
-      const { pulled, tookMs } = await world.pulls.through(async () => {
+      const { pulled, tookMs } = await world.pulls.withPermit(async () => {
         const startedMs = world.clock.monoMs();
         const span = spanOf(world, host, "pull image", container);
         try {
-          const logins = registryLogins(image, await fetchPullSecrets(world, host.pod));
-          return { pulled: await pullAs(world.runtime, image, logins), tookMs: world.clock.monoMs() - startedMs };
+          const logins = registryCredentials(image, await fetchPullSecrets(world, host.pod));
+          return {
+            pulled: await pullWithCredentials(world.runtime, image, logins),
+            tookMs: world.clock.monoMs() - startedMs,
+          };
         } finally {
           span.end();
         }
@@ -59,16 +62,16 @@ export async function pullImage(
 }
 
 /** Tries each credential in turn, and reports the last error. */
-async function pullAs(
+async function pullWithCredentials(
   runtime: RuntimeClient,
   image: string,
-  [login, ...others]: readonly RegistryLogin[],
+  [login, ...others]: readonly RegistryCredential[],
 ): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
   try {
     return await runtime.pull(image, login);
   } catch (error) {
     if (others.length === 0) throw error;
-    return await pullAs(runtime, image, others);
+    return await pullWithCredentials(runtime, image, others);
   }
 }
 

@@ -1,4 +1,4 @@
-// The ConfigMaps and Secrets that a container's variables come from, as they are when it starts.
+// Fetches the ConfigMaps and Secrets that a container's environment references, when the container starts.
 import type { ConfigMap, Container, Pod, Secret } from "@keelson/api";
 import type { References } from "@keelson/pods";
 import type { ExecutorWorld } from "../executor-world.ts";

@@ -2,7 +2,7 @@
 import { containerFailed, containerResized, linuxResources, resourcesText, type PodAction } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
-import { note } from "../pod-note.ts";
+import { note } from "../pod-events.ts";
 
 export type Resize = PodAction & { readonly kind: "resize" };
 
@@ -10,7 +10,7 @@ export async function resizeContainer(world: ExecutorWorld, host: ExecutorHost, 
   const { cgroups, clock, memoryCapacityBytes, runtime } = world;
   const { container, containerId: id } = action;
   const { name } = container;
-  await cgroups.loosen(host.pod);
+  await cgroups.liftLimits(host.pod);
   try {
     await runtime.resizeContainer(id, linuxResources(container, memoryCapacityBytes));
     host.setMemory(containerResized(host.memory(), { id, name }, resourcesText(container)));

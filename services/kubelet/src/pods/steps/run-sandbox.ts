@@ -4,24 +4,24 @@ import { AppError } from "@keelson/base";
 import {
   initContainers,
   mainContainers,
-  podRefused,
+  podRejected,
   sandboxConfig,
   sandboxFailed,
   sandboxStarted,
 } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
-import { note, spanOf } from "../pod-note.ts";
+import { note, spanOf } from "../pod-events.ts";
 
 export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attempt: number): Promise<void> {
   const { pod } = host;
   if (attempt > 0)
     note(world, host, "Normal", "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
-  const refusal = world.refusalOf(pod);
+  const refusal = world.unsupportedReason(pod);
   if (refusal !== undefined) {
     note(world, host, "Warning", "Failed", `Error: ${refusal}`);
     const failure = { reason: "CreateContainerConfigError", message: refusal, nowMs: world.clock.wallMs() };
-    return host.setMemory(podRefused(host.memory(), [...initContainers(pod), ...mainContainers(pod)], failure));
+    return host.setMemory(podRejected(host.memory(), [...initContainers(pod), ...mainContainers(pod)], failure));
   }
   const problem = await world.volumes.prepare(pod);
   if (problem !== undefined) {

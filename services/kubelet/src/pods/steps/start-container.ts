@@ -2,7 +2,7 @@
 import type { Container, LifecycleHandler } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import {
-  asksForImageUser,
+  needsImageUser,
   containerConfig,
   containerFailed,
   containerStarted,
@@ -22,7 +22,7 @@ import { describeFailure } from "../../cri/rpc-words.ts";
 import { hookTimeoutMs, stopAttemptsMax } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook } from "../lifecycle-hooks.ts";
-import { note, spanOf } from "../pod-note.ts";
+import { note, spanOf } from "../pod-events.ts";
 import { fetchReferences } from "./references.ts";
 
 export type Start = PodAction & { readonly kind: "start" };
@@ -58,7 +58,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   if (problem !== undefined) return fail("CreateContainerConfigError", problem.message);
   const mounts = await volumes.mounts({ pod, container, attempt, variables, podIps });
   if (!mounts.ok) return fail("CreateContainerConfigError", mounts.message);
-  const user = asksForImageUser(pod, container)
+  const user = needsImageUser(pod, container)
     ? containerUser(pod, container, await world.runtime.imageUser(imageRef))
     : { ok: true as const, imageUid: undefined };
   if (!user.ok) return fail("CreateContainerConfigError", user.message);

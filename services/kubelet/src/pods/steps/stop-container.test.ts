@@ -53,7 +53,7 @@ function stopping(pod: Pod, graceSeconds = 30) {
     clock,
     scope,
     events: { record: () => undefined, flushed: () => Promise.resolve() } as StopWorld["events"],
-    reach: { http: unused, tcp: unused, grpc: unused },
+    prober: { http: unused, tcp: unused, grpc: unused },
     lastClients: (uid, limitMs) => {
       log.push(`${uid} waits for clients up to ${limitMs} ms`);
       return promise;

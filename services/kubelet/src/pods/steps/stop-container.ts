@@ -1,12 +1,12 @@
 // Action: stops a container gracefully. The preStop hook and the wait for traffic to drain run concurrently; then the
 // container gets its stop signal and the remaining grace period.
 import type { Pod } from "@keelson/api";
-import { isTerminating, stopAsked, stopFailed, type PodAction } from "@keelson/pods";
+import { isTerminating, stopRequested, stopFailed, type PodAction } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
 import { graceMinSeconds, lastClientsMaxMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook, type HookWorld } from "../lifecycle-hooks.ts";
-import { note } from "../pod-note.ts";
+import { note } from "../pod-events.ts";
 
 export type Stop = PodAction & { readonly kind: "stop" };
 
@@ -16,11 +16,11 @@ export type StopWorld = HookWorld &
   };
 
 /** Runs the preStop hook and the drain; returns the remaining grace period in seconds. */
-async function beforeEnd(world: StopWorld, host: ExecutorHost, stop: Stop): Promise<number> {
+async function beforeStop(world: StopWorld, host: ExecutorHost, stop: Stop): Promise<number> {
   const { graceSeconds } = stop;
   if (graceSeconds <= 0) return graceSeconds;
   const startedMs = world.clock.monoMs();
-  await Promise.all([preStop(world, host, stop), clientsGone(world, host.pod, stop)]);
+  await Promise.all([preStop(world, host, stop), waitForDrain(world, host.pod, stop)]);
   const usedSeconds = Math.floor((world.clock.monoMs() - startedMs) / 1000);
   return Math.max(Math.min(graceMinSeconds, graceSeconds), graceSeconds - usedSeconds);
 }
@@ -39,7 +39,7 @@ async function preStop(world: StopWorld, host: ExecutorHost, { container, graceS
 }
 
 /** Waits for traffic to drain. Only a deleted pod leaves its Services, and sidecars stop after the drain anyway. */
-async function clientsGone(world: StopWorld, pod: Pod, { container, graceSeconds }: Stop): Promise<void> {
+async function waitForDrain(world: StopWorld, pod: Pod, { container, graceSeconds }: Stop): Promise<void> {
   const isMain = pod.spec?.containers.some(({ name }) => name === container.name) === true;
   if (!isMain || !isTerminating(pod)) return;
   await world.lastClients(pod.metadata?.uid ?? "", Math.min(lastClientsMaxMs, graceSeconds * 500));
@@ -49,7 +49,7 @@ async function clientsGone(world: StopWorld, pod: Pod, { container, graceSeconds
 export function beginStop(world: StopWorld, host: ExecutorHost, action: Stop): void {
   // A repeated stop with a shorter grace period does not run the hook again.
   const isFirst = !host.memory().stopping.has(action.container.id);
-  host.setMemory(stopAsked(host.memory(), action.container.id, action));
+  host.setMemory(stopRequested(host.memory(), action.container.id, action));
   world.scope.run("stop", () => stop(world, host, action, isFirst));
 }
 
@@ -57,7 +57,7 @@ async function stop(world: StopWorld, host: ExecutorHost, action: Stop, isFirst:
   const { container } = action;
   note(world, host, "Normal", "Killing", action.message, { name: container.name });
   try {
-    const leftSeconds = isFirst ? await beforeEnd(world, host, action) : action.graceSeconds;
+    const leftSeconds = isFirst ? await beforeStop(world, host, action) : action.graceSeconds;
     await world.runtime.stopContainer(container.id, leftSeconds);
   } catch (error) {
     if (world.scope.stopped) return;

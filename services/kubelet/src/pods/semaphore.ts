@@ -1,16 +1,16 @@
 // A semaphore that runs a bounded number of tasks at a time, in FIFO order.
 import { Deque } from "@keelson/base";
 
-export class Gate {
+export class Semaphore {
   readonly #waiting = new Deque<() => void>();
   #free: number;
 
-  constructor(width: number) {
-    this.#free = width;
+  constructor(permits: number) {
+    this.#free = permits;
   }
 
   /** Runs the task as soon as a permit is free. */
-  async through<T>(task: () => Promise<T>): Promise<T> {
+  async withPermit<T>(task: () => Promise<T>): Promise<T> {
     if (this.#free === 0) await new Promise<void>((resolve) => this.#waiting.pushBack(resolve));
     else this.#free--;
     try {

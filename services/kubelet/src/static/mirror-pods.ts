@@ -6,7 +6,7 @@ import { isMirror, isTerminating, mirrorOf, mirrors } from "@keelson/pods";
 import type { Logger } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 
-export type MirrorKeeperOptions = {
+export type MirrorPodsOptions = {
   readonly client: ApiClient;
   readonly logger: Logger;
   readonly node: () => { readonly name: string; readonly uid: string } | undefined;
@@ -15,7 +15,7 @@ export type MirrorKeeperOptions = {
 };
 
 /** One sync pass; failures are retried in the next. */
-export async function keepMirrors(options: MirrorKeeperOptions, pods: readonly Pod[]): Promise<void> {
+export async function syncMirrorPods(options: MirrorPodsOptions, pods: readonly Pod[]): Promise<void> {
   const shown = options.known().filter(isMirror);
   for (const mirror of shown) {
     const pod = pods.find((item) => keyOf(item) === keyOf(mirror));
@@ -35,7 +35,7 @@ function remove(client: ApiClient, mirror: Pod): ReturnType<ApiClient["delete"]>
 
 type Outcome = { readonly ok: boolean; readonly status?: { readonly code: number; readonly message: string } };
 
-async function attempt({ logger }: MirrorKeeperOptions, pod: Pod, step: () => Promise<Outcome>): Promise<void> {
+async function attempt({ logger }: MirrorPodsOptions, pod: Pod, step: () => Promise<Outcome>): Promise<void> {
   try {
     const { ok, status } = await step();
     if (!ok && status?.code !== 404 && status?.code !== 409)

@@ -1,11 +1,11 @@
 // The cgroupfs driver: one unified hierarchy (cgroup v2) or one per controller (cgroup v1).
 import type { Pod } from "@keelson/api";
 import { AppError, messageOf, utf8 } from "@keelson/base";
-import { classGroupSettings, groupFiles, podCgroupPath, podGroupSettings, type GroupSettings } from "@keelson/pods";
+import { qosCgroupSettings, cgroupFiles, podCgroupPath, podCgroupSettings, type CgroupSettings } from "@keelson/pods";
 import type { FileTree, Logger } from "@keelson/ports";
 import type { PodCgroups } from "./contract.ts";
 
-export type KernelGroupsWorld = {
+export type CgroupfsWorld = {
   readonly files: FileTree;
   readonly logger: Logger;
   /** The root cgroup for pods, without a trailing slash. */
@@ -17,23 +17,23 @@ export type KernelGroupsWorld = {
 const mountPoint = "/sys/fs/cgroup";
 const branches = [["kubepods"], ["kubepods", "burstable"], ["kubepods", "besteffort"]] as const;
 
-export class KernelGroups implements PodCgroups {
-  readonly #world: KernelGroupsWorld;
+export class Cgroupfs implements PodCgroups {
+  readonly #world: CgroupfsWorld;
 
-  constructor(world: KernelGroupsWorld) {
+  constructor(world: CgroupfsWorld) {
     this.#world = world;
   }
 
   async set(pod: Pod): Promise<void> {
-    const classes = classGroupSettings(this.#world.pods());
+    const classes = qosCgroupSettings(this.#world.pods());
     await this.#logged("set", async () => {
-      await this.#write(podCgroupPath(pod), podGroupSettings(pod));
+      await this.#write(podCgroupPath(pod), podCgroupSettings(pod));
       for (const name of ["burstable", "besteffort"] as const) await this.#write(["kubepods", name], classes[name]);
     });
   }
 
-  async loosen(pod: Pod): Promise<void> {
-    const settings = { ...podGroupSettings(pod), cpuLimit: 0, memoryLimitBytes: 0 };
+  async liftLimits(pod: Pod): Promise<void> {
+    const settings = { ...podCgroupSettings(pod), cpuLimit: 0, memoryLimitBytes: 0 };
     await this.#logged("loosen", () => this.#write(podCgroupPath(pod), settings));
   }
 
@@ -64,10 +64,10 @@ export class KernelGroups implements PodCgroups {
   }
 
   /** A QoS class without pods has no cgroup. */
-  async #write(path: readonly string[], settings: GroupSettings): Promise<void> {
+  async #write(path: readonly string[], settings: CgroupSettings): Promise<void> {
     const { files } = this.#world;
     const isUnified = await this.#isUnified();
-    for (const { controller, name, text } of groupFiles(isUnified ? 2 : 1, settings)) {
+    for (const { controller, name, text } of cgroupFiles(isUnified ? 2 : 1, settings)) {
       const directory = this.#in(isUnified ? mountPoint : `${mountPoint}/${controller}`, path);
       if ((await files.look(directory)) !== undefined) await files.write(`${directory}/${name}`, utf8(text), 0o644);
     }

@@ -1,14 +1,14 @@
 // Tests that the semaphore limits concurrency and runs tasks in FIFO order, even when they fail.
 import { expect, it } from "vitest";
-import { Gate } from "./gate.ts";
+import { Semaphore } from "./semaphore.ts";
 
 it("lets a bounded number through, in order, also after failures", async () => {
-  const gate = new Gate(2);
+  const gate = new Semaphore(2);
   const order: number[] = [];
   let inside = 0;
   let most = 0;
   const task = (n: number) =>
-    gate.through(async () => {
+    gate.withPermit(async () => {
       order.push(n);
       most = Math.max(most, ++inside);
       await Promise.resolve();

@@ -4,7 +4,7 @@ import { text, utf8 } from "@keelson/base";
 import { createMemoryMachine } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { makeDirectories } from "../volumes/directories.ts";
-import { KernelGroups } from "./kernel-groups.ts";
+import { Cgroupfs } from "./cgroupfs.ts";
 
 const pod: Pod = {
   metadata: { uid: "u-1" },
@@ -18,7 +18,7 @@ async function setUp(trees: readonly string[]) {
   for (const tree of trees)
     for (const name of ["burstable/pod", "besteffort/podgone-"])
       await makeDirectories(files, `${mount}${tree}/node/kubepods/${name}u-1`);
-  const groups = new KernelGroups({ files, logger, cgroupRoot: "/node", pods: () => [pod] });
+  const groups = new Cgroupfs({ files, logger, cgroupRoot: "/node", pods: () => [pod] });
   const read = async (path: string) => text(await files.read(`${mount}${path}`));
   return { files, groups, read };
 }
@@ -30,7 +30,7 @@ test("version 1: a tree for each controller", async () => {
   expect(await read("/memory/node/kubepods/burstable/podu-1/memory.limit_in_bytes")).toBe("1073741824");
   expect(await read("/cpu/node/kubepods/burstable/cpu.shares")).toBe("1024");
   expect(await read("/cpu/node/kubepods/besteffort/cpu.shares")).toBe("2");
-  await groups.loosen(pod);
+  await groups.liftLimits(pod);
   expect(await read("/cpu/node/kubepods/burstable/podu-1/cpu.cfs_quota_us")).toBe("-1");
   await groups.remove("u-1");
   for (const tree of ["cpu", "memory", "pids"])

@@ -2,7 +2,7 @@
 // this also works for containers started by an earlier kubelet.
 import { AppError, emptyBytes } from "@keelson/base";
 import {
-  asksForLog,
+  fallsBackToLogs,
   terminationFileBytesMax,
   terminationMessage,
   terminationMessagePathAnnotation,
@@ -12,12 +12,12 @@ import type { FileTree } from "@keelson/ports";
 import type { criv1 } from "@keelson/wire";
 import { terminationLogReadBytes } from "../limits.ts";
 
-export async function lastWords(files: FileTree, status: criv1.ContainerStatus): Promise<string> {
+export async function readTerminationMessage(files: FileTree, status: criv1.ContainerStatus): Promise<string> {
   const { annotations, exitCode, logPath, message: runtimeMessage, mounts } = status;
   const path = annotations[terminationMessagePathAnnotation];
   const hostPath = mounts.find(({ containerPath }) => containerPath === path)?.hostPath;
   const file = hostPath === undefined ? emptyBytes : await endOf(files, hostPath, terminationFileBytesMax);
-  const wantsLog = logPath !== "" && asksForLog(annotations[terminationMessagePolicyAnnotation], exitCode);
+  const wantsLog = logPath !== "" && fallsBackToLogs(annotations[terminationMessagePolicyAnnotation], exitCode);
   const log = wantsLog && file.length === 0 ? await endOf(files, logPath, terminationLogReadBytes) : undefined;
   return terminationMessage({ runtimeMessage, file, log });
 }

@@ -1,10 +1,15 @@
 // The prober for simulated pods, which have no network: the simulated runtime provides the result.
 import type { HTTPGetAction } from "@keelson/api";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
-import type { PodReach, Reached, ReachTarget } from "./contract.ts";
+import type { Prober, ProbeResult, ProbeTarget } from "./contract.ts";
 
-export function createSimulatedReach(runtime: RuntimeClient): PodReach {
-  const ask = async (target: ReachTarget, kind: string, port: number | string, timeoutMs: number): Promise<Reached> => {
+export function createSimulatedProber(runtime: RuntimeClient): Prober {
+  const ask = async (
+    target: ProbeTarget,
+    kind: string,
+    port: number | string,
+    timeoutMs: number,
+  ): Promise<ProbeResult> => {
     const command = ["keelson-probe", kind, String(port)];
     const { exitCode } = await runtime.execSync(target.containerId, command, Math.ceil(timeoutMs / 1000));
     return { passed: exitCode === 0, output: exitCode === 0 ? "" : `${kind} probe failed` };
