@@ -10,13 +10,13 @@ import { loadTests, readList, type ListedTest } from "./framework/suite.ts";
 const help = `Usage: npm run conformance -- [--class a,w,b,c] [--run REGEX] [--parallel N] [--image REFERENCE] [--list]
 
   --class     a: needs no pod, w: a webhook server, b: a simulated kubelet, c: real containers (default: c);
-              several with commas between them
+              separate several with commas
   --run       only tests whose name this regular expression matches
   --parallel  tests at a time (default: 4)
-  --image     the test image on the cluster that KUBECONFIG names (default: keelson.local/test:1)
+  --image     the test image, for the cluster in KUBECONFIG (default: keelson.local/test:1)
   --list      prints the chosen tests, and starts nothing
 
-Without KUBECONFIG a cluster with real nodes is started on a network of its own; that needs root.
+Without KUBECONFIG a cluster with real nodes is started on an isolated network; that needs root.
 `;
 
 const { values: flags } = parseArgs({

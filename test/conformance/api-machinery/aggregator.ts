@@ -4,7 +4,7 @@ import { isGone, replace } from "../framework/api-operations.ts";
 import { ApiError } from "../framework/api.ts";
 import { sample, samplePath, startSampleApi } from "../framework/sample-api.ts";
 import type { Tests } from "../framework/suite.ts";
-import type { Trial } from "../framework/trial.ts";
+import type { TestContext } from "../framework/test-context.ts";
 
 type Condition = { readonly type: string; readonly status: string; readonly message?: string };
 type ApiService = {
@@ -18,29 +18,29 @@ const serviceName = `${sample.version}.${sample.group}`;
 const path = `${services}/${serviceName}`;
 
 /** Creates, lists and deletes an object of the extension API server. */
-async function useIt(trial: Trial, namespace: string, name: string): Promise<void> {
+async function useIt(context: TestContext, namespace: string, name: string): Promise<void> {
   const objects = `${samplePath}/namespaces/${namespace}/${sample.plural}`;
-  const list = async () => (await trial.read<{ readonly items: readonly object[] }>(objects)).items;
+  const list = async () => (await context.read<{ readonly items: readonly object[] }>(objects)).items;
   const apiVersion = `${sample.group}/${sample.version}`;
   const labels = { "sample-label": "true" };
   const flunder = { apiVersion, kind: sample.kind, metadata: { name, namespace, labels } };
-  assert.partialDeepStrictEqual(await trial.create<object>(objects, flunder), flunder);
+  assert.partialDeepStrictEqual(await context.create<object>(objects, flunder), flunder);
   assert.equal((await list()).length, 1);
-  await trial.remove(`${objects}/${name}`);
+  await context.remove(`${objects}/${name}`);
   assert.equal((await list()).length, 0);
 }
 
 export const tests: Tests = {
-  "Aggregator Should be able to support the 1.17 Sample API Server using the current Aggregator": async (trial) => {
+  "Aggregator Should be able to support the 1.17 Sample API Server using the current Aggregator": async (context) => {
     const name = "sample-api";
-    const { port, caBundle } = await startSampleApi(trial, `${name}.${trial.namespace}.svc`);
+    const { port, caBundle } = await startSampleApi(context, `${name}.${context.namespace}.svc`);
     // The server runs in the test process, not in a pod.
     const spec = { type: "ExternalName", externalName: "localhost", ports: [{ port }] };
-    await trial.create("services", { metadata: { name }, spec });
-    await trial.create(services, {
+    await context.create("services", { metadata: { name }, spec });
+    await context.create(services, {
       metadata: { name: serviceName },
       spec: {
-        service: { namespace: trial.namespace, name, port },
+        service: { namespace: context.namespace, name, port },
         group: sample.group,
         version: sample.version,
         caBundle,
@@ -48,43 +48,43 @@ export const tests: Tests = {
         versionPriority: 200,
       },
     });
-    trial.atEnd(() => trial.remove(path));
+    context.atEnd(() => context.remove(path));
     const objects = `${samplePath}/namespaces/default/${sample.plural}`;
-    await trial.eventually("the extension API server to respond", () => trial.read(objects), 60_000);
+    await context.eventually("the extension API server to respond", () => context.read(objects), 60_000);
 
-    await useIt(trial, "default", "one");
-    const { resources } = await trial.read<{ readonly resources: readonly { name: string }[] }>(samplePath);
+    await useIt(context, "default", "one");
+    const { resources } = await context.read<{ readonly resources: readonly { name: string }[] }>(samplePath);
     assert.ok(resources.some((resource) => resource.name === sample.plural));
-    const { groups } = await trial.read<{ readonly groups: readonly { name: string }[] }>("/apis");
+    const { groups } = await context.read<{ readonly groups: readonly { name: string }[] }>("/apis");
     assert.ok(groups.some((group) => group.name === sample.group));
-    await useIt(trial, trial.namespace, "two");
+    await useIt(context, context.namespace, "two");
 
-    const { conditions } = (await trial.read<ApiService>(`${path}/status`)).status;
+    const { conditions } = (await context.read<ApiService>(`${path}/status`)).status;
     assert.equal(conditions[0]?.message, "all checks passed");
     const labels = { "conformance-test": "patched" };
-    const patched = await trial.patch<ApiService>(path, { metadata: { labels }, spec: { versionPriority: 400 } });
+    const patched = await context.patch<ApiService>(path, { metadata: { labels }, spec: { versionPriority: 400 } });
     assert.equal(patched.spec.versionPriority, 400);
     assert.partialDeepStrictEqual(patched.metadata.labels, labels);
-    const { items } = await trial.read<{ readonly items: readonly ApiService[] }>(services);
+    const { items } = await context.read<{ readonly items: readonly ApiService[] }>(services);
     assert.ok(items.some(({ metadata }) => metadata.name === serviceName));
 
     const added = { type: "StatusUpdated", status: "True", reason: "Test", message: "Set by a test" };
-    await replace<ApiService>(trial, `${path}/status`, (old) => ({
+    await replace<ApiService>(context, `${path}/status`, (old) => ({
       ...old,
       status: { conditions: [...old.status.conditions, added] },
     }));
-    const updated = (await trial.read<ApiService>(`${path}/status`)).status.conditions;
+    const updated = (await context.read<ApiService>(`${path}/status`)).status.conditions;
     assert.partialDeepStrictEqual(
       updated.find(({ type }) => type === added.type),
       added,
     );
     const replaced = { "conformance-test": "updated" };
-    await replace<ApiService>(trial, path, (old) => ({ ...old, metadata: { ...old.metadata, labels: replaced } }));
+    await replace<ApiService>(context, path, (old) => ({ ...old, metadata: { ...old.metadata, labels: replaced } }));
 
-    await trial.remove(`${services}?labelSelector=conformance-test%3Dupdated`);
-    await trial.eventually("the APIService to be gone", () => isGone(trial, path));
-    await trial.eventually("its objects to be gone", () =>
-      trial.read(objects).then(
+    await context.remove(`${services}?labelSelector=conformance-test%3Dupdated`);
+    await context.eventually("the APIService to be gone", () => isGone(context, path));
+    await context.eventually("its objects to be gone", () =>
+      context.read(objects).then(
         () => false,
         (error: unknown) => error instanceof ApiError && error.status === 404,
       ),

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { defineKind, version } from "../framework/custom-kinds.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
-import type { Trial } from "../framework/trial.ts";
+import type { TestContext } from "../framework/test-context.ts";
 
 /** A resource that each version of a group must have. */
 const builtIn = {
@@ -47,10 +47,10 @@ const aggregated = (version: string): string =>
 const clientAccept = [aggregated("v2"), aggregated("v2beta1"), "application/json"].join(",");
 
 /** Resources by group and version, as one document of `/api` and one of `/apis` have them. */
-async function readAll(trial: Trial, accept: string): Promise<ReadonlyMap<string, readonly string[]>> {
+async function readAll(context: TestContext, accept: string): Promise<ReadonlyMap<string, readonly string[]>> {
   const found = new Map<string, readonly string[]>();
   for (const path of ["/api", "/apis"]) {
-    const { kind, items } = await trial.api.call<Aggregated>("GET", path, undefined, { accept });
+    const { kind, items } = await context.api.call<Aggregated>("GET", path, undefined, { accept });
     assert.equal(kind, "APIGroupDiscoveryList");
     for (const { metadata, versions } of items) {
       const group = metadata.name === undefined || metadata.name === "" ? "" : `${metadata.name}/`;
@@ -65,18 +65,18 @@ async function readAll(trial: Trial, accept: string): Promise<ReadonlyMap<string
 }
 
 function hasBuiltIn(accept: string): TestBody {
-  return async (trial) => {
-    const found = await readAll(trial, accept);
+  return async (context) => {
+    const found = await readAll(context, accept);
     for (const [place, resource] of Object.entries(builtIn))
       assert.ok(found.get(place)?.includes(resource), `${place} has no ${resource}`);
   };
 }
 
 function hasCustom(accept: string): TestBody {
-  return async (trial) => {
-    const { group, plural } = await defineKind(trial, [version("v1", true)]);
-    await trial.eventually("the new kind to be in the document", async () =>
-      (await readAll(trial, accept)).get(`${group}/v1`)?.includes(plural),
+  return async (context) => {
+    const { group, plural } = await defineKind(context, [version("v1", true)]);
+    await context.eventually("the new kind to be in the document", async () =>
+      (await readAll(context, accept)).get(`${group}/v1`)?.includes(plural),
     );
   };
 }
@@ -87,23 +87,23 @@ export const tests: Tests = {
   "AggregatedDiscovery should support aggregated discovery interface": hasBuiltIn(clientAccept),
   "AggregatedDiscovery should support aggregated discovery interface for CRDs": hasCustom(clientAccept),
 
-  "Discovery should validate PreferredVersion for each APIGroup": async (trial) => {
-    const { groups } = await trial.read<{ readonly groups: readonly Group[] }>("/apis/");
+  "Discovery should validate PreferredVersion for each APIGroup": async (context) => {
+    const { groups } = await context.read<{ readonly groups: readonly Group[] }>("/apis/");
     assert.ok(groups.length > 0);
     for (const { name } of groups) {
       // Groups of other tests may go meanwhile.
       if (name.endsWith(".example.com")) continue;
-      const { versions, preferredVersion } = await trial.read<Group>(`/apis/${name}/`);
+      const { versions, preferredVersion } = await context.read<Group>(`/apis/${name}/`);
       const served = versions.map(({ groupVersion }) => groupVersion);
       assert.ok(served.includes(preferredVersion.groupVersion), `${name} prefers ${preferredVersion.groupVersion}`);
     }
   },
 
-  "Discovery should locate the groupVersion and a resource within each APIGroup": async (trial) => {
+  "Discovery should locate the groupVersion and a resource within each APIGroup": async (context) => {
     for (const [version, resource] of Object.entries(builtIn)) {
       type Resources = { readonly groupVersion: string; readonly resources: readonly { readonly name: string }[] };
       const path = version.includes("/") ? `/apis/${version}` : `/api/${version}`;
-      const { groupVersion, resources } = await trial.read<Resources>(path);
+      const { groupVersion, resources } = await context.read<Resources>(path);
       assert.equal(groupVersion, version);
       assert.ok(
         resources.some(({ name }) => name === resource),
@@ -112,8 +112,8 @@ export const tests: Tests = {
     }
   },
 
-  "server version should find the server version": async (trial) => {
-    const { major, minor } = await trial.read<{ readonly major: string; readonly minor: string }>("/version");
+  "server version should find the server version": async (context) => {
+    const { major, minor } = await context.read<{ readonly major: string; readonly minor: string }>("/version");
     assert.match(major, /^[1-9]$/);
     assert.match(minor, /^[0-9]+$/);
   },

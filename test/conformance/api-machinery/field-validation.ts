@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { applyPatch } from "../framework/api.ts";
 import { type CustomKind, defineKind, version, versionsWith } from "../framework/custom-kinds.ts";
 import type { Tests } from "../framework/suite.ts";
-import type { Trial } from "../framework/trial.ts";
+import type { TestContext } from "../framework/test-context.ts";
 
 const strict = "fieldManager=field_validation_mgr&fieldValidation=Strict";
 
@@ -24,16 +24,16 @@ const fields = {
   },
 };
 
-function defineWith(trial: Trial, spec: object): Promise<CustomKind> {
+function defineWith(context: TestContext, spec: object): Promise<CustomKind> {
   const schema = { type: "object", properties: { spec: { type: "object", ...spec } } };
-  return defineKind(trial, versionsWith(schema, "v1"));
+  return defineKind(context, versionsWith(schema, "v1"));
 }
 
 const open = { "x-kubernetes-preserve-unknown-fields": true };
 
 /** Applies an object whose YAML has these lines in its metadata and specification, and `root` beside them. */
 function apply(
-  trial: Trial,
+  context: TestContext,
   { group, kind, objects }: CustomKind,
   {
     root = "",
@@ -52,11 +52,11 @@ spec:${spec}
   - name: x
     containerPort: 80
     protocol: TCP`;
-  return trial.api.call("PATCH", `${objects("v1")}/mytest?${strict}`, document, applyPatch);
+  return context.api.call("PATCH", `${objects("v1")}/mytest?${strict}`, document, applyPatch);
 }
 
 /** Creates a deployment from JSON text with these lines in its metadata and specification. */
-function createDeployment(trial: Trial, metadata: string, spec: string): Promise<object> {
+function createDeployment(context: TestContext, metadata: string, spec: string): Promise<object> {
   const labels = `"labels": { "app": "nginx" }`;
   const document = `{
     "apiVersion": "apps/v1",
@@ -71,52 +71,52 @@ function createDeployment(trial: Trial, metadata: string, spec: string): Promise
       }
     }
   }`;
-  return trial.api.call("POST", trial.at(`/apis/apps/v1/namespaces/{namespace}/deployments?${strict}`), document);
+  return context.api.call("POST", context.at(`/apis/apps/v1/namespaces/{namespace}/deployments?${strict}`), document);
 }
 
 export const tests: Tests = {
-  "FieldValidation should detect unknown and duplicate fields of a typed object": async (trial) => {
+  "FieldValidation should detect unknown and duplicate fields of a typed object": async (context) => {
     const spec = `"unknownField": "foo", "replicas": 2, "replicas": 3,`;
-    await assert.rejects(createDeployment(trial, "", spec), {
+    await assert.rejects(createDeployment(context, "", spec), {
       message: /strict decoding error: unknown field "spec\.unknownField", duplicate field "spec\.replicas"/,
     });
   },
 
-  "FieldValidation should detect unknown metadata fields of a typed object": async (trial) => {
-    await assert.rejects(createDeployment(trial, `"unknownMeta": "foo",`, ""), {
+  "FieldValidation should detect unknown metadata fields of a typed object": async (context) => {
+    await assert.rejects(createDeployment(context, `"unknownMeta": "foo",`, ""), {
       message: /strict decoding error: unknown field "metadata\.unknownMeta"/,
     });
   },
 
-  "FieldValidation should create/apply a valid CR for CRD with validation schema": async (trial) => {
-    const defined = await defineWith(trial, { properties: fields });
-    assert.partialDeepStrictEqual(await apply(trial, defined, { spec: "\n  foo: foo1" }), { spec: { foo: "foo1" } });
+  "FieldValidation should create/apply a valid CR for CRD with validation schema": async (context) => {
+    const defined = await defineWith(context, { properties: fields });
+    assert.partialDeepStrictEqual(await apply(context, defined, { spec: "\n  foo: foo1" }), { spec: { foo: "foo1" } });
   },
 
-  "FieldValidation should create/apply a CR with unknown fields for CRD with no validation schema": async (trial) => {
-    const defined = await defineKind(trial, [version("v1", true)]);
-    const applied = await apply(trial, defined, { spec: "\n  unknown: uk1" });
+  "FieldValidation should create/apply a CR with unknown fields for CRD with no validation schema": async (context) => {
+    const defined = await defineKind(context, [version("v1", true)]);
+    const applied = await apply(context, defined, { spec: "\n  unknown: uk1" });
     assert.partialDeepStrictEqual(applied, { spec: { unknown: "uk1" } });
   },
 
   "FieldValidation should create/apply an invalid CR with extra properties for CRD with validation schema": async (
-    trial,
+    context,
   ) => {
-    const defined = await defineWith(trial, { properties: fields });
-    await assert.rejects(apply(trial, defined, { root: "\nunknownField: unknown", spec: "\n  foo: foo1" }), {
+    const defined = await defineWith(context, { properties: fields });
+    await assert.rejects(apply(context, defined, { root: "\nunknownField: unknown", spec: "\n  foo: foo1" }), {
       message: /\.unknownField: field not declared in schema/,
     });
   },
 
   "FieldValidation should detect unknown metadata fields in both the root and embedded object of a CR": async (
-    trial,
+    context,
   ) => {
     const template = {
       type: "object",
       "x-kubernetes-embedded-resource": true,
       properties: { metadata: { type: "object", properties: { name: text } }, spec: { type: "object" } },
     };
-    const defined = await defineWith(trial, { ...open, properties: { ...fields, template } });
+    const defined = await defineWith(context, { ...open, properties: { ...fields, template } });
     const spec = `
   template:
     apiversion: foo/v1
@@ -124,17 +124,17 @@ export const tests: Tests = {
     metadata:
       unknownSubMeta: unknown
       name: subobject
-      namespace: ${trial.namespace}
+      namespace: ${context.namespace}
   foo: foo1`;
-    await assert.rejects(apply(trial, defined, { metadata: "\n  unknownMeta: unknown", spec }), {
+    await assert.rejects(apply(context, defined, { metadata: "\n  unknownMeta: unknown", spec }), {
       message:
         /\.metadata\.unknownMeta: field not declared[^]*\.template\.metadata\.unknownSubMeta: field not declared/,
     });
   },
 
-  "FieldValidation should detect duplicates in a CR when preserving unknown fields": async (trial) => {
-    const defined = await defineWith(trial, { ...open, properties: fields });
-    await assert.rejects(apply(trial, defined, { spec: "\n  unknown: uk1\n  foo: foo1\n  foo: foo2" }), {
+  "FieldValidation should detect duplicates in a CR when preserving unknown fields": async (context) => {
+    const defined = await defineWith(context, { ...open, properties: fields });
+    await assert.rejects(apply(context, defined, { spec: "\n  unknown: uk1\n  foo: foo1\n  foo: foo2" }), {
       message: /line 9: key "foo" already set in map/,
     });
   },

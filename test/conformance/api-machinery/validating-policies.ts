@@ -2,7 +2,7 @@
 import type { V1DeploymentSpec } from "@kubernetes/client-node";
 import { ApiError } from "../framework/api.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
-import type { Plain, Trial } from "../framework/trial.ts";
+import type { Plain, TestContext } from "../framework/test-context.ts";
 
 const admission = "/apis/admissionregistration.k8s.io/v1";
 
@@ -12,15 +12,15 @@ function specOf(replicas: number): Plain<V1DeploymentSpec> {
   return { replicas, selector: { matchLabels: labels }, template };
 }
 
-async function createAndRemove(trial: Trial, resource: string, replicas: number): Promise<void> {
+async function createAndRemove(context: TestContext, resource: string, replicas: number): Promise<void> {
   const path = `/apis/apps/v1/namespaces/{namespace}/${resource}`;
-  await trial.create(path, { metadata: { name: "marker" }, spec: specOf(replicas) });
-  await trial.remove(`${path}/marker`);
+  await context.create(path, { metadata: { name: "marker" }, spec: specOf(replicas) });
+  await context.remove(`${path}/marker`);
 }
 
-async function isRefused(trial: Trial, replicas: number): Promise<boolean> {
+async function isRefused(context: TestContext, replicas: number): Promise<boolean> {
   try {
-    await createAndRemove(trial, "deployments", replicas);
+    await createAndRemove(context, "deployments", replicas);
     return false;
   } catch (error) {
     if (error instanceof ApiError && error.status === 422) return true;
@@ -30,9 +30,9 @@ async function isRefused(trial: Trial, replicas: number): Promise<boolean> {
 
 /** Deployments with one replica are denied, those with `allowed` replicas are admitted, and ReplicaSets are ignored. */
 function decides(spec: (namespace: string) => object, allowed: number): TestBody {
-  return async (trial) => {
-    const { namespace } = trial;
-    await trial.patch("/api/v1/namespaces/{namespace}", { metadata: { labels: { [namespace]: "true" } } });
+  return async (context) => {
+    const { namespace } = context;
+    await context.patch("/api/v1/namespaces/{namespace}", { metadata: { labels: { [namespace]: "true" } } });
     const namespaceSelector = { matchLabels: { [namespace]: "true" } };
     const rule = { apiGroups: ["apps"], apiVersions: ["v1"], resources: ["deployments"] };
     const resourceRules = [{ ...rule, operations: ["CREATE", "UPDATE"] }];
@@ -45,12 +45,12 @@ function decides(spec: (namespace: string) => object, allowed: number): TestBody
       },
     };
     for (const [resource, each] of Object.entries(objects)) {
-      await trial.create(`${admission}/${resource}`, { metadata: { name: namespace }, spec: each });
-      trial.atEnd(() => trial.remove(`${admission}/${resource}/${namespace}`));
+      await context.create(`${admission}/${resource}`, { metadata: { name: namespace }, spec: each });
+      context.atEnd(() => context.remove(`${admission}/${resource}/${namespace}`));
     }
-    await trial.eventually("the policy to be in force", () => isRefused(trial, 1));
-    await createAndRemove(trial, "deployments", allowed);
-    await createAndRemove(trial, "replicasets", 1);
+    await context.eventually("the policy to be in force", () => isRefused(context, 1));
+    await createAndRemove(context, "deployments", allowed);
+    await createAndRemove(context, "replicasets", 1);
   };
 }
 

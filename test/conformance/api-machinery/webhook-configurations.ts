@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import { replace } from "../framework/api-operations.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
-import type { Trial } from "../framework/trial.ts";
+import type { TestContext } from "../framework/test-context.ts";
 import {
   addStage,
   allowed,
@@ -27,10 +27,10 @@ const visible: Readonly<Record<WebhookKind, Webhook>> = {
 };
 
 /** Creates config maps until a webhook of `visible` acts, or no longer does. */
-async function acts(trial: Trial, kind: WebhookKind, expected: boolean): Promise<void> {
-  await trial.eventually(`the webhook ${expected ? "to act" : "not to act"}`, async () => {
+async function acts(context: TestContext, kind: WebhookKind, expected: boolean): Promise<void> {
+  await context.eventually(`the webhook ${expected ? "to act" : "not to act"}`, async () => {
     const body = { metadata: { generateName: "map-" }, data: { "mutation-start": "yes" } };
-    const created = trial.create<V1ConfigMap>("configmaps", body);
+    const created = context.create<V1ConfigMap>("configmaps", body);
     const isSeen =
       kind === "mutating"
         ? "mutation-stage-1" in ((await created).data ?? {})
@@ -43,39 +43,39 @@ async function acts(trial: Trial, kind: WebhookKind, expected: boolean): Promise
 }
 
 function canBeListed(kind: WebhookKind): TestBody {
-  return async (trial) => {
-    const { register } = await startWebhooks(trial);
-    const labels = { "listed-by": trial.namespace };
+  return async (context) => {
+    const { register } = await startWebhooks(context);
+    const labels = { "listed-by": context.namespace };
     for (let i = 0; i < 10; i++) await register(kind, [visible[kind]], { labels });
-    const path = `${pathOf(kind)}?labelSelector=listed-by%3D${trial.namespace}`;
-    const list = async () => (await trial.read<{ readonly items: readonly Configuration[] }>(path)).items;
+    const path = `${pathOf(kind)}?labelSelector=listed-by%3D${context.namespace}`;
+    const list = async () => (await context.read<{ readonly items: readonly Configuration[] }>(path)).items;
     assert.equal((await list()).length, 10);
-    await acts(trial, kind, true);
-    await trial.remove(path);
+    await acts(context, kind, true);
+    await context.remove(path);
     assert.equal((await list()).length, 0);
-    await acts(trial, kind, false);
+    await acts(context, kind, false);
   };
 }
 
 function canBeChanged(kind: WebhookKind): TestBody {
-  return async (trial) => {
-    const { register } = await startWebhooks(trial);
+  return async (context) => {
+    const { register } = await startWebhooks(context);
     const { metadata } = await register(kind, [visible[kind]]);
     const path = `${pathOf(kind)}/${metadata.name}`;
-    await acts(trial, kind, true);
-    await replace<Configuration>(trial, path, ({ webhooks: [first, ...others], ...rest }) => ({
+    await acts(context, kind, true);
+    await replace<Configuration>(context, path, ({ webhooks: [first, ...others], ...rest }) => ({
       ...rest,
       webhooks: [{ ...first, rules: [coreRule("configmaps", "UPDATE")] }, ...others],
     }));
-    await acts(trial, kind, false);
-    await trial.patch(path, [{ op: "replace", path: "/webhooks/0/rules/0/operations", value: ["CREATE"] }]);
-    await acts(trial, kind, true);
+    await acts(context, kind, false);
+    await context.patch(path, [{ op: "replace", path: "/webhooks/0/rules/0/operations", value: ["CREATE"] }]);
+    await acts(context, kind, true);
   };
 }
 
 function keepsMatchConditions(kind: WebhookKind): TestBody {
-  return async (trial) => {
-    const { register } = await startWebhooks(trial);
+  return async (context) => {
+    const { register } = await startWebhooks(context);
     const conditions = ["production", "staging"].map((name, i) => ({
       name: `expression-${i + 1}`,
       expression: `object.metadata.namespace == '${name}'`,
@@ -83,9 +83,9 @@ function keepsMatchConditions(kind: WebhookKind): TestBody {
     const matchConditions = conditions.slice(0, 1);
     const { metadata } = await register(kind, [{ ...visible[kind], more: { matchConditions } }]);
     const path = `${pathOf(kind)}/${metadata.name}`;
-    const read = async () => (await trial.read<Configuration>(path)).webhooks[0]?.matchConditions;
+    const read = async () => (await context.read<Configuration>(path)).webhooks[0]?.matchConditions;
     assert.deepEqual(await read(), matchConditions);
-    await replace<Configuration>(trial, path, ({ webhooks: [first, ...others], ...rest }) => ({
+    await replace<Configuration>(context, path, ({ webhooks: [first, ...others], ...rest }) => ({
       ...rest,
       webhooks: [{ rules: [], ...first, matchConditions: conditions }, ...others],
     }));
@@ -94,8 +94,8 @@ function keepsMatchConditions(kind: WebhookKind): TestBody {
 }
 
 function refusesBadConditions(kind: WebhookKind): TestBody {
-  return async (trial) => {
-    const { register } = await startWebhooks(trial);
+  return async (context) => {
+    const { register } = await startWebhooks(context);
     const matchConditions = [{ name: "invalid-expression", expression: "... [] bad expression" }];
     await assert.rejects(register(kind, [{ ...visible[kind], more: { matchConditions } }]), /compilation failed/);
   };
@@ -115,16 +115,16 @@ export const tests: Tests = {
   "AdmissionWebhook should reject mutating webhook configurations with invalid match conditions":
     refusesBadConditions("mutating"),
 
-  "AdmissionWebhook should include webhook resources in discovery documents": async (trial) => {
+  "AdmissionWebhook should include webhook resources in discovery documents": async (context) => {
     type Group = { readonly name: string; readonly versions: readonly { readonly version: string }[] };
     const name = "admissionregistration.k8s.io";
-    const { groups } = await trial.read<{ readonly groups: readonly Group[] }>("/apis");
-    const own = await trial.read<Group>(`/apis/${name}`);
+    const { groups } = await context.read<{ readonly groups: readonly Group[] }>("/apis");
+    const own = await context.read<Group>(`/apis/${name}`);
     for (const group of [groups.find((each) => each.name === name), own]) {
       assert.equal(group?.name, name);
       assert.ok(group.versions.some(({ version }) => version === "v1"));
     }
-    const list = await trial.read<{ readonly groupVersion: string; readonly resources: readonly Group[] }>(
+    const list = await context.read<{ readonly groupVersion: string; readonly resources: readonly Group[] }>(
       `/apis/${name}/v1`,
     );
     assert.equal(list.groupVersion, `${name}/v1`);
@@ -132,9 +132,9 @@ export const tests: Tests = {
     for (const kind of kinds) assert.ok(resources.includes(`${kind}webhookconfigurations`));
   },
 
-  "AdmissionWebhook should honor timeout": async (trial) => {
-    const { register } = await startWebhooks(trial);
-    const create = (): Promise<object> => trial.create("configmaps", { metadata: { name: "slow" } });
+  "AdmissionWebhook should honor timeout": async (context) => {
+    const { register } = await startWebhooks(context);
+    const create = (): Promise<object> => context.create("configmaps", { metadata: { name: "slow" } });
     const withWebhook = async (more: object, check: () => Promise<void>): Promise<void> => {
       const answer = async (): Promise<typeof allowed> => {
         await new Promise((resolve) => setTimeout(resolve, 5_000));
@@ -142,11 +142,11 @@ export const tests: Tests = {
       };
       const { metadata } = await register("validating", [{ name: "allow-in-5s", rule: maps, answer, more }]);
       await check();
-      await trial.remove(`${pathOf("validating")}/${metadata.name}`);
+      await context.remove(`${pathOf("validating")}/${metadata.name}`);
     };
     const succeeds = async (): Promise<void> => {
       await create();
-      await trial.remove("configmaps/slow");
+      await context.remove("configmaps/slow");
     };
     await withWebhook({ failurePolicy: "Fail", timeoutSeconds: 1 }, () =>
       assert.rejects(create(), /allow-in-5s\?timeout=1s.*(context deadline exceeded|timeout)/),
@@ -157,26 +157,26 @@ export const tests: Tests = {
   },
 
   "AdmissionWebhook should not be able to mutate or prevent deletion of webhook configuration objects": async (
-    trial,
+    context,
   ) => {
-    const { register } = await startWebhooks(trial);
+    const { register } = await startWebhooks(context);
     const rule = {
       apiGroups: ["admissionregistration.k8s.io"],
       apiVersions: ["*"],
       resources: kinds.map((kind) => `${kind}webhookconfigurations`),
     };
     // Restrict by label, so that a wrongly called webhook cannot break other tests' configurations.
-    const more = { namespaceSelector: {}, objectSelector: { matchLabels: { [trial.namespace]: "true" } } };
+    const more = { namespaceSelector: {}, objectSelector: { matchLabels: { [context.namespace]: "true" } } };
     const answer = () => refused("no configuration may go");
     const addLabel = () => patched({ op: "add", path: "/metadata/labels/added", value: "true" });
     await register("validating", [{ name: "keep", rule: { ...rule, operations: ["DELETE"] }, answer, more }]);
     await register("mutating", [{ name: "label", rule: { ...rule, operations: ["CREATE"] }, answer: addLabel, more }]);
     for (const kind of kinds) {
-      const labels = { [trial.namespace]: "true" };
+      const labels = { [context.namespace]: "true" };
       const idle = { ...visible[kind], rule: coreRule("nothing", "CREATE") };
       const { metadata } = await register(kind, [idle], { labels });
       assert.deepEqual(metadata.labels, labels);
-      await trial.remove(`${pathOf(kind)}/${metadata.name}`);
+      await context.remove(`${pathOf(kind)}/${metadata.name}`);
     }
   },
 };

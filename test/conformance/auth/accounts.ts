@@ -1,7 +1,7 @@
 // Service accounts in pods: mounted tokens, and OIDC discovery of their issuer.
 import assert from "node:assert/strict";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, shell } from "../framework/trial.ts";
+import { agnhost, shell } from "../framework/test-context.ts";
 
 const mounted = "/var/run/secrets/kubernetes.io/serviceaccount";
 
@@ -16,20 +16,20 @@ function projectedToken(path: string, audience?: string) {
 }
 
 export const tests: Tests = {
-  "ServiceAccounts should mount an API token into pods": async (trial) => {
+  "ServiceAccounts should mount an API token into pods": async (context) => {
     const script = `cd ${mounted}; cat namespace; echo; head -n 1 ca.crt; cat token; echo`;
-    const { shell: output = "" } = await trial.run({ containers: [shell(trial, script)] });
-    const [namespace, authority, token = ""] = output.split("\n");
-    assert.equal(namespace, trial.namespace);
-    assert.equal(authority, "-----BEGIN CERTIFICATE-----");
-    assert.equal(claimsOf(token)["sub"], `system:serviceaccount:${trial.namespace}:default`);
+    const { shell: output = "" } = await context.run({ containers: [shell(context, script)] });
+    const [namespace, ca, token = ""] = output.split("\n");
+    assert.equal(namespace, context.namespace);
+    assert.equal(ca, "-----BEGIN CERTIFICATE-----");
+    assert.equal(claimsOf(token)["sub"], `system:serviceaccount:${context.namespace}:default`);
   },
 
-  "ServiceAccounts should mount projected service account token": async (trial) => {
+  "ServiceAccounts should mount projected service account token": async (context) => {
     const path = "/test-volume/token";
-    const { agnhost: output = "" } = await trial.run({
+    const { agnhost: output = "" } = await context.run({
       containers: [
-        agnhost(trial, ["mounttest", `--file_perm=${path}`, `--file_content=${path}`], {
+        agnhost(context, ["mounttest", `--file_perm=${path}`, `--file_content=${path}`], {
           volumeMounts: [{ name: "token", mountPath: "/test-volume" }],
         }),
       ],
@@ -37,17 +37,17 @@ export const tests: Tests = {
     });
     const [mode, content = ""] = output.split("\n");
     assert.match(mode ?? "", /: -rw-r--r--$/);
-    assert.equal(claimsOf(content)["sub"], `system:serviceaccount:${trial.namespace}:default`);
+    assert.equal(claimsOf(content)["sub"], `system:serviceaccount:${context.namespace}:default`);
   },
 
   "ServiceAccounts ServiceAccountIssuerDiscovery should support OIDC discovery of service account issuer": async (
-    trial,
+    context,
   ) => {
     const flags = ["--token-path=/test-volume/token", "--audience=oidc-discovery-test"];
     // Its log goes to standard error, which is in the container's log too.
-    const { agnhost: output = "" } = await trial.run({
+    const { agnhost: output = "" } = await context.run({
       containers: [
-        agnhost(trial, ["test-service-account-issuer-discovery", ...flags], {
+        agnhost(context, ["test-service-account-issuer-discovery", ...flags], {
           volumeMounts: [{ name: "token", mountPath: "/test-volume", readOnly: true }],
         }),
       ],

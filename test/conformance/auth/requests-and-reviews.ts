@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { V1CertificateSigningRequest } from "@kubernetes/client-node";
 import { replace, supportsOperations } from "../framework/api-operations.ts";
 import type { Tests } from "../framework/suite.ts";
-import { kubectl, type Trial } from "../framework/trial.ts";
+import { kubectl, type TestContext } from "../framework/test-context.ts";
 
 const signing = "certificatesigningrequests";
 const requests = `/apis/certificates.k8s.io/v1/${signing}`;
@@ -39,56 +39,56 @@ const hasOperations = supportsOperations({
 });
 
 /** Approval is a subresource, and the signer waits for it. */
-async function canBeApproved(trial: Trial): Promise<void> {
-  const name = `${trial.namespace}-approved`;
-  const { resources } = await trial.read<{ resources: { name: string }[] }>("/apis/certificates.k8s.io/v1");
+async function canBeApproved(context: TestContext): Promise<void> {
+  const name = `${context.namespace}-approved`;
+  const { resources } = await context.read<{ resources: { name: string }[] }>("/apis/certificates.k8s.io/v1");
   assert.ok(resources.some((each) => each.name === `${signing}/approval`));
-  await trial.create(requests, { metadata: { name }, ...request });
-  trial.atEnd(() => trial.remove(`${requests}/${name}`));
+  await context.create(requests, { metadata: { name }, ...request });
+  context.atEnd(() => context.remove(`${requests}/${name}`));
   const path = `${requests}/${name}`;
-  const approval = await trial.read<V1CertificateSigningRequest>(`${path}/approval`);
+  const approval = await context.read<V1CertificateSigningRequest>(`${path}/approval`);
   assert.equal(approval.metadata?.name, name);
-  const patched = await trial.patch<V1CertificateSigningRequest>(`${path}/approval`, {
+  const patched = await context.patch<V1CertificateSigningRequest>(`${path}/approval`, {
     metadata: { annotations: { patchedapproval: "true" } },
     status: { conditions: [condition("ApprovalPatch")] },
   });
   assert.ok(patched.status?.conditions?.some(({ type }) => type === "ApprovalPatch"));
-  const approved = await replace<V1CertificateSigningRequest>(trial, `${path}/approval`, (old) => ({
+  const approved = await replace<V1CertificateSigningRequest>(context, `${path}/approval`, (old) => ({
     ...old,
     status: { ...old.status, conditions: [...(old.status?.conditions ?? []), condition("Approved")] },
   }));
   assert.ok(approved.status?.conditions?.some(({ type }) => type === "Approved"));
-  await trial.eventually("the certificate", async () => {
-    const { status } = await trial.read<V1CertificateSigningRequest>(path);
+  await context.eventually("the certificate", async () => {
+    const { status } = await context.read<V1CertificateSigningRequest>(path);
     return (status?.certificate ?? "") !== "";
   });
 }
 
 export const tests: Tests = {
-  "Certificates API should support CSR API operations": async (trial) => {
-    await hasOperations(trial);
-    await canBeApproved(trial);
+  "Certificates API should support CSR API operations": async (context) => {
+    await hasOperations(context);
+    await canBeApproved(context);
   },
 
-  "SubjectReview should support SubjectReview API operations": async (trial) => {
-    const { namespace } = trial;
-    await trial.create("serviceaccounts", { metadata: { name: "reader" } });
+  "SubjectReview should support SubjectReview API operations": async (context) => {
+    const { namespace } = context;
+    await context.create("serviceaccounts", { metadata: { name: "reader" } });
     const rbac = "rbac.authorization.k8s.io";
     const roles = `/apis/${rbac}/v1/namespaces/{namespace}`;
     const rules = [{ apiGroups: [""], resources: ["configmaps"], verbs: ["list"] }];
-    await trial.create(`${roles}/roles`, { metadata: { name: "reader" }, rules });
-    await trial.create(`${roles}/rolebindings`, {
+    await context.create(`${roles}/roles`, { metadata: { name: "reader" }, rules });
+    await context.create(`${roles}/rolebindings`, {
       metadata: { name: "reader" },
       roleRef: { apiGroup: rbac, kind: "Role", name: "reader" },
       subjects: [{ kind: "ServiceAccount", name: "reader", namespace }],
     });
     const user = `system:serviceaccount:${namespace}:reader`;
     const mayList = (resource: string): Promise<boolean> =>
-      kubectl(trial.kubeconfig, ["--as", user, "get", resource, "-n", namespace]).then(
+      kubectl(context.kubeconfig, ["--as", user, "get", resource, "-n", namespace]).then(
         () => true,
         () => false,
       );
-    await trial.eventually("the role to take effect", () => mayList("configmaps"));
+    await context.eventually("the role to take effect", () => mayList("configmaps"));
 
     const reviews = [
       "/apis/authorization.k8s.io/v1/subjectaccessreviews",
@@ -99,7 +99,7 @@ export const tests: Tests = {
       assert.equal(isAllowed, resource === "configmaps");
       const spec = { user, resourceAttributes: { verb: "list", resource, namespace, version: "v1" } };
       for (const path of reviews) {
-        const { status } = await trial.create<{ status: { allowed: boolean } }>(path, { spec });
+        const { status } = await context.create<{ status: { allowed: boolean } }>(path, { spec });
         assert.equal(status.allowed, isAllowed, `${path} about ${resource}`);
       }
     }

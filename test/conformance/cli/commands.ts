@@ -9,9 +9,9 @@ import type { V1Pod, V1Service } from "@kubernetes/client-node";
 import type { Data } from "../framework/api-operations.ts";
 import { ready } from "../framework/serving.ts";
 import type { Tests } from "../framework/suite.ts";
-import { kubectl, type Trial } from "../framework/trial.ts";
+import { kubectl, type TestContext } from "../framework/test-context.ts";
 import {
-  accountIsThere,
+  waitForServiceAccount,
   collections,
   labels,
   pods,
@@ -20,27 +20,27 @@ import {
   template,
 } from "../framework/workloads.ts";
 
-function run(trial: Trial, ...args: string[]): Promise<string> {
-  return kubectl(trial.kubeconfig, ["-n", trial.namespace, ...args]);
+function run(context: TestContext, ...args: string[]): Promise<string> {
+  return kubectl(context.kubeconfig, ["-n", context.namespace, ...args]);
 }
 
 /** `kubectl run`, until the pod is ready. */
-async function startPod(trial: Trial): Promise<void> {
-  await accountIsThere(trial);
-  await run(trial, "run", "web", `--image=${trial.image}`, "--restart=Never");
-  await ready(trial, "web");
+async function startPod(context: TestContext): Promise<void> {
+  await waitForServiceAccount(context);
+  await run(context, "run", "web", `--image=${context.image}`, "--restart=Never");
+  await ready(context, "web");
 }
 
 /** A controller with one pod that says that it serves on a port. */
-async function startController(trial: Trial): Promise<string> {
+async function startController(context: TestContext): Promise<string> {
   const container = { ports: [{ name: "primary", containerPort: 6379 }] };
-  await trial.create(collections.replicationControllers, {
+  await context.create(collections.replicationControllers, {
     metadata: { name: "primary", labels },
-    spec: { replicas: 1, selector: labels, template: template(trial, { container }) },
+    spec: { replicas: 1, selector: labels, template: template(context, { container }) },
   });
-  const [pod] = await pods(trial, 1);
-  await trial.eventually("the pod to be counted", async () => {
-    const { status } = await trial.read<Stored>(`${collections.replicationControllers}/primary`);
+  const [pod] = await pods(context, 1);
+  await context.eventually("the pod to be counted", async () => {
+    const { status } = await context.read<Stored>(`${collections.replicationControllers}/primary`);
     return status?.replicas === 1;
   });
   return pod?.metadata?.name as string;
@@ -66,11 +66,11 @@ function withFile<T>(object: object, use: (path: string) => Promise<T>): Promise
 
 /** Starts `kubectl proxy` and reads the API versions through the address in its first line of output. */
 async function versionsThroughProxy(
-  trial: Trial,
+  context: TestContext,
   flags: readonly string[],
   whereIs: (line: string) => RequestOptions,
 ): Promise<readonly string[]> {
-  const proxy = spawn("kubectl", ["--kubeconfig", trial.kubeconfig, "proxy", ...flags]);
+  const proxy = spawn("kubectl", ["--kubeconfig", context.kubeconfig, "proxy", ...flags]);
   try {
     const line = await new Promise<string>((resolve, reject) => {
       proxy.stdout.once("data", (text: Buffer) => resolve(text.toString()));
@@ -91,31 +91,31 @@ async function versionsThroughProxy(
 }
 
 export const tests: Tests = {
-  "Kubectl client Kubectl api-versions should check if v1 is in available api versions": async (trial) =>
-    assert.ok((await run(trial, "api-versions")).split("\n").includes("v1")),
+  "Kubectl client Kubectl api-versions should check if v1 is in available api versions": async (context) =>
+    assert.ok((await run(context, "api-versions")).split("\n").includes("v1")),
 
   "Kubectl client Kubectl cluster-info should check if Kubernetes control plane services is included in cluster-info":
-    async (trial) => assert.match(await run(trial, "cluster-info"), /Kubernetes control plane.* is running at/),
+    async (context) => assert.match(await run(context, "cluster-info"), /Kubernetes control plane.* is running at/),
 
-  "Kubectl client Kubectl version should check is all data is printed": async (trial) => {
-    const output = await run(trial, "version");
+  "Kubectl client Kubectl version should check is all data is printed": async (context) => {
+    const output = await run(context, "version");
     assert.match(output, /Client Version: \S+/);
     assert.match(output, /Server Version: \S+/);
   },
 
   "Kubectl client Kubectl describe should check if kubectl describe prints relevant information for rc and pods":
-    async (trial) => {
-      const pod = await startController(trial);
-      await trial.create("services", {
+    async (context) => {
+      const pod = await startController(context);
+      await context.create("services", {
         metadata: { name: "primary" },
         spec: { selector: labels, ports: [{ port: 6379 }] },
       });
-      const node = (await trial.read<V1Pod>(`pods/${pod}`)).spec?.nodeName as string;
+      const node = (await context.read<V1Pod>(`pods/${pod}`)).spec?.nodeName as string;
       const says = async (what: readonly string[], lines: readonly RegExp[]): Promise<void> => {
-        const output = await run(trial, "describe", ...what);
+        const output = await run(context, "describe", ...what);
         for (const line of lines) assert.match(output, line);
       };
-      const own = [/Name:\s+primary/, new RegExp(`Namespace:\\s+${trial.namespace}`), /Selector:\s+app=web/];
+      const own = [/Name:\s+primary/, new RegExp(`Namespace:\\s+${context.namespace}`), /Selector:\s+app=web/];
       await says(
         ["pod", pod],
         [
@@ -157,66 +157,66 @@ export const tests: Tests = {
         ],
       );
       await says(
-        ["namespace", trial.namespace],
-        [new RegExp(`Name:\\s+${trial.namespace}`), /Labels:/, /Status:\s+Active/],
+        ["namespace", context.namespace],
+        [new RegExp(`Name:\\s+${context.namespace}`), /Labels:/, /Status:\s+Active/],
       );
     },
 
-  "Kubectl client Kubectl expose should create services for rc": async (trial) => {
-    await startController(trial);
+  "Kubectl client Kubectl expose should create services for rc": async (context) => {
+    await startController(context);
     const leadsOn = async (name: string, port: number): Promise<void> => {
-      const { spec } = await trial.read<V1Service>(`services/${name}`);
+      const { spec } = await context.read<V1Service>(`services/${name}`);
       assert.deepEqual([spec?.ports?.[0]?.port, spec?.ports?.[0]?.targetPort], [port, 6379]);
-      await trial.eventually(`an endpoint of ${name}`, async () => {
-        const { subsets } = await trial.read<{ subsets?: { ports: { port: number }[] }[] }>(`endpoints/${name}`);
+      await context.eventually(`an endpoint of ${name}`, async () => {
+        const { subsets } = await context.read<{ subsets?: { ports: { port: number }[] }[] }>(`endpoints/${name}`);
         return subsets?.[0]?.ports[0]?.port === 6379;
       });
     };
-    await run(trial, "expose", "rc", "primary", "--name=rm2", "--port=1234", "--target-port=6379");
+    await run(context, "expose", "rc", "primary", "--name=rm2", "--port=1234", "--target-port=6379");
     await leadsOn("rm2", 1234);
-    await run(trial, "expose", "service", "rm2", "--name=rm3", "--port=2345", "--target-port=6379");
+    await run(context, "expose", "service", "rm2", "--name=rm3", "--port=2345", "--target-port=6379");
     await leadsOn("rm3", 2345);
   },
 
-  "Kubectl client Kubectl label should update the label on a resource": async (trial) => {
-    await startPod(trial);
-    const shown = (): Promise<string> => run(trial, "get", "pod", "web", "-L", "testing-label");
-    await run(trial, "label", "pods", "web", "testing-label=testing-label-value");
+  "Kubectl client Kubectl label should update the label on a resource": async (context) => {
+    await startPod(context);
+    const shown = (): Promise<string> => run(context, "get", "pod", "web", "-L", "testing-label");
+    await run(context, "label", "pods", "web", "testing-label=testing-label-value");
     assert.match(await shown(), /testing-label-value/);
-    await run(trial, "label", "pods", "web", "testing-label-");
+    await run(context, "label", "pods", "web", "testing-label-");
     assert.doesNotMatch(await shown(), /testing-label-value/);
   },
 
-  "Kubectl client Kubectl patch should add annotations for pods in rc": async (trial) => {
-    const pod = await startController(trial);
-    await run(trial, "patch", "pod", pod, "-p", '{"metadata":{"annotations":{"x":"y"}}}');
-    for (const { metadata } of await pods(trial, 1)) assert.equal(metadata?.annotations?.["x"], "y");
+  "Kubectl client Kubectl patch should add annotations for pods in rc": async (context) => {
+    const pod = await startController(context);
+    await run(context, "patch", "pod", pod, "-p", '{"metadata":{"annotations":{"x":"y"}}}');
+    for (const { metadata } of await pods(context, 1)) assert.equal(metadata?.annotations?.["x"], "y");
   },
 
-  "Kubectl client Kubectl run pod should create a pod from an image when restart is Never": async (trial) => {
-    await startPod(trial);
-    const { spec } = await trial.read<V1Pod>("pods/web");
+  "Kubectl client Kubectl run pod should create a pod from an image when restart is Never": async (context) => {
+    await startPod(context);
+    const { spec } = await context.read<V1Pod>("pods/web");
     assert.deepEqual(
       spec?.containers.map(({ image }) => image),
-      [trial.image],
+      [context.image],
     );
     assert.equal(spec.restartPolicy, "Never");
   },
 
-  "Kubectl client Kubectl replace should update a single-container pod's image": async (trial) => {
-    await startPod(trial);
-    const pod = JSON.parse(await run(trial, "get", "pod", "web", "-o", "json")) as Data<V1Pod>;
+  "Kubectl client Kubectl replace should update a single-container pod's image": async (context) => {
+    await startPod(context);
+    const pod = JSON.parse(await run(context, "get", "pod", "web", "-o", "json")) as Data<V1Pod>;
     const other = "keelson.local/web:1";
     const containers = pod.spec?.containers.map((container) => ({ ...container, image: other }));
-    await withFile({ ...pod, spec: { ...pod.spec, containers } }, (file) => run(trial, "replace", "-f", file));
-    assert.equal((await trial.read<V1Pod>("pods/web")).spec?.containers[0]?.image, other);
+    await withFile({ ...pod, spec: { ...pod.spec, containers } }, (file) => run(context, "replace", "-f", file));
+    assert.equal((await context.read<V1Pod>("pods/web")).spec?.containers[0]?.image, other);
   },
 
-  "Kubectl client Kubectl server-side dry-run should check if kubectl can dry-run update Pods": async (trial) => {
-    await startPod(trial);
+  "Kubectl client Kubectl server-side dry-run should check if kubectl can dry-run update Pods": async (context) => {
+    await startPod(context);
     const patch = { spec: { containers: [{ name: "web", image: "keelson.local/web:1" }] } };
     const answer = await run(
-      trial,
+      context,
       "patch",
       "pod",
       "web",
@@ -227,42 +227,42 @@ export const tests: Tests = {
       "json",
     );
     assert.equal((JSON.parse(answer) as V1Pod).spec?.containers[0]?.image, "keelson.local/web:1");
-    assert.equal((await trial.read<V1Pod>("pods/web")).spec?.containers[0]?.image, trial.image);
+    assert.equal((await context.read<V1Pod>("pods/web")).spec?.containers[0]?.image, context.image);
   },
 
-  "Kubectl client Kubectl diff should check if kubectl diff finds a difference for Deployments": async (trial) => {
+  "Kubectl client Kubectl diff should check if kubectl diff finds a difference for Deployments": async (context) => {
     const deployment = (image: string) => ({
       apiVersion: "apps/v1",
       kind: "Deployment",
-      metadata: { name: "web", namespace: trial.namespace },
-      spec: replicated(trial, 1, { container: { image } }),
+      metadata: { name: "web", namespace: context.namespace },
+      spec: replicated(context, 1, { container: { image } }),
     });
-    await trial.create(collections.deployments, deployment(trial.image));
+    await context.create(collections.deployments, deployment(context.image));
     const other = "keelson.local/web:1";
     await withFile(deployment(other), async (file) => {
       // kubectl diff prints the difference and exits with 1.
-      const difference = await run(trial, "diff", "-f", file).catch((error: Error) => {
+      const difference = await run(context, "diff", "-f", file).catch((error: Error) => {
         const { code, stdout } = error.cause as { readonly code?: number; readonly stdout?: string };
         assert.equal(code, 1, error.message);
         return stdout ?? "";
       });
-      assert.match(difference, new RegExp(`^-\\s+(- )?image: ${trial.image}$`, "m"));
+      assert.match(difference, new RegExp(`^-\\s+(- )?image: ${context.image}$`, "m"));
       assert.match(difference, new RegExp(`^\\+\\s+(- )?image: ${other}$`, "m"));
     });
   },
 
-  "Kubectl client Proxy server should support proxy with --port 0": async (trial) => {
-    const versions = await versionsThroughProxy(trial, ["--port=0"], (line) => {
+  "Kubectl client Proxy server should support proxy with --port 0": async (context) => {
+    const versions = await versionsThroughProxy(context, ["--port=0"], (line) => {
       const [, host, port] = /Starting to serve on (.+):(\d+)/.exec(line) ?? [];
       return { host, port };
     });
     assert.ok(versions.length > 0);
   },
 
-  "Kubectl client Proxy server should support --unix-socket=/path": (trial) =>
+  "Kubectl client Proxy server should support --unix-socket=/path": (context) =>
     withFolder(async (folder) => {
       const socketPath = join(folder, "test");
-      const versions = await versionsThroughProxy(trial, [`--unix-socket=${socketPath}`], () => ({ socketPath }));
+      const versions = await versionsThroughProxy(context, [`--unix-socket=${socketPath}`], () => ({ socketPath }));
       assert.ok(versions.length > 0);
     }),
 };

@@ -1,6 +1,6 @@
 // CRDs that a test defines for itself, and their custom resources.
 import { isGone } from "./api-operations.ts";
-import type { Trial } from "./trial.ts";
+import type { TestContext } from "./test-context.ts";
 
 export type CustomObject = {
   readonly apiVersion: string;
@@ -52,41 +52,41 @@ export type DefinitionOptions = {
 };
 
 /** A CRD whose name is unique to this test. */
-export function definitionOf(trial: Trial, versions: readonly Version[], options: DefinitionOptions = {}) {
+export function definitionOf(context: TestContext, versions: readonly Version[], options: DefinitionOptions = {}) {
   const { word = "thing", labels = {}, group = "stable.example.com", scope = "Namespaced", ...more } = options;
-  const singular = `${trial.namespace}-${word}`;
+  const singular = `${context.namespace}-${word}`;
   const names = { singular, plural: `${singular}s`, kind: singular.replaceAll(/(^|-)./g, (at) => at.toUpperCase()) };
   return { metadata: { name: `${names.plural}.${group}`, labels }, spec: { group, scope, names, versions, ...more } };
 }
 
 /** Defines a kind, and waits until it is served. */
 export async function defineKind(
-  trial: Trial,
+  context: TestContext,
   versions: readonly Version[],
   options?: DefinitionOptions,
 ): Promise<CustomKind> {
-  const wanted = definitionOf(trial, versions, options);
+  const wanted = definitionOf(context, versions, options);
   const { group, names, scope } = wanted.spec;
   const path = `${definitions}/${wanted.metadata.name}`;
-  const definition = await trial.create<Definition>(definitions, wanted);
+  const definition = await context.create<Definition>(definitions, wanted);
   // Deleting objects may need the conversion webhook, so it must run until the CRD is gone.
-  trial.atEnd(async () => {
-    await trial.remove(path);
-    await trial.eventually("the definition to be gone", () => isGone(trial, path), 30_000);
+  context.atEnd(async () => {
+    await context.remove(path);
+    await context.eventually("the definition to be gone", () => isGone(context, path), 30_000);
   });
-  const place = scope === "Cluster" ? "" : `namespaces/${trial.namespace}/`;
+  const place = scope === "Cluster" ? "" : `namespaces/${context.namespace}/`;
   const objects = (name: string): string => `/apis/${group}/${name}/${place}${names.plural}`;
-  for (const { name } of versions) await trial.eventually(`${name} to be served`, () => trial.read(objects(name)));
+  for (const { name } of versions) await context.eventually(`${name} to be served`, () => context.read(objects(name)));
   return { definition, group, plural: names.plural, kind: names.kind, path, objects };
 }
 
 /** Creates an object of the kind, in one of its versions. */
 export function createObject(
-  trial: Trial,
+  context: TestContext,
   { group, kind, objects }: CustomKind,
   at: string,
   name: string,
   fields: object,
 ): Promise<CustomObject> {
-  return trial.create(objects(at), { apiVersion: `${group}/${at}`, kind, metadata: { name }, ...fields });
+  return context.create(objects(at), { apiVersion: `${group}/${at}`, kind, metadata: { name }, ...fields });
 }

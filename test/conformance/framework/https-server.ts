@@ -4,7 +4,7 @@ import { createServer } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { Trial } from "./trial.ts";
+import type { TestContext } from "./test-context.ts";
 
 export type Asked = {
   readonly method: string;
@@ -28,15 +28,15 @@ export type HttpsServer = {
 
 /** Serves until the test ends. `clients` is the PEM CA of required client certificates; by default none is required. */
 export async function serveHttps(
-  trial: Trial,
+  context: TestContext,
   answer: (asked: Asked) => Answer | Promise<Answer>,
   { name = "localhost", clients }: { readonly name?: string; readonly clients?: string } = {},
 ): Promise<HttpsServer> {
   // Loaded here, because most runs need no certificate.
   const { createAuthority, issueCertificate } = await import("@keelson/local");
-  const authority = await createAuthority("conformance");
+  const ca = await createAuthority("conformance");
   const leaf = { commonName: name, addresses: ["127.0.0.1"], dnsNames: [name], usage: ["server" as const] };
-  const { certificate: cert, key } = await issueCertificate(authority, leaf);
+  const { certificate: cert, key } = await issueCertificate(ca, leaf);
   const tls = { cert, key, ...(clients !== undefined && { ca: clients, requestCert: true }) };
 
   const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -51,12 +51,12 @@ export async function serveHttps(
     respond(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  trial.atEnd(async () => {
+  context.atEnd(async () => {
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   });
   const { port } = server.address() as AddressInfo;
-  return { url: `https://127.0.0.1:${port}`, port, caBundle: Buffer.from(authority.certificate).toString("base64") };
+  return { url: `https://127.0.0.1:${port}`, port, caBundle: Buffer.from(ca.certificate).toString("base64") };
 }
 
 async function readJson(request: IncomingMessage): Promise<unknown> {

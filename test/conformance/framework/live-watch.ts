@@ -1,6 +1,6 @@
 // A watch that is read while it runs, event by event.
 import assert from "node:assert/strict";
-import type { Trial, WatchEvent } from "./trial.ts";
+import type { TestContext, WatchEvent } from "./test-context.ts";
 
 export type Watched = {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
@@ -12,11 +12,15 @@ export type LiveWatch<T> = {
   close(): Promise<void>;
 };
 
-/** The watch has begun when this resolves, and ends with the test. `path` is one that `Trial.read` takes. */
-export async function openWatch<T extends Watched>(trial: Trial, path: string, query = ""): Promise<LiveWatch<T>> {
-  const lines = await trial.api.lines(`${trial.at(path)}?watch=true&${query}`);
+/** The watch has begun when this resolves, and ends with the test. `path` is one that `TestContext.read` takes. */
+export async function openWatch<T extends Watched>(
+  context: TestContext,
+  path: string,
+  query = "",
+): Promise<LiveWatch<T>> {
+  const lines = await context.api.lines(`${context.at(path)}?watch=true&${query}`);
   const close = async (): Promise<void> => void (await lines.return());
-  trial.atEnd(close);
+  context.atEnd(close);
   return {
     close,
     next: async () => {

@@ -18,10 +18,10 @@ export type OwnCluster = {
   readonly remove: () => Promise<void>;
 };
 
-/** Tests need two nodes; the control plane does not have to be redundant for them. */
 /** One test waits for its starting revision to be compacted. */
-const forgetful = ["--history=2m"];
+const shortHistory = ["--history=2m"];
 
+/** Starts two nodes, which the tests need, and a control plane without redundancy. */
 export async function startOwnCluster(): Promise<OwnCluster> {
   const problem = whyNoMachine();
   if (problem !== undefined) throw new Error(`no cluster with real nodes can be started here: ${problem}`);
@@ -35,7 +35,7 @@ export async function startOwnCluster(): Promise<OwnCluster> {
   };
   try {
     cluster = await startLocalCluster(
-      [...smallControlPlane, ...forgetful, "--nodes=2", "--runtime=containerd"],
+      [...smallControlPlane, ...shortHistory, "--nodes=2", "--runtime=containerd"],
       dataDir,
       machine.enter,
     );

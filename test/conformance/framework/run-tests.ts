@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Node } from "@kubernetes/client-node";
 import type { Api } from "./api.ts";
 import type { ListedTest, TestBody } from "./suite.ts";
-import { createTrial, type Setting } from "./trial.ts";
+import { createTestContext, type Setting } from "./test-context.ts";
 
 export type Outcome = {
   readonly test: ListedTest;
@@ -45,7 +45,7 @@ async function runOne({ test, body }: Chosen, setting: Setting): Promise<Outcome
   let failure: string | undefined;
   try {
     await setting.api.call("POST", "/api/v1/namespaces", { metadata: { name: namespace } });
-    await Promise.race([body(createTrial(setting, namespace, (action) => endings.unshift(action))), tooLong()]);
+    await Promise.race([body(createTestContext(setting, namespace, (action) => endings.unshift(action))), tooLong()]);
   } catch (error) {
     failure = error instanceof Error ? error.message : String(error);
   }

@@ -1,7 +1,7 @@
 // An extension API server with one kind. To the aggregator it behaves like upstream's sample API server.
 import type { V1ConfigMap } from "@kubernetes/client-node";
 import { type Answer, type Asked, type HttpsServer, serveHttps } from "./https-server.ts";
-import type { Trial } from "./trial.ts";
+import type { TestContext } from "./test-context.ts";
 
 export const sample = {
   group: "wardle.example.com",
@@ -17,8 +17,8 @@ const verbs = ["create", "delete", "deletecollection", "get", "list"];
 type Flunder = { readonly metadata: { readonly name: string }; readonly [field: string]: unknown };
 
 /** Accepts only requests that have the front proxy's client certificate and name a user. */
-export async function startSampleApi(trial: Trial, name: string): Promise<HttpsServer> {
-  const { data } = await trial.read<V1ConfigMap>(
+export async function startSampleApi(context: TestContext, name: string): Promise<HttpsServer> {
+  const { data } = await context.read<V1ConfigMap>(
     "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication",
   );
   const clients = data?.["requestheader-client-ca-file"] as string;
@@ -29,7 +29,7 @@ export async function startSampleApi(trial: Trial, name: string): Promise<HttpsS
     if (!isProxy || asked.headers["x-remote-user"] === undefined) return status(401, "Unauthorized");
     return answerTo(asked, stored);
   };
-  return serveHttps(trial, answer, { name, clients });
+  return serveHttps(context, answer, { name, clients });
 }
 
 function answerTo({ method, path, body }: Asked, stored: Map<string, Flunder>): Answer {

@@ -1,26 +1,26 @@
 // Server and client pods shared by the network tests.
 import type { V1Pod, V1Service, V1ServiceSpec } from "@kubernetes/client-node";
-import { agnhost, type Plain, shell, type Trial, waits } from "./trial.ts";
+import { agnhost, type Plain, shell, type TestContext, waits } from "./test-context.ts";
 
 export const HTTP_PORT = 8080;
 export const UDP_PORT = 8081;
 
 /** Starts `netexec` pods called `server-0` …, one on each node in turn, and waits until they are ready. */
-export async function startServers(trial: Trial, count: number): Promise<readonly V1Pod[]> {
+export async function startServers(context: TestContext, count: number): Promise<readonly V1Pod[]> {
   const names = Array.from({ length: count }, (_, i) => `server-${i}`);
   const readinessProbe = { periodSeconds: 1, timeoutSeconds: 5, httpGet: { path: "/healthz", port: HTTP_PORT } };
   for (const [i, name] of names.entries()) {
-    const nodeName = trial.nodes[i % trial.nodes.length]?.metadata?.name as string;
-    await trial.pod(
-      { nodeName, containers: [agnhost(trial, ["netexec"], { readinessProbe })] },
+    const nodeName = context.nodes[i % context.nodes.length]?.metadata?.name as string;
+    await context.pod(
+      { nodeName, containers: [agnhost(context, ["netexec"], { readinessProbe })] },
       { name, labels: { app: "server" } },
     );
   }
-  return Promise.all(names.map((name) => ready(trial, name)));
+  return Promise.all(names.map((name) => ready(context, name)));
 }
 
-export function ready(trial: Trial, name: string): Promise<V1Pod> {
-  return trial.podUntil(name, `${name} to be ready`, (pod) => isReady(pod) && pod);
+export function ready(context: TestContext, name: string): Promise<V1Pod> {
+  return context.podUntil(name, `${name} to be ready`, (pod) => isReady(pod) && pod);
 }
 
 export function isReady({ status }: V1Pod): boolean {
@@ -28,21 +28,21 @@ export function isReady({ status }: V1Pod): boolean {
 }
 
 /** Starts a client pod, optionally with hostNetwork. */
-export async function startCaller(trial: Trial, hostNetwork = false): Promise<string> {
+export async function startCaller(context: TestContext, hostNetwork = false): Promise<string> {
   const name = hostNetwork ? "caller-on-host" : "caller";
-  await trial.pod({ hostNetwork, containers: [shell(trial, waits)] }, { name });
-  await ready(trial, name);
+  await context.pod({ hostNetwork, containers: [shell(context, waits)] }, { name });
+  await ready(context, name);
   return name;
 }
 
 /** A service in front of the servers. */
-export function createService(trial: Trial, name: string, spec: Plain<V1ServiceSpec>): Promise<V1Service> {
-  return trial.create<V1Service>("services", { metadata: { name }, spec: { selector: { app: "server" }, ...spec } });
+export function createService(context: TestContext, name: string, spec: Plain<V1ServiceSpec>): Promise<V1Service> {
+  return context.create<V1Service>("services", { metadata: { name }, spec: { selector: { app: "server" }, ...spec } });
 }
 
 /** What an HTTP server answers a pod; undefined where it does not. */
-export function fetchFrom(trial: Trial, caller: string, url: string): Promise<string | undefined> {
-  return trial.exec(caller, ["timeout", "5", "wget", "-qO-", url]).catch(() => undefined);
+export function fetchFrom(context: TestContext, caller: string, url: string): Promise<string | undefined> {
+  return context.exec(caller, ["timeout", "5", "wget", "-qO-", url]).catch(() => undefined);
 }
 
 const sendDatagram = `
@@ -54,19 +54,19 @@ const sendDatagram = `
   setTimeout(() => process.exit(1), 2000);`;
 
 /** What a UDP server answers a pod; undefined where it does not. */
-export function datagramFrom(trial: Trial, caller: string, host: string, port: number, text: string) {
+export function datagramFrom(context: TestContext, caller: string, host: string, port: number, text: string) {
   const command = ["node", "--input-type=module", "-e", sendDatagram, host, String(port), text];
-  return trial.exec(caller, command).catch(() => undefined);
+  return context.exec(caller, command).catch(() => undefined);
 }
 
 /** Calls until each of the servers has answered with its name. */
 export async function reachesAll(
-  trial: Trial,
+  context: TestContext,
   servers: readonly V1Pod[],
   call: () => Promise<string | undefined>,
 ): Promise<void> {
   const missing = new Set(servers.map(({ metadata }) => metadata?.name));
-  await trial.eventually(`an answer of ${[...missing].join(", ")}`, async () => {
+  await context.eventually(`an answer of ${[...missing].join(", ")}`, async () => {
     missing.delete((await call())?.trim());
     return missing.size === 0;
   });

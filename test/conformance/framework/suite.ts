@@ -1,7 +1,7 @@
 // Upstream's list of test names, and the tests implemented here. Each implementation has exactly one listed name.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Trial } from "./trial.ts";
+import type { TestContext } from "./test-context.ts";
 
 /** What a test needs from a cluster; the README explains the classes. */
 export type TestClass = "a" | "w" | "b" | "c";
@@ -14,7 +14,7 @@ export type ListedTest = {
   readonly name: string;
 };
 
-export type TestBody = (trial: Trial) => Promise<void>;
+export type TestBody = (context: TestContext) => Promise<void>;
 
 /** Tests of one file by their names. */
 export type Tests = Readonly<Record<string, TestBody>>;

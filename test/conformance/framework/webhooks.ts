@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { ApiError } from "./api.ts";
 import { type Answer, serveHttps } from "./https-server.ts";
-import type { Metadata, Trial } from "./trial.ts";
+import type { Metadata, TestContext } from "./test-context.ts";
 
 export type WebhookKind = "validating" | "mutating";
 
@@ -66,16 +66,16 @@ export function pathOf(kind: WebhookKind): string {
 }
 
 /** Starts the server of a test's webhooks. Namespaces that they are to see have the test's name as a label, with "true". */
-export async function startWebhooks(trial: Trial): Promise<Webhooks> {
-  const { namespace } = trial;
+export async function startWebhooks(context: TestContext): Promise<Webhooks> {
+  const { namespace } = context;
   const answers = new Map<string, Webhook["answer"]>();
-  const server = await serveHttps(trial, async ({ path, body }): Promise<Answer> => {
+  const server = await serveHttps(context, async ({ path, body }): Promise<Answer> => {
     const { request, ...review } = body as { readonly request: Review };
     const verdict = await answers.get(path)?.(request);
     return verdict && { body: { ...review, response: { uid: request.uid, ...verdict } } };
   });
   const inNamespace = { namespaceSelector: { matchLabels: { [namespace]: "true" } } };
-  await trial.patch(`/api/v1/namespaces/${namespace}`, { metadata: { labels: { [namespace]: "true" } } });
+  await context.patch(`/api/v1/namespaces/${namespace}`, { metadata: { labels: { [namespace]: "true" } } });
 
   const configure = ({ name, rule, answer, more }: Webhook, at = name): object => {
     answers.set(`/${at}`, answer);
@@ -102,13 +102,13 @@ export async function startWebhooks(trial: Trial): Promise<Webhooks> {
         answer: () => refused("it is in force"),
         more: { namespaceSelector: {}, objectSelector: { matchLabels: probe.metadata.labels } },
       };
-      const created = await trial.create<Configuration>(pathOf(kind), {
+      const created = await context.create<Configuration>(pathOf(kind), {
         metadata: { ...metadata, name },
         webhooks: [...webhooks.map((webhook) => configure(webhook)), configure(prober, `is-in-force/${name}`)],
       });
-      trial.atEnd(() => trial.remove(`${pathOf(kind)}/${name}`));
-      await trial.eventually("the webhooks to be in force", () =>
-        trial.create("/api/v1/namespaces/default/configmaps?dryRun=All", probe).then(
+      context.atEnd(() => context.remove(`${pathOf(kind)}/${name}`));
+      await context.eventually("the webhooks to be in force", () =>
+        context.create("/api/v1/namespaces/default/configmaps?dryRun=All", probe).then(
           () => false,
           (error: unknown) => error instanceof ApiError && error.message.includes("it is in force"),
         ),

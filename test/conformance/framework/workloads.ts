@@ -4,7 +4,7 @@ import type { V1Condition, V1Pod, V1Scale } from "@kubernetes/client-node";
 import { isGone, replace } from "./api-operations.ts";
 import { isReady } from "./serving.ts";
 import type { TestBody } from "./suite.ts";
-import { agnhost, type Container, type Metadata, type PodSpec, podsWith, type Trial } from "./trial.ts";
+import { agnhost, type Container, type Metadata, type PodSpec, podsWith, type TestContext } from "./test-context.ts";
 
 export const collections = {
   deployments: "/apis/apps/v1/namespaces/{namespace}/deployments",
@@ -31,23 +31,23 @@ export const endless = { command: ["sleep"], args: ["3600"] };
 /** An image that no registry has, and that simulated nodes also fail to pull. */
 export const missingImage = "keelson.local/nonexistent:404";
 
-export type PodWish = { readonly container?: Partial<Container>; readonly spec?: Partial<PodSpec> };
+export type PodOverrides = { readonly container?: Partial<Container>; readonly spec?: Partial<PodSpec> };
 
 /** The template of pods that wait until they are stopped. */
-export function template(trial: Trial, { container, spec }: PodWish = {}) {
-  const containers = [agnhost(trial, ["pause"], container)];
+export function template(context: TestContext, { container, spec }: PodOverrides = {}) {
+  const containers = [agnhost(context, ["pause"], container)];
   return { metadata: { labels }, spec: { terminationGracePeriodSeconds: 1, containers, ...spec } };
 }
 
 /** What sets of replicas have in their specification. */
-export function replicated(trial: Trial, replicas: number, pod?: PodWish) {
-  return { replicas, selector: { matchLabels: labels }, template: template(trial, pod) };
+export function replicated(context: TestContext, replicas: number, pod?: PodOverrides) {
+  return { replicas, selector: { matchLabels: labels }, template: template(context, pod) };
 }
 
 /** Waits until exactly `count` pods exist, all ready and none terminating. */
-export function pods(trial: Trial, count: number, selector = "app=web"): Promise<readonly V1Pod[]> {
-  return trial.eventually(`${count} ready pods`, async () => {
-    const all = await podsWith(trial, selector);
+export function pods(context: TestContext, count: number, selector = "app=web"): Promise<readonly V1Pod[]> {
+  return context.eventually(`${count} ready pods`, async () => {
+    const all = await podsWith(context, selector);
     const isAsWanted = all.every((pod) => isReady(pod) && pod.metadata?.deletionTimestamp === undefined);
     return all.length === count && isAsWanted && all;
   });
@@ -57,51 +57,54 @@ export function namesOf(objects: readonly { readonly metadata?: Metadata }[]): r
   return objects.map(({ metadata }) => metadata?.name as string);
 }
 
-/** Waits for the default service account, which pods require. `trial.pod` does this itself. */
-export async function accountIsThere(trial: Trial): Promise<void> {
-  await trial.eventually("the default service account", async () => !(await isGone(trial, "serviceaccounts/default")));
+/** Waits for the default service account, which pods require. `context.pod` does this itself. */
+export async function waitForServiceAccount(context: TestContext): Promise<void> {
+  await context.eventually(
+    "the default service account",
+    async () => !(await isGone(context, "serviceaccounts/default")),
+  );
 }
 
 /** The current resourceVersion, from which a watch sees all later changes. */
-export async function revisionNow(trial: Trial): Promise<string> {
-  return (await trial.read<{ metadata: { resourceVersion: string } }>("pods?limit=1")).metadata.resourceVersion;
+export async function revisionNow(context: TestContext): Promise<string> {
+  return (await context.read<{ metadata: { resourceVersion: string } }>("pods?limit=1")).metadata.resourceVersion;
 }
 
 /** Tests get, update and patch of the scale subresource. */
-export function hasScale(collection: string, specOf: (trial: Trial) => object): TestBody {
-  return async (trial) => {
-    await trial.create(collection, { metadata: { name: "web" }, spec: specOf(trial) });
-    await pods(trial, 1);
+export function hasScale(collection: string, specOf: (context: TestContext) => object): TestBody {
+  return async (context) => {
+    await context.create(collection, { metadata: { name: "web" }, spec: specOf(context) });
+    await pods(context, 1);
     const path = `${collection}/web/scale`;
-    assert.equal((await trial.read<V1Scale>(path)).spec?.replicas, 1);
-    await trial.eventually(
+    assert.equal((await context.read<V1Scale>(path)).spec?.replicas, 1);
+    await context.eventually(
       "the pod to be counted",
-      async () => (await trial.read<V1Scale>(path)).status?.replicas === 1,
+      async () => (await context.read<V1Scale>(path)).status?.replicas === 1,
     );
-    const written = await replace<V1Scale>(trial, path, (old) => ({ ...old, spec: { replicas: 2 } }));
+    const written = await replace<V1Scale>(context, path, (old) => ({ ...old, spec: { replicas: 2 } }));
     assert.equal(written.spec?.replicas, 2);
-    assert.equal((await trial.read<Stored>(`${collection}/web`)).spec.replicas, 2);
-    await pods(trial, 2);
-    await trial.patch(path, { spec: { replicas: 4 } });
-    assert.equal((await trial.read<Stored>(`${collection}/web`)).spec.replicas, 4);
-    await pods(trial, 4);
+    assert.equal((await context.read<Stored>(`${collection}/web`)).spec.replicas, 2);
+    await pods(context, 2);
+    await context.patch(path, { spec: { replicas: 4 } });
+    assert.equal((await context.read<Stored>(`${collection}/web`)).spec.replicas, 4);
+    await pods(context, 4);
   };
 }
 
 /** Tests that writes to the status subresource are seen by watchers and leave the rest unchanged. */
-export function hasStatus(collection: string, specOf: (trial: Trial) => object, replicas: number): TestBody {
-  return async (trial) => {
-    const { metadata } = await trial.create<Stored>(collection, { metadata: { name: "web" }, spec: specOf(trial) });
-    await pods(trial, replicas);
+export function hasStatus(collection: string, specOf: (context: TestContext) => object, replicas: number): TestBody {
+  return async (context) => {
+    const { metadata } = await context.create<Stored>(collection, { metadata: { name: "web" }, spec: specOf(context) });
+    await pods(context, replicas);
     const path = `${collection}/web/status`;
     const condition = (type: string) => ({ type, status: "True", reason: "Test", message: "Set by a test" });
     const updated = condition("StatusUpdate");
-    await replace<Stored>(trial, path, (old) => ({
+    await replace<Stored>(context, path, (old) => ({
       ...old,
       status: { ...old.status, conditions: [...(old.status?.conditions ?? []), updated as V1Condition] },
     }));
-    await trial.patch(path, { status: { conditions: [condition("StatusPatched")] } });
-    const events = await trial.watch<Stored>(collection, metadata.resourceVersion);
+    await context.patch(path, { status: { conditions: [condition("StatusPatched")] } });
+    const events = await context.watch<Stored>(collection, metadata.resourceVersion);
     for (const type of ["StatusUpdate", "StatusPatched"]) {
       const isThere = events.some(({ object }) => object.status?.conditions?.some((each) => each.type === type));
       assert.ok(isThere, `nobody saw the condition ${type}`);
@@ -110,19 +113,23 @@ export function hasStatus(collection: string, specOf: (trial: Trial) => object, 
 }
 
 /** Tests listing by label across namespaces, and deletecollection including the pods. */
-export function isListedAndDeleted(collection: string, specOf: (trial: Trial) => object, replicas: number): TestBody {
-  return async (trial) => {
-    const label = { set: trial.namespace };
-    await trial.create(collection, { metadata: { name: "web", labels: label }, spec: specOf(trial) });
-    await pods(trial, replicas);
+export function isListedAndDeleted(
+  collection: string,
+  specOf: (context: TestContext) => object,
+  replicas: number,
+): TestBody {
+  return async (context) => {
+    const label = { set: context.namespace };
+    await context.create(collection, { metadata: { name: "web", labels: label }, spec: specOf(context) });
+    await pods(context, replicas);
     const everywhere = collection.replace("namespaces/{namespace}/", "");
     const list = async (): Promise<readonly Stored[]> =>
-      (await trial.read<{ items: Stored[] }>(`${everywhere}?labelSelector=set%3D${trial.namespace}`)).items;
+      (await context.read<{ items: Stored[] }>(`${everywhere}?labelSelector=set%3D${context.namespace}`)).items;
     assert.deepEqual(namesOf(await list()), ["web"]);
-    await trial.patch(`${collection}/web`, { metadata: { labels: { patched: "true" } } });
+    await context.patch(`${collection}/web`, { metadata: { labels: { patched: "true" } } });
     assert.equal((await list())[0]?.metadata.labels?.["patched"], "true");
-    await trial.remove(`${collection}?labelSelector=set%3D${trial.namespace}`);
-    await trial.eventually("the set to be gone", async () => (await list()).length === 0);
-    await pods(trial, 0);
+    await context.remove(`${collection}?labelSelector=set%3D${context.namespace}`);
+    await context.eventually("the set to be gone", async () => (await list()).length === 0);
+    await pods(context, 0);
   };
 }

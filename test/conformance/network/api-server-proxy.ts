@@ -2,13 +2,13 @@
 import assert from "node:assert/strict";
 import { ready } from "../framework/serving.ts";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, type Container, type Trial } from "../framework/trial.ts";
+import { agnhost, type Container, type TestContext } from "../framework/test-context.ts";
 
 const labels = { app: "porter" };
 
 /** A server called `porter` that answers on each port of its variables, and a service of that name. */
 async function startPorter(
-  trial: Trial,
+  context: TestContext,
   variables: Readonly<Record<string, string>>,
   servicePorts: readonly object[],
   more: { readonly flags?: readonly string[]; readonly ports?: Container["ports"] } = {},
@@ -16,21 +16,21 @@ async function startPorter(
   const { flags = [], ports = [] } = more;
   const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
   const readinessProbe = { periodSeconds: 1, timeoutSeconds: 5, tcpSocket: { port: 80 } };
-  const container = agnhost(trial, ["porter", ...flags], { env, ports, readinessProbe });
-  await trial.pod({ containers: [container] }, { name: "porter", labels });
-  await trial.create("services", { metadata: { name: "porter" }, spec: { selector: labels, ports: servicePorts } });
-  await ready(trial, "porter");
-  return `/api/v1/namespaces/${trial.namespace}`;
+  const container = agnhost(context, ["porter", ...flags], { env, ports, readinessProbe });
+  await context.pod({ containers: [container] }, { name: "porter", labels });
+  await context.create("services", { metadata: { name: "porter" }, spec: { selector: labels, ports: servicePorts } });
+  await ready(context, "porter");
+  return `/api/v1/namespaces/${context.namespace}`;
 }
 
 /** Sends requests of these methods to a pod and a service; each must come through as it is. */
-async function checkMethods(trial: Trial, methods: readonly string[], pathFor: (method: string) => string) {
+async function checkMethods(context: TestContext, methods: readonly string[], pathFor: (method: string) => string) {
   const flags = ["--json-response"];
-  const base = await startPorter(trial, { SERVE_PORT_80: "foo" }, [{ port: 80 }], { flags });
+  const base = await startPorter(context, { SERVE_PORT_80: "foo" }, [{ port: 80 }], { flags });
   for (const target of ["pods/porter", "services/porter"]) {
     for (const method of methods) {
-      const { status, text } = await trial.eventually(`an answer of ${target} to ${method}`, () =>
-        trial.api.answer(method, `${base}/${target}/${pathFor(method)}`),
+      const { status, text } = await context.eventually(`an answer of ${target} to ${method}`, () =>
+        context.api.answer(method, `${base}/${target}/${pathFor(method)}`),
       );
       assert.equal(status, 200);
       if (method !== "HEAD") assert.deepEqual(JSON.parse(text), { Method: method, Body: "foo" });
@@ -44,20 +44,20 @@ const reading = ["GET", "HEAD"];
 const page = (prefix: string, path: string): string => `<a href="${prefix}/${path}">test</a>`;
 
 export const tests: Tests = {
-  "Proxy version v1 A set of valid responses are returned for both pod and service Proxy": async (trial) => {
-    const base = await checkMethods(trial, changing, (method) => `proxy?method=${method}`);
+  "Proxy version v1 A set of valid responses are returned for both pod and service Proxy": async (context) => {
+    const base = await checkMethods(context, changing, (method) => `proxy?method=${method}`);
     for (const target of ["pods/porter", "services/porter"]) {
       for (const method of reading) {
-        const { status } = await trial.api.answer(method, `${base}/${target}/proxy?method=${method}`);
+        const { status } = await context.api.answer(method, `${base}/${target}/proxy?method=${method}`);
         assert.equal(status, 301, `${method} ${target}`);
       }
     }
   },
-  "Proxy version v1 A set of valid responses are returned for both pod and service ProxyWithPath": async (trial) => {
-    await checkMethods(trial, [...changing, ...reading], (method) => `proxy/some/path/with/${method}`);
+  "Proxy version v1 A set of valid responses are returned for both pod and service ProxyWithPath": async (context) => {
+    await checkMethods(context, [...changing, ...reading], (method) => `proxy/some/path/with/${method}`);
   },
 
-  "Proxy version v1 should proxy through a service and a pod": async (trial) => {
+  "Proxy version v1 should proxy through a service and a pod": async (context) => {
     const variables = {
       SERVE_PORT_80: page("", "rewriteme"),
       SERVE_PORT_1080: page("", "rewriteme"),
@@ -80,7 +80,7 @@ export const tests: Tests = {
       { name: "tlsportname1", port: 443, targetPort: "tlsdest1" },
       { name: "tlsportname2", port: 444, targetPort: 462 },
     ];
-    const base = await startPorter(trial, variables, servicePorts, { ports });
+    const base = await startPorter(context, variables, servicePorts, { ports });
     const pages = {
       "pods/porter": "",
       "pods/porter:1080": "",
@@ -104,12 +104,12 @@ export const tests: Tests = {
     const expected = Object.entries(texts);
     for (const [target, word] of Object.entries(pages))
       expected.push([target, page(`${base}/${target}/proxy`, `${word}rewriteme`)]);
-    await trial.eventually("the service to have its endpoint", () =>
-      trial.api.text(`${base}/services/porter:portname1/proxy/`),
+    await context.eventually("the service to have its endpoint", () =>
+      context.api.text(`${base}/services/porter:portname1/proxy/`),
     );
     // Repeat concurrently, to expose a connection that is reused for the wrong target.
     for (let round = 0; round < 20; round++) {
-      const seen = expected.map(async ([target]) => [target, await trial.api.text(`${base}/${target}/proxy/`)]);
+      const seen = expected.map(async ([target]) => [target, await context.api.text(`${base}/${target}/proxy/`)]);
       assert.deepEqual(await Promise.all(seen), expected);
     }
   },

@@ -6,28 +6,28 @@ import type { Tests } from "../framework/suite.ts";
 import { namesOf } from "../framework/workloads.ts";
 
 export const tests: Tests = {
-  "Services should provide secure master service": async (trial) => {
-    const { spec } = await trial.read<V1Service>("/api/v1/namespaces/default/services/kubernetes");
+  "Services should provide secure master service": async (context) => {
+    const { spec } = await context.read<V1Service>("/api/v1/namespaces/default/services/kubernetes");
     assert.ok(spec?.ports?.some(({ name, port }) => name === "https" && port === 443));
   },
 
-  "Services should find a service from listing all namespaces": async (trial) => {
-    const { items } = await trial.read<{ items: V1Service[] }>("/api/v1/services");
+  "Services should find a service from listing all namespaces": async (context) => {
+    const { items } = await context.read<{ items: V1Service[] }>("/api/v1/services");
     assert.ok(items.some(({ metadata }) => metadata?.name === "kubernetes" && metadata.namespace === "default"));
   },
 
-  "Services should delete a collection of services": async (trial) => {
+  "Services should delete a collection of services": async (context) => {
     const list = async (): Promise<readonly string[]> =>
-      namesOf((await trial.read<{ items: V1Service[] }>("services")).items);
+      namesOf((await context.read<{ items: V1Service[] }>("services")).items);
     for (const [name, kind] of [
       ["one", "test"],
       ["two", "test"],
       ["other", "kept"],
     ] as const)
-      await trial.create("services", { metadata: { name, labels: { kind } }, spec: { ports: [{ port: 80 }] } });
+      await context.create("services", { metadata: { name, labels: { kind } }, spec: { ports: [{ port: 80 }] } });
     assert.equal((await list()).length, 3);
-    await trial.remove("services?labelSelector=kind%3Dtest");
-    await trial.eventually("one service to be left", async () => (await list()).join() === "other");
+    await context.remove("services?labelSelector=kind%3Dtest");
+    await context.eventually("one service to be left", async () => (await list()).join() === "other");
   },
 
   "Services should complete a service status lifecycle": supportsOperations({

@@ -7,10 +7,10 @@ import type { TestBody, Tests } from "../framework/suite.ts";
 
 /** An empty data key is rejected. */
 function refusesEmptyKey(resource: string): TestBody {
-  return async (trial) => {
+  return async (context) => {
     const data = { "": Buffer.from("value-1\n").toString("base64") };
     await assert.rejects(
-      trial.create(resource, { metadata: { name: "empty-key" }, data }),
+      context.create(resource, { metadata: { name: "empty-key" }, data }),
       (error) => error instanceof ApiError && error.status === 422,
     );
   };
@@ -24,21 +24,21 @@ export const tests: Tests = {
     object: { data: { valueName: "value" } },
   }),
   "Secrets should fail to create secret due to empty secret key": refusesEmptyKey("secrets"),
-  "Secrets should patch a secret": async (trial) => {
+  "Secrets should patch a secret": async (context) => {
     const encoded = (text: string): string => Buffer.from(text).toString("base64");
-    const labels = { testsecret: trial.namespace };
+    const labels = { testsecret: context.namespace };
     const secret = { metadata: { name: "secret", labels }, type: "Opaque", data: { key: encoded("value") } };
-    await trial.create("secrets", secret);
+    await context.create("secrets", secret);
     const list = async (selector: string): Promise<readonly V1Secret[]> =>
-      (await trial.read<{ items: V1Secret[] }>(`/api/v1/secrets?labelSelector=${selector}`)).items;
-    assert.equal((await list(`testsecret%3D${trial.namespace}`)).length, 1);
-    await trial.patch("secrets/secret", {
-      metadata: { labels: { patched: trial.namespace } },
+      (await context.read<{ items: V1Secret[] }>(`/api/v1/secrets?labelSelector=${selector}`)).items;
+    assert.equal((await list(`testsecret%3D${context.namespace}`)).length, 1);
+    await context.patch("secrets/secret", {
+      metadata: { labels: { patched: context.namespace } },
       data: { key: encoded("value1") },
     });
-    const [patched] = await list(`patched%3D${trial.namespace}`);
+    const [patched] = await list(`patched%3D${context.namespace}`);
     assert.equal(patched?.data?.["key"], encoded("value1"));
-    await trial.remove(`secrets?labelSelector=patched%3D${trial.namespace}`);
-    assert.deepEqual(await list(`testsecret%3D${trial.namespace}`), []);
+    await context.remove(`secrets?labelSelector=patched%3D${context.namespace}`);
+    assert.deepEqual(await list(`testsecret%3D${context.namespace}`), []);
   },
 };

@@ -2,23 +2,23 @@
 import assert from "node:assert/strict";
 import type { V1Pod } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
-import { shell, type Trial, waits } from "../framework/trial.ts";
+import { shell, type TestContext, waits } from "../framework/test-context.ts";
 
 function initialised({ status }: V1Pod): string | undefined {
   return status?.conditions?.find(({ type }) => type === "Initialized")?.status;
 }
 
 async function start(
-  trial: Trial,
+  context: TestContext,
   restartPolicy: string,
   scripts: readonly [first: string, second: string, app: string],
 ) {
   const [first, second, app] = scripts;
-  await trial.pod(
+  await context.pod(
     {
       restartPolicy,
-      initContainers: [shell(trial, first, { name: "init1" }), shell(trial, second, { name: "init2" })],
-      containers: [shell(trial, app, { name: "run1" })],
+      initContainers: [shell(context, first, { name: "init1" }), shell(context, second, { name: "init2" })],
+      containers: [shell(context, app, { name: "run1" })],
     },
     { name: "initialising" },
   );
@@ -33,9 +33,9 @@ function checkBothDone({ status }: V1Pod): void {
 }
 
 export const tests: Tests = {
-  "InitContainer should invoke init containers on a RestartNever pod": async (trial) => {
-    await start(trial, "Never", ["true", "true", "true"]);
-    const pod = await trial.podUntil(
+  "InitContainer should invoke init containers on a RestartNever pod": async (context) => {
+    await start(context, "Never", ["true", "true", "true"]);
+    const pod = await context.podUntil(
       "initialising",
       "the pod to end",
       (seen) => seen.status?.phase === "Succeeded" && seen,
@@ -44,9 +44,9 @@ export const tests: Tests = {
     checkBothDone(pod);
   },
 
-  "InitContainer should invoke init containers on a RestartAlways pod": async (trial) => {
-    await start(trial, "Always", ["true", "true", waits]);
-    const pod = await trial.podUntil(
+  "InitContainer should invoke init containers on a RestartAlways pod": async (context) => {
+    await start(context, "Always", ["true", "true", waits]);
+    const pod = await context.podUntil(
       "initialising",
       "the pod to run",
       (seen) => seen.status?.phase === "Running" && seen,
@@ -55,9 +55,9 @@ export const tests: Tests = {
     checkBothDone(pod);
   },
 
-  "InitContainer should not start app containers if init containers fail on a RestartAlways pod": async (trial) => {
-    await start(trial, "Always", ["false", "true", waits]);
-    const pod = await trial.podUntil("initialising", "the third try of the first", (seen) => {
+  "InitContainer should not start app containers if init containers fail on a RestartAlways pod": async (context) => {
+    await start(context, "Always", ["false", "true", waits]);
+    const pod = await context.podUntil("initialising", "the third try of the first", (seen) => {
       const [first] = seen.status?.initContainerStatuses ?? [];
       return (first?.restartCount ?? 0) >= 3 && seen;
     });
@@ -68,9 +68,9 @@ export const tests: Tests = {
   },
 
   "InitContainer should not start app containers and fail the pod if init containers fail on a RestartNever pod":
-    async (trial) => {
-      await start(trial, "Never", ["true", "false", "true"]);
-      const pod = await trial.podUntil(
+    async (context) => {
+      await start(context, "Never", ["true", "false", "true"]);
+      const pod = await context.podUntil(
         "initialising",
         "the pod to fail",
         (seen) => seen.status?.phase === "Failed" && seen,

@@ -5,77 +5,77 @@ import type { V1Pod } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";
 import { ready } from "../framework/serving.ts";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, podsWith, type Metadata, type PodSpec, type Trial } from "../framework/trial.ts";
+import { agnhost, podsWith, type Metadata, type PodSpec, type TestContext } from "../framework/test-context.ts";
 import { revisionNow } from "../framework/workloads.ts";
 
 const path = "/api/v1/namespaces/{namespace}/pods/web";
 
-async function start(trial: Trial, spec: Partial<PodSpec> = {}, metadata: Metadata = {}): Promise<V1Pod> {
-  const containers = [agnhost(trial, ["pause"])];
-  await trial.pod({ terminationGracePeriodSeconds: 1, containers, ...spec }, { name: "web", ...metadata });
-  return ready(trial, metadata.name ?? "web");
+async function start(context: TestContext, spec: Partial<PodSpec> = {}, metadata: Metadata = {}): Promise<V1Pod> {
+  const containers = [agnhost(context, ["pause"])];
+  await context.pod({ terminationGracePeriodSeconds: 1, containers, ...spec }, { name: "web", ...metadata });
+  return ready(context, metadata.name ?? "web");
 }
 
 export const tests: Tests = {
-  "Pods should get a host IP": async (trial) => {
-    const { spec, status } = await start(trial);
-    const node = trial.nodes.find(({ metadata }) => metadata?.name === spec?.nodeName);
+  "Pods should get a host IP": async (context) => {
+    const { spec, status } = await start(context);
+    const node = context.nodes.find(({ metadata }) => metadata?.name === spec?.nodeName);
     const addresses = node?.status?.addresses?.map(({ address }) => address);
     assert.ok(isIP(status?.hostIP ?? "") !== 0);
     assert.ok(addresses?.includes(status?.hostIP as string));
   },
 
-  "Pods should be submitted and removed": async (trial) => {
-    const labels = { time: trial.namespace };
-    const beginning = await revisionNow(trial);
-    await start(trial, {}, { labels });
-    assert.equal((await podsWith(trial, `time=${trial.namespace}`)).length, 1);
-    await trial.remove(path);
-    await trial.eventually("the pod to be gone", () => isGone(trial, path));
-    const events = await trial.watch<V1Pod>(`pods?labelSelector=time%3D${trial.namespace}`, beginning);
+  "Pods should be submitted and removed": async (context) => {
+    const labels = { time: context.namespace };
+    const beginning = await revisionNow(context);
+    await start(context, {}, { labels });
+    assert.equal((await podsWith(context, `time=${context.namespace}`)).length, 1);
+    await context.remove(path);
+    await context.eventually("the pod to be gone", () => isGone(context, path));
+    const events = await context.watch<V1Pod>(`pods?labelSelector=time%3D${context.namespace}`, beginning);
     assert.equal(events[0]?.type, "ADDED");
     const isLeaving = ({ object }: (typeof events)[number]): boolean =>
       object.metadata?.deletionTimestamp !== undefined;
     assert.ok(events.some((event) => event.type === "MODIFIED" && isLeaving(event)));
     assert.equal(events.at(-1)?.type, "DELETED");
     assert.ok(isLeaving(events.at(-1) as (typeof events)[number]));
-    assert.equal((await podsWith(trial, `time=${trial.namespace}`)).length, 0);
+    assert.equal((await podsWith(context, `time=${context.namespace}`)).length, 0);
   },
 
-  "Pods should be updated": async (trial) => {
-    await start(trial, {}, { labels: { time: "before" } });
-    await replace<V1Pod>(trial, path, (pod) => ({
+  "Pods should be updated": async (context) => {
+    await start(context, {}, { labels: { time: "before" } });
+    await replace<V1Pod>(context, path, (pod) => ({
       ...pod,
       metadata: { ...pod.metadata, labels: { time: "updated" } },
     }));
-    assert.equal((await podsWith(trial, "time=updated")).length, 1);
-    assert.equal((await podsWith(trial, "time=before")).length, 0);
+    assert.equal((await podsWith(context, "time=updated")).length, 1);
+    assert.equal((await podsWith(context, "time=before")).length, 0);
   },
 
-  "Pods should allow activeDeadlineSeconds to be updated": async (trial) => {
-    await start(trial);
-    const updated = await replace<V1Pod>(trial, path, (pod) => ({
+  "Pods should allow activeDeadlineSeconds to be updated": async (context) => {
+    await start(context);
+    const updated = await replace<V1Pod>(context, path, (pod) => ({
       ...pod,
       spec: { ...pod.spec, activeDeadlineSeconds: 5 },
     }));
     assert.equal(updated.spec?.activeDeadlineSeconds, 5);
-    const reason = await trial.podUntil("web", "the deadline to end the pod", ({ status }) =>
+    const reason = await context.podUntil("web", "the deadline to end the pod", ({ status }) =>
       status?.phase === "Failed" ? (status.reason ?? "none") : undefined,
     );
     assert.equal(reason, "DeadlineExceeded");
   },
 
-  "Pods should delete a collection of pods": async (trial) => {
+  "Pods should delete a collection of pods": async (context) => {
     const names = ["one", "two", "three"];
-    await Promise.all(names.map((name) => start(trial, {}, { name, labels: { type: "Testing" } })));
-    assert.equal((await podsWith(trial, "type=Testing")).length, 3);
-    await trial.remove("pods?labelSelector=type%3DTesting");
-    await trial.eventually("all to be gone", async () => (await podsWith(trial, "type=Testing")).length === 0);
+    await Promise.all(names.map((name) => start(context, {}, { name, labels: { type: "Testing" } })));
+    assert.equal((await podsWith(context, "type=Testing")).length, 3);
+    await context.remove("pods?labelSelector=type%3DTesting");
+    await context.eventually("all to be gone", async () => (await podsWith(context, "type=Testing")).length === 0);
   },
 
-  "Pods should patch a pod status": async (trial) => {
-    await start(trial);
-    const patched = await trial.patch<V1Pod>(`${path}/status`, {
+  "Pods should patch a pod status": async (context) => {
+    await start(context);
+    const patched = await context.patch<V1Pod>(`${path}/status`, {
       metadata: { annotations: { patchedstatus: "true" } },
       status: { message: "Patched by a test", reason: "Test" },
     });
@@ -85,13 +85,13 @@ export const tests: Tests = {
     assert.equal(patched.status.phase, "Running");
   },
 
-  "Pods should run through the lifecycle of Pods and PodStatus": async (trial) => {
-    const beginning = await revisionNow(trial);
-    await start(trial, {}, { labels: { "test-pod-static": "true" } });
-    await trial.patch(path, { metadata: { labels: { "test-pod": "patched" } } });
-    const status = await trial.read<V1Pod>(`${path}/status`);
+  "Pods should run through the lifecycle of Pods and PodStatus": async (context) => {
+    const beginning = await revisionNow(context);
+    await start(context, {}, { labels: { "test-pod-static": "true" } });
+    await context.patch(path, { metadata: { labels: { "test-pod": "patched" } } });
+    const status = await context.read<V1Pod>(`${path}/status`);
     assert.equal(status.metadata?.labels?.["test-pod"], "patched");
-    await replace<V1Pod>(trial, `${path}/status`, (pod) => ({
+    await replace<V1Pod>(context, `${path}/status`, (pod) => ({
       ...pod,
       status: {
         ...pod.status,
@@ -100,9 +100,9 @@ export const tests: Tests = {
         ),
       },
     }));
-    await trial.remove("pods?labelSelector=test-pod-static%3Dtrue");
-    await trial.eventually("the pod to be gone", () => isGone(trial, path));
-    const events = await trial.watch<V1Pod>("pods?labelSelector=test-pod-static%3Dtrue", beginning);
+    await context.remove("pods?labelSelector=test-pod-static%3Dtrue");
+    await context.eventually("the pod to be gone", () => isGone(context, path));
+    const events = await context.watch<V1Pod>("pods?labelSelector=test-pod-static%3Dtrue", beginning);
     assert.equal(events[0]?.type, "ADDED");
     const readiness = events.map(
       ({ object }) => object.status?.conditions?.find(({ type }) => type === "Ready")?.status,
@@ -113,17 +113,17 @@ export const tests: Tests = {
   },
 
   "Pods Extended Pods Set QOS Class should be set on Pods with matching resource requests and limits for memory and cpu":
-    async (trial) => {
+    async (context) => {
       const amounts = { cpu: "100m", memory: "100Mi" };
-      const containers = [agnhost(trial, ["pause"], { resources: { requests: amounts, limits: amounts } })];
-      assert.equal((await trial.pod({ containers }, { name: "web" })).status?.qosClass, "Guaranteed");
-      assert.equal((await trial.read<V1Pod>(path)).status?.qosClass, "Guaranteed");
+      const containers = [agnhost(context, ["pause"], { resources: { requests: amounts, limits: amounts } })];
+      assert.equal((await context.pod({ containers }, { name: "web" })).status?.qosClass, "Guaranteed");
+      assert.equal((await context.read<V1Pod>(path)).status?.qosClass, "Guaranteed");
     },
 
-  "Sysctls [LinuxOnly] should reject invalid sysctls": async (trial) => {
+  "Sysctls [LinuxOnly] should reject invalid sysctls": async (context) => {
     const names = ["foo-", "kernel.shmmax", "safe-and-unsafe", "bar.."];
     const securityContext = { sysctls: names.map((name) => ({ name, value: "100000000" })) };
-    await assert.rejects(start(trial, { securityContext }), (error: Error) => {
+    await assert.rejects(start(context, { securityContext }), (error: Error) => {
       const named = names.filter((name) => error.message.includes(`Invalid value: "${name}"`));
       assert.deepEqual(named, ["foo-", "bar.."]);
       return true;

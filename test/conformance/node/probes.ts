@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { V1Pod, V1Probe } from "@kubernetes/client-node";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, type Container, type Plain, shell, type Trial, waits } from "../framework/trial.ts";
+import { agnhost, type Container, type Plain, shell, type TestContext, waits } from "../framework/test-context.ts";
 
 /** How long a container that must not be restarted is watched; its probe runs every second. */
 const WATCHED_MS = 20_000;
@@ -14,54 +14,54 @@ function restartsOf({ status }: V1Pod): number {
   return status?.containerStatuses?.[0]?.restartCount ?? 0;
 }
 
-async function start(trial: Trial, container: Container): Promise<void> {
-  await trial.pod({ containers: [container] }, { name: "probed" });
-  await trial.podUntil("probed", "the pod to run", ({ status }) => status?.phase === "Running");
+async function start(context: TestContext, container: Container): Promise<void> {
+  await context.pod({ containers: [container] }, { name: "probed" });
+  await context.podUntil("probed", "the pod to run", ({ status }) => status?.phase === "Running");
 }
 
-async function isRestarted(trial: Trial, container: Container): Promise<void> {
-  await start(trial, container);
-  await trial.podUntil("probed", "a restart", (pod) => restartsOf(pod) > 0);
+async function isRestarted(context: TestContext, container: Container): Promise<void> {
+  await start(context, container);
+  await context.podUntil("probed", "a restart", (pod) => restartsOf(pod) > 0);
 }
 
-async function isNotRestarted(trial: Trial, container: Container): Promise<void> {
-  await start(trial, container);
+async function isNotRestarted(context: TestContext, container: Container): Promise<void> {
+  await start(context, container);
   await sleep(WATCHED_MS);
-  const pod = await trial.read<V1Pod>("pods/probed");
+  const pod = await context.read<V1Pod>("pods/probed");
   assert.equal(restartsOf(pod), 0);
   assert.equal(pod.status?.phase, "Running");
 }
 
-function grpcServer(trial: Trial, port: number): Container {
+function grpcServer(context: TestContext, port: number): Container {
   const livenessProbe = { ...eager, failureThreshold: 3, initialDelaySeconds: 5, grpc: { port } };
-  return agnhost(trial, ["grpc-health-checking"], { livenessProbe });
+  return agnhost(context, ["grpc-health-checking"], { livenessProbe });
 }
 
 export const tests: Tests = {
-  'Probing container should be restarted with a exec "cat /tmp/health" liveness probe': (trial) =>
+  'Probing container should be restarted with a exec "cat /tmp/health" liveness probe': (context) =>
     isRestarted(
-      trial,
-      shell(trial, `echo ok > /tmp/health; sleep 5; rm /tmp/health; ${waits}`, {
+      context,
+      shell(context, `echo ok > /tmp/health; sleep 5; rm /tmp/health; ${waits}`, {
         livenessProbe: { ...healthFile, initialDelaySeconds: 2 },
       }),
     ),
-  'Probing container should *not* be restarted with a exec "cat /tmp/health" liveness probe': (trial) =>
+  'Probing container should *not* be restarted with a exec "cat /tmp/health" liveness probe': (context) =>
     isNotRestarted(
-      trial,
-      shell(trial, `echo ok > /tmp/health; ${waits}`, { livenessProbe: { ...healthFile, initialDelaySeconds: 2 } }),
+      context,
+      shell(context, `echo ok > /tmp/health; ${waits}`, { livenessProbe: { ...healthFile, initialDelaySeconds: 2 } }),
     ),
 
-  "Probing container should be restarted with a /healthz http liveness probe": (trial) =>
+  "Probing container should be restarted with a /healthz http liveness probe": (context) =>
     isRestarted(
-      trial,
-      agnhost(trial, ["liveness"], {
+      context,
+      agnhost(context, ["liveness"], {
         livenessProbe: { ...eager, initialDelaySeconds: 5, httpGet: { path: "/healthz", port: 8080 } },
       }),
     ),
-  "Probing container should *not* be restarted with a /healthz http liveness probe": (trial) =>
+  "Probing container should *not* be restarted with a /healthz http liveness probe": (context) =>
     isNotRestarted(
-      trial,
-      agnhost(trial, ["netexec"], {
+      context,
+      agnhost(context, ["netexec"], {
         livenessProbe: {
           ...eager,
           failureThreshold: 3,
@@ -70,27 +70,27 @@ export const tests: Tests = {
         },
       }),
     ),
-  "Probing container should *not* be restarted with a tcp:8080 liveness probe": (trial) =>
+  "Probing container should *not* be restarted with a tcp:8080 liveness probe": (context) =>
     isNotRestarted(
-      trial,
+      context,
       // After ten seconds it answers with errors, but it goes on listening.
-      agnhost(trial, ["liveness"], {
+      agnhost(context, ["liveness"], {
         livenessProbe: { ...eager, initialDelaySeconds: 5, tcpSocket: { port: 8080 } },
       }),
     ),
 
-  "Probing container should *not* be restarted with a GRPC liveness probe": (trial) =>
-    isNotRestarted(trial, grpcServer(trial, 5000)),
+  "Probing container should *not* be restarted with a GRPC liveness probe": (context) =>
+    isNotRestarted(context, grpcServer(context, 5000)),
   // Nobody listens there.
-  "Probing container should be restarted with a GRPC liveness probe": (trial) =>
-    isRestarted(trial, grpcServer(trial, 2333)),
+  "Probing container should be restarted with a GRPC liveness probe": (context) =>
+    isRestarted(context, grpcServer(context, 2333)),
 
-  "Probing container should have monotonically increasing restart count": async (trial) => {
+  "Probing container should have monotonically increasing restart count": async (context) => {
     const livenessProbe = { ...eager, initialDelaySeconds: 5, httpGet: { path: "/healthz", port: 8080 } };
-    await start(trial, agnhost(trial, ["liveness"], { livenessProbe }));
+    await start(context, agnhost(context, ["liveness"], { livenessProbe }));
     let last = 0;
     // Between restarts the kubelet waits 10, 20, 40 … seconds.
-    await trial.podUntil(
+    await context.podUntil(
       "probed",
       "five restarts",
       (pod) => {
@@ -103,20 +103,20 @@ export const tests: Tests = {
   },
 
   "Probing container with readiness probe should not be ready before initial delay and never restart": async (
-    trial,
+    context,
   ) => {
     const initialDelaySeconds = 15;
-    await trial.pod(
+    await context.pod(
       {
         containers: [
-          agnhost(trial, ["test-webserver"], {
+          agnhost(context, ["test-webserver"], {
             readinessProbe: { periodSeconds: 1, initialDelaySeconds, httpGet: { path: "/", port: 80 } },
           }),
         ],
       },
       { name: "probed" },
     );
-    const pod = await trial.podUntil(
+    const pod = await context.podUntil(
       "probed",
       "the pod to be ready",
       (seen) => readyOf(seen)?.status === "True" && seen,
@@ -127,10 +127,10 @@ export const tests: Tests = {
     assert.equal(restartsOf(pod), 0);
   },
 
-  "Probing container with readiness probe that fails should never be ready and never restart": async (trial) => {
-    await start(trial, shell(trial, waits, { readinessProbe: { ...eager, exec: { command: ["false"] } } }));
+  "Probing container with readiness probe that fails should never be ready and never restart": async (context) => {
+    await start(context, shell(context, waits, { readinessProbe: { ...eager, exec: { command: ["false"] } } }));
     await sleep(WATCHED_MS);
-    const pod = await trial.read<V1Pod>("pods/probed");
+    const pod = await context.read<V1Pod>("pods/probed");
     assert.equal(readyOf(pod)?.status, "False");
     assert.equal(restartsOf(pod), 0);
   },

@@ -4,50 +4,50 @@ import type { V1Pod } from "@kubernetes/client-node";
 import { isGone } from "../framework/api-operations.ts";
 import { ApiError } from "../framework/api.ts";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, type Trial } from "../framework/trial.ts";
+import { agnhost, type TestContext } from "../framework/test-context.ts";
 
 const classes = "/apis/node.k8s.io/v1/runtimeclasses";
 
 /** The handler does not have to exist on the nodes until a container starts. */
-async function createClass(trial: Trial, more: object = {}): Promise<string> {
-  const name = `${trial.namespace}-class`;
-  await trial.create(classes, { metadata: { name }, handler: "runc", ...more });
-  trial.atEnd(() => trial.remove(`${classes}/${name}`));
+async function createClass(context: TestContext, more: object = {}): Promise<string> {
+  const name = `${context.namespace}-class`;
+  await context.create(classes, { metadata: { name }, handler: "runc", ...more });
+  context.atEnd(() => context.remove(`${classes}/${name}`));
   return name;
 }
 
-function start(trial: Trial, runtimeClassName: string): Promise<V1Pod> {
-  return trial.pod({ runtimeClassName, containers: [agnhost(trial, ["pause"])] }, { name: "web" });
+function start(context: TestContext, runtimeClassName: string): Promise<V1Pod> {
+  return context.pod({ runtimeClassName, containers: [agnhost(context, ["pause"])] }, { name: "web" });
 }
 
-async function isScheduled(trial: Trial): Promise<void> {
-  await trial.podUntil("web", "the pod to be scheduled", ({ spec }) => spec?.nodeName);
+async function isScheduled(context: TestContext): Promise<void> {
+  await context.podUntil("web", "the pod to be scheduled", ({ spec }) => spec?.nodeName);
 }
 
-async function isForbidden(trial: Trial, className: string): Promise<void> {
-  await assert.rejects(start(trial, className), (error) => error instanceof ApiError && error.status === 403);
+async function isForbidden(context: TestContext, className: string): Promise<void> {
+  await assert.rejects(start(context, className), (error) => error instanceof ApiError && error.status === 403);
 }
 
 export const tests: Tests = {
-  "RuntimeClass should reject a Pod requesting a non-existent RuntimeClass": (trial) =>
-    isForbidden(trial, `${trial.namespace}-nonexistent`),
+  "RuntimeClass should reject a Pod requesting a non-existent RuntimeClass": (context) =>
+    isForbidden(context, `${context.namespace}-nonexistent`),
 
-  "RuntimeClass should reject a Pod requesting a deleted RuntimeClass": async (trial) => {
-    const name = await createClass(trial);
-    await trial.remove(`${classes}/${name}`);
-    await trial.eventually("the class to be gone", () => isGone(trial, `${classes}/${name}`));
-    await isForbidden(trial, name);
+  "RuntimeClass should reject a Pod requesting a deleted RuntimeClass": async (context) => {
+    const name = await createClass(context);
+    await context.remove(`${classes}/${name}`);
+    await context.eventually("the class to be gone", () => isGone(context, `${classes}/${name}`));
+    await isForbidden(context, name);
   },
 
-  "RuntimeClass should schedule a Pod requesting a RuntimeClass without PodOverhead": async (trial) => {
-    assert.equal((await start(trial, await createClass(trial))).spec?.overhead, undefined);
-    await isScheduled(trial);
+  "RuntimeClass should schedule a Pod requesting a RuntimeClass without PodOverhead": async (context) => {
+    assert.equal((await start(context, await createClass(context))).spec?.overhead, undefined);
+    await isScheduled(context);
   },
 
-  "RuntimeClass should schedule a Pod requesting a RuntimeClass and initialize its Overhead": async (trial) => {
+  "RuntimeClass should schedule a Pod requesting a RuntimeClass and initialize its Overhead": async (context) => {
     const podFixed = { cpu: "10m", memory: "1Mi" };
-    const name = await createClass(trial, { overhead: { podFixed } });
-    assert.deepEqual((await start(trial, name)).spec?.overhead, podFixed);
-    await isScheduled(trial);
+    const name = await createClass(context, { overhead: { podFixed } });
+    assert.deepEqual((await start(context, name)).spec?.overhead, podFixed);
+    await isScheduled(context);
   },
 };

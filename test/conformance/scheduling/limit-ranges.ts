@@ -4,7 +4,7 @@ import type { V1LimitRange, V1Pod } from "@kubernetes/client-node";
 import { isGone, replace } from "../framework/api-operations.ts";
 import { ApiError } from "../framework/api.ts";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, type Trial } from "../framework/trial.ts";
+import { agnhost, type TestContext } from "../framework/test-context.ts";
 
 const path = "/api/v1/namespaces/{namespace}/limitranges/range";
 
@@ -16,19 +16,19 @@ const sized = (cpu: string, memory: string, storage: string): Amounts => ({
   "ephemeral-storage": storage,
 });
 
-function start(trial: Trial, name: string, requests: Amounts = {}, limits: Amounts = {}): Promise<V1Pod> {
-  return trial.pod({ containers: [agnhost(trial, ["pause"], { resources: { requests, limits } })] }, { name });
+function start(context: TestContext, name: string, requests: Amounts = {}, limits: Amounts = {}): Promise<V1Pod> {
+  return context.pod({ containers: [agnhost(context, ["pause"], { resources: { requests, limits } })] }, { name });
 }
 
-async function isForbidden(trial: Trial, name: string, requests: Amounts): Promise<void> {
+async function isForbidden(context: TestContext, name: string, requests: Amounts): Promise<void> {
   await assert.rejects(
-    start(trial, name, requests, requests),
+    start(context, name, requests, requests),
     (error) => error instanceof ApiError && error.status === 403,
   );
 }
 
 export const tests: Tests = {
-  "LimitRange should create a LimitRange with defaults and ensure pod has those defaults applied.": async (trial) => {
+  "LimitRange should create a LimitRange with defaults and ensure pod has those defaults applied.": async (context) => {
     const defaultRequest = sized("100m", "200Mi", "200Gi");
     const defaults = sized("500m", "500Mi", "500Gi");
     const limit = {
@@ -38,29 +38,29 @@ export const tests: Tests = {
       default: defaults,
       defaultRequest,
     };
-    await trial.create("limitranges", { metadata: { name: "range" }, spec: { limits: [limit] } });
-    const { spec } = await trial.read<V1LimitRange>(path);
+    await context.create("limitranges", { metadata: { name: "range" }, spec: { limits: [limit] } });
+    const { spec } = await context.read<V1LimitRange>(path);
     assert.deepEqual(spec?.limits, [limit]);
 
-    const plain = await start(trial, "plain");
+    const plain = await start(context, "plain");
     assert.deepEqual(plain.spec?.containers[0]?.resources, { requests: defaultRequest, limits: defaults });
     // The pod's own values are kept, and missing ones are defaulted.
-    const partial = await start(trial, "partial", sized("300m", "300Mi", "300Gi"), { cpu: "300m" });
+    const partial = await start(context, "partial", sized("300m", "300Mi", "300Gi"), { cpu: "300m" });
     assert.deepEqual(partial.spec?.containers[0]?.resources, {
       requests: sized("300m", "300Mi", "300Gi"),
       limits: { ...defaults, cpu: "300m" },
     });
-    await isForbidden(trial, "small", sized("10m", "50Mi", "50Gi"));
-    await isForbidden(trial, "large", sized("600m", "600Mi", "600Gi"));
+    await isForbidden(context, "small", sized("10m", "50Mi", "50Gi"));
+    await isForbidden(context, "large", sized("600m", "600Mi", "600Gi"));
 
-    await replace<V1LimitRange>(trial, path, (old) => ({
+    await replace<V1LimitRange>(context, path, (old) => ({
       ...old,
       spec: { limits: [{ ...limit, min: sized("9m", "49Mi", "49Gi") }] },
     }));
-    await start(trial, "small", sized("10m", "50Mi", "50Gi"));
-    await isForbidden(trial, "large", sized("600m", "600Mi", "600Gi"));
-    await trial.remove(path);
-    await trial.eventually("the range to be gone", () => isGone(trial, path));
-    await start(trial, "large", sized("600m", "600Mi", "600Gi"));
+    await start(context, "small", sized("10m", "50Mi", "50Gi"));
+    await isForbidden(context, "large", sized("600m", "600Mi", "600Gi"));
+    await context.remove(path);
+    await context.eventually("the range to be gone", () => isGone(context, path));
+    await start(context, "large", sized("600m", "600Mi", "600Gi"));
   },
 };

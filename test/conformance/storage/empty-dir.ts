@@ -1,7 +1,7 @@
 // emptyDir volumes, on disk and in memory: modes, owners, and containers that share one.
 import assert from "node:assert/strict";
 import type { Tests } from "../framework/suite.ts";
-import { agnhost, shell, type Trial, waits } from "../framework/trial.ts";
+import { agnhost, shell, type TestContext, waits } from "../framework/test-context.ts";
 
 type Medium = "default" | "tmpfs";
 
@@ -12,10 +12,15 @@ const modes = { "0644": "-rw-r--r--", "0666": "-rw-rw-rw-", "0777": "-rwxrwxrwx"
 const TMPFS_MAGIC = 0x01021994;
 
 /** Runs mounttest with the volume at /test-volume and returns its lines. */
-async function inVolume(trial: Trial, medium: Medium, user: (typeof users)[number], args: string[]): Promise<string[]> {
-  const { agnhost: output = "" } = await trial.run({
+async function inVolume(
+  context: TestContext,
+  medium: Medium,
+  user: (typeof users)[number],
+  args: string[],
+): Promise<string[]> {
+  const { agnhost: output = "" } = await context.run({
     containers: [
-      agnhost(trial, ["mounttest", ...args], { volumeMounts: [{ name: "test-volume", mountPath: "/test-volume" }] }),
+      agnhost(context, ["mounttest", ...args], { volumeMounts: [{ name: "test-volume", mountPath: "/test-volume" }] }),
     ],
     volumes: [{ name: "test-volume", emptyDir: medium === "tmpfs" ? { medium: "Memory" } : {} }],
     ...(user === "non-root" && { securityContext: { runAsUser: 1001 } }),
@@ -32,10 +37,10 @@ const newFiles: Tests = Object.fromEntries(
     Object.entries(modes).flatMap(([mode, printed]) =>
       media.map((medium): [string, Tests[string]] => [
         `EmptyDir volumes should support (${user},${mode},${medium}) [LinuxOnly]`,
-        async (trial) => {
+        async (context) => {
           const path = "/test-volume/test-file";
           const flags = ["--fs_type=/test-volume", `--new_file_${mode}=${path}`, `--file_perm=${path}`];
-          const [type, ...lines] = await inVolume(trial, medium, user, flags);
+          const [type, ...lines] = await inVolume(context, medium, user, flags);
           checkMedium(type, medium);
           assert.deepEqual(lines, [
             `content of file "${path}": mount-tester new file`,
@@ -50,8 +55,8 @@ const newFiles: Tests = Object.fromEntries(
 const folderModes: Tests = Object.fromEntries(
   media.map((medium) => [
     `EmptyDir volumes volume on ${medium === "tmpfs" ? "tmpfs" : "default medium"} should have the correct mode [LinuxOnly]`,
-    async (trial) => {
-      const [type, mode] = await inVolume(trial, medium, "root", [
+    async (context) => {
+      const [type, mode] = await inVolume(context, medium, "root", [
         "--fs_type=/test-volume",
         "--file_perm=/test-volume",
       ]);
@@ -65,12 +70,12 @@ export const tests: Tests = {
   ...newFiles,
   ...folderModes,
 
-  "EmptyDir volumes pod should support shared volumes between containers": async (trial) => {
+  "EmptyDir volumes pod should support shared volumes between containers": async (context) => {
     const volumeMounts = [{ name: "shared", mountPath: "/shared" }];
-    const { metadata } = await trial.pod({
+    const { metadata } = await context.pod({
       containers: [
-        shell(trial, waits, { name: "reader", volumeMounts }),
-        shell(trial, `echo 'Hello from the writer' > /shared/data; ${waits}`, {
+        shell(context, waits, { name: "reader", volumeMounts }),
+        shell(context, `echo 'Hello from the writer' > /shared/data; ${waits}`, {
           name: "writer",
           volumeMounts,
         }),
@@ -78,19 +83,19 @@ export const tests: Tests = {
       volumes: [{ name: "shared", emptyDir: {} }],
     });
     const name = metadata?.name as string;
-    await trial.podUntil(name, "the pod to run", ({ status }) => status?.phase === "Running");
-    const seen = await trial.eventually("the file to be written", () =>
-      trial.exec(name, ["cat", "/shared/data"], "reader"),
+    await context.podUntil(name, "the pod to run", ({ status }) => status?.phase === "Running");
+    const seen = await context.eventually("the file to be written", () =>
+      context.exec(name, ["cat", "/shared/data"], "reader"),
     );
     assert.equal(seen, "Hello from the writer\n");
   },
 
-  "EmptyDir wrapper volumes should not conflict": async (trial) => {
-    await trial.create("secrets", { metadata: { name: "data" }, stringData: { "data-1": "value-1" } });
-    await trial.create("configmaps", { metadata: { name: "data" }, data: { "data-1": "value-1" } });
-    const output = await trial.run({
+  "EmptyDir wrapper volumes should not conflict": async (context) => {
+    await context.create("secrets", { metadata: { name: "data" }, stringData: { "data-1": "value-1" } });
+    await context.create("configmaps", { metadata: { name: "data" }, data: { "data-1": "value-1" } });
+    const output = await context.run({
       containers: [
-        shell(trial, "cat /etc/secret/data-1 /etc/config/data-1", {
+        shell(context, "cat /etc/secret/data-1 /etc/config/data-1", {
           volumeMounts: [
             { name: "secret", mountPath: "/etc/secret" },
             { name: "config", mountPath: "/etc/config" },
@@ -105,13 +110,13 @@ export const tests: Tests = {
     assert.equal(output["shell"], "value-1value-1");
   },
 
-  "EmptyDir wrapper volumes should not cause race condition when used for configmaps [Serial]": async (trial) => {
+  "EmptyDir wrapper volumes should not cause race condition when used for configmaps [Serial]": async (context) => {
     const names = Array.from({ length: 50 }, (_, i) => `map-${i}`);
-    for (const name of names) await trial.create("configmaps", { metadata: { name }, data: { "data-1": name } });
+    for (const name of names) await context.create("configmaps", { metadata: { name }, data: { "data-1": name } });
     const pods = Array.from({ length: 5 }, async () => {
-      const output = await trial.run({
+      const output = await context.run({
         containers: [
-          shell(trial, "cat /etc/*/data-1 | wc -c", {
+          shell(context, "cat /etc/*/data-1 | wc -c", {
             volumeMounts: names.map((name) => ({ name, mountPath: `/etc/${name}` })),
           }),
         ],

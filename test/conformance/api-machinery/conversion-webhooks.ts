@@ -5,7 +5,7 @@ import { replace } from "../framework/api-operations.ts";
 import { createObject, type CustomKind, type CustomObject, defineKind, version } from "../framework/custom-kinds.ts";
 import { serveHttps } from "../framework/https-server.ts";
 import type { Tests } from "../framework/suite.ts";
-import type { Trial } from "../framework/trial.ts";
+import type { TestContext } from "../framework/test-context.ts";
 
 type Address = CustomObject & { readonly hostPort?: string; readonly host?: string; readonly port?: string };
 type Review = {
@@ -40,15 +40,15 @@ function joinParts(...parts: readonly (string | undefined)[]): string {
   return parts.filter((part) => part !== undefined).join(":");
 }
 
-async function defineConverted(trial: Trial): Promise<CustomKind> {
-  const { url, caBundle } = await serveHttps(trial, ({ body }) => {
+async function defineConverted(context: TestContext): Promise<CustomKind> {
+  const { url, caBundle } = await serveHttps(context, ({ body }) => {
     const { request, ...review } = body as Review;
     const convertedObjects = request.objects.map((object) => convert(object, request.desiredAPIVersion));
     const response = { uid: request.uid, result: { status: "Success" }, convertedObjects };
     return { body: { ...review, response } };
   });
   const webhook = { clientConfig: { url: `${url}/convert`, caBundle }, conversionReviewVersions: ["v1", "v1beta1"] };
-  return defineKind(trial, versions("v1"), { conversion: { strategy: "Webhook", webhook } });
+  return defineKind(context, versions("v1"), { conversion: { strategy: "Webhook", webhook } });
 }
 
 function fieldsOf({ hostPort, host, port }: Address): object {
@@ -58,14 +58,14 @@ function fieldsOf({ hostPort, host, port }: Address): object {
 /**
  * Records additions and deletions among the selected objects as an informer would: one list, then successive watches.
  */
-async function follow(trial: Trial, path: string) {
+async function follow(context: TestContext, path: string) {
   const seen = { added: new Set<string>(), deleted: new Set<string>() };
-  const { metadata, items } = await trial.read<List>(path);
+  const { metadata, items } = await context.read<List>(path);
   assert.deepEqual(items, []);
   let isOver = false;
   const watch = async (): Promise<void> => {
     for (let revision = metadata.resourceVersion; !isOver;) {
-      for (const { type, object } of await trial.watch<CustomObject>(path, revision)) {
+      for (const { type, object } of await context.watch<CustomObject>(path, revision)) {
         if (type === "ADDED") seen.added.add(object.metadata.name);
         if (type === "DELETED") seen.deleted.add(object.metadata.name);
         revision = object.metadata.resourceVersion;
@@ -73,7 +73,7 @@ async function follow(trial: Trial, path: string) {
     }
   };
   const watching = watch();
-  trial.atEnd(() => {
+  context.atEnd(() => {
     isOver = true;
     return watching;
   });
@@ -81,27 +81,27 @@ async function follow(trial: Trial, path: string) {
 }
 
 export const tests: Tests = {
-  "CustomResourceConversionWebhook should be able to convert from CR v1 to CR v2": async (trial) => {
-    const kind = await defineConverted(trial);
-    await createObject(trial, kind, "v1", "one", joined);
-    const converted = await trial.read<Address>(`${kind.objects("v2")}/one`);
+  "CustomResourceConversionWebhook should be able to convert from CR v1 to CR v2": async (context) => {
+    const kind = await defineConverted(context);
+    await createObject(context, kind, "v1", "one", joined);
+    const converted = await context.read<Address>(`${kind.objects("v2")}/one`);
     assert.equal(converted.apiVersion, `${kind.group}/v2`);
     assert.deepEqual(fieldsOf(converted), split);
   },
 
-  "CustomResourceConversionWebhook should be able to convert a non homogeneous list of CRs": async (trial) => {
-    const kind = await defineConverted(trial);
-    await createObject(trial, kind, "v1", "one", joined);
-    await replace<{ readonly spec: object }>(trial, kind.path, ({ spec, ...rest }) => ({
+  "CustomResourceConversionWebhook should be able to convert a non homogeneous list of CRs": async (context) => {
+    const kind = await defineConverted(context);
+    await createObject(context, kind, "v1", "one", joined);
+    await replace<{ readonly spec: object }>(context, kind.path, ({ spec, ...rest }) => ({
       ...rest,
       spec: { ...spec, versions: versions("v2") },
     }));
-    await createObject(trial, kind, "v1", "two", joined);
+    await createObject(context, kind, "v1", "two", joined);
     for (const [at, fields] of [
       ["v1", joined],
       ["v2", split],
     ] as const) {
-      const { items } = await trial.read<List>(kind.objects(at));
+      const { items } = await context.read<List>(kind.objects(at));
       assert.deepEqual(
         items.map(({ metadata }) => metadata.name),
         ["one", "two"],
@@ -113,31 +113,31 @@ export const tests: Tests = {
     }
   },
 
-  "CustomResourceFieldSelectors MUST list and watch custom resources matching the field selector": async (trial) => {
-    const kind = await defineConverted(trial);
+  "CustomResourceFieldSelectors MUST list and watch custom resources matching the field selector": async (context) => {
+    const kind = await defineConverted(context);
     const select = (at: string, fields: string) =>
       `${kind.objects(at)}?${new URLSearchParams({ fieldSelector: fields }).toString()}`;
     const byHost = select("v2", "host=host1");
     const byBoth = select("v2", "host=host1,port=80");
     const byJoined = select("v1", "hostPort=host1:80");
-    const followed = await Promise.all([byHost, byBoth, byJoined].map((path) => follow(trial, path)));
+    const followed = await Promise.all([byHost, byBoth, byJoined].map((path) => follow(context, path)));
     const sees = async (name: string, added: readonly string[], deleted: readonly string[]): Promise<void> => {
       const expected = { added: new Set(added), deleted: new Set(deleted) };
       const index = [byHost, byBoth, byJoined].indexOf(name);
-      await trial.eventually(
+      await context.eventually(
         `the changes of ${name}`,
         async () => isDeepStrictEqual(followed[index], expected),
         30_000,
       );
     };
     const lists = async (path: string, ...names: readonly string[]): Promise<void> => {
-      const { items } = await trial.read<List>(path);
+      const { items } = await context.read<List>(path);
       assert.deepEqual(items.map(({ metadata }) => metadata.name).sort(), names);
     };
 
-    await createObject(trial, kind, "v2", "a", { host: "host1", port: "80" });
-    await createObject(trial, kind, "v2", "b", { host: "host1", port: "8080" });
-    await createObject(trial, kind, "v2", "c", { host: "host2" });
+    await createObject(context, kind, "v2", "a", { host: "host1", port: "80" });
+    await createObject(context, kind, "v2", "b", { host: "host1", port: "8080" });
+    await createObject(context, kind, "v2", "c", { host: "host2" });
     await lists(byHost, "a", "b");
     await lists(byBoth, "a");
     await lists(byJoined, "a");
@@ -146,8 +146,8 @@ export const tests: Tests = {
     await sees(byBoth, ["a"], []);
     await sees(byJoined, ["a"], []);
 
-    await trial.remove(byBoth);
-    await replace<CustomObject>(trial, `${kind.objects("v2")}/b`, (old) => ({ ...old, host: "host2" }));
+    await context.remove(byBoth);
+    await replace<CustomObject>(context, `${kind.objects("v2")}/b`, (old) => ({ ...old, host: "host2" }));
     await lists(byHost);
     await lists(byBoth);
     await sees(byHost, ["a", "b"], ["a", "b"]);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { V1ConfigMap, V1Pod } from "@kubernetes/client-node";
 import { createObject, defineKind, type CustomKind, version } from "../framework/custom-kinds.ts";
 import type { TestBody, Tests } from "../framework/suite.ts";
-import type { Trial } from "../framework/trial.ts";
+import type { TestContext } from "../framework/test-context.ts";
 import { addStage, coreRule, patched, startWebhooks, type Webhook } from "../framework/webhooks.ts";
 
 const start = { "mutation-start": "yes" };
@@ -12,8 +12,8 @@ const both = { ...first, "mutation-stage-2": "yes" };
 const maps = coreRule("configmaps", "CREATE");
 
 /** The second stage sees what the first one did; only the first also sees updates. */
-async function changeObjects(trial: Trial, { group, plural }: CustomKind): Promise<void> {
-  const { register } = await startWebhooks(trial);
+async function changeObjects(context: TestContext, { group, plural }: CustomKind): Promise<void> {
+  const { register } = await startWebhooks(context);
   const rule = { apiGroups: [group], apiVersions: ["v1", "v2"], resources: [plural] };
   await register("mutating", [
     addStage(1, { ...rule, operations: ["CREATE", "UPDATE"] }),
@@ -22,41 +22,41 @@ async function changeObjects(trial: Trial, { group, plural }: CustomKind): Promi
 }
 
 function changesObjects(properties: object | undefined, expected: object): TestBody {
-  return async (trial) => {
-    const kind = await defineKind(trial, [version("v1", true, properties), version("v2", false, properties)]);
-    await changeObjects(trial, kind);
-    assert.deepEqual((await createObject(trial, kind, "v1", "changed", { data: start }))["data"], expected);
+  return async (context) => {
+    const kind = await defineKind(context, [version("v1", true, properties), version("v2", false, properties)]);
+    await changeObjects(context, kind);
+    assert.deepEqual((await createObject(context, kind, "v1", "changed", { data: start }))["data"], expected);
   };
 }
 
 export const tests: Tests = {
-  "AdmissionWebhook should mutate configmap": async (trial) => {
-    const { register } = await startWebhooks(trial);
+  "AdmissionWebhook should mutate configmap": async (context) => {
+    const { register } = await startWebhooks(context);
     await register("mutating", [addStage(1, maps), addStage(2, maps)]);
-    const { data } = await trial.create<V1ConfigMap>("configmaps", { metadata: { name: "changed" }, data: start });
+    const { data } = await context.create<V1ConfigMap>("configmaps", { metadata: { name: "changed" }, data: start });
     assert.deepEqual(data, both);
   },
 
-  "AdmissionWebhook should mutate everything except 'skip-me' configmaps": async (trial) => {
-    const { register } = await startWebhooks(trial);
+  "AdmissionWebhook should mutate everything except 'skip-me' configmaps": async (context) => {
+    const { register } = await startWebhooks(context);
     const matchConditions = [{ name: "skip-me", expression: "object.metadata.name != 'skip-me'" }];
     await register("mutating", [{ ...addStage(1, maps), more: { matchConditions } }]);
     const create = async (name: string) =>
-      (await trial.create<V1ConfigMap>("configmaps", { metadata: { name }, data: start })).data;
+      (await context.create<V1ConfigMap>("configmaps", { metadata: { name }, data: start })).data;
     assert.deepEqual(await create("changed"), first);
     assert.deepEqual(await create("skip-me"), start);
   },
 
-  "AdmissionWebhook should mutate pod and apply defaults after mutation": async (trial) => {
-    const { register } = await startWebhooks(trial);
-    const added = { name: "added", image: trial.image };
+  "AdmissionWebhook should mutate pod and apply defaults after mutation": async (context) => {
+    const { register } = await startWebhooks(context);
+    const added = { name: "added", image: context.image };
     const addContainer: Webhook = {
       name: "add-init-container",
       rule: coreRule("pods", "CREATE"),
       answer: () => patched({ op: "add", path: "/spec/initContainers", value: [added] }),
     };
     await register("mutating", [addContainer]);
-    const { spec }: V1Pod = await trial.pod({ containers: [{ name: "example", image: trial.image }] });
+    const { spec }: V1Pod = await context.pod({ containers: [{ name: "example", image: context.image }] });
     assert.partialDeepStrictEqual(spec?.initContainers, [{ name: "added", terminationMessagePolicy: "File" }]);
     assert.equal(spec?.initContainers?.length, 1);
   },
@@ -73,13 +73,13 @@ export const tests: Tests = {
     first,
   ),
 
-  "AdmissionWebhook should mutate custom resource with different stored version": async (trial) => {
-    const kind = await defineKind(trial, [version("v1", true), version("v2", false)]);
-    await changeObjects(trial, kind);
-    await createObject(trial, kind, "v1", "changed", { data: start });
-    await trial.patch(kind.path, { spec: { versions: [version("v1", false), version("v2", true)] } });
+  "AdmissionWebhook should mutate custom resource with different stored version": async (context) => {
+    const kind = await defineKind(context, [version("v1", true), version("v2", false)]);
+    await changeObjects(context, kind);
+    await createObject(context, kind, "v1", "changed", { data: start });
+    await context.patch(kind.path, { spec: { versions: [version("v1", false), version("v2", true)] } });
     const patch = [{ op: "add", path: "/dummy", value: "test" }];
-    const changed = await trial.patch<object>(`${kind.objects("v2")}/changed`, patch);
+    const changed = await context.patch<object>(`${kind.objects("v2")}/changed`, patch);
     assert.partialDeepStrictEqual(changed, { apiVersion: `${kind.group}/v2`, dummy: "test", data: both });
   },
 };

@@ -21,7 +21,7 @@ export type Setting = {
 
 export type WatchEvent<T> = { readonly type: "ADDED" | "MODIFIED" | "DELETED" | "ERROR"; readonly object: T };
 
-export type Trial = Setting & {
+export type TestContext = Setting & {
   readonly namespace: string;
   /** Resolves a path. A relative one is inside the test's namespace, and `{namespace}` is replaced by its name. */
   at(path: string): string;
@@ -51,16 +51,16 @@ export type Trial = Setting & {
 };
 
 /** The same as upstream's pod start timeout. */
-const PATIENCE_MS = 300_000;
+const WAIT_TIMEOUT_MS = 300_000;
 const POLL_MS = 200;
 
-export function createTrial(setting: Setting, namespace: string, atEnd: Trial["atEnd"]): Trial {
+export function createTestContext(setting: Setting, namespace: string, atEnd: TestContext["atEnd"]): TestContext {
   const { api, kubeconfig } = setting;
   const base = `/api/v1/namespaces/${namespace}`;
   const at = (path: string): string =>
     path.startsWith("/") ? path.replace("{namespace}", namespace) : `${base}/${path}`;
 
-  const trial: Trial = {
+  const context: TestContext = {
     ...setting,
     namespace,
     at,
@@ -77,26 +77,26 @@ export function createTrial(setting: Setting, namespace: string, atEnd: Trial["a
     pod: async (spec, metadata = {}) => {
       const name = metadata.name ?? `pod-${Math.trunc(performance.now() * 1000).toString(36)}`;
       // A controller creates the default service account shortly after the namespace.
-      return trial.eventually("the default service account", async () =>
+      return context.eventually("the default service account", async () =>
         api.call<V1Pod>("POST", `${base}/pods`, { metadata: { ...metadata, name }, spec }).catch(whileForbidden),
       );
     },
     podUntil: async (name, what, holds, limitMs) => {
       let last: V1Pod | undefined;
-      return trial
+      return context
         .eventually(what, async () => holds((last = await api.call<V1Pod>("GET", `${base}/pods/${name}`))), limitMs)
         .catch((error: Error) => {
           throw new Error(`${error.message}; the pod is ${JSON.stringify(last?.status)}`, { cause: error });
         });
     },
     run: async (spec, metadata) => {
-      const { metadata: created } = await trial.pod({ restartPolicy: "Never", ...spec }, metadata);
+      const { metadata: created } = await context.pod({ restartPolicy: "Never", ...spec }, metadata);
       const name = created?.name as string;
-      const phase = await trial.podUntil(name, "the pod to end", ({ status }) =>
+      const phase = await context.podUntil(name, "the pod to end", ({ status }) =>
         ["Succeeded", "Failed"].includes(status?.phase ?? "") ? status?.phase : undefined,
       );
       const logs: [string, string][] = [];
-      for (const container of spec.containers) logs.push([container.name, await trial.log(name, container.name)]);
+      for (const container of spec.containers) logs.push([container.name, await context.log(name, container.name)]);
       if (phase === "Failed") throw new Error(`the pod failed; its logs: ${JSON.stringify(Object.fromEntries(logs))}`);
       return Object.fromEntries(logs);
     },
@@ -109,13 +109,13 @@ export function createTrial(setting: Setting, namespace: string, atEnd: Trial["a
     eventually,
     atEnd,
   };
-  return trial;
+  return context;
 }
 
 async function eventually<T>(
   what: string,
   look: () => Promise<T | undefined | false>,
-  limitMs = PATIENCE_MS,
+  limitMs = WAIT_TIMEOUT_MS,
 ): Promise<T> {
   const end = performance.now() + limitMs;
   let lastError: unknown;
@@ -139,9 +139,9 @@ function whileForbidden(error: unknown): undefined {
   throw error;
 }
 
-export async function podsWith(trial: Trial, labels: string): Promise<readonly V1Pod[]> {
+export async function podsWith(context: TestContext, labels: string): Promise<readonly V1Pod[]> {
   const query = new URLSearchParams({ labelSelector: labels });
-  return (await trial.read<{ readonly items: readonly V1Pod[] }>(`pods?${query.toString()}`)).items;
+  return (await context.read<{ readonly items: readonly V1Pod[] }>(`pods?${query.toString()}`)).items;
 }
 
 /**
