@@ -63,16 +63,16 @@ export function proveOperator(kubeconfig: () => string, directory: string, comma
   const start = async (): Promise<void> => {
     const certificates = join(directory, "certificates");
     mkdirSync(certificates, { recursive: true });
-    const authority = await createAuthority("site-operator");
+    const ca = await createAuthority("site-operator");
     const service = "site-operator.site-system.svc";
-    const leaf = await issueCertificate(authority, { commonName: service, dnsNames: [service], usage: ["server"] });
+    const leaf = await issueCertificate(ca, { commonName: service, dnsNames: [service], usage: ["server"] });
     writeFileSync(join(certificates, "tls.crt"), leaf.certificate);
     writeFileSync(join(certificates, "tls.key"), leaf.key);
     const ports = await freePorts(copies.length);
     // The second replica serves the webhooks, since the first will be killed.
-    const values = { PORT: String(ports[1]), AUTHORITY: Buffer.from(authority.certificate).toString("base64") };
+    const values = { PORT: String(ports[1]), CA_BUNDLE: Buffer.from(ca.certificate).toString("base64") };
     const manifest = readFileSync(join(import.meta.dirname, "site.yaml"), "utf8");
-    await apply(manifest.replaceAll(/PORT|AUTHORITY/g, (name) => values[name as keyof typeof values]));
+    await apply(manifest.replaceAll(/PORT|CA_BUNDLE/g, (name) => values[name as keyof typeof values]));
     await kubectl("wait", "--for=condition=Established", "crd/sites.web.example.com", "--timeout=60s");
 
     const env = { ...process.env, KUBECONFIG: await writeKubeconfig() };

@@ -1,5 +1,5 @@
-# What the operators of this folder bring into a cluster: a kind in two versions, their rights, and their webhooks.
-# PORT and AUTHORITY are those of the copy that serves the webhooks.
+# The manifests that the operators here install: a CRD with two versions, RBAC, and webhook configurations.
+# PORT and CA_BUNDLE are replaced with those of the replica that serves the webhooks.
 apiVersion: v1
 kind: Namespace
 metadata: { name: site-system }
@@ -54,7 +54,7 @@ spec:
     webhook:
       conversionReviewVersions: [v1]
       clientConfig:
-        caBundle: AUTHORITY
+        caBundle: CA_BUNDLE
         service: { namespace: site-system, name: site-operator, port: PORT, path: /convert }
   versions:
     - name: v1alpha1
@@ -109,7 +109,7 @@ metadata: { name: site-operator }
 webhooks:
   - name: default.web.example.com
     clientConfig:
-      caBundle: AUTHORITY
+      caBundle: CA_BUNDLE
       service: { namespace: site-system, name: site-operator, port: PORT, path: /mutate-web-example-com-v1-site }
     rules: [{ apiGroups: [web.example.com], apiVersions: [v1], resources: [sites], operations: [CREATE, UPDATE] }]
     sideEffects: None
@@ -121,7 +121,7 @@ metadata: { name: site-operator }
 webhooks:
   - name: validate.web.example.com
     clientConfig:
-      caBundle: AUTHORITY
+      caBundle: CA_BUNDLE
       service: { namespace: site-system, name: site-operator, port: PORT, path: /validate-web-example-com-v1-site }
     rules: [{ apiGroups: [web.example.com], apiVersions: [v1], resources: [sites], operations: [CREATE, UPDATE] }]
     sideEffects: None

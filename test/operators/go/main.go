@@ -1,4 +1,4 @@
-// An operator for Sites with controller-runtime, as most operators are written. Of several copies one acts; all serve webhooks.
+// An operator for Sites built on controller-runtime. One replica is the leader; all serve the webhooks.
 package main
 
 import (
@@ -35,7 +35,7 @@ func run(port int, certificates string) error {
 		LeaderElectionNamespace: home,
 		Metrics:                 server.Options{BindAddress: "0"},
 		WebhookServer:           webhook.NewServer(webhook.Options{Port: port, CertDir: certificates}),
-		// A cache would follow the config maps of all namespaces.
+		// A cache would watch the ConfigMaps of all namespaces.
 		Client: client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.ConfigMap{}}}},
 	})
 	if err != nil {

@@ -1,4 +1,4 @@
-// Brings the cluster to what a Site asks for: a Deployment, an entry in the index, and a status that tells how it is.
+// Reconciles a Site: its Deployment, its entry in the index, and its status.
 package main
 
 import (
@@ -35,7 +35,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, r.leave(ctx, site)
 	}
 	if controllerutil.AddFinalizer(site, finalizer) {
-		// The write brings the Site here again.
+		// The write triggers another reconcile.
 		return ctrl.Result{}, r.Update(ctx, site)
 	}
 	if err := r.writeIndex(ctx, func(data map[string]string) { data[keyOf(site)] = site.Spec.Image }); err != nil {
@@ -62,7 +62,7 @@ func keyOf(site *Site) string {
 	return site.Namespace + "." + site.Name
 }
 
-// The index is nobody's child: only the finalizer takes an entry out of it.
+// The index has no owner reference, so entries are removed by the finalizer.
 func (r *reconciler) writeIndex(ctx context.Context, change func(map[string]string)) error {
 	index := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: home, Name: "site-index"}}
 	_, err := controllerutil.CreateOrUpdate(ctx, r.Client, index, func() error {
@@ -83,7 +83,7 @@ func (r *reconciler) writeDeployment(ctx context.Context, site *Site) (*appsv1.D
 		spec.Replicas = site.Spec.Replicas
 		spec.Selector = &metav1.LabelSelector{MatchLabels: labels}
 		spec.Template.Labels = labels
-		// What the server has filled in stays.
+		// Preserve the fields that the server has defaulted.
 		if len(spec.Template.Spec.Containers) != 1 {
 			spec.Template.Spec.Containers = make([]corev1.Container, 1)
 		}

@@ -1,4 +1,4 @@
-// A Site in its two versions, and the way from one to the other.
+// The two API versions of Site, and the conversion between them.
 package main
 
 import (
@@ -35,7 +35,7 @@ type SiteList struct {
 	Items           []Site `json:"items"`
 }
 
-// OldSite is the first version: it has another word for replicas.
+// OldSite is the first version: its replicas field has a different name.
 type OldSite struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -1,4 +1,4 @@
-// The webhooks for Sites: they give defaults, and refuse what cannot be.
+// The webhooks for Sites: defaulting and validation.
 package main
 
 import (

@@ -17,15 +17,15 @@ export type SiteStatus = { readonly readyReplicas: number; readonly conditions: 
 /** The first API version of Site. */
 export type OldSite = Omit<Site, "spec"> & { readonly spec: { readonly image: string; readonly count?: number } };
 
-const replicasUsual = 2;
+const replicasDefault = 2;
 const replicasMax = 10;
 
 export function defaulted(site: Site): Site {
-  return { ...site, spec: { ...site.spec, replicas: site.spec.replicas ?? replicasUsual } };
+  return { ...site, spec: { ...site.spec, replicas: site.spec.replicas ?? replicasDefault } };
 }
 
 /** The validation error of a Site; undefined if it is valid. */
-export function faultOf({ spec }: Site): string | undefined {
+export function validationError({ spec }: Site): string | undefined {
   return (spec.replicas ?? 0) > replicasMax ? `spec.replicas: at most ${replicasMax}` : undefined;
 }
 
@@ -45,7 +45,7 @@ export function deploymentOf({ metadata, spec }: Site): V1Deployment {
     kind: "Deployment",
     metadata: { name, namespace, ownerReferences: [owner], labels: { "app.kubernetes.io/managed-by": manager } },
     spec: {
-      replicas: spec.replicas ?? replicasUsual,
+      replicas: spec.replicas ?? replicasDefault,
       selector: { matchLabels: labels },
       template: { metadata: { labels }, spec: { containers: [{ name: "web", image: spec.image }] } },
     },

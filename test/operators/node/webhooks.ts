@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { converted, defaulted, faultOf, type OldSite, type Site } from "./site.ts";
+import { converted, defaulted, validationError, type OldSite, type Site } from "./site.ts";
 
 type Review = {
   readonly apiVersion: string;
@@ -25,7 +25,7 @@ const answers: Readonly<Record<string, Answer>> = {
     return { allowed: true, patchType: "JSONPatch", patch: Buffer.from(JSON.stringify(patch)).toString("base64") };
   },
   "/validate-web-example-com-v1-site": ({ object }) => {
-    const message = faultOf(object);
+    const message = validationError(object);
     return message === undefined ? { allowed: true } : { allowed: false, status: { code: 403, message } };
   },
   "/convert": ({ objects, desiredAPIVersion }) => ({
