@@ -20,12 +20,12 @@ describe.skipIf(!onPath("kubectl"))("kubectl (needs kubectl)", () => {
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "keelson-admission-"));
     webhooks = await startWebhookServer();
-    const authority = await createAuthority("cluster");
+    const ca = await createAuthority("cluster");
     const server = { commonName: "server", addresses: ["127.0.0.1"], usage: ["server" as const] };
     const admin = { commonName: "admin", organizations: ["system:masters"], usage: ["client" as const] };
-    const tls = { ...(await issueCertificate(authority, server)), ca: authority.certificate };
-    const client = await issueCertificate(authority, admin);
-    writeFileSync(join(directory, "ca"), authority.certificate);
+    const tls = { ...(await issueCertificate(ca, server)), ca: ca.certificate };
+    const client = await issueCertificate(ca, admin);
+    writeFileSync(join(directory, "ca"), ca.certificate);
     writeFileSync(join(directory, "certificate"), client.certificate);
     writeFileSync(join(directory, "key"), client.key, { mode: 0o600 });
     const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));

@@ -30,9 +30,9 @@ export function patchOf(operations: readonly object[]): object {
 }
 
 export async function startWebhookServer(names: readonly string[] = []): Promise<WebhookServer> {
-  const authority = await createAuthority("webhooks");
+  const ca = await createAuthority("webhooks");
   const leaf = { commonName: "webhook", addresses: ["127.0.0.1"], dnsNames: names, usage: ["server" as const] };
-  const tls = { ...(await issueCertificate(authority, leaf)), ca: authority.certificate };
+  const tls = { ...(await issueCertificate(ca, leaf)), ca: ca.certificate };
   const server: { answer: Answering; readonly reviews: Review[] } = {
     answer: () => ({ allowed: true }),
     reviews: [],
@@ -50,7 +50,7 @@ export async function startWebhookServer(names: readonly string[] = []): Promise
   return Object.assign(server, {
     url: `https://${listener.address}`,
     port: Number(listener.address.split(":").at(-1)),
-    caBundle: encodeBase64(utf8(authority.certificate)),
+    caBundle: encodeBase64(utf8(ca.certificate)),
     close: () => listener.close(0),
   });
 }
