@@ -32,8 +32,8 @@ const resources = [
 
 /** `name` is the serving certificate's name; `clients` is the PEM CA of its clients. */
 export async function startAdapter(name: string, clients: string): Promise<AdapterServer> {
-  const authority = await createAuthority("adapter");
-  const leaf = await issueCertificate(authority, { commonName: name, dnsNames: [name], usage: ["server"] });
+  const ca = await createAuthority("adapter");
+  const leaf = await issueCertificate(ca, { commonName: name, dnsNames: [name], usage: ["server"] });
   const state: Pick<AdapterServer, "seen" | "hold"> = { seen: [], hold: undefined };
   const tls = { cert: leaf.certificate, key: leaf.key, ca: clients, requestCert: true, rejectUnauthorized: true };
   const server = createServer(tls, (request, response) => {
@@ -48,7 +48,7 @@ export async function startAdapter(name: string, clients: string): Promise<Adapt
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return Object.assign(state, {
     port: (server.address() as AddressInfo).port,
-    caBundle: encodeBase64(utf8(authority.certificate)),
+    caBundle: encodeBase64(utf8(ca.certificate)),
     close: () =>
       new Promise<void>((resolve) => {
         server.close(() => resolve());

@@ -146,7 +146,7 @@ it("says what is wrong with a server that cannot be used, and serves everything 
   expect((await test.send({ method: "DELETE", path: "/api/v1/namespaces/other" })).code).toBe(200);
 });
 
-it("does not believe a server with another certificate", async () => {
+it("does not trust a server with another certificate", async () => {
   const other = await createAuthority("other");
   await register(adapter.port, { caBundle: encodeBase64(utf8(other.certificate)) });
   expect(await availability()).toMatchObject({ status: "False", reason: "FailedDiscoveryCheck" });
