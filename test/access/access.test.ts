@@ -148,7 +148,7 @@ anonymous: {enabled: true, conditions: [{path: /livez}]}
   );
 });
 
-it("a server that knows tokens is asked once for each, and not believed about other audiences", async () => {
+it("the token webhook is called once per token, and not trusted for other audiences", async () => {
   const reviews: { readonly apiVersion: string; readonly spec: { readonly token: string } }[] = [];
   const flags = ["--authentication-token-webhook-config-file=/etc/hook", "--authentication-token-webhook-version=v1"];
   const test = await start({ "/etc/hook": hook("https://tokens/ask") }, flags, (_url, { body }) => {
