@@ -32,12 +32,12 @@ export function amountsOfPod(pod: Pod): ResourceAmounts {
     isSidecar: isSidecar(container),
   }));
   const total = (name: keyof ResourceAmounts): number => {
-    let [sidecars, hungriest] = [0, 0];
+    let [sidecars, largestInitStep] = [0, 0];
     for (const amounts of init) {
-      hungriest = Math.max(hungriest, sidecars + amounts[name]);
+      largestInitStep = Math.max(largestInitStep, sidecars + amounts[name]);
       if (amounts.isSidecar) sidecars += amounts[name];
     }
-    return Math.max(sidecars + main.reduce((sum, amounts) => sum + amounts[name], 0), hungriest);
+    return Math.max(sidecars + main.reduce((sum, amounts) => sum + amounts[name], 0), largestInitStep);
   };
   // If any container has no limit, the pod has none.
   const limit = (name: keyof ResourceAmounts): number =>
