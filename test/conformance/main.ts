@@ -1,5 +1,5 @@
-// `npm run conformance`: the conformance suite of Kubernetes 1.32 under its own names, against the cluster that
-// KUBECONFIG names, or one that is started for it.
+// `npm run conformance`: runs our tests modelled on the Kubernetes 1.32 conformance suite, against the cluster in
+// KUBECONFIG or one started for the run.
 import { spawn } from "node:child_process";
 import { parseArgs } from "node:util";
 import { connectApi } from "./framework/api.ts";
@@ -10,13 +10,13 @@ import { loadTests, readList, type ListedTest } from "./framework/suite.ts";
 const help = `Usage: npm run conformance -- [--class a,w,b,c] [--run REGEX] [--parallel N] [--image REFERENCE] [--list]
 
   --class     a: needs no pod, w: a webhook server, b: a simulated kubelet, c: real containers (default: c);
-              several with commas between them
+              separate several with commas
   --run       only tests whose name this regular expression matches
   --parallel  tests at a time (default: 4)
-  --image     the test image on the cluster that KUBECONFIG names (default: keelson.local/test:1)
+  --image     the test image, for the cluster in KUBECONFIG (default: keelson.local/test:1)
   --list      prints the chosen tests, and starts nothing
 
-Without KUBECONFIG a cluster with real nodes is started on a network of its own; that needs root.
+Without KUBECONFIG a cluster with real nodes is started on an isolated network; that needs root.
 `;
 
 const { values: flags } = parseArgs({
@@ -34,7 +34,7 @@ if (flags.help) process.stdout.write(help);
 else if (kubeconfig === "" && !flags.list) process.exitCode = await runOnOwnCluster();
 else process.exitCode = await run();
 
-/** The same command again, where the new cluster can be reached. */
+/** Reruns this command where the new cluster is reachable. */
 async function runOnOwnCluster(): Promise<number> {
   process.stdout.write("starting a cluster …\n");
   const { enter, kubeconfig: path, image, remove } = await startOwnCluster();
@@ -83,7 +83,7 @@ function report({ test, seconds, failure }: Outcome): void {
   if (failure !== undefined) print(failure.slice(0, 2000).replaceAll(/^/gm, "        "));
 }
 
-/** What did not pass, each with one reason, and the count of each class. */
+/** Prints each failed test with its reason, and the count for each class. */
 function summarise(classes: readonly string[], listed: readonly ListedTest[], outcomes: readonly Outcome[]): void {
   const byName = new Map(outcomes.map((outcome) => [outcome.test.name, outcome]));
   const rest = listed.flatMap((test) => {

@@ -1,4 +1,4 @@
-// An HTTPS server that answers reviews of admission and conversion, for tests: on loopback, with a certificate of its own authority.
+// An HTTPS server for admission and conversion webhooks in tests. It listens on loopback and has its own CA.
 import { createNodeHttpServer } from "@keelson/adapters";
 import { encodeBase64, text, utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
@@ -11,7 +11,7 @@ export type Review = {
 
 type Said = object | string | undefined;
 
-/** Answers with the fields of `response`; a string is sent as it is, undefined never answers. */
+/** Returns the fields of `response`. A string is sent as it is; undefined makes the server hang. */
 export type Answering = (review: Review, path: string) => Said | Promise<Said>;
 
 export type WebhookServer = {
@@ -30,9 +30,9 @@ export function patchOf(operations: readonly object[]): object {
 }
 
 export async function startWebhookServer(names: readonly string[] = []): Promise<WebhookServer> {
-  const authority = await createAuthority("webhooks");
+  const ca = await createAuthority("webhooks");
   const leaf = { commonName: "webhook", addresses: ["127.0.0.1"], dnsNames: names, usage: ["server" as const] };
-  const tls = { ...(await issueCertificate(authority, leaf)), ca: authority.certificate };
+  const tls = { ...(await issueCertificate(ca, leaf)), ca: ca.certificate };
   const server: { answer: Answering; readonly reviews: Review[] } = {
     answer: () => ({ allowed: true }),
     reviews: [],
@@ -50,7 +50,7 @@ export async function startWebhookServer(names: readonly string[] = []): Promise
   return Object.assign(server, {
     url: `https://${listener.address}`,
     port: Number(listener.address.split(":").at(-1)),
-    caBundle: encodeBase64(utf8(authority.certificate)),
+    caBundle: encodeBase64(utf8(ca.certificate)),
     close: () => listener.close(0),
   });
 }

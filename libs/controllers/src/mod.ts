@@ -1,4 +1,4 @@
-// The controllers: pure plans, and the specs by which the control loop runs them.
+// The controllers: pure plans, and the specs with which the reconcile loop runs them.
 export type { AutoscalerOptions } from "./autoscaling/plan.ts";
 export { horizontalPodAutoscaler } from "./autoscaling/controller.ts";
 export { tokenCleaner } from "./bootstrap/cleaner.ts";
@@ -24,7 +24,7 @@ export { jobController, ttlAfterFinishedController } from "./job/controller.ts";
 export { localPathProvisioner } from "./localpath/controller.ts";
 export { namespaceController } from "./namespace/controller.ts";
 export type { NamespaceOptions } from "./namespace/plan.ts";
-export { cutIntoBlocks } from "./nodeipam/blocks.ts";
+export { splitCidr } from "./nodeipam/blocks.ts";
 export type { NodeIpamOptions } from "./nodeipam/controller.ts";
 export { nodeIpamController } from "./nodeipam/controller.ts";
 export { nodeLifecycleController } from "./nodelifecycle/controller.ts";
@@ -38,3 +38,4 @@ export { roleAggregationController } from "./roleaggregation/controller.ts";
 export { rootCaPublisher, serviceAccountController } from "./serviceaccount/controller.ts";
 export { statefulSetController } from "./statefulset/controller.ts";
 export { taintEvictionController } from "./tainteviction/controller.ts";
+export * from "./deprecated.ts";

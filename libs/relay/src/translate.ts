@@ -1,5 +1,4 @@
-// Moves bytes between a client and a server that a translator stands between. Whoever is slow is waited for: the side that
-// its bytes come from is not read meanwhile.
+// Moves bytes between a client and a server through a translator. A slow receiver pauses reading from the sender.
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock } from "@keelson/ports";
 import type { Translator } from "@keelson/streams";
@@ -12,7 +11,7 @@ export type Translation = {
   readonly clock: Clock;
 };
 
-/** Resolves when both connections are over; they are by then. */
+/** Resolves once both connections are closed. */
 export async function translate(translation: Translation): Promise<void> {
   const { client, server, clock } = translation;
   const cut = (): void => {
@@ -31,8 +30,8 @@ export async function translate(translation: Translation): Promise<void> {
 
 async function readServer(translation: Translation, onReady: () => void): Promise<void> {
   const { client, server, translator } = translation;
-  // Only the client is waited for: a program that does not read its input may still have something to say.
-  for await (const chunk of untilCut(server)) {
+  // Wait only for the client: a program that does not read its input may still produce output.
+  for await (const chunk of untilDisconnect(server)) {
     translator.fromServer(chunk);
     if (!send(translation, onReady).client) await client.drained();
   }
@@ -42,31 +41,31 @@ async function readServer(translation: Translation, onReady: () => void): Promis
 
 async function readClient(translation: Translation): Promise<void> {
   const { client, server, translator } = translation;
-  for await (const chunk of untilCut(client)) {
+  for await (const chunk of untilDisconnect(client)) {
     if (translator.over) continue;
     translator.fromClient(chunk);
-    const room = send(translation);
-    if (!room.server) await server.drained();
-    if (!room.client) await client.drained(); // answers to its pings are not gathered without end
+    const writable = send(translation);
+    if (!writable.server) await server.drained();
+    if (!writable.client) await client.drained(); // bounds the queue of pong replies
   }
   server.end();
 }
 
-/** Sends all that is due, in order; tells which side has room for more. */
+/** Sends all pending output in order, and reports which sides can accept more. */
 function send({ client, server, translator }: Translation, onReady?: () => void): { client: boolean; server: boolean } {
-  const room = { client: true, server: true };
-  for (const bytes of translator.takeForServer()) room.server = server.write(bytes);
-  for (const bytes of translator.takeForClient()) room.client = client.write(bytes);
+  const writable = { client: true, server: true };
+  for (const bytes of translator.takeForServer()) writable.server = server.write(bytes);
+  for (const bytes of translator.takeForClient()) writable.client = client.write(bytes);
   if (translator.takesClient || translator.over) onReady?.();
   if (translator.over) {
     client.end();
     server.end();
   }
-  return room;
+  return writable;
 }
 
-/** A connection that is cut ends like any other: what its end means, the translator says. */
-async function* untilCut(stream: ByteStream): AsyncGenerator<Uint8Array> {
+/** Treats a broken connection as a normal end; the translator decides what that means. */
+async function* untilDisconnect(stream: ByteStream): AsyncGenerator<Uint8Array> {
   try {
     yield* stream.incoming;
   } catch (error) {

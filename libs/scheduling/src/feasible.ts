@@ -1,10 +1,10 @@
-// Where a pod can go. What one node alone decides is known for the pod's class; what other nodes have a say in is asked of
-// those that are left; and room that others wait for is not there.
+// Finds the feasible nodes for a pod. Per-node filter results are cached for the pod's equivalence class, cross-node
+// filters run on the remaining nodes, and resources reserved for nominated pods count as used.
 import type { ClusterCache } from "./cluster/cluster-cache.ts";
 import type { ClusterView } from "./cluster/cluster-view.ts";
 import type { NodeState } from "./cluster/node-state.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
-import { withNode } from "./cluster/trial-view.ts";
+import { withNode } from "./cluster/hypothetical-view.ts";
 import { elsewhere, onlyNode } from "./filters/node-filters.ts";
 import type { Rejection, SlotFilter } from "./framework.ts";
 import { sampleGrowsUntil, sampleNodesMin } from "./limits.ts";
@@ -14,7 +14,7 @@ import { Rejections } from "./rejections.ts";
 import type { ScheduleInput } from "./schedule.ts";
 
 /** The first rejection by plug-ins that look at more than one node; undefined when none has anything to check. */
-export function filterAcross(pod: PodInfo, view: ClusterView, profile: SchedulingProfile): SlotFilter | undefined {
+export function crossNodeFilter(pod: PodInfo, view: ClusterView, profile: SchedulingProfile): SlotFilter | undefined {
   const filters = profile.filters.flatMap((plugin) =>
     "ofCluster" in plugin ? (plugin.ofCluster(pod, view) ?? []) : [],
   );
@@ -31,29 +31,30 @@ export function filterAcross(pod: PodInfo, view: ClusterView, profile: Schedulin
 export type Found = {
   readonly feasible: Int32Array;
   readonly evaluated: number;
-  /** When nothing is feasible. */
+  /** Set when no node is feasible. */
   readonly rejections: Rejections | undefined;
 };
 
-/** Nodes that take the pod: as many as are compared, in the order of names from one by chance on. */
+/** Finds enough feasible nodes to score, visiting nodes in name order from a random start. */
 export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podClass: PodClass): Found {
   const { size } = view.slots;
-  const across = filterAcross(pod, view, profile);
-  const beside = filterBeside(pod, view, profile, across !== undefined || pod.claims.length > 0);
+  const across = crossNodeFilter(pod, view, profile);
+  const beside = withNominatedPods(pod, view, profile, across !== undefined || pod.claims.length > 0);
   const firstReason = (slot: number, rejection: Rejection | undefined): Rejection | undefined => {
-    // What is true of the node as it is comes first.
+    // A rejection that does not depend on nominated pods takes precedence.
     const isAsItIs = rejection !== undefined && rejection.isForOthers !== true;
     return isAsItIs ? rejection : (across?.(slot) ?? rejection ?? beside?.(slot));
   };
   const only = onlyNode(pod);
-  if (only !== undefined) return askOne(view, only, (node) => firstReason(node.slot, podClass.ask(node, pod.key)));
+  if (only !== undefined)
+    return evaluateOnlyNode(view, only, (node) => firstReason(node.slot, podClass.ask(node, pod.key)));
   const own = view.node(view.promises.nodeOf(pod.key) ?? "");
-  // For others of its class the node may be out, and have no score.
+  // The nominated node may be rejected for the rest of the class, and so have no cached score.
   if (own !== undefined) podClass.assess(own);
   const reject: SlotFilter = (slot) =>
     firstReason(slot, slot === own?.slot ? podClass.ask(own, pod.key) : podClass.rejectionOf(slot));
   if (podClass.fitsNowhere) {
-    // Only what was promised to it can be left.
+    // Only the pod's nominated node can still be feasible.
     if (own !== undefined && reject(own.slot) === undefined)
       return { feasible: Int32Array.of(own.slot), evaluated: size, rejections: undefined };
     const rejections = new Rejections(
@@ -74,7 +75,7 @@ export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podCla
   return { feasible: feasible.subarray(0, found), evaluated: seen, rejections };
 }
 
-/** The same as `gather` of the pod's class, for a pod that one node means more to than to others of the class. */
+/** Like `PodClass.gather`, for a pod whose nomination makes its results differ from those of its class. */
 function gatherWith(reject: SlotFilter, start: number, into: Int32Array, { slots }: ClusterCache) {
   const { order, size } = slots;
   let [found, seen] = [0, 0];
@@ -85,8 +86,8 @@ function gatherWith(reject: SlotFilter, start: number, into: Int32Array, { slots
   return { found, seen };
 }
 
-/** Of a pod that names its node nobody else is asked. */
-function askOne(view: ClusterCache, name: string, ask: (node: NodeState) => Rejection | undefined): Found {
+/** Evaluates only the node that the pod is pinned to. */
+function evaluateOnlyNode(view: ClusterCache, name: string, ask: (node: NodeState) => Rejection | undefined): Found {
   const node = view.node(name);
   const rejection = node === undefined ? elsewhere : ask(node);
   const [evaluated, others] = [view.nodeCount, view.nodeCount - (node === undefined ? 0 : 1)];
@@ -98,23 +99,23 @@ function askOne(view: ClusterCache, name: string, ask: (node: NodeState) => Reje
   return { feasible: new Int32Array(0), evaluated, rejections };
 }
 
-/** Filters across nodes have to hold beside pods that wait for room on the node, too: it is theirs. */
-function filterBeside(
+/** Cross-node filters must also pass with the node's nominated pods added. */
+function withNominatedPods(
   pod: PodInfo,
   view: ClusterCache,
   profile: SchedulingProfile,
-  looksAcross: boolean,
+  hasCrossNodeFilters: boolean,
 ): SlotFilter | undefined {
-  if (view.promises.size === 0 || !(looksAcross || view.promises.anyStated)) return undefined;
+  if (view.promises.size === 0 || !(hasCrossNodeFilters || view.promises.anyStated)) return undefined;
   return (slot) => {
     const node = view.at(slot);
-    const promised = node === undefined ? [] : view.promisedBefore(pod, node.name);
-    if (node === undefined || promised.length === 0) return undefined;
-    return filterAcross(pod, withNode(view, node.with(promised)), profile)?.(slot);
+    const nominated = node === undefined ? [] : view.promisedBefore(pod, node.name);
+    if (node === undefined || nominated.length === 0) return undefined;
+    return crossNodeFilter(pod, withNode(view, node.with(nominated)), profile)?.(slot);
   };
 }
 
-/** How many nodes that would do are enough: a share that falls from half to a tenth, as upstream's, where none is asked for. */
+/** Number of feasible nodes to look for. By default the share falls from 50% to 10% with size, as upstream's does. */
 export function sampleSize(nodes: number, percentage: number): number {
   if (nodes <= sampleNodesMin || percentage >= 100) return nodes;
   const counted = percentage > 0 ? nodes : Math.min(nodes, sampleGrowsUntil);

@@ -1,5 +1,4 @@
-// Scheduling as pure functions: what is known of the cluster, one pod's decision, preemption, and the queue of those
-// that wait.
+// Scheduling as pure functions: the cluster cache, the decision for one pod, preemption and the scheduling queue.
 export type { Amounts } from "./cluster/amounts.ts";
 export { addAmounts, amountsOf, noAmounts, podRequest } from "./cluster/amounts.ts";
 export type { ClusterView } from "./cluster/cluster-view.ts";
@@ -19,9 +18,10 @@ export { planPreemption } from "./preemption.ts";
 export type { Rejections } from "./rejections.ts";
 export type { SchedulingProfile } from "./profile.ts";
 export { defaultProfile } from "./profile.ts";
-export type { HelpTable, QueuedPod } from "./queue/scheduling-queue.ts";
+export type { QueueingHints, QueuedPod } from "./queue/scheduling-queue.ts";
 export { SchedulingQueue } from "./queue/scheduling-queue.ts";
 export type { Decision, ScheduleInput } from "./schedule.ts";
 export { schedulePod } from "./schedule.ts";
 export type { VolumePlan } from "./volumes.ts";
 export { planVolumes } from "./volumes.ts";
+export * from "./deprecated.ts";

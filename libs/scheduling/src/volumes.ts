@@ -1,5 +1,5 @@
-// What has to happen to a pod's claims before it can start on a node: volumes to reserve, volumes to be made there.
-// Filter and binding ask the same question, so that what was found feasible is what is then done.
+// Plans what a pod's claims need on a node: existing volumes to bind, and volumes to provision. The filter and the
+// binding step share this plan, so that they cannot disagree.
 import {
   classOfClaim,
   compareQuantity,
@@ -17,11 +17,11 @@ import type { ClusterView } from "./cluster/cluster-view.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
 
 export type VolumePlan = {
-  /** Claims that are to get a volume that stands ready. */
+  /** Claims to bind to an existing volume. */
   readonly reserve: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
-  /** Claims whose volume is to be made on this node; their provisioner is yet to be told. */
+  /** Claims to provision on this node; the selected node is not recorded on them yet. */
   readonly provision: readonly PersistentVolumeClaim[];
-  /** Claims that somebody is already binding. */
+  /** Claims whose binding is already in progress. */
   readonly awaited: readonly PersistentVolumeClaim[];
 };
 
@@ -30,19 +30,19 @@ export type VolumeProblem =
   | "node(s) didn't find available persistent volumes to bind"
   | "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
 
-/** The pod's claims on `node`. All of them exist. */
+/** Plans the pod's claims on `node`. All claims must exist. */
 export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): VolumePlan | VolumeProblem {
   const { volumes } = view;
   const claims = pod.claims.flatMap(({ key }) => volumes.claim(key) ?? []);
   const reserve: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[] = [];
   const provision: PersistentVolumeClaim[] = [];
   const awaited: PersistentVolumeClaim[] = [];
-  // The smallest claim first: it must not take the volume that a larger one needs.
+  // Match the smallest claim first, so that it does not take a volume that a larger one needs.
   for (const claim of claims.toSorted((a, b) => compareQuantity(sizeOf(a), sizeOf(b)))) {
     if (isFullyBound(claim)) {
       const volume = volumes.volume(claim.spec?.volumeName ?? "");
       if (volume === undefined) return "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
-      if (!reaches(volume, node)) return "node(s) had volume node affinity conflict";
+      if (!matchesVolumeAffinity(volume, node)) return "node(s) had volume node affinity conflict";
       continue;
     }
     const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];
@@ -52,12 +52,12 @@ export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): Volume
       continue;
     }
     const free = volumes.candidates(claim).filter((each) => !reserve.some(({ volume }) => volume === each));
-    const volume = findVolume(claim, { volumes: free, reaches: (each) => reaches(each, node) });
+    const volume = findVolume(claim, { volumes: free, reaches: (each) => matchesVolumeAffinity(each, node) });
     if (volume !== undefined) {
       const isReserved = volume.spec?.claimRef?.uid === claim.metadata.uid;
       if (isReserved) awaited.push(claim);
       else reserve.push({ claim, volume });
-    } else if (canBeMade(claim, node, view)) provision.push(claim);
+    } else if (canProvision(claim, node, view)) provision.push(claim);
     else return "node(s) didn't find available persistent volumes to bind";
   }
   return { reserve, provision, awaited };
@@ -68,12 +68,12 @@ function sizeOf({ spec }: PersistentVolumeClaim): ReturnType<typeof quantityOf> 
 }
 
 /** Whether the node may use the volume. */
-function reaches({ spec }: PersistentVolume, node: Node): boolean {
+function matchesVolumeAffinity({ spec }: PersistentVolume, node: Node): boolean {
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms;
   return terms === undefined || terms.some((term) => nodeMatchesTerm(node, term));
 }
 
-function canBeMade(claim: PersistentVolumeClaim, node: Node, { volumes }: ClusterView): boolean {
+function canProvision(claim: PersistentVolumeClaim, node: Node, { volumes }: ClusterView): boolean {
   const storageClass = volumes.storageClass(classOfClaim(claim) ?? "");
   if (storageClass === undefined || storageClass.provisioner === "kubernetes.io/no-provisioner") return false;
   const topologies = storageClass.allowedTopologies ?? [];

@@ -1,4 +1,4 @@
-// Clusters and pods by seed: few names, labels and amounts, so that pods meet each other's constraints often.
+// Generates clusters and pods from a seed. Names, labels and amounts are few, so that constraints often interact.
 import type { Node, Pod, PodAffinityTerm, PodSpec } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 
@@ -62,8 +62,8 @@ export function randomPod(prng: Prng, name: string, nodes: readonly string[]): P
 }
 
 function randomAffinity(prng: Prng, nodes: readonly string[]): PodSpec["affinity"] {
-  const some = <T>(chance: number, make: () => T): readonly T[] =>
-    Array.from({ length: prng.chance(chance) ? 1 + prng.below(2) : 0 }, make);
+  const some = <T>(sometimes: number, make: () => T): readonly T[] =>
+    Array.from({ length: prng.chance(sometimes) ? 1 + prng.below(2) : 0 }, make);
   const weighted = () => ({ weight: 1 + prng.below(10), podAffinityTerm: randomTerm(prng) });
   const preferred = () => ({
     weight: 1 + prng.below(10),

@@ -1,6 +1,6 @@
 // Proves that the command line selects controllers as upstream's does, and that every problem is named at once.
 import { describe, expect, it } from "vitest";
-import { controllerNames, controllersOnRequest } from "./controllers.ts";
+import { controllerNames, controllersDisabledByDefault } from "./controllers.ts";
 import { parseControllerManagerConfig } from "./config.ts";
 
 function controllersOf(...flags: string[]): readonly string[] {
@@ -9,7 +9,7 @@ function controllersOf(...flags: string[]): readonly string[] {
 }
 
 describe("--controllers", () => {
-  const usual = controllerNames.filter((name) => !controllersOnRequest.includes(name));
+  const usual = controllerNames.filter((name) => !controllersDisabledByDefault.includes(name));
 
   it("selects all, all but some, some, by short, long and former names", () => {
     expect(controllersOf()).toEqual(usual);
@@ -39,7 +39,7 @@ describe("the command line", () => {
     });
   });
 
-  it("gives signers their authorities, all the same one or each its own", () => {
+  it("configures one CA for all signers, or one per signer", () => {
     const signingOf = (...flags: string[]): unknown => {
       const parsed = parseControllerManagerConfig(["--kubeconfig=k", ...flags], {});
       return parsed.ok ? parsed.config.signing.authorities : parsed.problems;
@@ -51,10 +51,10 @@ describe("the command line", () => {
     const files = { certificateFile: "n.crt", keyFile: "n.key" };
     expect(signingOf(...own)).toEqual([{ signerName: "kubernetes.io/kube-apiserver-client-kubelet", ...files }]);
     expect(signingOf(own[0] as string)).toEqual([
-      "--cluster-signing-kubelet-client-cert-file and -key-file are given together",
+      "--cluster-signing-kubelet-client-cert-file and -key-file must be set together",
     ]);
     expect(signingOf(...own, "--cluster-signing-cert-file=ca.crt", "--cluster-signing-key-file=ca.key")).toEqual([
-      "--cluster-signing-cert-file and --cluster-signing-kubelet-client-cert-file exclude each other",
+      "--cluster-signing-cert-file and --cluster-signing-kubelet-client-cert-file are mutually exclusive",
     ]);
   });
 
@@ -69,7 +69,7 @@ describe("the command line", () => {
     expect(blocksOf(...asked, "--node-cidr-mask-size=26")).toMatchObject({ prefixLength: 26, count: 1024 });
     expect(blocksOf("--allocate-node-cidrs")).toEqual(["--allocate-node-cidrs needs --cluster-cidr"]);
     expect(blocksOf(...asked, "--node-cidr-mask-size=15")).toEqual([
-      "--cluster-cidr 10.244.0.0/16 is smaller than the block of one node, /15",
+      "--cluster-cidr 10.244.0.0/16 is smaller than one node's pod CIDR, /15",
     ]);
   });
 

@@ -1,9 +1,9 @@
-// Admission webhooks of a test: each says beside its rule what it answers. They see the test's own namespace only.
+// A test's admission webhooks, each with a rule and a handler. They match only the test's own namespace.
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { ApiError } from "./api.ts";
 import { type Answer, serveHttps } from "./https-server.ts";
-import type { Metadata, Trial } from "./trial.ts";
+import type { Metadata, TestContext } from "./test-context.ts";
 
 export type WebhookKind = "validating" | "mutating";
 
@@ -22,7 +22,7 @@ export type Review = {
   readonly oldObject: Shown;
 };
 
-/** Undefined never answers. */
+/** Undefined makes the webhook hang without responding. */
 export type Verdict = object | undefined;
 
 export type Webhook = {
@@ -39,7 +39,7 @@ export type Configuration = {
 };
 
 export type Webhooks = {
-  /** Of their server, which a webhook that says nothing of its authority cannot call. */
+  /** URL of their server, which the API server can call only if the webhook has a caBundle. */
   readonly url: string;
   /** Creates a configuration of these webhooks and waits until it is in force. */
   register(kind: WebhookKind, webhooks: readonly Webhook[], metadata?: Metadata): Promise<Configuration>;
@@ -66,16 +66,16 @@ export function pathOf(kind: WebhookKind): string {
 }
 
 /** Starts the server of a test's webhooks. Namespaces that they are to see have the test's name as a label, with "true". */
-export async function startWebhooks(trial: Trial): Promise<Webhooks> {
-  const { namespace } = trial;
+export async function startWebhooks(context: TestContext): Promise<Webhooks> {
+  const { namespace } = context;
   const answers = new Map<string, Webhook["answer"]>();
-  const server = await serveHttps(trial, async ({ path, body }): Promise<Answer> => {
+  const server = await serveHttps(context, async ({ path, body }): Promise<Answer> => {
     const { request, ...review } = body as { readonly request: Review };
     const verdict = await answers.get(path)?.(request);
     return verdict && { body: { ...review, response: { uid: request.uid, ...verdict } } };
   });
   const inNamespace = { namespaceSelector: { matchLabels: { [namespace]: "true" } } };
-  await trial.patch(`/api/v1/namespaces/${namespace}`, { metadata: { labels: { [namespace]: "true" } } });
+  await context.patch(`/api/v1/namespaces/${namespace}`, { metadata: { labels: { [namespace]: "true" } } });
 
   const configure = ({ name, rule, answer, more }: Webhook, at = name): object => {
     answers.set(`/${at}`, answer);
@@ -94,7 +94,7 @@ export async function startWebhooks(trial: Trial): Promise<Webhooks> {
     url: server.url,
     register: async (kind, webhooks, metadata = {}) => {
       const name = metadata.name ?? `${namespace}-${randomBytes(3).toString("hex")}`;
-      // It refuses an object that nobody else makes: once it does, its neighbours are asked as well.
+      // A marker webhook that denies one special object. Once it does, the rest of the configuration is active too.
       const probe = { metadata: { name, labels: { probe: name } } };
       const prober: Webhook = {
         name: "is-in-force",
@@ -102,13 +102,13 @@ export async function startWebhooks(trial: Trial): Promise<Webhooks> {
         answer: () => refused("it is in force"),
         more: { namespaceSelector: {}, objectSelector: { matchLabels: probe.metadata.labels } },
       };
-      const created = await trial.create<Configuration>(pathOf(kind), {
+      const created = await context.create<Configuration>(pathOf(kind), {
         metadata: { ...metadata, name },
         webhooks: [...webhooks.map((webhook) => configure(webhook)), configure(prober, `is-in-force/${name}`)],
       });
-      trial.atEnd(() => trial.remove(`${pathOf(kind)}/${name}`));
-      await trial.eventually("the webhooks to be in force", () =>
-        trial.create("/api/v1/namespaces/default/configmaps?dryRun=All", probe).then(
+      context.atEnd(() => context.remove(`${pathOf(kind)}/${name}`));
+      await context.eventually("the webhooks to be in force", () =>
+        context.create("/api/v1/namespaces/default/configmaps?dryRun=All", probe).then(
           () => false,
           (error: unknown) => error instanceof ApiError && error.message.includes("it is in force"),
         ),
@@ -118,7 +118,7 @@ export async function startWebhooks(trial: Trial): Promise<Webhooks> {
   };
 }
 
-/** One of two webhooks in a row: it adds its mark to data that have the mark before. */
+/** One of two chained webhooks: it adds its marker to data that has the previous one. */
 export function addStage(stage: 1 | 2, rule: object): Webhook {
   const [before, mark] =
     stage === 1 ? ["mutation-start", "mutation-stage-1"] : ["mutation-stage-1", "mutation-stage-2"];

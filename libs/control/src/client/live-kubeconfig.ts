@@ -1,4 +1,4 @@
-// A kubeconfig whose credentials are renewed while the process runs, in the file itself or in those it names.
+// A kubeconfig whose credentials, inline or in referenced files, are reloaded while the process runs.
 import { AppError } from "@keelson/base";
 import type { Secrets } from "@keelson/ports";
 import { LiveFiles, type TlsWatchOptions, watchCertificates } from "@keelson/process";
@@ -6,7 +6,7 @@ import { type ClientConfig, parseKubeconfig, type ReadFile } from "./kubeconfig.
 
 type Credentials = Pick<ClientConfig, "ca" | "certificate" | "key" | "token">;
 
-/** Other servers or another namespace are taken at the next start. */
+/** Changes to the servers or the namespace take effect only after a restart. */
 export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConfig {
   readonly servers: readonly string[];
   readonly namespace: string | undefined;
@@ -14,7 +14,7 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
   /** Throws AppError `kubeconfig.invalid` or `file.unreadable`. */
   constructor(path: string, readFile: ReadFile, secrets: Pick<Secrets, "isPair">) {
     const folder = path.slice(0, path.lastIndexOf("/") + 1);
-    const read = unlessSame(readFile, (readNew) =>
+    const read = memoizedOnFiles(readFile, (readNew) =>
       parseKubeconfig(readNew(path), (name) => readNew(name.startsWith("/") ? name : `${folder}${name}`)),
     );
     const { servers, namespace } = read();
@@ -25,9 +25,9 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
     this.servers = servers;
     this.namespace = namespace;
     this.onChange(() => {
-      // Half of a pair would fail each request from now on: the old one stays until the other half is there.
+      // A mismatched pair would fail every request, so keep the old pair until both files have been updated.
       if (this.certificate !== undefined && !secrets.isPair(this.certificate, this.key ?? ""))
-        throw new AppError("kubeconfig.invalid", "kubeconfig: the key is not that of the certificate");
+        throw new AppError("kubeconfig.invalid", "kubeconfig: the private key does not match the certificate");
     });
   }
 
@@ -48,8 +48,8 @@ export class LiveKubeconfig extends LiveFiles<Credentials> implements ClientConf
   }
 }
 
-/** What `parse` makes of files, again only when one that it read has changed. Throws what it throws. */
-function unlessSame<Value>(readFile: ReadFile, parse: (readFile: ReadFile) => Value): () => Value {
+/** Memoizes `parse`: it runs again only when a file that it read has changed. Its errors propagate. */
+function memoizedOnFiles<Value>(readFile: ReadFile, parse: (readFile: ReadFile) => Value): () => Value {
   let known: { readonly files: ReadonlyMap<string, string>; readonly value: Value } | undefined;
   return () => {
     if (known !== undefined && [...known.files].every(([path, text]) => readFile(path) === text)) return known.value;
@@ -69,7 +69,7 @@ export type KubeconfigWorld = Omit<TlsWatchOptions, "certificates" | "secrets"> 
   readonly readFile: ReadFile;
 };
 
-/** Reads a kubeconfig, and again every few seconds until the scope stops. Throws as `LiveKubeconfig`. */
+/** Reads a kubeconfig and reloads it every few seconds until the scope stops. Throws like `LiveKubeconfig`. */
 export function followKubeconfig(world: KubeconfigWorld, path: string): LiveKubeconfig {
   const config = new LiveKubeconfig(path, world.readFile, world.secrets);
   watchCertificates({ ...world, certificates: [{ port: "api", tls: config }] });

@@ -2,19 +2,19 @@
 import { keyOf, type Change, type ChangeOrigin, type ObjectKey, type ObjectLike } from "@keelson/api";
 import { assert } from "@keelson/base";
 import { tombstonesMax } from "./limits.ts";
-import { Shelf } from "./shelf.ts";
+import { SortedStore } from "./sorted-store.ts";
 
 export type IndexFunction<T> = (object: T) => readonly string[];
 
 export class ObjectStore<T extends ObjectLike> {
-  readonly #objects = new Shelf<T>();
+  readonly #objects = new SortedStore<T>();
   readonly #indexes = new Map<string, Index<T>>();
   readonly #seenMs = new Map<ObjectKey, number>();
   /** Uids of deleted objects, oldest first. */
   readonly #gone = new Set<string>();
   readonly #monoMs: () => number;
 
-  /** `monoMs`: the clock that arrivals are stamped with. */
+  /** `monoMs` is the clock used to timestamp arrivals. */
   constructor(monoMs: () => number) {
     this.#monoMs = monoMs;
     this.addIndex("namespace", (object) => [object.metadata?.namespace ?? ""]);
@@ -44,7 +44,7 @@ export class ObjectStore<T extends ObjectLike> {
     return this.#objects.get(key);
   }
 
-  /** When the present version of an object arrived. */
+  /** When the current version of an object arrived. */
   seenMs(key: ObjectKey): number | undefined {
     return this.#seenMs.get(key);
   }
@@ -69,7 +69,7 @@ export class ObjectStore<T extends ObjectLike> {
     const previous = this.#objects.get(key);
     this.#objects.set(key, object);
     this.#seenMs.set(key, this.#monoMs());
-    this.#bury(previous, object.metadata?.uid);
+    this.#addTombstone(previous, object.metadata?.uid);
     for (const index of this.#indexes.values()) {
       const values = index.values(object);
       if (previous !== undefined) remove(index, key, previous, values);
@@ -80,26 +80,26 @@ export class ObjectStore<T extends ObjectLike> {
       : { kind: "updated", key, object, previous, ...origin };
   }
 
-  /** Undefined when it was not there. `isLost`: nobody knows whether it is gone. */
+  /** Undefined if the key was absent. `isLost` means that the object is not known to have been deleted. */
   delete(key: ObjectKey, origin: ChangeOrigin, isLost = false): Change<T> | undefined {
     const previous = this.#objects.get(key);
     if (previous === undefined) return undefined;
     this.#objects.delete(key);
     this.#seenMs.delete(key);
-    if (!isLost) this.#bury(previous, undefined);
+    if (!isLost) this.#addTombstone(previous, undefined);
     for (const index of this.#indexes.values()) remove(index, key, previous, []);
     return { kind: "deleted", key, object: undefined, previous, ...origin };
   }
 
-  /** Remembers that `previous` is gone, unless the object that takes its place is the same one. */
-  #bury(previous: T | undefined, uidNow: string | undefined): void {
+  /** Records a tombstone for `previous`, unless it is replaced by an object with the same UID. */
+  #addTombstone(previous: T | undefined, uidNow: string | undefined): void {
     const uid = previous?.metadata?.uid;
     if (uid === undefined || uid === uidNow) return;
     this.#gone.add(uid);
     if (this.#gone.size > tombstonesMax) this.#gone.delete(this.#gone.values().next().value as string);
   }
 
-  /** Forgets everything without taking it for gone. */
+  /** Drops all objects without recording them as deleted. */
   *lose(revision: number): Generator<Change<T>> {
     for (const key of [...this.#objects.keys()]) {
       const lost = this.delete(key, { revision }, true);
@@ -107,13 +107,13 @@ export class ObjectStore<T extends ObjectLike> {
     }
   }
 
-  /** What has to change so that exactly `items` are there; applied one by one. */
+  /** Applies and yields, one at a time, the changes that make the store equal to `items`. */
   *replace(items: readonly T[], revision: number): Generator<Change<T>> {
     const wanted = new Map(items.map((item) => [keyOf(item), item]));
     for (const key of [...this.#objects.keys()]) {
       const present = this.#objects.get(key);
       const next = wanted.get(key);
-      // The same name with another uid is another object: say that the first is gone.
+      // The same name with a different UID is a different object: emit a delete for the old one.
       if (next !== undefined && next.metadata?.uid === present?.metadata?.uid) continue;
       const gone = this.delete(key, { revision });
       if (gone !== undefined) yield gone;
@@ -126,17 +126,17 @@ export class ObjectStore<T extends ObjectLike> {
   }
 }
 
-type Index<T> = { readonly values: IndexFunction<T>; readonly buckets: Map<string, Shelf<T>> };
+type Index<T> = { readonly values: IndexFunction<T>; readonly buckets: Map<string, SortedStore<T>> };
 
 function insert<T>(index: Index<T>, values: readonly string[], key: ObjectKey, object: T): void {
   for (const value of values) {
     let bucket = index.buckets.get(value);
-    if (bucket === undefined) index.buckets.set(value, (bucket = new Shelf<T>()));
+    if (bucket === undefined) index.buckets.set(value, (bucket = new SortedStore<T>()));
     bucket.set(key, object);
   }
 }
 
-/** From all buckets but those of `staying`. */
+/** Removes the key from all buckets except those in `staying`. */
 function remove<T>(index: Index<T>, key: ObjectKey, object: T, staying: readonly string[]): void {
   for (const value of index.values(object)) {
     const bucket = staying.includes(value) ? undefined : index.buckets.get(value);

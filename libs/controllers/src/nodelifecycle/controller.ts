@@ -1,4 +1,4 @@
-// What makes a Node worth planning: itself, its Lease, and pods that came to a node that is not ready.
+// Node lifecycle controller: reconciles on changes to a Node or its Lease, and when pods are bound to a NotReady node.
 import { resources, trigger, type ControllerSpec } from "@keelson/api";
 import { podsByNode } from "../shared/indexes.ts";
 import { isReady } from "../shared/pods.ts";
@@ -11,18 +11,18 @@ export function nodeLifecycleController(options: NodeLifecycleOptions): Controll
     indexes: [podsByNode],
     triggers: [
       trigger(resources.nodes, (change) => [change.key]),
-      // A renewal only moves the deadline: the plan that was due finds that out by itself.
+      // A renewal only moves the deadline, which the already scheduled reconcile will notice.
       trigger(resources.leases, (change) => {
         const { namespace, name = "" } = (change.object ?? change.previous).metadata;
         return namespace === "kube-node-lease" && change.kind !== "updated" ? [name] : [];
       }),
       trigger(resources.pods, (change, view) => {
         const node = change.object?.spec?.nodeName ?? "";
-        const isNews =
+        const isRelevantChange =
           change.object !== undefined &&
           isReady(change.object) &&
           (change.previous === undefined || !isReady(change.previous));
-        return isNews && node !== "" && !isNodeReady(view.get(resources.nodes, node)) ? [node] : [];
+        return isRelevantChange && node !== "" && !isNodeReady(view.get(resources.nodes, node)) ? [node] : [];
       }),
     ],
     plan: (view, key, context) => planNode(options, view, key, context),

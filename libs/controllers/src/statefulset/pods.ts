@@ -1,4 +1,4 @@
-// Pods of a StatefulSet: their ordinal is in their name, their identity in labels, host name and claims.
+// A StatefulSet's pods: the ordinal is in the name, and the identity in labels, hostname and claims.
 import {
   resources,
   type Action,
@@ -25,7 +25,7 @@ export function ordinalOf(set: StatefulSet, pod: Pod): number | undefined {
   return /^(0|[1-9]\d*)$/.test(digits) ? Number(digits) : undefined;
 }
 
-/** The writes that bring a pod into being: its missing claims, then itself. */
+/** The writes that create a pod: its missing claims, then the pod itself. */
 export function creationOf(
   view: ObjectView,
   set: StatefulSet,

@@ -10,11 +10,11 @@ export function matchesPattern(text: string, schema: Schema): boolean {
   return compiled.get(schema)?.matcher(text).find() === true;
 }
 
-/** Undefined when it is no regular expression. */
+/** Undefined if the pattern is invalid. */
 export function compile(pattern: string): RE2JS | undefined {
   try {
     return RE2JS.compile(pattern);
   } catch {
-    return undefined; // the definition is refused for it, and one that is stored already matches nothing
+    return undefined; // validation rejects such a CRD; in one that is already stored, the pattern matches nothing
   }
 }

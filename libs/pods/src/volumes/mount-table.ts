@@ -1,8 +1,8 @@
-// What is mounted on a machine, as /proc/self/mountinfo says it (proc(5)).
+// Parses the mount table in /proc/self/mountinfo (proc(5)).
 
 export type MountEntry = { readonly target: string; readonly type: string };
 
-/** In the order in which things were mounted; the later of two at one place lies on top. */
+/** Entries are in mount order; a later mount on the same target hides an earlier one. */
 export function parseMountTable(text: string): readonly MountEntry[] {
   return text.split("\n").flatMap((line) => {
     const [place = "", filesystem = ""] = line.split(" - ");

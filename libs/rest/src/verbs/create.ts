@@ -8,7 +8,7 @@ import {
   pathSegmentProblems,
 } from "@keelson/api";
 import { withMeta } from "../object.ts";
-import type { Drawn, Strategy, VerbTarget } from "./strategy.ts";
+import type { GeneratedFields, Strategy, VerbTarget } from "./strategy.ts";
 
 export type VerbResult =
   | { readonly ok: true; readonly object: KubeObject }
@@ -40,23 +40,28 @@ export function nameForCreate(object: KubeObject, suffix: string): string {
     : `${generateName.slice(0, generatedPrefixMax)}${suffix}`;
 }
 
-/** Gives a new object its identity and validates it; after admission changed it. */
-export function finishCreate(object: KubeObject, target: VerbTarget, strategy: Strategy, drawn: Drawn): VerbResult {
+/** Fills in the system fields of a new object and validates it. Runs after mutating admission. */
+export function finishCreate(
+  object: KubeObject,
+  target: VerbTarget,
+  strategy: Strategy,
+  generated: GeneratedFields,
+): VerbResult {
   if ((object.metadata.resourceVersion ?? "") !== "") {
     return { ok: false, status: badRequest("resourceVersion should not be set on objects to be created") };
   }
-  const name = nameForCreate(object, drawn.suffix);
+  const name = nameForCreate(object, generated.suffix);
   const identified = withMeta(object, {
     ...(name === "" ? {} : { name }),
-    uid: drawn.uid,
-    creationTimestamp: drawn.now,
+    uid: generated.uid,
+    creationTimestamp: generated.now,
     deletionTimestamp: undefined,
     deletionGracePeriodSeconds: undefined,
     resourceVersion: undefined,
     selfLink: undefined,
     generation: strategy.hasGeneration ? 1 : undefined,
   });
-  // Kinds may derive from the identity: a Job selects its pods by its uid.
+  // The strategy may use the system fields: a Job's selector contains its UID.
   const created = strategy.prepareForCreate(identified);
   const problems: FieldProblem[] = [];
   if (name === "")

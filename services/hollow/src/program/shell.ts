@@ -1,5 +1,5 @@
-// Runs parsed scripts as generators that yield what takes time or shows outside: sleeping, output, running for
-// ever. Files are names in a set: enough for `touch /tmp/healthy` and the probe that looks for it.
+// Runs parsed scripts as generators that yield their effects: sleeping, output, or running forever. Files are simulated
+// in memory, enough for `touch /tmp/healthy` and a probe that checks it.
 import { filesPerContainerMax, variableLengthMax } from "../limits.ts";
 import type { ShellNode, Word } from "./shell-syntax.ts";
 
@@ -9,7 +9,7 @@ export type ProgramEffect =
   /** Runs until it is stopped. */
   | { readonly kind: "forever" };
 
-/** How long a program takes that is only known to end. */
+/** Run time of an unknown program that must run to completion. */
 export const unknownProgramMs = 200;
 
 /** Returns the exit code. */
@@ -21,15 +21,15 @@ export type ProgramWorld = {
   readonly variables: Map<string, string>;
   /** What `hostname` prints. */
   readonly hostname: string;
-  /** Set by `trap`: the program outlives a polite stop. */
+  /** Set by `trap`: the program ignores SIGTERM. */
   ignoresTerm: boolean;
-  /** Somebody waits for the container's end: a program that is not known here ends after a moment, well. */
+  /** The container must run to completion, so an unknown program exits with 0 after a short time. */
   readonly endsByItself: boolean;
   /** `$?` */
   lastCode: number;
 };
 
-/** `exit` ends the script, or with `loop` only the loop or this turn of it. */
+/** `exit` ends the script or, with `loop`, only the loop or its current iteration. */
 type Outcome = { readonly code: number; readonly exit: boolean; readonly loop?: "break" | "continue" };
 
 /** Runs a whole script; its exit code is that of `exit` or of the last command. */
@@ -73,7 +73,7 @@ function* run(node: ShellNode, world: ProgramWorld): Generator<ProgramEffect, Ou
         const outcome = yield* run(node.body, world);
         if (outcome.loop === "break") break;
         if (outcome.exit && outcome.loop === undefined) return outcome;
-        yield { kind: "sleep", ms: 0 }; // a step to count: ten words, nested ten deep, would never end
+        yield { kind: "sleep", ms: 0 }; // counts as a step, which bounds deeply nested loops
       }
       return { code: 0, exit: false };
     case "command": {
@@ -166,7 +166,7 @@ function* runNamed(
 
 type Answer = { readonly code: number; readonly text?: string };
 
-/** Commands that take no time; undefined for names that stand for a server. */
+/** Commands that take no time; undefined for other names, which are treated as servers. */
 function instantCommand(name: string, args: readonly string[], world: ProgramWorld): Answer | undefined {
   switch (name) {
     case "true":

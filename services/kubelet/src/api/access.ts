@@ -1,10 +1,11 @@
-// Who may use the kubelet's own API. A caller shows a client certificate of the cluster or a token; whose token it is and
-// what anybody may do, the API server says, and its answers are kept for a moment. Names of resources as upstream has them.
+// Authentication and authorization for the kubelet API. Callers present a client certificate or a bearer token. Tokens
+// and permissions are checked with TokenReview and SubjectAccessReview, whose results are cached briefly. Resource
+// names are upstream's.
 import { resources, type ResourceType, type SubjectAccessReview, type TokenReview } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock, HttpRequest } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { accessAllowedKeptMs, accessAnswersMax, accessRefusedKeptMs } from "../limits.ts";
+import { accessAllowedTtlMs, accessCacheMax, accessDeniedTtlMs } from "../limits.ts";
 
 export type AccessWorld = {
   readonly client: Pick<ApiClient, "create">;
@@ -14,7 +15,7 @@ export type AccessWorld = {
 
 export type Access =
   | { readonly kind: "allowed" }
-  /** Nobody knows the caller. */
+  /** The caller is unauthenticated. */
   | { readonly kind: "unknown" }
   | { readonly kind: "forbidden"; readonly message: string };
 
@@ -25,20 +26,20 @@ const subresources: Readonly<Record<string, string>> = { stats: "stats", metrics
 
 export class KubeletAccess {
   readonly #world: AccessWorld;
-  readonly #users: Kept<User | undefined>;
-  readonly #rights: Kept<boolean>;
+  readonly #users: ReviewCache<User | undefined>;
+  readonly #rights: ReviewCache<boolean>;
 
   constructor(world: AccessWorld) {
     this.#world = world;
-    this.#users = new Kept(world.clock, (user) => user !== undefined);
-    this.#rights = new Kept(world.clock, (isAllowed) => isAllowed);
+    this.#users = new ReviewCache(world.clock, (user) => user !== undefined);
+    this.#rights = new ReviewCache(world.clock, (isAllowed) => isAllowed);
   }
 
   /** Throws AppError when the API server does not answer. */
-  async judge(request: HttpRequest): Promise<Access> {
+  async authorize(request: HttpRequest): Promise<Access> {
     const user = await this.#userOf(request);
     if (user === undefined) return { kind: "unknown" };
-    // Logs and commands work for these without an API server, too.
+    // These callers need no review, so logs and exec work for them without an API server.
     if (user.groups.includes("system:masters") || user.username === "kube-apiserver-kubelet-client")
       return { kind: "allowed" };
     const verb = verbs[request.method] ?? "get";
@@ -75,8 +76,8 @@ export class KubeletAccess {
   }
 }
 
-/** Answers, good ones for longer; the oldest goes first when there are too many. */
-class Kept<Answer> {
+/** A bounded cache of review results. Positive results live longer; the oldest entry is evicted first. */
+class ReviewCache<Answer> {
   readonly #clock: Clock;
   readonly #isGood: (answer: Answer) => boolean;
   readonly #answers = new Map<string, { readonly answer: Answer; readonly untilMs: number }>();
@@ -91,10 +92,10 @@ class Kept<Answer> {
     if (known !== undefined && this.#clock.monoMs() < known.untilMs) return known.answer;
     const answer = await ask();
     this.#answers.delete(question);
-    const keptMs = this.#isGood(answer) ? accessAllowedKeptMs : accessRefusedKeptMs;
+    const keptMs = this.#isGood(answer) ? accessAllowedTtlMs : accessDeniedTtlMs;
     this.#answers.set(question, { answer, untilMs: this.#clock.monoMs() + keptMs });
     const [oldest] = this.#answers.keys();
-    if (this.#answers.size > accessAnswersMax && oldest !== undefined) this.#answers.delete(oldest);
+    if (this.#answers.size > accessCacheMax && oldest !== undefined) this.#answers.delete(oldest);
     return answer;
   }
 }

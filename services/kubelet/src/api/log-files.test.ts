@@ -1,5 +1,4 @@
-// Proves that a log that was put aside in pieces reads as one, from the beginning, from its last lines, and by somebody who
-// follows it while that happens.
+// Tests that a rotated log reads as one stream: from the start, from its tail, and while following across a rotation.
 import { text, utf8 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import { createMemoryDisk } from "@keelson/sim";
@@ -45,7 +44,7 @@ test("all files are one log", async () => {
   expect(tails).toEqual(["", "e", "d e", "c d e", "b c d e", "a b c d e"]);
 });
 
-test("who follows misses nothing while files are put aside", async () => {
+test("a following reader misses nothing across a rotation", async () => {
   const files = new LogFiles(disk, path);
   expect(await rest(files)).toBe("");
   await write("a");

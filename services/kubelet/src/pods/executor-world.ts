@@ -1,15 +1,15 @@
-// What the steps of a pod's plan work with: the node's side, which all pods share, and the pod's own.
+// The dependencies of a pod's actions: those shared by all pods on the node, and those of the pod's worker.
 import type { Pod, Service } from "@keelson/api";
 import type { Clock, Disk, Scope, Telemetry } from "@keelson/ports";
 import type { Allocatable, DnsSettings, PodMemory, RuntimePod, SandboxConfigInput } from "@keelson/pods";
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
-import type { PodReach } from "../reach/contract.ts";
+import type { Prober } from "../reach/contract.ts";
 import type { LastClients } from "../reach/last-clients.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
-import type { Gate } from "./gate.ts";
+import type { Semaphore } from "./semaphore.ts";
 
 export type ExecutorWorld = {
   readonly runtime: RuntimeClient;
@@ -19,11 +19,11 @@ export type ExecutorWorld = {
   readonly telemetry: Telemetry;
   readonly events: EventRecorder;
   readonly scope: Scope;
-  readonly pulls: Gate;
+  readonly pulls: Semaphore;
   readonly volumes: PodVolumes;
   readonly cgroups: PodCgroups;
-  /** Why the node cannot run the pod at all. */
-  readonly refusalOf: (pod: Pod) => string | undefined;
+  /** Why this node does not support the pod, if it does not. */
+  readonly unsupportedReason: (pod: Pod) => string | undefined;
   /** ConfigMaps and Secrets of the node's pods. */
   readonly objects: UsedObjects;
   /** All Services, once they are known. */
@@ -34,15 +34,15 @@ export type ExecutorWorld = {
   readonly hostIps: readonly string[];
   /** What all sandboxes of the node share. */
   readonly sandboxes: Omit<SandboxConfigInput, "pod" | "attempt" | "nodeDns">;
-  /** What the node itself asks for names, as it is now. */
+  /** The node's current DNS settings. */
   readonly nodeDns: () => Promise<DnsSettings>;
   readonly memoryCapacityBytes: number;
   /** For probes and hooks. */
-  readonly reach: PodReach;
+  readonly prober: Prober;
   readonly lastClients: LastClients;
 };
 
-/** The worker's side: where memory lives and who is woken. */
+/** The worker's side: its memory and its wake-up calls. */
 export type ExecutorHost = {
   readonly pod: Pod;
   readonly traceparent: string | undefined;
@@ -51,6 +51,6 @@ export type ExecutorHost = {
   readonly setMemory: (memory: PodMemory) => void;
   /** Plans again. */
   readonly wake: () => void;
-  /** Looks at the runtime again, then plans again. */
+  /** Refreshes the runtime's state, then plans again. */
   readonly refresh: () => void;
 };

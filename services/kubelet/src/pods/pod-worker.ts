@@ -1,10 +1,10 @@
-// One pod's loop: look, plan, report, act, look again. Level-based: it may be woken for any reason or none. It ends
-// when the API no longer knows the pod and the runtime holds nothing of it.
+// One pod's worker loop: read the runtime's state, plan, report status, act. It is level-triggered, so spurious
+// wake-ups are harmless. It ends when the pod is gone from both the API and the runtime.
 import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
-  condemned,
+  markedFailed,
   graceSeconds,
   isResizing,
   isTerminalPhase,
@@ -27,9 +27,9 @@ import {
 import { describeFailure } from "../cri/rpc-words.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import { apiRetryMaxMs } from "../limits.ts";
-import type { Gate } from "./gate.ts";
+import type { Semaphore } from "./semaphore.ts";
 import { executeAction } from "./pod-executor.ts";
-import { note } from "./pod-note.ts";
+import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
 import { StatusWriter } from "./status-writer.ts";
@@ -37,25 +37,25 @@ import { StatusWriter } from "./status-writer.ts";
 export type WorkerWorld = {
   readonly executor: ExecutorWorld;
   readonly cache: RuntimeCache;
-  readonly work: Gate;
+  readonly work: Semaphore;
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
-  /** Takes a new pod, or says why the node does not. */
+  /** Admits a new pod, or returns the reason for rejecting it. */
   readonly admit: (pod: Pod) => Promise<Verdict | undefined>;
   /** All other pods of the node. */
-  readonly neighbours: () => readonly Pod[];
+  readonly otherPods: () => readonly Pod[];
   /** The object of the API that the pod's status belongs to. */
-  readonly shownAs: (pod: Pod) => Pod | undefined;
+  readonly apiPodOf: (pod: Pod) => Pod | undefined;
 };
 
 export class PodWorker implements ExecutorHost {
   readonly uid: string;
-  /** Trace of the change that the pod's work goes on from: its binding, then its deletion. */
+  /** Trace context of the change being acted on: the pod's binding, and later its deletion. */
   traceparent: string | undefined;
   readonly #world: WorkerWorld;
   #writer: StatusWriter;
   /** Uid of the object that the writer reports to. */
-  #shownUid: string | undefined;
+  #apiUid: string | undefined;
   readonly #probes: ProbeRunner;
   #pod: Pod | undefined;
   #lastPod: Pod | undefined;
@@ -81,10 +81,10 @@ export class PodWorker implements ExecutorHost {
     return new StatusWriter({ client, scope, logger: telemetry.logger });
   }
 
-  /** The pod as the API has it now; undefined when it has none of this uid. */
+  /** Takes the pod's current API state; undefined if no pod has this UID. */
   update(pod: Pod | undefined, traceparent?: string): void {
-    // The worker's own status writes come back here too; they carry the trace on and start none.
-    if (traceparent !== undefined && asksForMore(this.#pod, pod)) this.traceparent = traceparent;
+    // The worker's own status writes also arrive here, and must not replace the trace context.
+    if (traceparent !== undefined && hasDesiredStateChanged(this.#pod, pod)) this.traceparent = traceparent;
     this.#pod = pod;
     if (pod === undefined) this.#writer.gone();
     else {
@@ -94,16 +94,16 @@ export class PodWorker implements ExecutorHost {
     this.wake();
   }
 
-  /** Does not wait any longer before it sets the pod up again. */
+  /** Cancels the setup backoff and retries now. */
   startAgain(): void {
     this.setMemory(sandboxStarted(this.#memory));
     this.wake();
   }
 
-  condemn(verdict: Verdict): void {
+  evict(verdict: Verdict): void {
     if (this.#memory.verdict !== undefined) return;
     note(this.#world.executor, this, "Warning", verdict.reason, verdict.told ?? verdict.message);
-    this.setMemory(condemned(this.#memory, verdict));
+    this.setMemory(markedFailed(this.#memory, verdict));
     this.wake();
   }
 
@@ -126,17 +126,17 @@ export class PodWorker implements ExecutorHost {
 
   refresh = (): void => {
     const { scope } = this.#world.executor;
-    if (!scope.stopped) scope.run("refresh", () => this.#look().then(() => this.wake()));
+    if (!scope.stopped) scope.run("refresh", () => this.#refreshRuntime().then(() => this.wake()));
   };
 
   /** Runs until there is nothing left of the pod. */
   async run(scope: Scope): Promise<void> {
-    // Only this kubelet makes pods: of one that is new the runtime has nothing.
+    // Only this kubelet creates sandboxes, so a new pod needs no refresh from the runtime.
     const { containers, sandboxes } = this.runtimePod();
-    if (containers.length + sandboxes.length > 0) await this.#look();
+    if (containers.length + sandboxes.length > 0) await this.#refreshRuntime();
     else if (this.#pod !== undefined) {
-      const refusal = await this.#world.admit(this.#pod);
-      if (refusal !== undefined) this.condemn(refusal);
+      const rejection = await this.#world.admit(this.#pod);
+      if (rejection !== undefined) this.evict(rejection);
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
       this.#world.executor.volumes.adopt(this.#pod);
@@ -146,21 +146,21 @@ export class PodWorker implements ExecutorHost {
       this.#memory = settled(this.#memory, runtime);
       const plan = this.#plan();
       if (plan === undefined) {
-        await this.#heldGone("release");
-        return await this.#forgetLogs();
+        await this.#cleanUp("release");
+        return await this.#removeLogs();
       }
       if (this.#pod !== undefined) {
         this.#probes.follow(scope);
         this.#report(this.#pod);
       }
       if (plan.actions.length > 0) {
-        await this.#world.work.through(() => this.#execute(plan.actions, scope));
-        await this.#look();
+        await this.#world.work.withPermit(() => this.#execute(plan.actions, scope));
+        await this.#refreshRuntime();
         continue;
       }
       if (plan.finished && this.#pod !== undefined) {
         if (isTerminating(this.#pod)) await this.#finish(this.#pod, scope);
-        else if (isTerminalPhase(this.#pod.status?.phase)) await this.#heldGone("retire");
+        else if (isTerminalPhase(this.#pod.status?.phase)) await this.#cleanUp("retire");
       }
       await this.#wait(plan.wakeAtMs, scope);
     }
@@ -180,7 +180,7 @@ export class PodWorker implements ExecutorHost {
 
   #resizeVerdict(pod: Pod): ResizeVerdict | undefined {
     if (!isResizing(pod, this.runtimePod(), this.#memory)) return undefined;
-    return resizeVerdict(pod, this.#world.neighbours(), this.#world.executor.allocatable());
+    return resizeVerdict(pod, this.#world.otherPods(), this.#world.executor.allocatable());
   }
 
   #report(pod: Pod): void {
@@ -195,16 +195,16 @@ export class PodWorker implements ExecutorHost {
       hostIps,
       resizeVerdict: this.#resizeVerdict(current),
     });
-    this.#noteWaits(status);
-    const shown = this.#world.shownAs(pod);
-    if (shown === undefined) return; // the status waits for its mirror
+    this.#recordBackoffEvents(status);
+    const shown = this.#world.apiPodOf(pod);
+    if (shown === undefined) return; // no mirror pod to report to yet
     const { uid } = shown.metadata ?? {};
-    if (this.#shownUid !== undefined && this.#shownUid !== uid) this.#writer = this.#createWriter();
-    this.#shownUid = uid;
+    if (this.#apiUid !== undefined && this.#apiUid !== uid) this.#writer = this.#createWriter();
+    this.#apiUid = uid;
     this.#writer.report(shown, status, this.traceparent);
   }
 
-  /** The pod with what was reported and the informer may not have seen yet. */
+  /** The pod with the last reported status, which the informer may not have seen yet. */
   #current(pod: Pod): Pod {
     const reported = this.#writer.reported;
     if (reported === undefined) return pod;
@@ -215,8 +215,8 @@ export class PodWorker implements ExecutorHost {
     return { ...pod, status: { ...pod.status, ...reported, conditions: [...own, ...foreign] } };
   }
 
-  /** Back-offs become events once each. */
-  #noteWaits(status: PodStatus): void {
+  /** Records one Event per backoff. */
+  #recordBackoffEvents(status: PodStatus): void {
     for (const { name, state, restartCount } of [
       ...(status.initContainerStatuses ?? []),
       ...(status.containerStatuses ?? []),
@@ -260,7 +260,7 @@ export class PodWorker implements ExecutorHost {
       } catch (error) {
         if (scope.stopped) return;
         const { logger } = this.#world.executor.telemetry;
-        logger.log("warn", "a step of a pod failed", {
+        logger.log("warn", "a pod action failed", {
           pod: objectKey(this.pod.metadata?.namespace, this.pod.metadata?.name ?? ""),
           step: action.kind,
           reason: describeFailure(error),
@@ -271,25 +271,25 @@ export class PodWorker implements ExecutorHost {
     }
   }
 
-  /** Everything has stopped: the last status is in the API before the object goes. */
+  /** Deletes the pod object, once everything has stopped and the final status is written. */
   async #finish(pod: Pod, scope: Scope): Promise<void> {
     await this.#writer.flushed();
-    // Who waits for the object to go may use its claims then.
-    if (scope.stopped || this.#deleted || !(await this.#heldGone("release"))) return;
+    // Release volumes first, so that the pod's claims are free once its object is gone.
+    if (scope.stopped || this.#deleted || !(await this.#cleanUp("release"))) return;
     const { client, telemetry } = this.#world.executor;
     const key = objectKey(pod.metadata?.namespace, pod.metadata?.name ?? "");
     try {
       const outcome = await client.delete(resources.pods, key, { uid: this.uid, gracePeriodSeconds: 0 });
       if (outcome.ok || outcome.status.code === 404 || outcome.status.code === 409) this.#deleted = true;
-      else telemetry.logger.log("warn", "pod cannot be removed", { pod: key, reason: outcome.status.message });
+      else telemetry.logger.log("warn", "pod deletion was rejected", { pod: key, reason: outcome.status.message });
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      telemetry.logger.log("warn", "pod not removed", { pod: key, reason: error.message });
+      telemetry.logger.log("warn", "failed to delete pod", { pod: key, reason: error.message });
     }
   }
 
-  /** Control groups and volumes. False when something is still in use; it is tried again. */
-  async #heldGone(how: "release" | "retire"): Promise<boolean> {
+  /** Cleans up cgroups and volumes. Returns false if something is still in use; it is retried. */
+  async #cleanUp(how: "release" | "retire"): Promise<boolean> {
     const { cgroups, telemetry, volumes } = this.#world.executor;
     await cgroups.remove(this.uid);
     try {
@@ -297,12 +297,15 @@ export class PodWorker implements ExecutorHost {
       return true;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      telemetry.logger.log("warn", "volumes of a pod stay for now", { uid: this.uid, reason: error.message });
+      telemetry.logger.log("warn", "failed to clean up a pod's volumes; will retry", {
+        uid: this.uid,
+        reason: error.message,
+      });
       return false;
     }
   }
 
-  async #forgetLogs(): Promise<void> {
+  async #removeLogs(): Promise<void> {
     const { disk, sandboxes, telemetry } = this.#world.executor;
     const { logRoot } = sandboxes;
     const { metadata } = this.pod;
@@ -315,17 +318,17 @@ export class PodWorker implements ExecutorHost {
     await disk
       .remove(directory)
       .catch((error: unknown) =>
-        telemetry.logger.log("warn", "logs of a removed pod stay", { directory, reason: messageOf(error) }),
+        telemetry.logger.log("warn", "failed to remove a deleted pod's logs", { directory, reason: messageOf(error) }),
       );
   }
 
-  async #look(): Promise<void> {
+  async #refreshRuntime(): Promise<void> {
     const { cache, executor } = this.#world;
     try {
       await cache.refresh(this.uid);
     } catch (error) {
       if (executor.scope.stopped) return;
-      executor.telemetry.logger.log("warn", "cannot look at a pod in the runtime", {
+      executor.telemetry.logger.log("warn", "failed to get a pod's state from the runtime", {
         uid: this.uid,
         reason: describeFailure(error),
       });
@@ -363,8 +366,8 @@ export class PodWorker implements ExecutorHost {
   }
 }
 
-/** True when the API wants something else of the pod than before. */
-function asksForMore(before: Pod | undefined, after: Pod | undefined): boolean {
+/** Whether the pod's desired state has changed. */
+function hasDesiredStateChanged(before: Pod | undefined, after: Pod | undefined): boolean {
   return (
     before?.metadata?.deletionTimestamp !== after?.metadata?.deletionTimestamp || !jsonEqual(before?.spec, after?.spec)
   );

@@ -1,0 +1,29 @@
+// Backoff for pods that kubelet admission rejected. An immediate replacement would be rejected too, so a workload that
+// sets nodeName would otherwise create pods in a hot loop.
+import type { Pod } from "@keelson/api";
+import { createdMs } from "./pods.ts";
+
+const reasons = /^(NodeAffinity|NodePorts|OutOf.+)$/;
+const firstPauseMs = 1_000;
+const longestPauseMs = 300_000;
+/** How long a rejected pod with a fixed name is kept before it is deleted and recreated. */
+const rejectedPodKeptMs = 10_000;
+
+function isRejected({ status }: Pod): boolean {
+  return status?.phase === "Failed" && reasons.test(status.reason ?? "");
+}
+
+/**
+ * When the next pod may be created: one second after a rejection, doubled for each further rejected pod that exists.
+ */
+export function rejectionBackoffEndMs(pods: readonly Pod[]): number | undefined {
+  const refused = pods.filter(isRejected);
+  if (refused.length === 0) return undefined;
+  const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** Math.min(refused.length - 1, 10));
+  return Math.max(...refused.map(createdMs)) + pauseMs;
+}
+
+/** When a finished pod may be replaced by one of the same name; undefined for immediately. */
+export function replaceableAtMs(pod: Pod): number | undefined {
+  return isRejected(pod) ? createdMs(pod) + rejectedPodKeptMs : undefined;
+}

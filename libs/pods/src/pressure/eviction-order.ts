@@ -1,0 +1,40 @@
+// Ranks pods for node-pressure eviction: first by whether usage exceeds requests, then by priority, then by usage above
+// requests. Critical pods are never evicted.
+import { parseQuantity, quantityValue, type Pod } from "@keelson/api";
+import { isStatic } from "../static-pod.ts";
+import type { ContainerUsage } from "../stats/usage.ts";
+
+/** Priority of `system-cluster-critical`; upstream's kubelet never evicts pods at or above it. */
+const criticalPriority = 2_000_000_000;
+
+export type Resource = "memory" | "ephemeral-storage";
+
+/** Pods in eviction order. */
+export function rankForEviction(
+  pods: readonly Pod[],
+  usage: readonly ContainerUsage[],
+  resource: Resource,
+): readonly Pod[] {
+  const ranked = pods
+    .filter((pod) => !isStatic(pod) && (pod.spec?.priority ?? 0) < criticalPriority)
+    .map((pod) => {
+      const used = usage
+        .filter((container) => container.pod.uid === pod.metadata?.uid)
+        .reduce(
+          (total, { workingSetBytes, writtenBytes }) =>
+            total + (resource === "memory" ? workingSetBytes : writtenBytes),
+          0,
+        );
+      return { pod, beyond: used - requested(pod, resource), priority: pod.spec?.priority ?? 0 };
+    });
+  return ranked
+    .sort((a, b) => Number(b.beyond > 0) - Number(a.beyond > 0) || a.priority - b.priority || b.beyond - a.beyond)
+    .map(({ pod }) => pod);
+}
+
+export function requested(pod: Pod, resource: Resource): number {
+  return (pod.spec?.containers ?? []).reduce((total, { resources }) => {
+    const quantity = parseQuantity(String(resources?.requests?.[resource] ?? "0"));
+    return total + (quantity === undefined ? 0 : quantityValue(quantity));
+  }, 0);
+}
