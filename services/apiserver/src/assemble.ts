@@ -118,9 +118,9 @@ export function assemble(
     watches: { open: 0, frames: new SharedFrames() },
   };
   telemetry.metrics.onCollect(() => {
-    telemetry.metrics.gauge("apiserver_watches_open", "Watches that are open.").set(server.watches.open);
+    telemetry.metrics.gauge("apiserver_watches_open", "Number of open watches.").set(server.watches.open);
     telemetry.metrics
-      .gauge("keelson_follower_revision", "Store revision the watch cache has reached.")
+      .gauge("keelson_follower_revision", "Current store revision of the watch cache.")
       .set(cache.revision);
   });
   return {

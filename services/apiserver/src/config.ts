@@ -11,48 +11,48 @@ import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
 
-const noEffect = "it has no effect here";
+const noEffect = "it has no effect in keelson-apiserver";
 const modes: readonly string[] = ["AlwaysAllow", "AlwaysDeny", "Node", "RBAC", "Webhook"];
 
 const spec = {
   "etcd-servers": {
     kind: "list",
     default: [],
-    help: "store endpoints, http(s)://host:port; a name may have several addresses, srv://domain SRV records",
+    help: "store endpoints as http(s)://host:port; a host name may resolve to several addresses, and srv://domain uses SRV records",
   },
-  "etcd-cafile": { kind: "string", default: undefined, help: "CA of the store's certificates" },
+  "etcd-cafile": { kind: "string", default: undefined, help: "CA that verifies the store's certificates" },
   "etcd-certfile": { kind: "string", default: undefined, help: "client certificate for the store" },
-  "etcd-keyfile": { kind: "string", default: undefined, help: "key of the client certificate for the store" },
+  "etcd-keyfile": { kind: "string", default: undefined, help: "private key of the client certificate for the store" },
   "etcd-prefix": {
     kind: "string",
     default: "/registry",
     oneOf: ["/registry"],
-    help: "where objects are kept in the store",
+    help: "key prefix of all objects in the store",
   },
   "etcd-auto-sync-interval": {
     kind: "duration",
     default: 0,
-    help: "how often the client URLs of the store's members are added to --etcd-servers; 0: never",
+    help: "interval for adding the client URLs of the store's members to --etcd-servers; 0 disables it",
   },
   "etcd-compaction-interval": {
     kind: "duration",
     default: 300_000,
-    help: "time between compactions of the store; 0 leaves them to the store (keelson-store --auto-compaction-retention)",
+    help: "interval between compactions of the store; 0 leaves compaction to the store (keelson-store --auto-compaction-retention)",
   },
   "bind-address": { kind: "string", default: "0.0.0.0", help: "address to listen on" },
   "extra-bind-addresses": {
     kind: "list",
     default: [],
-    help: "more addresses to listen on, with the same port",
+    help: "additional addresses to listen on, with the same port",
   },
   "advertise-address": {
     kind: "string",
     default: undefined,
-    help: "address that clients inside the cluster are told; default: the bind address",
+    help: "address advertised to clients in the cluster; defaults to the bind address",
   },
   "secure-port": { kind: "int", default: 6443, min: 0, max: 65_535, help: "HTTPS port" },
   "tls-cert-file": { kind: "string", default: undefined, help: "serving certificate" },
-  "tls-private-key-file": { kind: "string", default: undefined, help: "key of the serving certificate" },
+  "tls-private-key-file": { kind: "string", default: undefined, help: "private key of the serving certificate" },
   "client-ca-file": { kind: "string", default: undefined, help: "CA that client certificates are verified against" },
   "token-auth-file": {
     kind: "string",
@@ -62,50 +62,74 @@ const spec = {
   "service-account-issuer": {
     kind: "list",
     default: ["https://kubernetes.default.svc.cluster.local"],
-    help: "issuer of service-account tokens; the first signs, all are accepted",
+    help: "issuers of service account tokens; the first is used for new tokens, and all are accepted",
   },
   "service-account-key-file": {
     kind: "list",
     default: [],
-    help: "public keys that service-account tokens are verified with",
+    help: "public keys that verify service account tokens",
   },
   "service-account-signing-key-file": {
     kind: "string",
     default: undefined,
-    help: "private key that service-account tokens are signed with",
+    help: "private key that signs service account tokens",
   },
   "service-account-jwks-uri": {
     kind: "string",
     default: undefined,
-    help: "where the issuer's keys are announced to be",
+    help: "overrides the JWKS URI in the issuer's discovery document",
   },
-  "api-audiences": { kind: "list", default: [], help: "audiences that tokens may be for; default: the issuer" },
-  "authorization-mode": { kind: "list", default: ["AlwaysAllow"], help: `asked in this order: ${modes.join(", ")}` },
-  "enable-admission-plugins": { kind: "list", default: [], help: "admission plug-ins to run beside the default ones" },
-  "disable-admission-plugins": { kind: "list", default: [], help: "admission plug-ins to leave out" },
+  "api-audiences": {
+    kind: "list",
+    default: [],
+    help: "audiences accepted in tokens; defaults to the service account issuers",
+  },
+  "authorization-mode": {
+    kind: "list",
+    default: ["AlwaysAllow"],
+    help: `ordered list of authorizers, from: ${modes.join(", ")}`,
+  },
+  "enable-admission-plugins": {
+    kind: "list",
+    default: [],
+    help: "admission plugins to enable in addition to the default ones",
+  },
+  "disable-admission-plugins": { kind: "list", default: [], help: "admission plugins to disable" },
   "encryption-provider-config": {
     kind: "string",
     default: undefined,
-    help: "EncryptionConfiguration: which resources are encrypted in the store, and how",
+    help: "EncryptionConfiguration file for encryption at rest",
   },
   "encryption-provider-config-automatic-reload": {
     kind: "bool",
     default: false,
-    help: "takes changes of --encryption-provider-config while it runs",
+    help: "reload --encryption-provider-config when the file changes",
   },
-  "service-cluster-ip-range": { kind: "string", default: "10.96.0.0/16", help: "addresses of Services" },
-  "service-node-port-range": { kind: "string", default: "30000-32767", help: "node ports of Services" },
+  "service-cluster-ip-range": {
+    kind: "string",
+    default: "10.96.0.0/16",
+    help: "CIDR from which Service cluster IPs are allocated",
+  },
+  "service-node-port-range": {
+    kind: "string",
+    default: "30000-32767",
+    help: "port range from which Service node ports are allocated",
+  },
   "kubelet-certificate-authority": {
     kind: "string",
     default: undefined,
-    help: "CA of the kubelets' certificates; default: they are not verified",
+    help: "CA that verifies kubelet serving certificates; if unset, they are not verified",
   },
   "kubelet-client-certificate": { kind: "string", default: undefined, help: "client certificate for kubelets" },
-  "kubelet-client-key": { kind: "string", default: undefined, help: "key of the client certificate for kubelets" },
+  "kubelet-client-key": {
+    kind: "string",
+    default: undefined,
+    help: "private key of the client certificate for kubelets",
+  },
   "event-log-servers": {
     kind: "list",
     default: [],
-    help: "NATS servers of the event log; without them changes come from the store's watch",
+    help: "NATS servers of the event log; if unset, changes are read from the store's watch",
   },
   "event-log-ca-file": {
     kind: "string",
@@ -113,30 +137,50 @@ const spec = {
     help: "CA that the NATS servers' certificates are verified against",
   },
   "event-log-nkey-seed-file": { kind: "string", default: undefined, help: "NKEY seed of the API server's NATS user" },
-  "allow-privileged": { kind: "bool", default: true, help: "accepted" },
+  "allow-privileged": { kind: "bool", default: true, help: "accepted for compatibility" },
   "anonymous-auth": {
     kind: "bool",
     default: true,
-    help: "requests without credentials are system:anonymous, else 401",
+    help: "treat requests without credentials as system:anonymous; if false, reject them with 401",
   },
-  "requestheader-username-headers": { kind: "list", default: [], help: "accepted", deprecated: noEffect },
-  "requestheader-group-headers": { kind: "list", default: [], help: "accepted", deprecated: noEffect },
-  "requestheader-extra-headers-prefix": { kind: "list", default: [], help: "accepted", deprecated: noEffect },
+  "requestheader-username-headers": {
+    kind: "list",
+    default: [],
+    help: "accepted for compatibility",
+    deprecated: noEffect,
+  },
+  "requestheader-group-headers": {
+    kind: "list",
+    default: [],
+    help: "accepted for compatibility",
+    deprecated: noEffect,
+  },
+  "requestheader-extra-headers-prefix": {
+    kind: "list",
+    default: [],
+    help: "accepted for compatibility",
+    deprecated: noEffect,
+  },
   ...aggregationFlags,
   ...auditFlags,
   ...authFlags,
   ...fairnessFlags,
-  "kubelet-preferred-address-types": { kind: "list", default: [], help: "accepted", deprecated: noEffect },
-  "storage-backend": { kind: "string", default: "etcd3", oneOf: ["etcd3"], help: "accepted" },
+  "kubelet-preferred-address-types": {
+    kind: "list",
+    default: [],
+    help: "accepted for compatibility",
+    deprecated: noEffect,
+  },
+  "storage-backend": { kind: "string", default: "etcd3", oneOf: ["etcd3"], help: "accepted for compatibility" },
   "storage-media-type": {
     kind: "string",
     default: "application/json",
-    help: "accepted; objects are kept as JSON",
+    help: "accepted for compatibility; objects are always stored as JSON",
     deprecated: noEffect,
   },
-  "feature-gates": { kind: "list", default: [], help: "accepted", deprecated: noEffect },
-  "runtime-config": { kind: "list", default: [], help: "accepted", deprecated: noEffect },
-  profiling: { kind: "bool", default: false, help: "accepted", deprecated: noEffect },
+  "feature-gates": { kind: "list", default: [], help: "accepted for compatibility", deprecated: noEffect },
+  "runtime-config": { kind: "list", default: [], help: "accepted for compatibility", deprecated: noEffect },
+  profiling: { kind: "bool", default: false, help: "accepted for compatibility", deprecated: noEffect },
   v: { kind: "int", default: 0, help: "accepted; see --log-level", deprecated: noEffect },
 } as const satisfies FlagSpec;
 
@@ -209,14 +253,15 @@ export function parseApiserverConfig(
   if (!parsed.ok) return parsed;
   const { values } = parsed;
   const problems: string[] = parsed.positional.map((word) => `unexpected argument: ${word}`);
-  if (values["etcd-servers"].length === 0) problems.push("--etcd-servers must be given");
+  if (values["etcd-servers"].length === 0) problems.push("--etcd-servers must be specified");
   if ((values["tls-cert-file"] === undefined) !== (values["tls-private-key-file"] === undefined)) {
-    problems.push("--tls-cert-file and --tls-private-key-file belong together");
+    problems.push("--tls-cert-file and --tls-private-key-file must be specified together");
   }
-  if (values["tls-cert-file"] === undefined) problems.push("--tls-cert-file and --tls-private-key-file must be given");
+  if (values["tls-cert-file"] === undefined)
+    problems.push("--tls-cert-file and --tls-private-key-file must be specified");
   for (const mode of values["authorization-mode"]) {
     if (!modes.includes(mode))
-      problems.push(`--authorization-mode has no mode ${JSON.stringify(mode)}; it has ${modes.join(", ")}`);
+      problems.push(`--authorization-mode: unknown mode ${JSON.stringify(mode)}; valid modes are ${modes.join(", ")}`);
   }
   const range = parseRange(values["service-cluster-ip-range"]);
   if (range === undefined)
@@ -231,7 +276,7 @@ export function parseApiserverConfig(
     if (!admissionPluginNames.some((name) => name === plugin)) {
       const known = admissionPluginNames.join(", ");
       problems.push(
-        `--enable-admission-plugins: there is no ${plugin} here, and what it guards is not guarded; there are ${known}`,
+        `--enable-admission-plugins: ${plugin} is not implemented, so its checks do not run; available plugins are ${known}`,
       );
     }
   }

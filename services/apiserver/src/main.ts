@@ -59,7 +59,7 @@ await runMain({
       },
       {
         storeTls: storeClient ?? tlsOf(config.store.tls, read),
-        serving: must(serving, "the configuration was checked"),
+        serving: must(serving, "the configuration has been validated"),
         staticTokens: config.tokenAuthFile === undefined ? new Map() : parseTokenFile(read(config.tokenAuthFile)),
       },
     );

@@ -99,9 +99,9 @@ export function createApiserverService(
       running.server.store.close();
     },
     notReady: () => [
-      ...(running.server.cache.ready ? [] : ["the watch cache has no snapshot yet"]),
-      ...(running.server.bootstrapped() ? [] : ["system objects are not there yet"]),
-      ...(storeHealth.answers ? [] : ["the store does not answer"]),
+      ...(running.server.cache.ready ? [] : ["the watch cache has not synced yet"]),
+      ...(running.server.bootstrapped() ? [] : ["the system objects have not been created yet"]),
+      ...(storeHealth.answers ? [] : ["the store is not responding"]),
     ],
   };
 }

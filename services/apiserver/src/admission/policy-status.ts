@@ -9,7 +9,7 @@ import type { ApiServer } from "../server.ts";
 import type { Modification } from "../storage/object-store.ts";
 
 const resource = { group: "admissionregistration.k8s.io", resource: "validatingadmissionpolicies" };
-const cause = { actor: "system:apiserver", why: "checked the types of its expressions" };
+const cause = { actor: "system:apiserver", why: "type-checked its expressions" };
 
 /** Runs until the scope stops. */
 export async function keepPolicyStatus(server: ApiServer, scope: Scope): Promise<void> {
@@ -21,7 +21,9 @@ export async function keepPolicyStatus(server: ApiServer, scope: Scope): Promise
       seen = lastRevision;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "could not write the status of policies", { cause: messageOf(error) });
+      server.world.telemetry.logger.log("warn", "failed to update the status of admission policies", {
+        cause: messageOf(error),
+      });
     }
     await scope.sleep(policyStatusEveryMs);
   }
@@ -42,7 +44,7 @@ export async function checkPolicies(server: ApiServer): Promise<void> {
         cause,
         dryRun: false,
         missing: () => notFound(resource, name),
-        exhausted: () => conflict(resource, name, "it changed meanwhile"),
+        exhausted: () => conflict(resource, name, "the object was modified concurrently"),
       },
       ({ object: stored }): Modification => {
         const status = {

@@ -39,7 +39,7 @@ export class WebhookCaller {
   async call(call: WebhookCall): Promise<WebhookAnswer> {
     const leave = this.#rooms.enter(call.id);
     if (leave === undefined)
-      return { ok: false, problem: `${webhookWaitsMax} requests are waiting for this webhook already` };
+      return { ok: false, problem: `${webhookWaitsMax} requests are already waiting for this webhook` };
     try {
       return await this.#post(call);
     } finally {
@@ -69,7 +69,7 @@ export class WebhookCaller {
       const leftMs = timeoutMs - (this.#clock.monoMs() - started);
       const body = await readAnswer(response, this.#clock, { bytesMax: webhookAnswerBytesMax, leftMs });
       if (body === "late") return failed("context deadline exceeded");
-      if (body === "too long") return failed("the answer is too long");
+      if (body === "too long") return failed("the response is too large");
       return response.status === 200
         ? { ok: true, body: text(body) }
         : { ok: false, problem: refusalText(response.status, text(body)) };

@@ -17,16 +17,16 @@ const buckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 export function webhookRecorder(metrics: Metrics): (call: WebhookCallRecord) => void {
   const seconds = metrics.histogram(
     "apiserver_admission_webhook_admission_duration_seconds",
-    "Latency of admission webhooks in seconds, by name, operation and type.",
+    "Admission webhook latency in seconds, by name, operation and type.",
     buckets,
   );
   const rejections = metrics.counter(
     "apiserver_admission_webhook_rejection_count",
-    "Requests that admission webhooks refused, or that were refused because one failed.",
+    "Number of requests rejected by an admission webhook or because a webhook call failed.",
   );
   const failedOpen = metrics.counter(
     "apiserver_admission_webhook_fail_open_count",
-    "Failures of admission webhooks that were passed over.",
+    "Number of admission webhook failures ignored because of failurePolicy Ignore.",
   );
   return ({ name, mutating, operation, elapsedMs, refusedWith, isFailure }) => {
     const type = mutating ? "admit" : "validating";

@@ -34,7 +34,7 @@ export class WebhookPlaces {
   async find({ url, service }: WebhookClientConfig): Promise<WebhookPlace> {
     if (service !== undefined) return this.#findService(service);
     const [, origin = "", host = "", target = ""] = /^(https:\/\/([^/?#]+))([^#]*)/.exec(url ?? "") ?? [];
-    if (origin === "") return { ok: false, url: url ?? "", problem: "the URL of a webhook begins with https://" };
+    if (origin === "") return { ok: false, url: url ?? "", problem: "a webhook URL must start with https://" };
     return {
       ok: true,
       url: url ?? "",

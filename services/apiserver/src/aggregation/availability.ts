@@ -71,8 +71,9 @@ function lackingEndpoints(
 
 async function bodyOf(answer: HttpClientResponse, clock: Clock): Promise<string> {
   const body = await readAnswer(answer, clock, { bytesMax: discoveryBytesMax, leftMs: discoveryTimeoutMs });
-  if (body === "late") throw new AppError("net.disconnected", "the answer does not end");
-  if (body === "too long") throw new AppError("net.disconnected", `more than ${discoveryBytesMax} bytes of discovery`);
+  if (body === "late") throw new AppError("net.disconnected", "timed out reading the response");
+  if (body === "too long")
+    throw new AppError("net.disconnected", `the discovery response exceeds ${discoveryBytesMax} bytes`);
   return text(body);
 }
 
@@ -82,7 +83,8 @@ export async function writeAvailability(
   { name, uid }: RemoteApi,
   { isAvailable, reason, message }: Availability,
 ): Promise<void> {
-  const gone = (): ReturnType<typeof internalError> => internalError("the APIService is gone, or keeps changing");
+  const gone = (): ReturnType<typeof internalError> =>
+    internalError("the APIService was deleted or keeps being modified");
   const key = `/registry/apiregistration.k8s.io/apiservices/${name}`;
   await objects.modify(
     key,

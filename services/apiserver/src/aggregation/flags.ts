@@ -5,13 +5,15 @@ import type { TlsFiles } from "../config.ts";
 const file = (help: string) => ({ kind: "string", default: undefined, help }) as const;
 
 export const aggregationFlags = {
-  "proxy-client-cert-file": file("certificate by which aggregated API servers know this one"),
-  "proxy-client-key-file": file("its key"),
-  "requestheader-client-ca-file": file("authority of that certificate, published for aggregated API servers"),
+  "proxy-client-cert-file": file(
+    "client certificate presented to aggregated API servers (the front-proxy certificate)",
+  ),
+  "proxy-client-key-file": file("private key of the front-proxy certificate"),
+  "requestheader-client-ca-file": file("CA of the front-proxy certificate, published for aggregated API servers"),
   "requestheader-allowed-names": {
     kind: "list",
     default: [],
-    help: "common names that it may have; published with the authority. None: any",
+    help: "common names allowed in the front-proxy certificate, published with its CA; if empty, any name is allowed",
   },
 } as const satisfies FlagSpec;
 
@@ -28,7 +30,7 @@ export function aggregationConfigOf(
   const certificate = values["proxy-client-cert-file"];
   const key = values["proxy-client-key-file"];
   if ((certificate === undefined) !== (key === undefined))
-    problems.push("--proxy-client-cert-file and --proxy-client-key-file belong together");
+    problems.push("--proxy-client-cert-file and --proxy-client-key-file must be specified together");
   return {
     identityFiles: { certificate, key, ca: values["requestheader-client-ca-file"] },
     allowedNames: values["requestheader-allowed-names"],

@@ -34,7 +34,7 @@ export async function keepAggregation(server: ApiServer, scope: Scope): Promise<
     server.aggregation.kinds.replace(new Map(said));
   };
   while (!scope.stopped) {
-    await attempt(server, "APIServices of this server", () => local.keep());
+    await attempt(server, "local APIServices", () => local.keep());
     const apis = server.aggregation.apis.all();
     for (const name of known.keys()) if (!apis.some((api) => api.name === name)) known.delete(name);
     for (const api of apis) {

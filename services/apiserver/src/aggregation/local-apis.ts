@@ -43,7 +43,7 @@ export class LocalApis {
     for (const [name, sinceMs] of this.#idleSince) {
       if (nowMs - sinceMs < localApiGraceMs) continue;
       this.#idleSince.delete(name);
-      const gone = (): ReturnType<typeof internalError> => internalError("the APIService is gone");
+      const gone = (): ReturnType<typeof internalError> => internalError("the APIService was deleted");
       const options = { cause: systemCause, dryRun: false, missing: gone, exhausted: gone };
       await objects.modify(`${prefix}${name}`, options, (): Modification => ({ kind: "remove" }));
     }

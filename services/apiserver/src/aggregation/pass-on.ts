@@ -27,7 +27,10 @@ export async function passOn(server: ApiServer, context: RequestContext, api: Re
     return await servers.use(api, (connection) => send(server, context, { connection, answered }));
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    telemetry.logger.log("warn", "an aggregated API does not answer", { api: api.name, reason: messageOf(error) });
+    telemetry.logger.log("warn", "an aggregated API server is not responding", {
+      api: api.name,
+      reason: messageOf(error),
+    });
     return answerFailure(serviceUnavailable(`error trying to reach service: ${messageOf(error)}`));
   } finally {
     answered();

@@ -54,7 +54,8 @@ export async function publishAuthorities(server: ApiServer, serving: Partial<Tls
     data,
   };
   await ensure(server, key, object);
-  const gone = (): ReturnType<typeof internalError> => internalError("the ConfigMap is gone, or keeps changing");
+  const gone = (): ReturnType<typeof internalError> =>
+    internalError("the ConfigMap was deleted or keeps being modified");
   await server.objects.modify(
     key,
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },

@@ -35,7 +35,7 @@ export class RemoteServers {
     if (!place.ok) throw new AppError("net.unreachable", place.problem, { retryable: true });
     const ca = authorityOf(api.caBundle);
     if (ca === undefined)
-      throw new AppError("net.unreachable", "the caBundle holds no certificate", { retryable: true });
+      throw new AppError("net.unreachable", "the caBundle contains no certificate", { retryable: true });
     const { origin, leave } = this.#originOf(place.connectTo, ca, api.isUnverified);
     try {
       return await work({ origin, host: place.host, url: place.url });

@@ -15,7 +15,9 @@ export async function repairAllocations(server: ApiServer, scope: Scope): Promis
       suspects = await server.services.repair(suspects, [kubernetesIp(server)]);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "could not repair service addresses", { cause: messageOf(error) });
+      server.world.telemetry.logger.log("warn", "failed to repair Service IP and node port allocations", {
+        cause: messageOf(error),
+      });
     }
   }
 }

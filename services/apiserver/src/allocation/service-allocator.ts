@@ -59,7 +59,10 @@ export class ServiceAllocator {
     const still = new Set(kept === undefined ? [] : reservationsOf(kept));
     const free = (key: string): Promise<void> =>
       this.#free(key).catch((error: unknown) =>
-        this.#options.telemetry.logger.log("warn", "could not give back a service address", { key, cause: error }),
+        this.#options.telemetry.logger.log("warn", "failed to release a Service IP or node port", {
+          key,
+          cause: error,
+        }),
       );
     await Promise.all(reservationsOf(object).flatMap((key) => (still.has(key) ? [] : [free(key)])));
   }

@@ -47,8 +47,8 @@ export function createAuditor(world: ApiserverWorld, config: AuditConfig): Audit
     deliveries.push(new Delivery("webhook", webhookSink(world, files, config.webhook), config.webhook.delivery, world));
   for (const delivery of deliveries) scope.run("audit", (own) => delivery.run(own));
 
-  const total = telemetry.metrics.counter("apiserver_audit_event_total", "Audit events generated.");
-  const levels = telemetry.metrics.counter("apiserver_audit_level_total", "Requests by the level of their record.");
+  const total = telemetry.metrics.counter("apiserver_audit_event_total", "Number of audit events generated.");
+  const levels = telemetry.metrics.counter("apiserver_audit_level_total", "Number of requests by audit level.");
   const emit = async (context: RequestContext, trail: AuditTrail, stage: AuditStage): Promise<boolean> => {
     const event = trail.event(stage, world.clock.wallMs(), context.annotations);
     if (event === undefined) return true;
@@ -88,7 +88,10 @@ export function createAuditor(world: ApiserverWorld, config: AuditConfig): Audit
       }
       if (await emit(context, trail, "RequestReceived")) return undefined;
       telemetry.metrics
-        .counter("apiserver_audit_requests_rejected_total", "Requests refused because their event was not written.")
+        .counter(
+          "apiserver_audit_requests_rejected_total",
+          "Number of requests rejected because their audit event could not be written.",
+        )
         .add(1);
       return internalError("failed to store audit event");
     },
@@ -144,7 +147,7 @@ function webhookSink(
     const list = { kind: "EventList", apiVersion: "audit.k8s.io/v1", metadata: {}, items: events };
     const outcome = await askHook(hook, list, { timeoutMs: auditWebhookTimeoutMs, retries });
     if (outcome instanceof AppError || outcome.status >= 300)
-      throw new AppError("hook.refused", `the audit webhook did not take them: ${describeHook(outcome)}`);
+      throw new AppError("hook.refused", `the audit webhook did not accept the events: ${describeHook(outcome)}`);
   };
 }
 

@@ -122,9 +122,9 @@ export class Delivery {
   #givenUp(count: number, why: string): void {
     const { metrics, logger } = this.#telemetry;
     metrics
-      .counter("apiserver_audit_error_total", "Audit events that were not written.")
+      .counter("apiserver_audit_error_total", "Number of audit events that could not be written.")
       .add(count, { plugin: this.#plugin });
-    logger.log("error", "audit events were not written", { plugin: this.#plugin, events: count, why });
+    logger.log("error", "failed to write audit events", { plugin: this.#plugin, events: count, why });
   }
 
   /** Waits until one more batch may go. */

@@ -3,45 +3,126 @@ import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { DeliveryOptions } from "./delivery.ts";
 
 const modes = ["batch", "blocking", "blocking-strict"] as const;
-const modeHelp = "batch: written later; blocking: before the answer ends; blocking-strict: or the request fails";
+const modeHelp =
+  "batch: write events asynchronously; blocking: write them before the response completes; blocking-strict: also fail the request if that fails";
 const versions = ["audit.k8s.io/v1"] as const;
 
 export const auditFlags = {
-  "audit-policy-file": { kind: "string", default: undefined, help: "Policy of audit.k8s.io/v1: what is recorded" },
-  "audit-log-path": { kind: "string", default: undefined, help: "file of the audit log; - is standard output" },
-  "audit-log-format": { kind: "string", default: "json", oneOf: ["json", "legacy"], help: "form of its lines" },
-  "audit-log-maxage": { kind: "int", default: 0, min: 0, help: "days that old files are kept; 0: any age" },
-  "audit-log-maxbackup": { kind: "int", default: 0, min: 0, help: "old files that are kept; 0: all" },
-  "audit-log-maxsize": { kind: "int", default: 0, min: 0, help: "MiB at which a new file begins; 0: 100" },
-  "audit-log-compress": { kind: "bool", default: false, help: "old files are compressed with gzip" },
-  "audit-log-version": { kind: "string", default: versions[0], oneOf: versions, help: "version of the events" },
+  "audit-policy-file": { kind: "string", default: undefined, help: "audit policy file (a Policy of audit.k8s.io/v1)" },
+  "audit-log-path": { kind: "string", default: undefined, help: "path of the audit log; - means standard output" },
+  "audit-log-format": { kind: "string", default: "json", oneOf: ["json", "legacy"], help: "format of the audit log" },
+  "audit-log-maxage": { kind: "int", default: 0, min: 0, help: "days to retain rotated audit logs; 0 means no limit" },
+  "audit-log-maxbackup": {
+    kind: "int",
+    default: 0,
+    min: 0,
+    help: "number of rotated audit logs to retain; 0 means no limit",
+  },
+  "audit-log-maxsize": {
+    kind: "int",
+    default: 0,
+    min: 0,
+    help: "size in MiB at which the audit log is rotated; 0 means 100",
+  },
+  "audit-log-compress": { kind: "bool", default: false, help: "compress rotated audit logs with gzip" },
+  "audit-log-version": {
+    kind: "string",
+    default: versions[0],
+    oneOf: versions,
+    help: "API version of the audit events",
+  },
   "audit-log-mode": { kind: "string", default: "blocking", oneOf: modes, help: modeHelp },
-  "audit-log-batch-buffer-size": { kind: "int", default: 10_000, min: 1, help: "events that may wait in batch mode" },
-  "audit-log-batch-max-size": { kind: "int", default: 1, min: 1, help: "events written at once in batch mode" },
-  "audit-log-batch-max-wait": { kind: "duration", default: 0, help: "until a batch that is not full is written" },
-  "audit-log-batch-throttle-enable": { kind: "bool", default: false, help: "limits batches per second" },
-  "audit-log-batch-throttle-qps": { kind: "int", default: 0, min: 0, help: "batches per second" },
-  "audit-log-batch-throttle-burst": { kind: "int", default: 0, min: 0, help: "batches at once after a pause" },
-  "audit-log-truncate-enabled": { kind: "bool", default: false, help: "large events lose their objects" },
-  "audit-log-truncate-max-batch-size": { kind: "int", default: 10_485_760, min: 1, help: "bytes of a batch" },
-  "audit-log-truncate-max-event-size": { kind: "int", default: 102_400, min: 1, help: "bytes of an event" },
+  "audit-log-batch-buffer-size": {
+    kind: "int",
+    default: 10_000,
+    min: 1,
+    help: "number of events buffered in batch mode",
+  },
+  "audit-log-batch-max-size": { kind: "int", default: 1, min: 1, help: "maximum number of events per batch" },
+  "audit-log-batch-max-wait": {
+    kind: "duration",
+    default: 0,
+    help: "time to wait before writing a batch that is not full",
+  },
+  "audit-log-batch-throttle-enable": { kind: "bool", default: false, help: "limit the rate of batches" },
+  "audit-log-batch-throttle-qps": {
+    kind: "int",
+    default: 0,
+    min: 0,
+    help: "maximum average number of batches per second",
+  },
+  "audit-log-batch-throttle-burst": { kind: "int", default: 0, min: 0, help: "maximum burst of batches" },
+  "audit-log-truncate-enabled": {
+    kind: "bool",
+    default: false,
+    help: "drop the request and response objects from events that are too large",
+  },
+  "audit-log-truncate-max-batch-size": {
+    kind: "int",
+    default: 10_485_760,
+    min: 1,
+    help: "maximum size of a batch in bytes, if truncation is enabled",
+  },
+  "audit-log-truncate-max-event-size": {
+    kind: "int",
+    default: 102_400,
+    min: 1,
+    help: "maximum size of an event in bytes, if truncation is enabled",
+  },
   "audit-webhook-config-file": {
     kind: "string",
     default: undefined,
-    help: "kubeconfig of the server that events are sent to",
+    help: "kubeconfig file of the audit webhook",
   },
-  "audit-webhook-initial-backoff": { kind: "duration", default: 10_000, help: "before a failed batch is sent again" },
-  "audit-webhook-version": { kind: "string", default: versions[0], oneOf: versions, help: "version of the events" },
+  "audit-webhook-initial-backoff": {
+    kind: "duration",
+    default: 10_000,
+    help: "time to wait before the first retry of a failed batch",
+  },
+  "audit-webhook-version": {
+    kind: "string",
+    default: versions[0],
+    oneOf: versions,
+    help: "API version of the audit events",
+  },
   "audit-webhook-mode": { kind: "string", default: "batch", oneOf: modes, help: modeHelp },
-  "audit-webhook-batch-buffer-size": { kind: "int", default: 10_000, min: 1, help: "events that may wait" },
-  "audit-webhook-batch-max-size": { kind: "int", default: 400, min: 1, help: "events sent at once" },
-  "audit-webhook-batch-max-wait": { kind: "duration", default: 30_000, help: "until a batch that is not full is sent" },
-  "audit-webhook-batch-throttle-enable": { kind: "bool", default: true, help: "limits batches per second" },
-  "audit-webhook-batch-throttle-qps": { kind: "int", default: 10, min: 0, help: "batches per second" },
-  "audit-webhook-batch-throttle-burst": { kind: "int", default: 15, min: 0, help: "batches at once after a pause" },
-  "audit-webhook-truncate-enabled": { kind: "bool", default: false, help: "large events lose their objects" },
-  "audit-webhook-truncate-max-batch-size": { kind: "int", default: 10_485_760, min: 1, help: "bytes of a batch" },
-  "audit-webhook-truncate-max-event-size": { kind: "int", default: 102_400, min: 1, help: "bytes of an event" },
+  "audit-webhook-batch-buffer-size": {
+    kind: "int",
+    default: 10_000,
+    min: 1,
+    help: "number of events buffered in batch mode",
+  },
+  "audit-webhook-batch-max-size": { kind: "int", default: 400, min: 1, help: "maximum number of events per batch" },
+  "audit-webhook-batch-max-wait": {
+    kind: "duration",
+    default: 30_000,
+    help: "time to wait before sending a batch that is not full",
+  },
+  "audit-webhook-batch-throttle-enable": { kind: "bool", default: true, help: "limit the rate of batches" },
+  "audit-webhook-batch-throttle-qps": {
+    kind: "int",
+    default: 10,
+    min: 0,
+    help: "maximum average number of batches per second",
+  },
+  "audit-webhook-batch-throttle-burst": { kind: "int", default: 15, min: 0, help: "maximum burst of batches" },
+  "audit-webhook-truncate-enabled": {
+    kind: "bool",
+    default: false,
+    help: "drop the request and response objects from events that are too large",
+  },
+  "audit-webhook-truncate-max-batch-size": {
+    kind: "int",
+    default: 10_485_760,
+    min: 1,
+    help: "maximum size of a batch in bytes, if truncation is enabled",
+  },
+  "audit-webhook-truncate-max-event-size": {
+    kind: "int",
+    default: 102_400,
+    min: 1,
+    help: "maximum size of an event in bytes, if truncation is enabled",
+  },
 } as const satisfies FlagSpec;
 
 export type AuditConfig = {

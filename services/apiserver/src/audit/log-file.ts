@@ -107,7 +107,7 @@ export class LogFile {
     } catch (error) {
       // Old files that stay are no reason not to write new lines.
       if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", "could not tidy up old audit logs", { cause: messageOf(error) });
+      this.#world.logger.log("warn", "failed to clean up rotated audit logs", { cause: messageOf(error) });
     }
   }
 

@@ -95,7 +95,7 @@ export function createAuthorizer(
       const decision = decide(asked, (webhook) => webhook.known(asked));
       if (decision !== undefined) return decision;
       void ask(asked); // so that the next attempt knows
-      return { allowed: false, reason: "the authorization webhook has not answered yet" };
+      return { allowed: false, reason: "the authorization webhook has not responded yet" };
     },
     rules: (user, namespace) => rulesFor(user, namespace, source),
     rulesOfRole: (ref, namespace) => source.rulesOf(ref, namespace),

@@ -99,7 +99,7 @@ async function checkClaims(
     return refuse("malformed claims");
   const stored = await options.lookup("serviceaccounts", namespace, name);
   if (stored === undefined || stored.metadata.uid !== textAt(account, "uid"))
-    return refuse("the service account is gone");
+    return refuse("the service account no longer exists");
   const extra: Record<string, readonly string[]> = {};
   if (typeof claims["jti"] === "string") extra["authentication.kubernetes.io/credential-id"] = [`JTI=${claims["jti"]}`];
   for (const kind of ["pod", "secret", "node"] as const) {
@@ -110,7 +110,7 @@ async function checkClaims(
     if (kind !== "node" || child(own, "pod") === undefined) {
       const object = await options.lookup(`${kind}s`, kind === "node" ? "" : namespace, textAt(bound, "name"));
       if (object === undefined || object.metadata.uid !== uid)
-        return refuse(`the ${kind} the token is bound to is gone`);
+        return refuse(`the ${kind} the token is bound to no longer exists`);
     }
     if (kind === "secret") continue;
     extra[`authentication.kubernetes.io/${kind}-name`] = [textAt(bound, "name")];

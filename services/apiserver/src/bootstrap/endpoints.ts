@@ -63,7 +63,7 @@ async function warnOnFailure<T>(server: ApiServer, step: () => Promise<T>): Prom
     return await step();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    server.world.telemetry.logger.log("warn", "could not keep the endpoints of the kubernetes service", {
+    server.world.telemetry.logger.log("warn", "failed to reconcile the endpoints of the kubernetes service", {
       cause: messageOf(error),
     });
     return undefined;
@@ -155,7 +155,7 @@ async function put(server: ApiServer, key: string, object: KubeObject, fields: r
   const cached = server.objects.cached(key);
   if (cached !== undefined && isCurrent(cached.object)) return;
   if ((await server.objects.fresh(key)) === undefined) return ensure(server, key, object);
-  const gone = (): ReturnType<typeof internalError> => internalError("the endpoints keep changing");
+  const gone = (): ReturnType<typeof internalError> => internalError("the endpoints keep being modified");
   await server.objects.modify(
     key,
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },

@@ -90,8 +90,8 @@ function systemWrite(what: string): Parameters<ApiServer["objects"]["modify"]>[1
   return {
     cause: systemCause,
     dryRun: false,
-    missing: () => internalError(`the ${what} is gone`),
-    exhausted: () => internalError(`the ${what} keeps changing`),
+    missing: () => internalError(`the ${what} was deleted`),
+    exhausted: () => internalError(`the ${what} keeps being modified`),
   };
 }
 

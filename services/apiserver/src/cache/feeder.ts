@@ -26,7 +26,7 @@ export async function feedCache(
     repair: createStoreRepairSource({ rotation: () => store.rotation() }),
     replay: true,
     snapshot: async (reason) => {
-      telemetry.logger.log("info", "taking a snapshot of the store", { reason });
+      telemetry.logger.log("info", "loading the watch cache from the store", { reason });
       const { entries, revision } = await readSnapshot(store);
       cache.reset(entries, revision);
       return revision;

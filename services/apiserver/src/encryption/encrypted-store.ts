@@ -81,7 +81,9 @@ function openNow(vault: Vault, { key, value }: StoreEntry): Uint8Array {
   const opened = vault.open(key, value);
   if (!(opened instanceof Promise)) return opened.value;
   opened.catch(() => undefined); // asked for, so that the next attempt has it
-  throw new AppError("store.unavailable", "the key of a guarding value is not known yet", { retryable: true });
+  throw new AppError("store.unavailable", "the decryption key of the guard's value is not available yet", {
+    retryable: true,
+  });
 }
 
 /** A record with its values opened; a promise only where a key has to be asked for. */

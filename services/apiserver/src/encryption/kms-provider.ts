@@ -154,7 +154,7 @@ export class KmsV2 implements Provider {
       return await this.#channel.unary(method, request, { timeoutMs: this.#config.timeoutMs });
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      const message = `the KMS provider ${this.#config.name} did not answer: ${messageOf(error)}`;
+      const message = `the KMS provider ${this.#config.name} did not respond: ${messageOf(error)}`;
       const retryable = error.status === rpcStatus.unavailable || error.status === rpcStatus.deadlineExceeded;
       throw new AppError("kms.failed", message, { retryable, cause: error });
     }

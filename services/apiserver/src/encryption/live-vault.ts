@@ -21,7 +21,7 @@ export function openVault(world: ApiserverWorld, { configFile, reload }: Encrypt
   const vault = new Vault(read(source), { ...world, ciphers, rpcClient: world.kmsClient ?? world.rpcClient });
   const reloads = telemetry.metrics.counter(
     "apiserver_encryption_config_controller_automatic_reloads_total",
-    "Changes of the encryption configuration that were taken or refused.",
+    "Number of successful and failed reloads of the encryption configuration.",
   );
   const follow = async (own: Scope): Promise<void> => {
     while (!own.stopped) {
@@ -37,7 +37,9 @@ export function openVault(world: ApiserverWorld, { configFile, reload }: Encrypt
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         reloads.add(1, { status: "failure" });
-        telemetry.logger.log("error", "the encryption configuration stays as it was", { cause: messageOf(error) });
+        telemetry.logger.log("error", "failed to reload the encryption configuration; keeping the previous one", {
+          cause: messageOf(error),
+        });
       }
     }
   };

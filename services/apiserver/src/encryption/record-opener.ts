@@ -32,7 +32,7 @@ export function openInto(
           waiting.shift();
           continue;
         }
-        logger.log("warn", "an encrypted value cannot be read yet", { cause: messageOf(error) });
+        logger.log("warn", "a stored value cannot be decrypted yet", { cause: messageOf(error) });
         await own.sleep(sealedRetryMs);
       }
     }

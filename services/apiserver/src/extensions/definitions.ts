@@ -51,7 +51,10 @@ export async function settleDefinitions(server: ApiServer): Promise<boolean> {
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       const { name } = definition.metadata;
-      server.world.telemetry.logger.log("warn", "could not settle a definition", { name, cause: messageOf(error) });
+      server.world.telemetry.logger.log("warn", "failed to reconcile a CustomResourceDefinition", {
+        name,
+        cause: messageOf(error),
+      });
       isDone = false;
     }
   }
@@ -118,7 +121,8 @@ const anyway = {
   propagationPolicy: undefined,
   preconditions: { uid: "", resourceVersion: "" },
 };
-const gone = (): ReturnType<typeof internalError> => internalError("the definition is gone or keeps changing");
+const gone = (): ReturnType<typeof internalError> =>
+  internalError("the CustomResourceDefinition was deleted or keeps being modified");
 const systemWrite = { cause: systemCause, dryRun: false, missing: gone, exhausted: gone };
 
 async function modify(

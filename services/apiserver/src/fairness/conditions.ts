@@ -20,7 +20,9 @@ export async function keepFlowObjects(server: ApiServer, scope: Scope): Promise<
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       const { logger } = server.world.telemetry;
-      logger.log("warn", "could not keep the objects of priority and fairness", { cause: messageOf(error) });
+      logger.log("warn", "failed to reconcile the API Priority and Fairness configuration", {
+        cause: messageOf(error),
+      });
     }
     await scope.sleep(flowStatusEveryMs);
   }
@@ -67,8 +69,8 @@ async function sayWhetherItDangles(server: ApiServer, schema: KubeObject): Promi
     {
       cause: systemCause,
       dryRun: false,
-      missing: () => internalError("the FlowSchema is gone"),
-      exhausted: () => internalError("the FlowSchema keeps changing"),
+      missing: () => internalError("the FlowSchema was deleted"),
+      exhausted: () => internalError("the FlowSchema keeps being modified"),
     },
     ({ object }): Modification => {
       if (said(object)) return { kind: "keep" };

@@ -163,19 +163,31 @@ function reporting(
 } {
   const dispatched = metrics.counter(
     "apiserver_flowcontrol_dispatched_requests_total",
-    "Requests that got their seats.",
+    "Number of requests dispatched by API Priority and Fairness.",
   );
-  const refused = metrics.counter("apiserver_flowcontrol_rejected_requests_total", "Requests that got no seats.");
+  const refused = metrics.counter(
+    "apiserver_flowcontrol_rejected_requests_total",
+    "Number of requests rejected by API Priority and Fairness.",
+  );
   const waited = metrics.histogram(
     "apiserver_flowcontrol_request_wait_duration_seconds",
-    "Time that requests waited for their seats.",
+    "Time that requests spent waiting in a queue.",
     [0, 0.005, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30],
   );
   const gauges = {
-    executing: metrics.gauge("apiserver_flowcontrol_current_executing_requests", "Requests that have their seats."),
-    waiting: metrics.gauge("apiserver_flowcontrol_current_inqueue_requests", "Requests that wait for seats."),
-    inUse: metrics.gauge("apiserver_flowcontrol_current_executing_seats", "Seats that are taken."),
-    nominal: metrics.gauge("apiserver_flowcontrol_nominal_limit_seats", "Seats of a level, before any are lent."),
+    executing: metrics.gauge(
+      "apiserver_flowcontrol_current_executing_requests",
+      "Number of requests currently executing.",
+    ),
+    waiting: metrics.gauge(
+      "apiserver_flowcontrol_current_inqueue_requests",
+      "Number of requests currently waiting in a queue.",
+    ),
+    inUse: metrics.gauge("apiserver_flowcontrol_current_executing_seats", "Number of seats currently occupied."),
+    nominal: metrics.gauge(
+      "apiserver_flowcontrol_nominal_limit_seats",
+      "Nominal number of seats of a priority level, before lending.",
+    ),
   };
   metrics.onCollect(() => {
     for (const { level, ...counts } of dispatcher.counts())

@@ -5,10 +5,20 @@ export const fairnessFlags = {
   "enable-priority-and-fairness": {
     kind: "bool",
     default: true,
-    help: "requests wait by priority and fairly; else those beyond the limits are refused",
+    help: "enable API Priority and Fairness; if false, requests beyond the in-flight limits are rejected",
   },
-  "max-requests-inflight": { kind: "int", default: 400, min: 0, help: "reads worked on at once" },
-  "max-mutating-requests-inflight": { kind: "int", default: 200, min: 0, help: "writes worked on at once" },
+  "max-requests-inflight": {
+    kind: "int",
+    default: 400,
+    min: 0,
+    help: "maximum number of non-mutating requests in flight; with Priority and Fairness, the two limits are added up",
+  },
+  "max-mutating-requests-inflight": {
+    kind: "int",
+    default: 200,
+    min: 0,
+    help: "maximum number of mutating requests in flight; with Priority and Fairness, the two limits are added up",
+  },
 } as const satisfies FlagSpec;
 
 export type FairnessConfig = { readonly isFair: boolean; readonly reads: number; readonly mutations: number };

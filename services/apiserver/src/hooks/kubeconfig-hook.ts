@@ -27,7 +27,8 @@ export class KubeconfigHook {
     const read = (named: string): string => world.readFile(named.startsWith("/") ? named : `${directory}${named}`);
     this.#config = parseKubeconfig(world.readFile(path), read);
     const [, origin, target = ""] = /^(https?:\/\/[^/?#]+)([^#]*)$/i.exec(this.#config.servers[0] ?? "") ?? [];
-    if (origin === undefined) throw new AppError("kubeconfig.invalid", `${path}: the server's address is no URL`);
+    if (origin === undefined)
+      throw new AppError("kubeconfig.invalid", `${path}: the server address is not a valid URL`);
     const { ca, certificate, key } = this.#config;
     this.#origin = world.httpClient.origin(origin, { ca, certificate, key });
     this.#target = target === "" ? "/" : target;
@@ -50,8 +51,8 @@ export class KubeconfigHook {
     });
     const leftMs = timeoutMs - (this.#world.clock.monoMs() - started);
     const body = await readAnswer(response, this.#world.clock, { bytesMax: hookAnswerBytesMax, leftMs });
-    if (body === "late") throw new AppError("net.timeout", "the answer did not end in time", { retryable: true });
-    if (body === "too long") throw new AppError("hook.too-long", "the answer is too long");
+    if (body === "late") throw new AppError("net.timeout", "timed out reading the response", { retryable: true });
+    if (body === "too long") throw new AppError("hook.too-long", "the response is too large");
     return { status: response.status, body: text(body) };
   }
 

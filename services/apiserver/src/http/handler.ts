@@ -44,7 +44,10 @@ export function createHandler(server: ApiServer, metrics: RequestMetrics): HttpH
       context.span.end();
     } catch (error) {
       if (error instanceof AssertionFailure)
-        server.world.telemetry.logger.log("error", "request broke an assertion", { path: info.path, cause: error });
+        server.world.telemetry.logger.log("error", "assertion failed while handling a request", {
+          path: info.path,
+          cause: error,
+        });
       code = response.closed ? 499 : recover(server, context, error);
       context.span.end(error);
       isBroken = !(error instanceof AppError);
@@ -195,7 +198,7 @@ function statusOf(error: unknown, { info }: RequestContext): FailureStatus {
     case "http.bad-fence":
       return badRequest(error.message);
     case "store.fenced":
-      return conflict(info, info.name, "the sender does not hold its lease any more");
+      return conflict(info, info.name, "the client no longer holds its leader lease");
     case "store.uncertain":
       // The client has to decide, with what it knows by then; most wait for a second and ask again.
       return serverTimeout(info, info.verb, 1);

@@ -18,10 +18,10 @@ const verbs: ReadonlySet<string> = new Set([
 ]);
 
 export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): RequestMetrics {
-  const total = metrics.counter("apiserver_request_total", "Requests by verb, resource and code.");
+  const total = metrics.counter("apiserver_request_total", "Number of requests by verb, resource and code.");
   const seconds = metrics.histogram(
     "apiserver_request_duration_seconds",
-    "Response latency in seconds; watches are left out.",
+    "Response latency in seconds, excluding watches.",
     buckets,
   );
   return {

@@ -112,7 +112,7 @@ async function sendBytes(context: RequestContext, answer: Bytes, world: Apiserve
       bytes = await world.compress(bytes);
       encoding = "gzip";
     } catch (error) {
-      world.telemetry.logger.log("warn", "could not compress an answer", { cause: messageOf(error) });
+      world.telemetry.logger.log("warn", "failed to compress a response", { cause: messageOf(error) });
     }
   }
   response.head(answer.code, {

@@ -52,7 +52,7 @@ export async function serveMetrics(server: ApiServer, context: RequestContext, k
     return answerObject({ kind: kind.listKind, apiVersion: "metrics.k8s.io/v1beta1", metadata: {}, items: found });
   if (objects.length === 0) return answerFailure(notFound(kind, info.name));
   return found[0] === undefined
-    ? answerFailure(serviceUnavailable(`there are no metrics of ${kind.resource} "${info.name}" yet`))
+    ? answerFailure(serviceUnavailable(`no metrics are available yet for ${kind.resource} "${info.name}"`))
     : answerObject(found[0]);
 }
 
@@ -112,11 +112,12 @@ async function ask(server: ApiServer, node: string): Promise<JsonObject | undefi
     const answer = await origin.request({ method: "GET", target: "/stats/summary", timeoutMs: metricsTimeoutMs });
     const limits = { bytesMax: metricsAnswerBytesMax, leftMs: metricsTimeoutMs };
     const body = await readAnswer(answer, server.world.clock, limits);
-    if (body === "late") throw new AppError("kubelet.answer", "the answer does not end");
-    if (body === "too long") throw new AppError("kubelet.answer", `more than ${metricsAnswerBytesMax} bytes`);
+    if (body === "late") throw new AppError("kubelet.answer", "timed out reading the response");
+    if (body === "too long")
+      throw new AppError("kubelet.answer", `the response exceeds ${metricsAnswerBytesMax} bytes`);
     return answer.status === 200 ? (JSON.parse(text(body)) as JsonObject) : undefined;
   } catch (error) {
-    server.world.telemetry.logger.log("warn", "a kubelet tells no metrics", { node, cause: error });
+    server.world.telemetry.logger.log("warn", "failed to fetch metrics from a kubelet", { node, cause: error });
     return undefined;
   } finally {
     origin.close();

@@ -86,7 +86,7 @@ export class QuotaCharger {
         dryRun: false,
         attempts: patchAttemptsMax,
         missing: () => notFound(quotas, key),
-        exhausted: () => conflict(quotas, key, "too many changes at the same time"),
+        exhausted: () => conflict(quotas, key, "too many concurrent updates"),
       },
       ({ object }): Modification => {
         let quota = object as ResourceQuota;

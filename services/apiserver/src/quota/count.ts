@@ -16,4 +16,4 @@ export function countFor({ objects, kinds, clock }: QuotaParts, quota: ResourceQ
 }
 
 /** Who writes the status of quotas, for the history. */
-export const quotaCause = { actor: "system:apiserver", why: "keeps what quotas count" };
+export const quotaCause = { actor: "system:apiserver", why: "updates quota usage" };

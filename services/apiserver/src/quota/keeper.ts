@@ -33,7 +33,7 @@ export class QuotaKeeper {
         await this.pass();
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        this.#parts.logger.log("warn", "could not count what quotas bound", { cause: messageOf(error) });
+        this.#parts.logger.log("warn", "failed to recalculate quota usage", { cause: messageOf(error) });
       }
       await scope.sleep(quotaEveryMs);
     }
@@ -98,7 +98,7 @@ export class QuotaKeeper {
         cause: quotaCause,
         dryRun: false,
         missing: () => notFound(quotas, seen.metadata.name ?? ""),
-        exhausted: () => conflict(quotas, seen.metadata.name ?? "", "it changed meanwhile"),
+        exhausted: () => conflict(quotas, seen.metadata.name ?? "", "the object was modified concurrently"),
       },
       ({ object }): Modification =>
         // Somebody charged it since it was counted: the next look counts that, too.

@@ -135,7 +135,7 @@ async function takeFromBudget(
       cause: causeOf(context),
       guard: fenceOf(server.objects, context),
       dryRun,
-      missing: () => internalError("the disruption budget is gone"),
+      missing: () => internalError("the disruption budget was deleted"),
       exhausted: () => wouldViolate(name, 0, 0),
       attempts: updateAttemptsMax,
     },

@@ -63,7 +63,7 @@ function open(
   const runtime = textAt(child(child(node, "status"), "nodeInfo"), "containerRuntimeVersion");
   // Its pods have addresses that nobody answers at, or somebody else.
   if (runtime.startsWith("hollow:"))
-    return { ok: false, status: internalError(`pods of node ${nodeName} are simulated: nothing listens there`) };
+    return { ok: false, status: internalError(`pods of node ${nodeName} are simulated and cannot be proxied to`) };
   const host = address.includes(":") ? `[${address}]` : address;
   const url = `${scheme || "http"}://${host}${port === "" ? "" : `:${port}`}`;
   // Pods have certificates of anybody's making, or none.

@@ -35,7 +35,7 @@ export async function compactRegularly({ store, logger, intervalMs }: Compaction
       if (written.ok && target > 0) await store.compact(target);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      logger.log("warn", "could not compact the store", { reason: messageOf(error) });
+      logger.log("warn", "failed to compact the store", { reason: messageOf(error) });
     }
   }
 }

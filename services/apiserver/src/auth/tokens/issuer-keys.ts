@@ -48,7 +48,7 @@ export class IssuerKeys {
 
   async #get(url: string): Promise<Key> {
     const [, origin = "", target = ""] = /^(https:\/\/[^/?#]+)([^#]*)$/.exec(url) ?? [];
-    if (origin === "") throw new AppError("hook.refused", `oidc: ${JSON.stringify(url)} is no https URL`);
+    if (origin === "") throw new AppError("hook.refused", `oidc: ${JSON.stringify(url)} is not an https URL`);
     const client = this.#http.origin(origin, { ca: this.#issuer.ca });
     try {
       const response = await client.request({
@@ -60,11 +60,12 @@ export class IssuerKeys {
       // An issuer that never ends its answer would keep everybody from asking again.
       const limits = { bytesMax: hookAnswerBytesMax, leftMs: issuerTimeoutMs };
       const body = await readAnswer(response, this.#clock, limits);
-      if (body === "late") throw new AppError("net.timeout", `${url} does not end its answer`, { retryable: true });
-      if (body === "too long") throw new AppError("hook.too-long", `${url} answers too much`);
+      if (body === "late")
+        throw new AppError("net.timeout", `timed out reading the response from ${url}`, { retryable: true });
+      if (body === "too long") throw new AppError("hook.too-long", `the response from ${url} is too large`);
       const parsed = parseJson(text(body));
       if (response.status !== 200 || !parsed.ok || !isJsonObject(parsed.value))
-        throw new AppError("hook.refused", `oidc: ${url} answered with status ${response.status}, and no document`);
+        throw new AppError("hook.refused", `oidc: ${url} returned status ${response.status} and no valid document`);
       return parsed.value;
     } finally {
       client.close();

@@ -103,7 +103,7 @@ export class AccessWebhook {
     if (outcome instanceof AppError || outcome.status >= 300) return this.#failure(describeHook(outcome));
     const parsed = parseJson(outcome.body);
     const status = parsed.ok && isJsonObject(parsed.value) ? child(parsed.value, "status") : undefined;
-    if (status === undefined) return this.#failure("the answer has no status");
+    if (status === undefined) return this.#failure("the response has no status");
     const reason = textAt(status, "reason");
     if (status["allowed"] === true && status["denied"] === true)
       return this.#failure("webhook subject access review returned both allow and deny response");
@@ -111,12 +111,15 @@ export class AccessWebhook {
   }
 
   #failure(why: string): Opinion {
-    this.#logger.log("error", "the authorization webhook did not decide", { webhook: this.#config.name, why });
+    this.#logger.log("error", "the authorization webhook returned no valid decision", {
+      webhook: this.#config.name,
+      why,
+    });
     return { says: this.#config.failsAs === "Deny" ? "deny" : "nothing", reason: failed };
   }
 }
 
-const failed = "the authorization webhook did not answer";
+const failed = "the authorization webhook did not respond";
 
 function specOf({ user, ...asked }: Attributes): object {
   const filled = (fields: Readonly<Record<string, string>>): object =>

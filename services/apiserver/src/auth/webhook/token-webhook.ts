@@ -33,7 +33,7 @@ export function createTokenWebhook(
     };
     const outcome = await askHook(hook, review, { timeoutMs: tokenWebhookTimeoutMs, retries });
     if (outcome instanceof AppError || outcome.status >= 300)
-      return { ok: false, reason: `the token webhook did not answer: ${describeHook(outcome)}` };
+      return { ok: false, reason: `the token webhook did not respond: ${describeHook(outcome)}` };
     return read(outcome.body, audiences);
   };
   // An answer that there was none is not kept.
