@@ -34,7 +34,7 @@ export class ConfigFields {
   whole(name: string, fallback: number, min = 0): number {
     const value = this.#typed(name, "number", fallback);
     if (Number.isSafeInteger(value) && value >= min) return value;
-    this.refuse(name, `Invalid value: ${value}: must be a whole number of at least ${min}`);
+    this.refuse(name, `Invalid value: ${value}: must be an integer of at least ${min}`);
     return fallback;
   }
 

@@ -23,7 +23,7 @@ export function readConfigFile<T>(
   const parsed = parseYaml(source.replace(emptyDocuments, ""));
   if (!parsed.ok) return { ok: false, problems: [parsed.message] };
   if (parsed.value === null) return { ok: false, problems: ["the file is empty"] };
-  if (!isJsonObject(parsed.value)) return { ok: false, problems: ["the file holds no mapping"] };
+  if (!isJsonObject(parsed.value)) return { ok: false, problems: ["the file does not contain a mapping"] };
   const problems: string[] = [...parsed.duplicates];
   const fields = new ConfigFields(parsed.value, "", problems);
   const apiVersion = fields.required("apiVersion");
@@ -31,7 +31,7 @@ export function readConfigFile<T>(
   if (problems.length > 0) return { ok: false, problems };
   if (kind !== expected.kind || !expected.versions.some((version) => apiVersion === `${expected.group}/${version}`)) {
     const known = expected.versions.map((version) => `${expected.group}/${version}`).join(", ");
-    const problem = `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)} here: it must be ${expected.kind} of ${known}`;
+    const problem = `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}: expected ${expected.kind} of ${known}`;
     return { ok: false, problems: [problem] };
   }
   const value = read(fields);

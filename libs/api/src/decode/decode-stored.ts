@@ -29,7 +29,7 @@ export function decodeStored(value: Uint8Array): Stored {
   } catch {
     // said below
   }
-  return { ok: false, isForeign: false, message: "it is no JSON object" };
+  return { ok: false, isForeign: false, message: "not a JSON object" };
 }
 
 function decodeStoredProtobuf(value: Uint8Array): Stored {
@@ -38,7 +38,7 @@ function decodeStoredProtobuf(value: Uint8Array): Stored {
   if (!envelope.ok) return foreign(envelope.message);
   const { apiVersion, kind: name, raw } = envelope.value;
   const kind = kindOf({ ...(parseApiVersion(apiVersion) ?? { group: "", version: "" }), kind: name });
-  if (kind?.definition === undefined) return foreign(`no kind ${name} of ${apiVersion} is known`);
+  if (kind?.definition === undefined) return foreign(`unknown kind ${name} of ${apiVersion}`);
   const decoded = decodeProtobuf(kind.definition, raw);
   if (!decoded.ok) return foreign(decoded.message);
   const conformed = conform(decoded.value, kind.definition);

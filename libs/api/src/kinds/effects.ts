@@ -14,8 +14,8 @@ const scheduler: Effect = { by: "keelson-scheduler" };
 const kubelet: Effect = { by: "keelson-kubelet" };
 const proxy: Effect = { by: "keelson-proxy" };
 const clients: Effect = { by: "programs that read it" };
-const noDrivers: Effect = { missing: "volumes of CSI drivers are neither attached nor mounted" };
-const noDevices: Effect = { missing: "devices of drivers are not given to pods" };
+const noDrivers: Effect = { missing: "CSI volumes are not attached or mounted" };
+const noDevices: Effect = { missing: "devices are not allocated to pods" };
 
 /** By resource and group. */
 const effects: Readonly<Record<string, Effect>> = {
@@ -59,8 +59,8 @@ const effects: Readonly<Record<string, Effect>> = {
   "cronjobs.batch": controllers,
   "jobs.batch": controllers,
   "certificatesigningrequests.certificates.k8s.io": controllers,
-  "clustertrustbundles.certificates.k8s.io": { missing: "no volume shows it to pods" },
-  "podcertificaterequests.certificates.k8s.io": { missing: "nobody signs it" },
+  "clustertrustbundles.certificates.k8s.io": { missing: "it cannot be projected into pods" },
+  "podcertificaterequests.certificates.k8s.io": { missing: "no signer handles it" },
   "leases.coordination.k8s.io": clients,
   "endpointslices.discovery.k8s.io": proxy,
   "events.events.k8s.io": clients,
@@ -69,8 +69,8 @@ const effects: Readonly<Record<string, Effect>> = {
   "ingresses.networking.k8s.io": { by: "keelson-ingress" },
   "ingressclasses.networking.k8s.io": { by: "keelson-ingress" },
   "networkpolicies.networking.k8s.io": { by: "keelson-pod-network" },
-  "ipaddresses.networking.k8s.io": { missing: "Services get their addresses without it" },
-  "servicecidrs.networking.k8s.io": { missing: "Services get their addresses from --service-cluster-ip-range alone" },
+  "ipaddresses.networking.k8s.io": { missing: "Service IP allocation does not use it" },
+  "servicecidrs.networking.k8s.io": { missing: "Service IPs are allocated only from --service-cluster-ip-range" },
   "runtimeclasses.node.k8s.io": kubelet,
   "poddisruptionbudgets.policy": controllers,
   "clusterrolebindings.rbac.authorization.k8s.io": apiserver,
@@ -89,7 +89,7 @@ const effects: Readonly<Record<string, Effect>> = {
   "storageclasses.storage.k8s.io": controllers,
   "volumeattachments.storage.k8s.io": noDrivers,
   "volumeattributesclasses.storage.k8s.io": noDrivers,
-  "storageversionmigrations.storagemigration.k8s.io": { missing: "stored objects are not written again" },
+  "storageversionmigrations.storagemigration.k8s.io": { missing: "stored objects are not rewritten" },
 };
 
 /** Undefined for a kind that nobody has thought about, and for custom resources. */

@@ -156,7 +156,7 @@ function mergeList(original: readonly unknown[], patch: readonly unknown[], rule
   const places = placesByKey(merged, mergeKey);
   const named: unknown[] = [];
   for (const item of patch) {
-    if (!isJsonObject(item)) throw new PatchRefused("inapplicable", `lists of ${field} hold objects only`);
+    if (!isJsonObject(item)) throw new PatchRefused("inapplicable", `list ${field} must contain only objects`);
     const key = item[mergeKey];
     if (key === undefined)
       throw new PatchRefused(
