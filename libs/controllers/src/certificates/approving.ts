@@ -59,5 +59,5 @@ function planApproval(view: ObjectView, key: string, { context, options }: World
     return answers.includes(undefined) ? { steps: [], wakeAtMs: context.nowMs + askAgainMs, why: "" } : idlePlan();
   const whose = right === "selfnodeclient" ? "self kubelet" : "kubelet";
   const message = `Auto approving ${whose} client certificate after SubjectAccessReview.`;
-  return { steps: [[approve(request, message, context.nowMs)]], why: `may ask as ${right}` };
+  return { steps: [[approve(request, message, context.nowMs)]], why: `the requester is authorized for ${right}` };
 }

@@ -31,7 +31,7 @@ function planCleaning(view: ObjectView, key: string, { nowMs }: PlanContext): Pl
   if (dueMs > nowMs) return { steps: [], wakeAtMs: dueMs, why: "" };
   return {
     steps: [[{ verb: "delete", type, key, uid: request.metadata.uid }]],
-    why: "was decided, or forgotten, long ago",
+    why: "the request is past its retention period",
   };
 }
 

@@ -38,7 +38,7 @@ it.each<[string, Partial<CertificateRequest>, object?]>([
   ["is for a second group", { organizations: ["system:pod-networks", "admins"] }],
   ["has an alternative name", { dnsNames: ["n1"] }],
   ["is for a server", {}, { usages: ["client auth", "server auth"] }],
-  ["does not come from a node", {}, { groups: [] }],
+  ["is not a known node", {}, { groups: [] }],
 ])("a request that %s is not approved", (_what, asked, spec) => {
   expect(isApproved(asked, spec)).toBe(false);
 });

@@ -32,5 +32,5 @@ export function planNetworkApproval(
   );
   if (!isOwn || [...dnsNames, ...addresses, ...emails, ...uris].length > 0) return idlePlan();
   const message = "Auto approving the client certificate of a node's pod network or proxy.";
-  return { steps: [[approve(request, message, nowMs)]], why: "a node asks for its own pod network or proxy" };
+  return { steps: [[approve(request, message, nowMs)]], why: "requested by a node for its own pod network or proxy" };
 }

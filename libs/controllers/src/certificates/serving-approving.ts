@@ -51,11 +51,12 @@ function plan(view: ObjectView, key: string, { authority, context }: World): Pla
   if (typeof asked === "string" || signerRules[signerName]?.(asked, request.spec.usages ?? []) !== undefined)
     return idlePlan();
   const node = nodeBehind(request, asked, view);
-  if (node === undefined) return idlePlan("left to people: it does not come from a node that is known");
+  if (node === undefined) return idlePlan("needs manual approval: the requester is not a known node");
   const foreign = foreignHost(asked, node, view);
-  if (foreign !== undefined) return idlePlan(`left to people: ${JSON.stringify(foreign)} is not the node's alone`);
+  if (foreign !== undefined)
+    return idlePlan(`needs manual approval: ${JSON.stringify(foreign)} does not belong exclusively to the node`);
   const message = "Auto approving kubelet serving certificate: its names and addresses are the node's own.";
-  return { steps: [[approve(request, message, context.nowMs)]], why: "names and addresses are the node's own" };
+  return { steps: [[approve(request, message, context.nowMs)]], why: "the names and addresses belong to the node" };
 }
 
 /** The node that asks for itself. */
