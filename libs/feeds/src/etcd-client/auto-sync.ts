@@ -18,7 +18,7 @@ export async function autoSync(endpoints: Endpoints, options: AutoSyncOptions, s
       endpoints.setDiscovered(members.flatMap(({ isLearner, clientURLs }) => (isLearner ? [] : clientURLs)));
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      options.logger.log("debug", "could not list the members of the store", { cause: error.message });
+      options.logger.log("debug", "failed to list the store's members", { cause: error.message });
     }
     await scope.sleep(options.intervalMs);
   }

@@ -65,9 +65,9 @@ export class Endpoints {
     }
     this.#members = members;
     this.#current = Math.max(0, members.indexOf(current));
-    for (const member of members) if (!before.includes(member)) this.#tell("a member of the store was added", member);
+    for (const member of members) if (!before.includes(member)) this.#tell("added a store endpoint", member);
     for (const member of before.filter((one) => !members.includes(one))) {
-      this.#tell("a member of the store was removed", member);
+      this.#tell("removed a store endpoint", member);
       member.channel.close();
     }
   }
@@ -96,7 +96,7 @@ export class Endpoints {
     const isBack = await serves(this.#at(0).channel);
     this.#health.tried(this.#clock.monoMs(), isBack);
     if (!isBack) return;
-    this.#tell("the first member of the store serves again", this.#at(0));
+    this.#tell("switched back to the first store endpoint", this.#at(0));
     this.#current = 0;
   }
 
@@ -155,7 +155,7 @@ export class Endpoints {
   #cut(member: Member): void {
     const index = this.#members.indexOf(member);
     if (this.#closed || index < 0) return;
-    this.#tell("the machine of a member of the store is gone", member);
+    this.#tell("the host of a store endpoint is unreachable", member);
     const gone = member.channel;
     member.channel = this.#connect(member.endpoint);
     this.leave(index);

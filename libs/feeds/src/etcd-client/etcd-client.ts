@@ -187,7 +187,11 @@ async function readRange(
     },
     { timeoutMs: state.timeoutMs },
   );
-  return { entries: answer.kvs, count: answer.count, revision: must(answer.header, "an answer has a header").revision };
+  return {
+    entries: answer.kvs,
+    count: answer.count,
+    revision: must(answer.header, "a response has a header").revision,
+  };
 }
 
 async function renewLease(channel: RpcChannel, id: bigint, timeoutMs: number): Promise<boolean> {
@@ -217,7 +221,7 @@ async function write(channel: RpcChannel, state: Attempt, request: GuardedWrite)
       timeoutMs: state.timeoutMs,
       ...(how?.cause === undefined ? {} : { metadata: { [causeMetadata]: encodeCause(how.cause) } }),
     });
-    const revision = must(answer.header, "an answer has a header").revision;
+    const revision = must(answer.header, "a response has a header").revision;
     if (answer.succeeded) return { ok: true, revision };
     const [current, guarding] = answer.responses.map(({ responseRange }) => responseRange?.kvs[0]);
     if (guard === undefined || (current?.modRevision ?? 0) !== expected) {
@@ -225,8 +229,10 @@ async function write(channel: RpcChannel, state: Attempt, request: GuardedWrite)
       return done ? { ok: true, revision: current?.modRevision ?? revision } : { ok: false, current, revision };
     }
     // Only the guard has moved.
-    if (!guard.holds(guarding)) throw new AppError("store.fenced", `${guard.key} says otherwise`);
-    if (tries >= guardTriesMax) throw new AppError("store.overloaded", `${guard.key} changes all the time`);
+    if (!guard.holds(guarding))
+      throw new AppError("store.fenced", `the guard condition on ${guard.key} no longer holds`);
+    if (tries >= guardTriesMax)
+      throw new AppError("store.overloaded", `the guard key ${guard.key} keeps being modified`);
     guard = { ...guard, revision: guarding?.modRevision ?? 0 };
   }
 }
@@ -256,7 +262,8 @@ async function lookForCreated(
 ): Promise<StoreWrite> {
   const { entries, revision } = await readRange(channel, state, utf8(key), none, { limit: 1 });
   const current = entries[0];
-  if (current === undefined) throw new AppError("store.uncertain", `nobody can tell whether ${key} was created`);
+  if (current === undefined)
+    throw new AppError("store.uncertain", `the response was lost, so it is unknown whether ${key} was created`);
   return equalBytes(current.value, value)
     ? { ok: true, revision: current.modRevision }
     : { ok: false, current, revision };
