@@ -1,8 +1,8 @@
-// Makes the table of definitions from a release's published OpenAPI document, without its prose, and its protobuf messages.
+// Builds the schema table from a release's OpenAPI document (without descriptions) and its protobuf messages.
 import { shortName, unstable } from "./short-names.ts";
 import type { Messages } from "./message-facts.ts";
 
-/** As much of an OpenAPI v2 schema as is imported. */
+/** The subset of an OpenAPI v2 schema that is imported. */
 type Schema = {
   readonly $ref?: string;
   readonly type?: string;
@@ -24,7 +24,7 @@ type Schema = {
 };
 export type Definitions = Readonly<Record<string, Schema>>;
 
-/** Which closed feature gate a field stands behind, if any. */
+/** The disabled feature gate that a field depends on, if any. */
 type GateOf = (definition: string, json: string) => string | undefined;
 
 export function readDefinitions(definitions: Definitions, messages: Messages, gateOf: GateOf): Record<string, unknown> {
@@ -36,7 +36,7 @@ export function readDefinitions(definitions: Definitions, messages: Messages, ga
   return out;
 }
 
-/** Stable definitions may have parts that are not stable. */
+/** Stable definitions may reference unstable ones. */
 function addNeeded(name: string, definitions: Definitions, needed: Set<string>): void {
   if (needed.has(name)) return;
   needed.add(name);
@@ -69,8 +69,8 @@ function definition(name: string, schema: Schema, messages: Messages, gateOf: Ga
 }
 
 /**
- * Behind a type, `?` says: not written when zero; `!`: always there, zero when not given; `~`: a struct held by value.
- * `flags` are those of the message's field; a definition without a message has none.
+ * The suffix of a type: `?` means omitted when zero, `!` always present (zero if not given), and `~` a struct held by
+ * value. `flags` are those of the protobuf field, and are absent for a definition without a message.
  */
 function markOf(
   flags: number | undefined,
@@ -94,7 +94,7 @@ function flagsOf(name: string, messages: Messages): ReadonlyMap<string, number> 
   );
 }
 
-/** Amounts and times are structs too, by the name of their definition. */
+/** Quantities and times count as structs too. */
 function isStruct(type: string): boolean {
   return /^[a-z]/.test(type) && type.includes(".");
 }

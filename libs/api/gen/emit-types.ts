@@ -64,7 +64,7 @@ const missingBefore: ReadonlySet<string> = new Set([
   "rbac.v1.Role.rules",
   "storage.v1.CSINodeDriver.topologyKeys",
 ]);
-/** Which group keeps the plain name where several use it; the others get their group (and version) in front. */
+/** When several groups use a type name, this one keeps it. The others are prefixed with their group (and version). */
 const plainNameOwner: Readonly<Record<string, string>> = {
   CrossVersionObjectReference: "autoscaling.v2",
   EndpointPort: "core.v1",
@@ -86,7 +86,7 @@ function load<T>(name: string): T {
   return JSON.parse(readFileSync(new URL(`../data/${name}`, import.meta.url), "utf8")) as T;
 }
 
-/** What stands for a definition in place of a type of its own. */
+/** The TypeScript type used instead of generating one for a definition. */
 function replacement(definition: string): string | undefined {
   return special[definition] ?? (schema[definition]?.fields === undefined ? "JsonObject" : undefined);
 }
@@ -169,7 +169,7 @@ function alwaysWritten(definition: string, required: readonly string[]): Readonl
     if ((flags & 4) !== 0) return [...(alwaysWritten(type, required) ?? [])];
     const [pointer, omitted] = [(flags & 2) !== 0, (flags & 8) !== 0];
     const isNeeded = required.includes(json);
-    // Go has no way to leave out a struct.
+    // Go's omitempty does not omit structs.
     return omitted
       ? isNeeded && !pointer && type.includes(".") && (flags & 1) === 0
         ? [json]

@@ -1,4 +1,4 @@
-// Which fields of a release are behind a feature gate that is off unless somebody turns it on: upstream reads them and drops them.
+// Finds the fields of a release that are behind a feature gate that is off by default. Upstream accepts and drops them.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseYaml } from "../src/decode/yaml-parser.ts";
@@ -6,14 +6,14 @@ import type { GatedFields } from "./message-facts.ts";
 
 type Gate = { readonly name: string; readonly versionedSpecs: readonly { readonly default: boolean }[] };
 
-/** Fields that this product has stored since before it dropped any; they go on being stored. */
+/** Gated fields that earlier Keelson releases stored, and that are therefore still stored. */
 const storedBefore: ReadonlySet<string> = new Set([
   "coordination.v1.LeaseSpec.preferredHolder",
   "coordination.v1.LeaseSpec.strategy",
   "core.v1.TypedObjectReference.namespace",
 ]);
 
-/** Tells of `core.v1.PodSpec` and a field's JSON name which closed gate it stands behind, if any. */
+/** Returns a lookup from a definition (`core.v1.PodSpec`) and JSON field name to its disabled gate, if any. */
 export function readClosedGates(
   gated: GatedFields,
   kubernetes: string,

@@ -1,5 +1,4 @@
-// Fetches the modules that Kubernetes publishes with a release, through the ordinary `go` command: the machine's module cache
-// keeps them.
+// Downloads the Go modules of a Kubernetes release into the module cache, using the `go` command.
 import { execFileSync } from "node:child_process";
 import { tmpdir } from "node:os";
 

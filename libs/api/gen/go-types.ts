@@ -1,5 +1,5 @@
-// Reads what Go's declarations of the API types say about each field beyond its protobuf type: the name in JSON, whether it
-// is a pointer, whether it is left out when zero, and which feature gates it stands behind.
+// Reads from the Go API types what protobuf does not say about a field: its JSON name, whether it is a pointer, whether
+// it has omitempty, and its feature gates.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -71,7 +71,7 @@ function withNames(row: Kind, kubernetes: string): Kind {
   };
 }
 
-/** The core group stands between `certificates` and `coordination`. */
+/** The core group sorts between `certificates` and `coordination`. */
 function byPlace(a: Kind, b: Kind): number {
   const place = ({ group, version, resource }: Kind): string => `${group || "core"}/${version}/${resource}`;
   return place(a) < place(b) ? -1 : 1;

@@ -8,7 +8,7 @@ import { shortName, unstable } from "./short-names.ts";
 export type Messages = Readonly<
   Record<string, Readonly<Record<string, readonly [json: string, type: string, flags: number]>>>
 >;
-/** Message → JSON name → the feature gates that a field stands behind. */
+/** Message → JSON name → the field's feature gates. */
 export type GatedFields = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
 
 const folders = [
@@ -16,7 +16,7 @@ const folders = [
   "pkg/apis/{meta,apiextensions,apiregistration}/v1",
   "pkg/{api/resource,util/intstr,runtime}",
 ] as const;
-/** Objects that travel only between the API server and those that it asks, and what nobody serves any more. */
+/** Types that are only sent to webhooks, and groups that are no longer served. */
 const unserved = /^k8s\.io\.api\.(admission|imagepolicy|extensions)\./;
 
 export function readMessages(modules: readonly string[]): { messages: Messages; gated: GatedFields } {
@@ -39,7 +39,7 @@ export function readMessages(modules: readonly string[]): { messages: Messages; 
   return { messages: Object.fromEntries(Object.entries(messages).filter(([name]) => needed.has(name))), gated };
 }
 
-/** Stable messages may have parts that are not stable. */
+/** Stable messages may reference unstable ones. */
 function addNeeded(name: string, messages: Messages, needed: Set<string>): void {
   if (needed.has(name)) return;
   needed.add(name);

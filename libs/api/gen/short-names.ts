@@ -1,4 +1,4 @@
-// The names under which the tables know definitions and messages: `io.k8s.api.core.v1.Pod` is `core.v1.Pod`.
+// Short names of definitions and messages in the tables: `io.k8s.api.core.v1.Pod` becomes `core.v1.Pod`.
 
 /** Matches names of alpha and beta versions, which upstream does not serve by default. */
 export const unstable = /\bv\d+(alpha|beta)\d+\b/;

@@ -1,5 +1,5 @@
-// Proves that no object of a built-in kind, however odd, breaks the way from a body to a stored object and its row:
-// decoding, defaults, preparation, rules, ownership, tables, conversion, patches. Each must answer, none may throw.
+// Property test: no object of any built-in kind makes decoding, defaulting, preparation, validation, managed fields,
+// tables, conversion or patching throw.
 import { utf8 } from "@keelson/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -11,7 +11,7 @@ import type { Kind } from "./kinds/kind.ts";
 import { applyConfiguration } from "./managed/apply.ts";
 import { trackManagedFields } from "./managed/track.ts";
 import type { KubeObject } from "./object/kube-object.ts";
-import { pageOf } from "./pages/pages.ts";
+import { strategyOf } from "./strategies/strategies.ts";
 import { applyPatch, patchMediaTypes } from "./patch/apply-patch.ts";
 import { invalid } from "./status/status.ts";
 import { tableOf } from "./tables/table.ts";
@@ -27,7 +27,7 @@ function received(kind: Kind, body: unknown): KubeObject {
 }
 
 function walkThrough(kind: Kind, body: unknown, other: unknown): void {
-  const page = pageOf(kind);
+  const page = strategyOf(kind);
   const created = page.prepareForCreate(page.defaults(received(kind, body)));
   invalid(kind, "x", page.validateCreate(created));
   const old = trackManagedFields(kind, created, undefined, { manager: "a", subresource: "", now });
@@ -62,8 +62,8 @@ describe.each(stored)("$group/$version $kind", (kind) => {
   it("has stable defaults", () => {
     fc.assert(
       fc.property(value, (body) => {
-        const once = pageOf(kind).defaults(received(kind, body));
-        expect(JSON.stringify(pageOf(kind).defaults(once))).toBe(JSON.stringify(once));
+        const once = strategyOf(kind).defaults(received(kind, body));
+        expect(JSON.stringify(strategyOf(kind).defaults(once))).toBe(JSON.stringify(once));
       }),
       { numRuns: 4, seed: 11 },
     );

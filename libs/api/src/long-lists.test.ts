@@ -1,5 +1,5 @@
-// Proves that bodies with lists as long as a body may be are worked through in time that grows with their length, not
-// with its square: each case would take minutes otherwise, and nobody else would be served meanwhile.
+// Tests that bodies with the longest possible lists are processed in linear time. With quadratic time, each case would
+// block the server for minutes.
 import { must, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { shape } from "./decode/decode-body.ts";
@@ -7,7 +7,7 @@ import { builtinKinds } from "./kinds/builtin-kinds.ts";
 import { applyConfiguration } from "./managed/apply.ts";
 import { trackManagedFields } from "./managed/track.ts";
 import type { KubeObject } from "./object/kube-object.ts";
-import { pageOf } from "./pages/pages.ts";
+import { strategyOf } from "./strategies/strategies.ts";
 import { applyPatch, patchMediaTypes } from "./patch/apply-patch.ts";
 
 const kind = must(builtinKinds.byResource("", "v1", "pods"), "pods are built in");
@@ -57,7 +57,7 @@ test("ten thousand operations on a long list", () => {
 });
 
 test("an apply of a long list over another one's", () => {
-  const page = pageOf(kind);
+  const page = strategyOf(kind);
   const some = many.slice(0, 3_000);
   const podWith = (env: readonly object[]) => podOf({ containers: [{ name: "c", image: "i", env }] });
   const one = { manager: "one", subresource: "", now };
@@ -96,7 +96,7 @@ test.each([
 ])("defaults, validation and ownership of many %s", (_what, pod) => {
   const shaped = shape(pod, [], { expected, fieldValidation: "Strict" });
   if (!shaped.ok) throw new Error(shaped.status.message);
-  const page = pageOf(kind);
+  const page = strategyOf(kind);
   const made = page.defaults(page.prepareForCreate(shaped.object));
   expect(page.validateCreate(made).length).toBeLessThan(300);
   expect(page.validateUpdate(made, made, "").length).toBeLessThan(300);

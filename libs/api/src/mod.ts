@@ -43,7 +43,7 @@ export {
 export type * from "./gen/objects.ts";
 export { resources } from "./gen/resources.ts";
 
-// kinds: the table that drives serving
+// kinds: the table of served resources
 export type { CustomKind, CustomScale } from "./kinds/custom-kind.ts";
 export { deprecationOf } from "./kinds/deprecation.ts";
 export type { Kind, Subresource, Verb } from "./kinds/kind.ts";
@@ -58,7 +58,7 @@ export { effectOf, effectWarning } from "./kinds/effects.ts";
 export type { Definition, FieldSchema, ListType, ScalarType, ValueType } from "./schema/schema.ts";
 export { definition, definitionOfKind, findDefinition } from "./schema/schema.ts";
 
-// status: answers that are not objects
+// status: Status responses
 export type {
   FailureStatus,
   FieldProblem,
@@ -100,7 +100,7 @@ export {
   watchExpired,
 } from "./status/status.ts";
 
-// values: the texts of amounts, times, durations and bytes
+// values: quantities, times and durations
 export { formatDuration, ipFamily, parseDuration } from "@keelson/base";
 export { humanAge } from "./values/duration.ts";
 export { percentOf, scaledValue } from "./values/int-or-string.ts";
@@ -141,12 +141,12 @@ export {
 export { decodeStored, type Stored } from "./decode/decode-stored.ts";
 export { decodeProtobuf, openProtobuf, protobufMagic } from "./protobuf/decode-protobuf.ts";
 
-// config: files that configure programs of Kubernetes
+// config: component configuration files
 export type { ConfigKind, ConfigResult } from "./config/config-file.ts";
 export { readConfigFile } from "./config/config-file.ts";
 export { ConfigFields } from "./config/config-fields.ts";
 
-// selectors: which objects a request means
+// selectors: label and field selectors
 export type { FieldRequirement, FieldSelector, ParsedFieldSelector } from "./selectors/field-selector.ts";
 export {
   fieldSelectorMatches,
@@ -218,24 +218,24 @@ export { tableOf } from "./tables/table.ts";
 
 export { acceptsOpenApiV2Protobuf, encodeOpenApiV2, openApiV2ProtobufType } from "./openapi/openapi-protobuf.ts";
 
-// tokens: Secrets that let machines in
+// tokens: bootstrap tokens and node network users
 export type { BootstrapToken } from "./tokens/bootstrap-token.ts";
 export { bootstrapTokenOf, bootstrapTokens, hasExpired, splitBootstrapToken } from "./tokens/bootstrap-token.ts";
 export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users.ts";
 
-// volumes: which PersistentVolume a claim may have, and the classes that stand in where none is named
+// volumes: matching claims to volumes, and default classes
 export { isFullyBound, volumeAnnotations } from "./volumes/annotations.ts";
 export { defaultClass } from "./volumes/default-class.ts";
 export { localPath } from "./volumes/local-path.ts";
 export type { VolumeSearch } from "./volumes/volume-matching.ts";
 export { classOfClaim, classOfVolume, findVolume, isClaimedBy, unsuitability } from "./volumes/volume-matching.ts";
 
-// pages: what each kind adds to the generic verbs
-export { qosClassOf } from "./pages/pod-qos.ts";
-export { pullPolicyOf } from "./pages/pod-defaults.ts";
-export type { AnyPage, Page, PageSpec } from "./pages/page.ts";
-export { definePage } from "./pages/page.ts";
-export { pageOf } from "./pages/pages.ts";
+// strategies: per-kind defaulting, preparation and validation
+export { qosClassOf } from "./strategies/pod-qos.ts";
+export { pullPolicyOf } from "./strategies/pod-defaults.ts";
+export type { AnyStrategy, KindStrategy, StrategySpec } from "./strategies/strategy.ts";
+export { defineStrategy } from "./strategies/strategy.ts";
+export { strategyOf } from "./strategies/strategies.ts";
 export { podWarnings } from "./validation/pod-warnings.ts";
 export { Problems } from "./validation/problems.ts";
 export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
@@ -243,10 +243,12 @@ export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-s
 export { validateEndpointAddresses } from "./validation/special-address-validation.ts";
 export { isCidr, isSameAddress, isStrictlyWithin, specialRangeOf } from "./values/ip-address.ts";
 
-// managed: who owns which fields, and server-side apply
+// managed: managedFields and server-side apply
 export type { Applied, ApplyRequest } from "./managed/apply.ts";
 export { applyConfiguration } from "./managed/apply.ts";
 export { applyFields } from "./managed/merge.ts";
 export { managerOfUserAgent } from "./managed/managers.ts";
 export type { Writer } from "./managed/track.ts";
 export { sameButForTimes, trackManagedFields } from "./managed/track.ts";
+
+export * from "./deprecated.ts";

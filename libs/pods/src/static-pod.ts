@@ -1,6 +1,6 @@
 // Static pods, which a node runs from local manifests with or without an API server. Each is represented in the API by
 // a mirror pod, which is never run and carries the static pod's status.
-import { builtinKinds, decodeBody, formatTime, pageOf, type Pod } from "@keelson/api";
+import { builtinKinds, decodeBody, formatTime, strategyOf, type Pod } from "@keelson/api";
 import { fingerprint } from "./fingerprint.ts";
 
 const sourceAnnotation = "kubernetes.io/config.source";
@@ -51,9 +51,9 @@ export function staticPod({ manifest, path, nodeName, nowMs }: StaticPodInput): 
       tolerations: [...(read.spec?.tolerations ?? []), { operator: "Exists", effect: "NoExecute" }],
     },
   };
-  const page = pageOf(kind);
-  const pod = page.defaults(named as Parameters<typeof page.defaults>[0]);
-  const [problem] = page.validateCreate(pod);
+  const strategy = strategyOf(kind);
+  const pod = strategy.defaults(named as Parameters<typeof strategy.defaults>[0]);
+  const [problem] = strategy.validateCreate(pod);
   return problem === undefined
     ? { ok: true, pod: pod as Pod }
     : { ok: false, problem: `${problem.field}: ${problem.message}` };

@@ -7,7 +7,7 @@ import {
   jsonEqual,
   type Kind,
   type KubeObject,
-  pageOf,
+  strategyOf,
   keyOf,
   mergePatch,
   resourceId,
@@ -97,7 +97,7 @@ class MemoryApiServer implements MemoryApi {
 
   create: ApiClient["create"] = async <T extends ObjectLike>(type: ResourceType<T>, object: T) =>
     this.#serve("create", type, () => {
-      const strategy = strategyOf(type);
+      const strategy = lenientStrategyOf(type);
       const uid = `uid-${++this.#uids}`;
       const drawn = { now: formatTime(this.#clock.wallMs()), uid, suffix: String(this.#uids) };
       const target = targetOf(type, `${object.metadata?.namespace ?? ""}/`);
@@ -222,7 +222,7 @@ class MemoryApiServer implements MemoryApi {
     const row = this.#rows.get(rowId(type, key));
     if (row === undefined) return refuse(404, "NotFound", `${type.resource} "${key}" not found`);
     const present = whole(row.object);
-    const [target, strategy] = [{ ...targetOf(type, key), subresource }, strategyOf(type)];
+    const [target, strategy] = [{ ...targetOf(type, key), subresource }, lenientStrategyOf(type)];
     const wanted = whole(next(present));
     const conflict = checkPreconditions(wanted, present, target, strategy);
     if (conflict !== undefined) return { ok: false, status: conflict };
@@ -307,11 +307,11 @@ class MemoryApiServer implements MemoryApi {
 }
 
 /** The real server's rules without validation, so tests set only the fields they care about, including status. */
-function strategyOf(type: ResourceType): Strategy {
-  const page = pageOf(kindOf(type));
+function lenientStrategyOf(type: ResourceType): Strategy {
+  const strategy = strategyOf(kindOf(type));
   return {
-    ...page,
-    prepareForCreate: (object) => (object["status"] === undefined ? page.prepareForCreate(object) : object),
+    ...strategy,
+    prepareForCreate: (object) => (object["status"] === undefined ? strategy.prepareForCreate(object) : object),
     validateCreate: () => [],
     validateUpdate: () => [],
   };

@@ -1,10 +1,10 @@
-// The fields of one mapping in a configuration file. Whoever reads a field makes it known; what nobody asked for is an
-// unknown field. Problems are collected, each with the path of its field, and reading goes on with a fallback.
+// A reader for one mapping in a configuration file. A field that is never read is reported as unknown. Problems are
+// collected with their field paths, and reading continues with a fallback value.
 import { parseDuration } from "@keelson/base";
 import { isJsonObject, type JsonObject } from "../object/json.ts";
 
 export class ConfigFields {
-  /** As messages name it: `rules[0].resources[1]`; empty for the document. */
+  /** The path shown in messages: `rules[0].resources[1]`; empty for the document. */
   readonly path: string;
   readonly #fields: JsonObject;
   readonly #problems: string[];
@@ -30,7 +30,7 @@ export class ConfigFields {
     return this.#typed(name, "boolean", fallback);
   }
 
-  /** A whole number from `min` on. */
+  /** An integer of at least `min`. */
   whole(name: string, fallback: number, min = 0): number {
     const value = this.#typed(name, "number", fallback);
     if (Number.isSafeInteger(value) && value >= min) return value;
@@ -38,7 +38,7 @@ export class ConfigFields {
     return fallback;
   }
 
-  /** Milliseconds of a text such as `1m30s`. */
+  /** A duration such as `1m30s`, in milliseconds. */
   duration(name: string, fallbackMs: number): number {
     const value = this.text(name);
     if (value === "") return fallbackMs;
@@ -48,7 +48,7 @@ export class ConfigFields {
     return fallbackMs;
   }
 
-  /** One of a few words; the first stands in for what is refused. Without `fallback` it has to be there. */
+  /** An enum value. After an error the first word is returned. The field is required unless there is a `fallback`. */
   oneOf<const Word extends string>(name: string, words: readonly [Word, ...Word[]], fallback?: Word): Word {
     const value = this.text(name);
     const found = words.find((word) => word === value);
@@ -62,7 +62,7 @@ export class ConfigFields {
     return words[0];
   }
 
-  /** The text at `name`, which has to be there. */
+  /** A required string. */
   required(name: string): string {
     const value = this.text(name);
     if (value === "") this.refuse(name, "Required value");
@@ -87,7 +87,7 @@ export class ConfigFields {
     return this.#list(name).flatMap((item, index) => this.#child(item, `${name}[${index}]`) ?? []);
   }
 
-  /** Texts by name, as in a mapping of people's own names. */
+  /** A map of strings with user-defined keys. */
   entries(name: string): ReadonlyMap<string, string> {
     const child = this.child(name);
     return new Map(child === undefined ? [] : Object.keys(child.#fields).map((key) => [key, child.text(key)]));
@@ -98,7 +98,7 @@ export class ConfigFields {
     this.#problems.push(`${this.#pathOf(name)}: ${why}`);
   }
 
-  /** Names every field that nobody asked for. */
+  /** Reports every field that was not read. */
   refuseUnknown(): void {
     for (const name of Object.keys(this.#fields))
       if (!this.#known.has(name)) this.#problems.push(`unknown field ${JSON.stringify(this.#pathOf(name))}`);

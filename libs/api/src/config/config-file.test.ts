@@ -1,4 +1,4 @@
-// Proves that configuration files of people are read as they come, and that a refusal names the field.
+// Tests that configuration files are read in their common variants, and that errors name the field.
 import { expect, it } from "vitest";
 import { readConfigFile } from "./config-file.ts";
 

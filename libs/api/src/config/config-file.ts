@@ -1,5 +1,5 @@
-// Configuration files of Kubernetes' programs: one document with apiVersion and kind, in YAML or JSON. A file that says
-// something unknown is refused: a misspelled rule would otherwise be a rule that is not there.
+// Reads Kubernetes component configuration files: one YAML or JSON document with apiVersion and kind. Unknown fields
+// are errors, because a misspelled rule would otherwise be silently ignored.
 import { isJsonObject } from "../object/json.ts";
 import { parseYaml } from "../decode/yaml-parser.ts";
 import { ConfigFields } from "./config-fields.ts";
@@ -11,10 +11,10 @@ export type ConfigResult<T> =
   /** Each names its field. */
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Empty documents before the first that says something are as if they were not there. */
+/** Leading empty documents are skipped. */
 const emptyDocuments = /^(?:[ \t]*(?:#[^\n]*)?\r?\n|---[ \t]*\r?\n)+/;
 
-/** Reads `source` with `read`, which asks for every field that there is. */
+/** Parses `source` with `read`, which must read every supported field. */
 export function readConfigFile<T>(
   source: string,
   expected: ConfigKind,

@@ -1,5 +1,5 @@
-// Kinds served at two addresses: Events (core and events.k8s.io) and HorizontalPodAutoscalers (v1 and v2) are stored
-// once and converted when asked for at the other one. All other kinds have one version.
+// Conversion for kinds served at two group versions: Events (core and events.k8s.io) and HorizontalPodAutoscalers (v1
+// and v2) are stored once and converted on request. All other kinds have one version.
 import { emptyObject, isJsonObject, type JsonObject } from "../object/json.ts";
 import { formatApiVersion, type GroupVersion, type KubeObject } from "../object/kube-object.ts";
 
@@ -135,6 +135,6 @@ function parseOrNothing(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return undefined; // an annotation that somebody edited by hand is worth nothing
+    return undefined; // ignore an annotation that is not valid JSON
   }
 }

@@ -1,7 +1,6 @@
-// The schema walk: takes JSON of any origin and gives it the shape of a definition. Unknown fields are pruned and
-// named, wrong types are refused with the texts clients know, values get their one canonical text, and fields
-// that hold the zero value are left out where the API's own encoder leaves them out. The result shares nothing
-// with the input and has no prototypes. Called by decodeBody and after every patch.
+// Conforms arbitrary JSON to a schema definition. Unknown fields are pruned and reported, wrong types are rejected with
+// upstream's messages, values are canonicalized, and zero values are omitted where Go's encoder omits them. The result
+// shares nothing with the input and has no prototypes. Called by decodeBody and after every patch.
 import { emptyObject } from "../object/json.ts";
 import { strictProblemsMax } from "../limits.ts";
 import { definition, type Definition, type FieldSchema, type ScalarType, type ValueType } from "../schema/schema.ts";
@@ -13,19 +12,19 @@ export type Conformed =
       readonly ok: true;
       readonly value: Record<string, unknown>;
       /** Paths of fields the definition does not have. */ readonly unknown: readonly string[];
-      /** What strict validation says, in the order of the document. */ readonly problems: readonly string[];
+      /** Strict validation errors, in document order. */ readonly problems: readonly string[];
     }
   | { readonly ok: false; readonly message: string };
 
 export type ConformOptions = {
   readonly sparse?: boolean;
-  /** Paths of fields that came twice. */
+  /** Paths of duplicate fields. */
   readonly duplicates?: readonly string[];
 };
 
 /**
- * Gives `input` the shape of the definition called `name`, e.g. `apps.v1.Deployment`. Fields that are always there
- * get their zero value when absent, unless `sparse` (what an apply says is only what it says).
+ * Conforms `input` to the definition `name`, e.g. `apps.v1.Deployment`. Absent fields that Go always writes get their
+ * zero value, unless `sparse` is set, as it is for apply configurations.
  */
 export function conform(input: unknown, name: string, options: ConformOptions = {}): Conformed {
   const walk = new Walk(options);
@@ -38,8 +37,8 @@ export function conform(input: unknown, name: string, options: ConformOptions = 
   }
 }
 
-/** Where a value stands, for error texts: the Go struct's name and the field names from the top, without indices. */
-type Place = { readonly struct: string; readonly fields: readonly string[] };
+/** A value's location for error messages: the Go struct's name and the field names from the root, without indices. */
+type FieldLocation = { readonly struct: string; readonly fields: readonly string[] };
 
 class Walk {
   readonly unknown: string[] = [];
@@ -98,7 +97,7 @@ class Walk {
       this.problems.push(`duplicate field ${JSON.stringify(path)}`);
   }
 
-  #value(raw: unknown, type: ValueType, path: string, place: Place): unknown {
+  #value(raw: unknown, type: ValueType, path: string, place: FieldLocation): unknown {
     switch (type.of) {
       case "scalar":
         return readScalar(raw, type.scalar, place);
@@ -116,11 +115,11 @@ class Walk {
     }
   }
 
-  #item(raw: unknown, type: ValueType, path: string, place: Place): unknown {
+  #item(raw: unknown, type: ValueType, path: string, place: FieldLocation): unknown {
     return raw === null || raw === undefined ? zeroOf(type) : this.#value(raw, type, path, place);
   }
 
-  #map(raw: unknown, type: ValueType & { of: "map" }, path: string, place: Place): unknown {
+  #map(raw: unknown, type: ValueType & { of: "map" }, path: string, place: FieldLocation): unknown {
     if (typeof raw !== "object" || raw === null || Array.isArray(raw)) throw new Mismatch(raw, type, place);
     const out = emptyObject();
     for (const [key, inner] of Object.entries(raw)) {
@@ -131,7 +130,7 @@ class Walk {
   }
 }
 
-function readScalar(raw: unknown, scalar: ScalarType, place: Place): unknown {
+function readScalar(raw: unknown, scalar: ScalarType, place: FieldLocation): unknown {
   switch (scalar) {
     case "string":
       if (typeof raw === "string") return raw;
@@ -158,7 +157,7 @@ function readScalar(raw: unknown, scalar: ScalarType, place: Place): unknown {
   throw new Mismatch(raw, { of: "scalar", scalar }, place);
 }
 
-/** Beyond 2^53 a number is kept to sixteen digits; the largest ones must not be written as more than 64 bits can hold. */
+/** Numbers beyond 2^53 lose precision. The largest must not round up past the int64 range. */
 function withinInt64(value: number): number {
   return Math.abs(value) < 2 ** 63 ? value : Math.sign(value) * (2 ** 63 - 1024);
 }

@@ -1,5 +1,5 @@
-// Request bodies to objects: JSON, YAML or protobuf, checked against the kind the path asks for, given the shape of
-// its definition, with field validation as the request wants it. Size is bounded by the edge before this is called.
+// Decodes request bodies (JSON, YAML or protobuf): checks the kind against the path, conforms the object to its schema,
+// and applies the requested field validation. The caller limits the body size.
 import { documentText, strictText, toHex } from "@keelson/base";
 import type { CustomKind } from "../kinds/custom-kind.ts";
 import { emptyObject, isJsonObject, type JsonObject } from "../object/json.ts";
@@ -13,7 +13,7 @@ import { parseYaml } from "./yaml-parser.ts";
 
 export type FieldValidation = "Ignore" | "Warn" | "Strict";
 
-/** What the path expects. A custom resource has no definition and conforms in its own way. */
+/** The kind that the path expects. A custom resource has no definition and brings its own `conform`. */
 export type ExpectedKind = GroupVersionKind & {
   readonly definition: string | undefined;
   readonly custom?: CustomKind | undefined;
@@ -69,7 +69,7 @@ function decodeText(bytes: Uint8Array, parse: (text: string) => ParsedJson, opti
       options,
       "couldn't get version/kind; json parse error: json: cannot unmarshal into Go value of type struct",
     );
-  // Of YAML the lines are known, and named before anything else; of JSON the fields, named in their places.
+  // Duplicates in YAML are reported first, by line. Duplicates in JSON are reported by path, in document order.
   const lines = parsed.duplicates.filter((duplicate) => duplicate.startsWith("line "));
   const paths = parsed.duplicates.filter((duplicate) => !duplicate.startsWith("line "));
   return shape(parsed.value, lines, { ...options, duplicates: paths });
@@ -89,10 +89,10 @@ function decodeProtobufBody(bytes: Uint8Array, options: DecodeOptions): Decoded 
 }
 
 type ShapeOptions = DecodeOptions & {
-  /** Paths of fields that came twice in the value. */ readonly duplicates?: readonly string[];
+  /** Paths of duplicate fields. */ readonly duplicates?: readonly string[];
 };
 
-/** Gives a parsed value the shape of the expected kind; `found` was wrong before. Also used for values that patches produced. */
+/** Conforms a parsed value to the expected kind. `found` lists problems found earlier. Also used for patch results. */
 export function shape(value: unknown, found: readonly string[], options: ShapeOptions): Decoded {
   const input = isJsonObject(value) ? value : emptyObject();
   const refused = wrongKind(text(input["apiVersion"]), text(input["kind"]), options);
@@ -114,7 +114,7 @@ export function shape(value: unknown, found: readonly string[], options: ShapeOp
   return { ok: true, object: object as KubeObject, warnings: options.fieldValidation === "Warn" ? problems : [] };
 }
 
-/** Custom resources: metadata in the shape of ObjectMeta, the rest as their schema says. */
+/** For custom resources, metadata is conformed to ObjectMeta and the rest to the CRD's schema. */
 function shapeCustom(
   input: JsonObject,
   { custom }: ExpectedKind,
@@ -150,7 +150,7 @@ function wrongKind(apiVersion: string, kind: string, options: DecodeOptions): De
   };
 }
 
-/** Why an object of one kind is not one of another, as upstream says it. */
+/** Upstream's error for a body of the wrong kind. */
 function unconvertible(apiVersion: string, kind: string, expected: ExpectedKind): string {
   const given = parseApiVersion(apiVersion);
   if (given === undefined || definitionOfKind({ ...given, kind }) === undefined)

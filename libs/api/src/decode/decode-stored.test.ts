@@ -1,5 +1,5 @@
-// Proves that objects are read as Kubernetes' own API server stores them: protobuf with the defaults that it adds when
-// reading, definitions at their old version; and that what is unknown is not taken for an empty object.
+// Tests decoding of objects stored by an upstream API server: protobuf with read-time defaults, and v1beta1 CRDs.
+// Unknown kinds must not be mistaken for empty objects.
 import { must, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { encodeProtobufObject } from "../protobuf/encode-protobuf.ts";

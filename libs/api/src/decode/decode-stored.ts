@@ -1,18 +1,18 @@
-// What lies in the store to objects. This API server writes JSON; Kubernetes' own writes protobuf for built-in kinds, and
-// JSON for custom resources and what is registered beside them.
+// Decodes stored values. Keelson writes JSON. Upstream's API server writes protobuf for built-in kinds, and JSON for
+// custom resources and their registrations.
 import { startsWithBytes, text } from "@keelson/base";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { Kind } from "../kinds/kind.ts";
-import { definitionFromV1beta1, oldDefinitionVersion } from "../convert/old-definitions.ts";
+import { definitionFromV1beta1, oldDefinitionVersion } from "../convert/crd-v1beta1.ts";
 import { isJsonObject, type JsonObject } from "../object/json.ts";
 import { parseApiVersion, type GroupVersionKind } from "../object/kube-object.ts";
 import { decodeProtobuf, openProtobuf, protobufMagic } from "../protobuf/decode-protobuf.ts";
-import { pageOf } from "../pages/pages.ts";
+import { strategyOf } from "../strategies/strategies.ts";
 import { conform } from "./conform.ts";
 
 export type Stored =
   | { readonly ok: true; readonly object: JsonObject }
-  /** `isForeign`: it is an object of Kubernetes, of a kind or in a form that is not known here. */
+  /** `isForeign` means that the value is a Kubernetes object of an unknown kind or encoding. */
   | { readonly ok: false; readonly isForeign: boolean; readonly message: string };
 
 const magic = Uint8Array.from(protobufMagic);
@@ -27,7 +27,7 @@ export function decodeStored(value: Uint8Array): Stored {
       return { ok: true, object: isOld ? definitionFromV1beta1(object) : object };
     }
   } catch {
-    // said below
+    // reported below
   }
   return { ok: false, isForeign: false, message: "not a JSON object" };
 }
@@ -45,17 +45,17 @@ function decodeStoredProtobuf(value: Uint8Array): Stored {
   if (!conformed.ok) return foreign(conformed.message);
   const { metadata } = conformed.value;
   const object = { ...conformed.value, metadata: isJsonObject(metadata) ? metadata : {}, apiVersion, kind: name };
-  // Some defaults are never stored there: they are added whenever an object is read.
-  return { ok: true, object: withPhase(pageOf(kind).defaults(object) as JsonObject) };
+  // Upstream does not store some defaults, and applies them on every read.
+  return { ok: true, object: withPhase(strategyOf(kind).defaults(object) as JsonObject) };
 }
 
-/** Volumes and claims that no controller has looked at yet are stored without the phase that they are in. */
+/** Upstream stores volumes and claims without a phase until a controller has processed them. */
 function withPhase(object: JsonObject): JsonObject {
   if (object["kind"] !== "PersistentVolumeClaim" && object["kind"] !== "PersistentVolume") return object;
   return { ...object, status: { phase: "Pending", ...(object["status"] as JsonObject | undefined) } };
 }
 
-/** Fields keep their numbers from one version of a kind to the next, so that an older one is read as today's. */
+/** Field numbers are stable across versions of a kind, so an older version can be read as the current one. */
 function kindOf({ group, version, kind }: GroupVersionKind): Kind | undefined {
   const same = builtinKinds.all.filter((one) => one.group === group && one.kind === kind);
   return same.find((one) => one.version === version) ?? same[0];

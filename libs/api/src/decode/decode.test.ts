@@ -1,5 +1,5 @@
-// Proves what the server makes of request bodies: JSON, YAML and protobuf give the same object, typing errors are
-// refused with the texts clients know, and hostile bodies do nothing.
+// Tests decoding of request bodies: JSON, YAML and protobuf give the same object, type errors have upstream's messages,
+// and hostile bodies are harmless.
 import { must, utf8 } from "@keelson/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

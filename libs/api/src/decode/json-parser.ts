@@ -1,5 +1,5 @@
-// A JSON parser for bodies from strangers: objects without prototype (so `__proto__` is just a field), bounded
-// nesting, and a record of the fields that came twice, which JSON.parse would hide. Called by decodeBody.
+// A JSON parser for untrusted bodies. Objects have no prototype (so `__proto__` is an ordinary field), nesting is
+// limited, and duplicate fields are reported, which JSON.parse would hide. Called by decodeBody.
 import { emptyObject } from "../object/json.ts";
 import { jsonDepthMax, strictProblemsMax } from "../limits.ts";
 
@@ -13,14 +13,11 @@ export type ParsedJson =
 
 /** Parses one JSON value; trailing text is an error. */
 export function parseJson(source: string): ParsedJson {
-  return parseQuickly(source) ?? parseCarefully(source);
+  return parseNative(source) ?? parseWithDiagnostics(source);
 }
 
-/**
- * The engine's own parser, for all that it can be trusted with: undefined when there is an error to be named, when
- * nesting is too deep, or when a field may have come twice.
- */
-function parseQuickly(source: string): ParsedJson | undefined {
+/** Fast path using JSON.parse. Undefined on a syntax error, on excessive nesting, or if a field may be duplicated. */
+function parseNative(source: string): ParsedJson | undefined {
   const names = countNames(source);
   if (names === undefined) return undefined;
   try {
@@ -32,7 +29,7 @@ function parseQuickly(source: string): ParsedJson | undefined {
   }
 }
 
-/** A copy without prototypes that counts its fields. */
+/** Makes a copy without prototypes, and counts its fields. */
 class BareCopy {
   fields = 0;
 
@@ -60,8 +57,8 @@ const quote = 0x22;
 const backslash = 0x5c;
 
 /**
- * At least as many as there are names of fields: quotes with a colon behind them that are not escaped. Some may stand in
- * texts. Undefined where a backslash may itself be escaped, so that nobody can tell from the character before.
+ * An upper bound on the number of field names: unescaped quotes followed by a colon, some of which may be inside
+ * strings. Undefined if a backslash may itself be escaped, since the preceding character is then ambiguous.
  */
 function countNames(source: string): number | undefined {
   if (source.includes('\\\\"')) return undefined;
@@ -78,7 +75,7 @@ function isSpace(code: number): boolean {
   return code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 }
 
-function parseCarefully(source: string): ParsedJson {
+function parseWithDiagnostics(source: string): ParsedJson {
   const parser = new JsonParser(source);
   try {
     return { ok: true, value: parser.document(), duplicates: parser.duplicates };
@@ -148,7 +145,7 @@ class JsonParser {
       this.#path.push(this.#path.length === 0 ? key : `.${key}`);
       if (Object.hasOwn(out, key)) {
         if (this.duplicates.length < strictProblemsMax) this.duplicates.push(this.#path.join(""));
-        delete out[key]; // the field stands where it came last
+        delete out[key]; // a duplicate takes the position of its last occurrence
       }
       out[key] = this.#value(depth + 1);
       this.#path.pop();

@@ -1,17 +1,17 @@
-// A value of the wrong type, with the text the API answers: it names the value, the field and the type as Go does.
+// Type mismatch errors, which name the value, field and type as Go's decoder does.
 import type { ValueType } from "../schema/schema.ts";
 
-type Place = { readonly struct: string; readonly fields: readonly string[] };
+type FieldLocation = { readonly struct: string; readonly fields: readonly string[] };
 
 /** Thrown inside the schema walk and turned into a result by it. */
 export class Mismatch extends Error {
-  constructor(value: unknown, type: ValueType, place: Place | undefined) {
+  constructor(value: unknown, type: ValueType, place: FieldLocation | undefined) {
     const field = place === undefined ? "value" : `struct field ${lastName(place.struct)}.${place.fields.join(".")}`;
     super(`json: cannot unmarshal ${describe(value, type)} into Go ${field} of type ${goTypeName(type)}`);
   }
 }
 
-/** Any other refusal of a value, in its own words. */
+/** Any other invalid value, with its own message. */
 export class BadValue extends Mismatch {
   constructor(message: string) {
     super(null, { of: "scalar", scalar: "object" }, undefined);

@@ -1,15 +1,15 @@
-// Values whose JSON is not a list of fields: amounts, times, bytes, numbers-or-text and free-form JSON. Each has one
-// canonical form, so that equal values are equal text everywhere behind decoding.
+// Types with a custom JSON encoding: quantities, times, bytes, IntOrString and free-form JSON. Each is canonicalized,
+// so that equal values have equal text after decoding.
 import { decodeBase64, encodeBase64, parseDuration, formatDuration } from "@keelson/base";
 import { canonicalMicroTime, canonicalTime } from "../values/time.ts";
 import { canonicalQuantity, quantityPatternMessage } from "../values/quantity.ts";
 import { emptyObject } from "../object/json.ts";
 import { BadValue, Mismatch } from "./mismatch.ts";
 
-type Place = { readonly struct: string; readonly fields: readonly string[] };
+type FieldLocation = { readonly struct: string; readonly fields: readonly string[] };
 
 /** The canonical form of a value of one of the special definitions; throws a Mismatch. */
-export function readSpecial(raw: unknown, name: string, place: Place): unknown {
+export function readSpecial(raw: unknown, name: string, place: FieldLocation): unknown {
   switch (name) {
     case "resource.Quantity":
       return readQuantity(raw);
@@ -57,7 +57,7 @@ function readDuration(raw: unknown): string {
   return formatDuration(ms);
 }
 
-function readBytes(raw: unknown, place: Place): string {
+function readBytes(raw: unknown, place: FieldLocation): string {
   if (typeof raw !== "string") throw new Mismatch(raw, { of: "scalar", scalar: "bytes" }, place);
   const decoded = decodeBase64(raw);
   if (!decoded.ok) throw new BadValue(`illegal base64 data at input byte ${decoded.at}`);

@@ -41,13 +41,13 @@ export function parseYaml(source: string): ParsedJson {
   try {
     return { ok: true, value: reader.read(document.contents, 0), duplicates: reader.duplicates };
   } catch (error) {
-    if (error instanceof YamlRefused)
+    if (error instanceof YamlError)
       return { ok: false, message: `error converting YAML to JSON: yaml: ${error.message}` };
     throw error;
   }
 }
 
-class YamlRefused extends Error {}
+class YamlError extends Error {}
 
 class YamlReader {
   readonly duplicates: string[] = [];
@@ -64,13 +64,13 @@ class YamlReader {
   }
 
   read(node: unknown, depth: number): unknown {
-    if (depth > jsonDepthMax) throw new YamlRefused("exceeded max depth");
+    if (depth > jsonDepthMax) throw new YamlError("exceeded max depth");
     if (this.#insideAlias > 0 && ++this.#aliasedNodes > yamlAliasedNodesMax) throw excessive();
     if (node === null || node === undefined) return null;
     if (isAlias(node)) return this.#alias(node, depth);
     if (isScalar(node)) return scalarValue(node);
     if (isSeq(node)) return node.items.map((item) => this.read(item, depth + 1));
-    if (!isMap(node)) throw new YamlRefused("unexpected node");
+    if (!isMap(node)) throw new YamlError("unexpected node");
     const out = emptyObject();
     const merged: unknown[] = [];
     for (const pair of node.items) {
@@ -91,7 +91,7 @@ class YamlReader {
     this.#aliases++;
     if (this.#aliases > yamlAliasesMax) throw excessive();
     const anchored = node.resolve(this.#document);
-    if (anchored === undefined) throw new YamlRefused(`unknown anchor '${node.source}' referenced`);
+    if (anchored === undefined) throw new YamlError(`unknown anchor '${node.source}' referenced`);
     this.#insideAlias++;
     const value = this.read(anchored, depth + 1);
     this.#insideAlias--;
@@ -100,7 +100,7 @@ class YamlReader {
 
   #key(node: unknown): string {
     if (isScalar(node)) return String(node.value);
-    throw new YamlRefused("invalid map key");
+    throw new YamlError("invalid map key");
   }
 
   #duplicate(node: unknown, key: string): void {
@@ -110,13 +110,13 @@ class YamlReader {
   }
 }
 
-function excessive(): YamlRefused {
-  return new YamlRefused("document contains excessive aliasing");
+function excessive(): YamlError {
+  return new YamlError("document contains excessive aliasing");
 }
 
-/** The merge key `<<`: fields that are not there yet. */
+/** The merge key `<<` adds the fields that are not set yet. */
 function mergeInto(out: Record<string, unknown>, more: unknown): void {
-  if (!isJsonObject(more)) throw new YamlRefused("map merge requires map or sequence of maps as the value");
+  if (!isJsonObject(more)) throw new YamlError("map merge requires map or sequence of maps as the value");
   for (const [key, value] of Object.entries(more)) if (!Object.hasOwn(out, key)) out[key] = value;
 }
 
@@ -128,5 +128,5 @@ function scalarValue({ value, source, type }: Scalar): unknown {
   }
   if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
   if (typeof value === "bigint") return Number(value);
-  throw new YamlRefused("unsupported scalar");
+  throw new YamlError("unsupported scalar");
 }

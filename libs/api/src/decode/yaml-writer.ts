@@ -1,4 +1,4 @@
-// Answers as YAML, for clients that ask for it.
+// Encodes responses as YAML, for clients that ask for it.
 import { stringify } from "yaml";
 
 /** A JSON value as one YAML document. */

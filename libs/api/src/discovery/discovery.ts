@@ -1,5 +1,5 @@
-// Discovery documents as functions of the kinds table: the legacy lists and the aggregated documents in both
-// versions. Which one a request gets is negotiated by the edge from its Accept header.
+// Discovery documents, computed from the kind table: the legacy lists and both versions of aggregated discovery. The
+// API server picks one by the Accept header.
 import { formatApiVersion } from "../object/kube-object.ts";
 import type { Kind, Subresource } from "../kinds/kind.ts";
 import type { GroupInfo, KindTable } from "../kinds/kind-table.ts";

@@ -30,7 +30,7 @@ const actionVerbs: Readonly<Record<string, readonly Verb[]>> = {
 };
 const proxyVerbs: readonly Verb[] = ["create", "delete", "get", "patch", "update"];
 const streamVerbs: readonly Verb[] = ["create", "get"];
-/** Kinds that live in another group than the resource they hang on. */
+/** Subresource kinds that belong to a different group than their parent resource. */
 const foreignKinds: Readonly<Record<string, readonly [group: string, version: string]>> = {
   Scale: ["autoscaling", "v1"],
   Eviction: ["policy", "v1"],

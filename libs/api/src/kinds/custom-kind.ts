@@ -1,11 +1,11 @@
-// What a custom resource brings itself where built-in kinds have tables and pages. Made from its definition by
-// libs/crd; generic code asks `kind.custom` before it looks into the tables.
+// The behaviour of a custom resource, in place of the tables and strategies of built-in kinds. libs/crd builds it from
+// the CRD. Generic code checks `kind.custom` before it consults the tables.
 import type { JSONSchemaProps, WebhookConversion } from "../gen/apiextensions-v1.ts";
 import type { JsonObject } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import type { AnyPrinter } from "../tables/printer.ts";
 
-/** Where a resource keeps what its scale shows. */
+/** Accessors for the scale subresource. */
 export type CustomScale = {
   readonly replicas: (object: KubeObject) => number | undefined;
   readonly current: (object: KubeObject) => number;
@@ -16,30 +16,30 @@ export type CustomScale = {
 };
 
 export type CustomKind = {
-  /** Another one whenever the same stored object may be shown differently. */
+  /** Changes whenever the same stored object may be presented differently. */
   readonly variant: string;
-  /** `example.com/v1`: what objects are stored as. */
+  /** The storage version, such as `example.com/v1`. */
   readonly storedAs: string;
-  /** Gives a body its shape: unknown fields go and are named, absent ones get their defaults unless `sparse`. */
+  /** Prunes and reports unknown fields, and applies defaults unless `sparse` is set. */
   readonly conform: (
     body: JsonObject,
     options?: { readonly sparse: boolean },
   ) => {
     readonly value: Record<string, unknown>;
-    /** Paths of what went. */
+    /** Paths of the pruned fields. */
     readonly unknown: readonly string[];
   };
-  /** A stored object, written under whatever schema, as this version shows it. */
+  /** Presents a stored object at this version, whichever schema it was written with. */
   readonly read: (stored: KubeObject) => KubeObject;
-  /** How lists and maps merge, and what OpenAPI says. */
+  /** Determines how lists and maps merge, and is published in OpenAPI. */
   readonly schema: JSONSchemaProps | undefined;
   readonly printer: AnyPrinter;
-  /** Fields beside name and namespace that objects can be selected by, with their values as text. */
+  /** Selectable fields other than name and namespace, with accessors for their string values. */
   readonly selectable: ReadonlyMap<string, (object: KubeObject) => string>;
   /** Set where the resource can be scaled. */
   readonly scale: CustomScale | undefined;
-  /** Who converts between versions; undefined where they differ in their name only. */
+  /** The conversion webhook; undefined if versions differ only in apiVersion. */
   readonly conversion: WebhookConversion | undefined;
-  /** Said to whoever uses a version that is going away. */
+  /** The warning for clients that use a deprecated version. */
   readonly deprecation: string | undefined;
 };

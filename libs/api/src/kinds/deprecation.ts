@@ -1,4 +1,4 @@
-// What people are told who still ask for a kind that has a successor.
+// Deprecation warnings for kinds.
 import type { Kind } from "./kind.ts";
 
 const successors: Readonly<Record<string, string>> = {
@@ -6,7 +6,7 @@ const successors: Readonly<Record<string, string>> = {
   componentstatuses: "v1 ComponentStatus is deprecated in v1.19+",
 };
 
-/** The text of the `Warning:`; undefined for all that is current. */
+/** The text of the `Warning` header; undefined if the kind is not deprecated. */
 export function deprecationOf({ custom, group, resource }: Kind): string | undefined {
   if (custom !== undefined) return custom.deprecation;
   return group === "" ? successors[resource] : undefined;

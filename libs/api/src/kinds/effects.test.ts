@@ -1,4 +1,4 @@
-// Proves that of every built-in kind it is known who acts on its objects, or that nobody does.
+// Tests that every built-in kind has an entry that says which component acts on it, or why none does.
 import { expect, it } from "vitest";
 import { qualifiedResource } from "../object/kube-object.ts";
 import { builtinKinds } from "./builtin-kinds.ts";

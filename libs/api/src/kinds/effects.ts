@@ -1,5 +1,5 @@
-// What follows from an object of each kind: who acts on it, or why nobody does. The API server warns about the latter when
-// one is created, and docs/compatibility.md lists them.
+// Records for each kind which component acts on its objects, or why none does. In the latter case the API server
+// returns a warning on creation, and docs/compatibility.md lists the kind.
 import { qualifiedResource } from "../object/kube-object.ts";
 
 export type Effect =
@@ -92,12 +92,12 @@ const effects: Readonly<Record<string, Effect>> = {
   "storageversionmigrations.storagemigration.k8s.io": { missing: "stored objects are not rewritten" },
 };
 
-/** Undefined for a kind that nobody has thought about, and for custom resources. */
+/** Undefined for custom resources and for kinds missing from the table. */
 export function effectOf(kind: { readonly group: string; readonly resource: string }): Effect | undefined {
   return effects[qualifiedResource(kind)];
 }
 
-/** What whoever creates an object of the kind should know; undefined when it has an effect. */
+/** The warning for creating an object of this kind; undefined if the kind has an effect. */
 export function effectWarning(kind: {
   readonly group: string;
   readonly resource: string;

@@ -1,5 +1,5 @@
-// What the published facts do not say about built-in kinds: store prefixes that differ from the resource name, and the order
-// of groups in discovery.
+// Data about built-in kinds that upstream's published documents lack: store prefixes that differ from the resource
+// name, and the order of groups in discovery.
 
 /** Store prefixes (after `/registry/`) that are not the resource name. */
 export const storePrefixes: Readonly<Record<string, string>> = {

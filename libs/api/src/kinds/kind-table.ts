@@ -1,5 +1,5 @@
-// The lookups of a set of kinds. Immutable: adding custom resources makes a new table, so that a request sees one
-// state of the table from beginning to end.
+// Lookups over a set of kinds. The table is immutable: adding custom resources creates a new one, so that a request
+// sees one consistent table throughout.
 import type { GroupVersion } from "../object/kube-object.ts";
 import { groupOrder } from "./kind-names.ts";
 import type { Kind } from "./kind.ts";
@@ -20,7 +20,7 @@ export interface KindTable {
   ofGroupVersion(group: string, version: string): readonly Kind[];
   /** The resource at the group's preferred version. */
   preferred(group: string, resource: string): Kind | undefined;
-  /** A table with these kinds too; same group, version and resource replaces. */
+  /** A table with these kinds added. They replace kinds with the same group, version and resource. */
   with(more: readonly Kind[]): KindTable;
 }
 

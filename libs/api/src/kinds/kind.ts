@@ -1,7 +1,7 @@
 // One row of the kinds table: everything generic code needs to serve a resource. Rows of built-in kinds come from
 // data/kinds.json; rows of custom resources are made from their definitions at run time.
 import type { GroupVersionKind } from "../object/kube-object.ts";
-import type { AnyPage } from "../pages/page.ts";
+import type { AnyStrategy } from "../strategies/strategy.ts";
 import type { CustomKind } from "./custom-kind.ts";
 
 /** Verbs as discovery and authorization spell them. */
@@ -11,7 +11,7 @@ export type Verb = "create" | "delete" | "deletecollection" | "get" | "list" | "
 export type Subresource = {
   /** `status`, `scale`, `log`, `exec`, … */
   readonly name: string;
-  /** Kind of the bodies it takes and answers. */
+  /** Kind of its request and response bodies. */
   readonly kind: string;
   /** Group and version of that kind where they differ from the parent's (Scale, Eviction, TokenRequest). */
   readonly group: string;
@@ -40,8 +40,8 @@ export type Kind = {
   readonly definition: string | undefined;
   /** Where objects are stored, without trailing slash: `/registry/deployments`, `/registry/services/specs`; or empty. */
   readonly keyPrefix: string;
-  /** Behaviour that this package's pages do not have; it replaces theirs. */
-  readonly page?: AnyPage | undefined;
+  /** Overrides the built-in strategy of the kind. */
+  readonly page?: AnyStrategy | undefined;
   /** Set for custom resources. */
   readonly custom?: CustomKind | undefined;
 };
@@ -54,7 +54,7 @@ export function gvkOf(kind: Kind): GroupVersionKind {
   return { group: kind.group, version: kind.version, kind: kind.kind };
 }
 
-/** False for kinds that are only ever posted and answered, such as reviews and bindings, or measured when asked. */
+/** False for kinds that are never stored, such as reviews, bindings and metrics. */
 export function isStored(kind: Kind): boolean {
   return kind.verbs.includes("get") && kind.resource !== "componentstatuses" && kind.keyPrefix !== "";
 }

@@ -1,5 +1,5 @@
-// Server-side apply: a configuration becomes part of the object, its author the owner of what it says. Fields of
-// other managers that it would change are conflicts unless forced. Follows upstream's structured merge.
+// Server-side apply: merges a configuration into the object and makes its field manager the owner of the specified
+// fields. Changing fields of other managers is a conflict unless forced. Follows upstream's structured-merge-diff.
 import { strictText } from "@keelson/base";
 import type { FieldValidation } from "../decode/decode-body.ts";
 import { parseYaml } from "../decode/yaml-parser.ts";
@@ -9,7 +9,7 @@ import { formatApiVersion, type KubeObject } from "../object/kube-object.ts";
 import { applyConflict, badRequest, type FailureStatus, type StatusCause } from "../status/status.ts";
 import { plainText } from "../values/plain-text.ts";
 import { compareFields, configuredFields } from "./compare.ts";
-import { placeOfObject, repeatedIn } from "./elements.ts";
+import { positionOfObject, repeatedIn } from "./elements.ts";
 import {
   differenceFields,
   emptyFieldSet,
@@ -22,7 +22,7 @@ import {
   unionFields,
 } from "./field-set.ts";
 import { lastAppliedFields, withLastApplied } from "./last-applied.ts";
-import { disown, type Manager, ownable, readManagers, sameManager, writeManagers } from "./managers.ts";
+import { removeOwnership, type Manager, ownable, readManagers, sameManager, writeManagers } from "./managers.ts";
 import { mergeConfigured, pruneUnowned } from "./merge.ts";
 import { sparse } from "./sparse.ts";
 import { stripped, withManagers, type Writer } from "./track.ts";
@@ -34,7 +34,7 @@ export type ApplyRequest = Writer & {
 };
 
 export type Applied =
-  /** Give `value` its shape and defaults as after any patch; managedFields are in it. */
+  /** The caller must conform and default `value`, as after any patch. It includes managedFields. */
   | { readonly ok: true; readonly value: KubeObject; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly status: FailureStatus };
 
@@ -48,7 +48,7 @@ export function applyConfiguration(
   const read = readConfiguration(kind, bytes, request.fieldValidation);
   if (!read.ok) return read;
   const { configuration, warnings } = read;
-  const place = placeOfObject(kind);
+  const position = positionOfObject(kind);
   const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
   const self = {
     name: request.manager,
@@ -56,31 +56,31 @@ export function applyConfiguration(
     apiVersion: formatApiVersion(kind),
     subresource: request.subresource,
   };
-  const said = ownable(configuredFields(configuration, place), request.subresource, hasStatus);
+  const said = ownable(configuredFields(configuration, position), request.subresource, hasStatus);
   const managers = readManagers(live?.metadata.managedFields);
   const others = managers.filter((manager) => !sameManager(manager, self));
   const previous = managers.find((manager) => sameManager(manager, self))?.fields ?? emptyFieldSet;
   const current: KubeObject = stripped(live ?? { apiVersion: formatApiVersion(kind), kind: kind.kind, metadata: {} });
   const owned = others.reduce((fields, manager) => unionFields(fields, manager.fields), unionFields(said, identity));
-  const merged = mergeConfigured(current, configuration, place);
-  const next = pruneUnowned(merged, previous, owned, place) as KubeObject;
-  // What this endpoint leaves as it is cannot be in conflict.
-  const compared = compareFields(current, next, place);
+  const merged = mergeConfigured(current, configuration, position);
+  const next = pruneUnowned(merged, previous, owned, position) as KubeObject;
+  // Fields that this subresource ignores cannot conflict.
+  const compared = compareFields(current, next, position);
   const touched = ownable(compared.touched, request.subresource, hasStatus);
   const removed = ownable(compared.removed, request.subresource, hasStatus);
   const conflicts = conflictsWith(others, touched);
   const refused = request.force ? [] : withoutOwn(conflicts, kind, live, request.manager);
   if (refused.length > 0) return { ok: false, status: conflictStatus(refused) };
-  // An apply that changes nothing has no time of its own.
+  // A no-op apply does not update the timestamp.
   const isWrite = live === undefined || !isEmptyFieldSet(touched) || !isEmptyFieldSet(removed);
   const time = isWrite ? request.now : managers.find((manager) => sameManager(manager, self))?.time;
-  const left = disown(disown(others, removed), conflictFields(conflicts));
+  const left = removeOwnership(removeOwnership(others, removed), conflictFields(conflicts));
   const value = withManagers(next, writeManagers([...left, { ...self, time, fields: said }]));
   const isKubectl = request.manager === "kubectl" && request.subresource === "";
   return { ok: true, value: isKubectl ? withLastApplied(value, configuration) : value, warnings };
 }
 
-/** Always said: metadata never goes as a whole. */
+/** Always part of the configuration, so that metadata is never pruned as a whole. */
 const identity = fieldSet(false, [["f:metadata", fieldSet(false, [["f:name", ownedLeaf]])]]);
 
 type Configuration =
@@ -106,11 +106,11 @@ function readConfiguration(kind: Kind, bytes: Uint8Array, validation: FieldValid
     refuse(`failed to create typed patch object (${whatIsApplied(kind, value)}): ${why}`);
   const shaped = sparse(kind, value);
   if (!shaped.ok) return untyped(shaped.message);
-  // Nobody can own a field that the kind does not have, so field validation cannot be told to let it pass.
+  // An unknown field cannot be owned, so it is rejected regardless of fieldValidation.
   const [undeclared, ...more] = shaped.unknown.map((path) => `.${path}: field not declared in schema`);
   if (undeclared !== undefined)
     return untyped(more.length === 0 ? undeclared : ["errors:", undeclared, ...more].join("\n  "));
-  const repeated = repeatedIn(shaped.value, placeOfObject(kind));
+  const repeated = repeatedIn(shaped.value, positionOfObject(kind));
   if (repeated !== undefined) return untyped(repeated);
   const problems = parsed.duplicates;
   if (problems.length > 0 && validation === "Strict") return refuse(`strict decoding error: ${problems.join(", ")}`);
@@ -141,7 +141,7 @@ function conflictsWith(others: readonly Manager[], touched: FieldSet): Conflict[
     .filter(({ fields }) => !isEmptyFieldSet(fields));
 }
 
-/** `kubectl` that goes over to server-side apply meets itself: what it applied the old way is no conflict. */
+/** When kubectl switches to server-side apply, fields from its own client-side apply do not conflict. */
 function withoutOwn(
   conflicts: readonly Conflict[],
   kind: Kind,

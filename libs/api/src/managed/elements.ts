@@ -1,21 +1,21 @@
-// How a value of a type falls into separately owned parts: the fields of a struct, the keys of a map, the items of a
-// keyed list or a set. Scalars and atomic values have no parts. Shared by tracking, merging and pruning.
+// Splits a value into separately owned parts: the fields of a struct, the keys of a map, and the items of a keyed list
+// or set. Scalars and atomic values have no parts. Shared by tracking, merging and pruning.
 import type { Kind } from "../kinds/kind.ts";
 import { isJsonObject } from "../object/json.ts";
 import { type Definition, findDefinition, type FieldSchema, type ValueType } from "../schema/schema.ts";
-import { keyElement, type Part, type PartKind, type Parts, type Place, unknownPlace } from "./place.ts";
-import { partsOfList, partsOfObject, placeOfCustom } from "./schema-parts.ts";
+import { keyElement, type Part, type PartKind, type Parts, type SchemaPosition, unknownPosition } from "./position.ts";
+import { partsOfList, partsOfObject, positionOfCustom } from "./schema-parts.ts";
 
-export type { Part, PartKind, Parts, Place } from "./place.ts";
+export type { Part, PartKind, Parts, SchemaPosition } from "./position.ts";
 
-/** The place of a whole object. */
-export function placeOfObject({ definition, custom }: Pick<Kind, "definition" | "custom">): Place {
+/** The schema position of a whole object. */
+export function positionOfObject({ definition, custom }: Pick<Kind, "definition" | "custom">): SchemaPosition {
   if (definition !== undefined) return { type: { of: "definition", name: definition }, field: undefined };
-  return custom === undefined ? unknownPlace : placeOfCustom(custom.schema);
+  return custom === undefined ? unknownPosition : positionOfCustom(custom.schema);
 }
 
 /** The parts of a value; undefined when it is owned as a whole. */
-export function partsOf(value: unknown, { type, field, schema: custom, isRoot }: Place): Parts | undefined {
+export function partsOf(value: unknown, { type, field, schema: custom, isRoot }: SchemaPosition): Parts | undefined {
   if (custom !== undefined) {
     if (Array.isArray(value)) return partsOfList(value, custom);
     return isJsonObject(value) ? partsOfObject(value, custom, isRoot === true) : undefined;
@@ -25,7 +25,9 @@ export function partsOf(value: unknown, { type, field, schema: custom, isRoot }:
   if (type === undefined)
     return {
       kind: "map",
-      items: new Map(Object.entries(value).map(([key, inner]) => [`f:${key}`, { value: inner, place: unknownPlace }])),
+      items: new Map(
+        Object.entries(value).map(([key, inner]) => [`f:${key}`, { value: inner, position: unknownPosition }]),
+      ),
     };
   if (type.of === "map")
     return {
@@ -33,7 +35,7 @@ export function partsOf(value: unknown, { type, field, schema: custom, isRoot }:
       items: new Map(
         Object.entries(value).map(([key, inner]) => [
           `f:${key}`,
-          { value: inner, place: { type: type.item, field: undefined } },
+          { value: inner, position: { type: type.item, field: undefined } },
         ]),
       ),
     };
@@ -44,22 +46,22 @@ export function partsOf(value: unknown, { type, field, schema: custom, isRoot }:
   for (const name of Object.keys(value)) {
     const inner = value[name];
     const own = fields.get(name);
-    if (own !== undefined && inner !== undefined) items.set(own.element, { value: inner, place: own.place });
+    if (own !== undefined && inner !== undefined) items.set(own.element, { value: inner, position: own.position });
   }
   return { kind: "struct", items };
 }
 
-type StructField = { readonly element: string; readonly place: Place };
+type StructField = { readonly element: string; readonly position: SchemaPosition };
 
 const structFields = new WeakMap<Definition, ReadonlyMap<string, StructField>>();
 
-/** What the fields of a struct are called, and their places: the same in every object. */
+/** The path elements and positions of a struct's fields, which are the same for every object. */
 function fieldsOf(schema: Definition): ReadonlyMap<string, StructField> {
   let known = structFields.get(schema);
   if (known === undefined) {
     const named = [...(schema.fields ?? [])].map(([name, field]): [string, StructField] => [
       name,
-      { element: `f:${name}`, place: { type: field.type, field } },
+      { element: `f:${name}`, position: { type: field.type, field } },
     ]);
     known = new Map(named);
     structFields.set(schema, known);
@@ -73,35 +75,38 @@ function listParts(
   field: FieldSchema | undefined,
 ): Parts | undefined {
   if (field === undefined || type?.of !== "list") return undefined;
-  const place: Place = { type: type.item, field: undefined };
+  const position: SchemaPosition = { type: type.item, field: undefined };
   if (field.listType === "set")
-    return { kind: "set", items: new Map(value.map((item) => [`v:${JSON.stringify(item)}`, { value: item, place }])) };
+    return {
+      kind: "set",
+      items: new Map(value.map((item) => [`v:${JSON.stringify(item)}`, { value: item, position }])),
+    };
   if (field.listType !== "map") return undefined;
   return {
     kind: "list",
-    items: new Map(value.map((item) => [keyElement(item, field.listMapKeys), { value: item, place }])),
+    items: new Map(value.map((item) => [keyElement(item, field.listMapKeys), { value: item, position }])),
   };
 }
 
-/** How an item of a list with parts is named. */
-export function elementOf(item: unknown, kind: PartKind, place: Place): string {
+/** The path element of an item in a keyed list or set. */
+export function elementOf(item: unknown, kind: PartKind, position: SchemaPosition): string {
   if (kind === "set") return `v:${JSON.stringify(item)}`;
-  return keyElement(item, place.schema?.["x-kubernetes-list-map-keys"] ?? place.field?.listMapKeys ?? []);
+  return keyElement(item, position.schema?.["x-kubernetes-list-map-keys"] ?? position.field?.listMapKeys ?? []);
 }
 
-/** What stands twice in a keyed list or set of a configuration: nobody could say which of the two is meant. */
-export function repeatedIn(value: unknown, place: Place, path = ""): string | undefined {
-  const parts = partsOf(value, place);
+/** Finds duplicate items in the keyed lists and sets of a configuration, which would be ambiguous. */
+export function repeatedIn(value: unknown, position: SchemaPosition, path = ""): string | undefined {
+  const parts = partsOf(value, position);
   if (parts === undefined) return undefined;
   if (Array.isArray(value) && parts.items.size < value.length) {
     const seen = new Set<string>();
-    const names = value.map((item) => elementOf(item, parts.kind, place));
+    const names = value.map((item) => elementOf(item, parts.kind, position));
     const twice = names.find((name) => seen.size === seen.add(name).size) ?? "";
     return `${path}: duplicate entries for key ${twice.slice(2)}`;
   }
   for (const [element, part] of parts.items) {
     const name = element.startsWith("f:") ? `.${element.slice(2)}` : `[${element.slice(2)}]`;
-    const found = repeatedIn(part.value, part.place, path + name);
+    const found = repeatedIn(part.value, part.position, path + name);
     if (found !== undefined) return found;
   }
   return undefined;

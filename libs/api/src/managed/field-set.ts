@@ -65,7 +65,7 @@ export function equalFields(a: FieldSet, b: FieldSet): boolean {
   return [...a.children].every(([element, child]) => equalFields(child, b.children.get(element) ?? emptyFieldSet));
 }
 
-/** Every path of the set as people read it: `.spec.template.spec.containers[name="c"].image`. */
+/** Every path of the set in readable form: `.spec.template.spec.containers[name="c"].image`. */
 export function pathsOfFields(set: FieldSet, prefix = ""): string[] {
   const own = set.self && prefix !== "" ? [prefix] : [];
   return [

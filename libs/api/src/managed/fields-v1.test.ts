@@ -1,4 +1,4 @@
-// Proves that field sets share what is equal in them, and nothing else.
+// Tests that field sets share equal subtrees, and only those.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { readFieldsV1, writeFieldsV1 } from "./fields-v1.ts";

@@ -1,10 +1,10 @@
-// Field sets from and to FieldsV1, their form in metadata.managedFields. The pods of a workload are owned in the same way but for an
-// address, and a set of its own for each would take several times the memory of the pod. So equal subtrees are one object, as a set
-// and as JSON; neither is ever changed.
+// Converts field sets from and to FieldsV1, their format in metadata.managedFields. The pods of a workload have nearly
+// identical sets, and a separate copy would take several times the pod's own memory. Equal subtrees are therefore
+// interned, both as sets and as JSON, and are never mutated.
 import { emptyObject, isJsonObject, type JsonObject } from "../object/json.ts";
 import { emptyFieldSet, type FieldSet, ownedLeaf } from "./field-set.ts";
 
-/** Characters of all signatures together; then sharing begins anew. */
+/** Total characters of all signatures; beyond it the intern table is reset. */
 const signatureCharactersMax = 256 * 1024;
 
 class SharedSet implements FieldSet {
@@ -18,7 +18,7 @@ class SharedSet implements FieldSet {
   constructor(self: boolean, children: readonly (readonly [string, SharedSet])[]) {
     this.self = self;
     this.children = new Map(children);
-    // Items of lists have names that come once, for which the engine need not make a class of objects.
+    // List item keys are mostly unique, so avoid making V8 create a hidden class for each.
     const hasFields = children.every(([element]) => element.startsWith("f:"));
     const json = hasFields ? emptyObject() : (Object.create(null) as Record<string, unknown>);
     if (self && children.length > 0) json["."] = emptyObject();
@@ -29,10 +29,10 @@ class SharedSet implements FieldSet {
 
 const leaf = new SharedSet(true, []);
 const recent = { bySignature: new Map<string, SharedSet>(), characters: 0 };
-/** What was read or written: entries go from one version of an object to the next as they are. */
+/** Caches sets by their JSON object, since entries pass unchanged from one version of an object to the next. */
 const known = new WeakMap<object, FieldSet>();
 
-/** Reads FieldsV1; anything that is not one reads as empty. */
+/** Reads FieldsV1. Invalid input yields an empty set. */
 export function readFieldsV1(json: unknown): FieldSet {
   if (!isJsonObject(json)) return emptyFieldSet;
   let set = known.get(json);
@@ -62,7 +62,7 @@ function hasElements(json: JsonObject): boolean {
   return false;
 }
 
-/** A node is told by its elements and the ids of what stands below them. */
+/** Interns a node, identified by its elements and the ids of its children. */
 function shared(set: FieldSet): SharedSet {
   if (set instanceof SharedSet) return set;
   if (set.self && set.children.size === 0) return leaf;

@@ -1,10 +1,10 @@
-// Proves who owns which fields after creates, updates and applies: the conversations of `kubectl apply --server-side`.
+// Tests field ownership after creates, updates and applies, as with `kubectl apply --server-side`.
 import { must, utf8 } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { decodeBody, shape } from "../decode/decode-body.ts";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { KubeObject } from "../object/kube-object.ts";
-import { pageOf } from "../pages/pages.ts";
+import { strategyOf } from "../strategies/strategies.ts";
 import { applyConfiguration } from "./apply.ts";
 import { pathsOfFields } from "./field-set.ts";
 import { readFieldsV1, writeFieldsV1 } from "./fields-v1.ts";
@@ -27,7 +27,11 @@ const base = {
 function posted(body: object, manager = "poster"): KubeObject {
   const decoded = decodeBody(utf8(JSON.stringify(body)), "application/json", { expected, fieldValidation: "Strict" });
   if (!decoded.ok) throw new Error(decoded.status.message);
-  return trackManagedFields(kind, pageOf(kind).defaults(decoded.object), undefined, { manager, subresource: "", now });
+  return trackManagedFields(kind, strategyOf(kind).defaults(decoded.object), undefined, {
+    manager,
+    subresource: "",
+    now,
+  });
 }
 type ApplyOptions = { readonly manager?: string; readonly force?: boolean };
 function apply(
@@ -45,7 +49,7 @@ function apply(
   if (!result.ok) return `${result.status.code} ${result.status.message}`;
   const shaped = shape(result.value, [], { expected, fieldValidation: "Ignore" });
   if (!shaped.ok) throw new Error(shaped.status.message);
-  return pageOf(kind).defaults(shaped.object);
+  return strategyOf(kind).defaults(shaped.object);
 }
 const done = (object: KubeObject | string): KubeObject => {
   if (typeof object === "string") throw new Error(object);
@@ -218,7 +222,7 @@ describe("an apply", () => {
     const two = { ...base, spec: { ...base.spec, replicas: 3 } };
     const taken = done(apply(live, two, { manager: "kubectl" }));
     expect(taken).toMatchObject({ spec: { replicas: 3 } });
-    // Its next client-side apply finds here what it no longer names.
+    // The next client-side apply uses this to find the fields to remove.
     expect(JSON.parse(taken.metadata.annotations?.[annotation] ?? "")).toEqual(two);
     expect(apply(live, two, { manager: "flux" })).toContain("409 Apply failed with 1 conflict");
     const scaled = trackManagedFields(kind, { ...live, spec: { ...base.spec, replicas: 5 } } as KubeObject, live, {

@@ -18,11 +18,11 @@ export type Manager = {
   readonly subresource: string;
   readonly time: string | undefined;
   readonly fields: FieldSet;
-  /** The entry this was read from; written again as it is while nothing changed. */
+  /** The entry this was read from, which is reused if nothing changed. */
   readonly read?: { readonly entry: ManagedFieldsEntry; readonly fields: FieldSet } | undefined;
 };
 
-/** Managers with operation Update kept apart; the oldest beyond it are merged into one. */
+/** Maximum number of Update managers; beyond it the oldest are merged into one. */
 export const updateManagersMax = 10;
 const mergedManagerName = "ancient-changes";
 
@@ -92,11 +92,11 @@ export function sameManager(
 }
 
 /** Takes paths away from every manager. */
-export function disown(managers: readonly Manager[], fields: FieldSet): Manager[] {
+export function removeOwnership(managers: readonly Manager[], fields: FieldSet): Manager[] {
   return managers.map((manager) => ({ ...manager, fields: differenceFields(manager.fields, fields) }));
 }
 
-/** Metadata that the server keeps itself and nobody owns. */
+/** Server-managed metadata, which no manager owns. */
 const serverMetadata = [
   "name",
   "namespace",
@@ -110,7 +110,9 @@ const serverMetadata = [
   "deletionGracePeriodSeconds",
 ].map((field) => `f:${field}`);
 
-/** The paths that can be owned through an endpoint: not identity, not the other half of the object. */
+/**
+ * The paths that can be owned through a subresource: excludes identity fields, and either status or everything else.
+ */
 export function ownable(fields: FieldSet, subresource: string, hasStatus: boolean): FieldSet {
   const top =
     subresource === "status"

@@ -1,12 +1,12 @@
-// How the values of custom resources fall into separately owned parts: as the schema in their definition says.
+// Splits the values of custom resources into separately owned parts, according to the CRD's schema.
 import type { JSONSchemaProps } from "../gen/apiextensions-v1.ts";
 import type { JsonObject } from "../object/json.ts";
-import { keyElement, type Part, type Parts, type Place } from "./place.ts";
+import { keyElement, type Part, type Parts, type SchemaPosition } from "./position.ts";
 
-const metadata: Place = { type: { of: "definition", name: "meta.v1.ObjectMeta" }, field: undefined };
+const metadata: SchemaPosition = { type: { of: "definition", name: "meta.v1.ObjectMeta" }, field: undefined };
 
-/** The place of a whole custom resource; without a schema it merges by its shape. */
-export function placeOfCustom(schema: JSONSchemaProps | undefined): Place {
+/** The schema position of a whole custom resource. Without a schema, merging is deduced from the value. */
+export function positionOfCustom(schema: JSONSchemaProps | undefined): SchemaPosition {
   return { type: undefined, field: undefined, schema: schema ?? {}, isRoot: true };
 }
 
@@ -19,28 +19,28 @@ export function partsOfObject(value: JsonObject, schema: JSONSchemaProps, isRoot
     if (inner === undefined) continue;
     const own = Object.hasOwn(properties, name) ? properties[name] : undefined;
     const isMetadata = name === "metadata" && (isRoot || schema["x-kubernetes-embedded-resource"] === true);
-    items.set(`f:${name}`, { value: inner, place: isMetadata ? metadata : placeOf(own ?? values) });
+    items.set(`f:${name}`, { value: inner, position: isMetadata ? metadata : positionOf(own ?? values) });
   }
   return { kind: isRoot || Object.keys(properties).length > 0 ? "struct" : "map", items };
 }
 
 export function partsOfList(value: readonly unknown[], schema: JSONSchemaProps): Parts | undefined {
   const inner = schema.items === undefined || Array.isArray(schema.items) ? {} : (schema.items as JSONSchemaProps);
-  const place = placeOf(inner);
+  const position = positionOf(inner);
   const keys = schema["x-kubernetes-list-map-keys"] ?? [];
   switch (schema["x-kubernetes-list-type"]) {
     case "set":
       return {
         kind: "set",
-        items: new Map(value.map((item) => [`v:${JSON.stringify(item)}`, { value: item, place }])),
+        items: new Map(value.map((item) => [`v:${JSON.stringify(item)}`, { value: item, position }])),
       };
     case "map":
-      return { kind: "list", items: new Map(value.map((item) => [keyElement(item, keys), { value: item, place }])) };
+      return { kind: "list", items: new Map(value.map((item) => [keyElement(item, keys), { value: item, position }])) };
     default:
       return undefined;
   }
 }
 
-function placeOf(schema: JSONSchemaProps): Place {
+function positionOf(schema: JSONSchemaProps): SchemaPosition {
   return { type: undefined, field: undefined, schema };
 }

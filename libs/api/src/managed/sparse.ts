@@ -1,11 +1,11 @@
-// A configuration in the shape of its kind, with only what it says: nothing is filled in.
+// Conforms an apply configuration to its kind without filling in any absent fields.
 import { conform, type Conformed } from "../decode/conform.ts";
 import type { Kind } from "../kinds/kind.ts";
 import type { JsonObject } from "../object/json.ts";
 
 export function sparse({ definition, custom }: Kind, configuration: JsonObject): Conformed {
   if (definition !== undefined) return conform(configuration, definition, { sparse: true });
-  // Whatever its schema says, a custom resource has the metadata of every object.
+  // A custom resource's metadata is always ObjectMeta, regardless of its schema.
   const metadata = conform(configuration["metadata"] ?? {}, "meta.v1.ObjectMeta", { sparse: true });
   if (!metadata.ok) return metadata;
   const whole = { ...configuration, metadata: metadata.value as JsonObject };

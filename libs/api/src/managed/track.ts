@@ -1,14 +1,14 @@
-// Keeping managedFields true on create, update and patch: the writer owns what it added or changed, and whoever
-// owned it before does not any more. Called by the verbs after defaulting.
+// Updates managedFields on create, update and patch: the writer becomes the sole owner of the fields it added or
+// changed. Called by the verbs after defaulting.
 import type { Kind } from "../kinds/kind.ts";
 import { conform } from "../decode/conform.ts";
 import { jsonEqual } from "../object/json.ts";
 import { formatApiVersion, type KubeObject } from "../object/kube-object.ts";
 import type { ManagedFieldsEntry } from "../gen/meta-v1.ts";
 import { compareFields } from "./compare.ts";
-import { placeOfObject } from "./elements.ts";
+import { positionOfObject } from "./elements.ts";
 import { differenceFields, isEmptyFieldSet, unionFields, withoutElements } from "./field-set.ts";
-import { disown, type Manager, ownable, readManagers, sameManager, writeManagers } from "./managers.ts";
+import { removeOwnership, type Manager, ownable, readManagers, sameManager, writeManagers } from "./managers.ts";
 
 export type Writer = {
   /** The `fieldManager` parameter, or the manager of the user agent. */
@@ -30,9 +30,9 @@ export function trackManagedFields(
   const useGiven = writer.subresource === "" && (given ?? []).length > 0;
   const before = readManagers(useGiven ? given : old?.metadata.managedFields);
   const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
-  const compared = compareFields(stripped(old ?? blank(kind)), stripped(object), placeOfObject(kind));
+  const compared = compareFields(stripped(old ?? blank(kind)), stripped(object), positionOfObject(kind));
   const taken = ownable(compared.touched, writer.subresource, hasStatus);
-  // What this endpoint cannot remove stays, and so do its owners.
+  // Fields that this subresource cannot remove keep their owners.
   const removable = ownable(compared.removed, writer.subresource, hasStatus);
   const removed = writer.subresource === "status" ? withoutElements(removable, ["f:metadata"]) : removable;
   if (isEmptyFieldSet(taken) && isEmptyFieldSet(removed))
@@ -43,8 +43,8 @@ export function trackManagedFields(
     apiVersion: formatApiVersion(kind),
     subresource: writer.subresource,
   };
-  const others = disown(
-    disown(before, removed).filter((manager) => !sameManager(manager, self)),
+  const others = removeOwnership(
+    removeOwnership(before, removed).filter((manager) => !sameManager(manager, self)),
     taken,
   );
   const own = before.find((manager) => sameManager(manager, self));
@@ -57,14 +57,14 @@ export function trackManagedFields(
   return withManagers(object, writeManagers([...others, ...mine]));
 }
 
-/** One empty entry asks to forget all owners. */
+/** A single empty entry is a request to reset managedFields. */
 function isReset(entries: readonly ManagedFieldsEntry[] | undefined): boolean {
   return entries !== undefined && entries.length === 1 && Object.keys(entries[0] as object).length === 0;
 }
 
 const blanks = new WeakMap<Kind, KubeObject>();
 
-/** What an object of the kind is before anybody wrote anything. */
+/** The zero object of the kind. */
 function blank(kind: Kind): KubeObject {
   let known = blanks.get(kind);
   if (known === undefined) {
@@ -75,7 +75,7 @@ function blank(kind: Kind): KubeObject {
   return known;
 }
 
-/** Without managedFields, which own nothing. */
+/** The object without managedFields, which cannot be owned. */
 export function stripped(object: KubeObject): KubeObject {
   const { managedFields: _managedFields, ...metadata } = object.metadata;
   return { ...object, metadata };
@@ -89,7 +89,7 @@ export function withManagers(object: KubeObject, managedFields: readonly Managed
   };
 }
 
-/** Equal but for the times at which the owners last wrote: who applies the same again has written nothing. */
+/** Equal except for the timestamps in managedFields, so that repeating an apply is a no-op. */
 export function sameButForTimes(a: KubeObject, b: KubeObject): boolean {
   return jsonEqual(stripped(a), stripped(b)) && jsonEqual(timelessManagers(a), timelessManagers(b));
 }

@@ -1,5 +1,5 @@
-// JSON as the API carries it. Objects that came from strangers are null-prototype records (see decode/); code
-// that only reads takes these readonly types, code that changes an object works on a `Draft` of its own copy.
+// The JSON model of the API. Objects decoded from untrusted input inherit no properties (see decode/). Code that only
+// reads uses these readonly types, and code that modifies an object works on a `Draft` copy.
 
 /** Any JSON value. */
 export type JsonValue = null | boolean | number | string | readonly JsonValue[] | JsonObject;
@@ -10,7 +10,7 @@ export type JsonObject = { readonly [field: string]: JsonValue | undefined };
 /** RFC 3339 text, second or microsecond precision. */
 export type Timestamp = string;
 
-/** A resource amount in canonical text form, e.g. `250m` or `64Mi`; parsed by `parseQuantity`. */
+/** A resource quantity in canonical form, e.g. `250m` or `64Mi`; parsed by `parseQuantity`. */
 export type QuantityText = string;
 
 /** A number, or text such as `50%` or a port name. */
@@ -41,7 +41,7 @@ function copy(value: unknown): unknown {
   return out;
 }
 
-/** Its objects inherit from nothing that has a name. Those of `Object.create(null)` are tables, which all that follows is slow with. */
+/** Instances inherit no properties. `Object.create(null)` would give slow dictionary-mode objects in V8. */
 const Bare = function Bare() {} as unknown as new () => Record<string, unknown>;
 Bare.prototype = Object.freeze(Object.create(null));
 

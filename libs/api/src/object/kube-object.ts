@@ -1,4 +1,4 @@
-// The least every API object has, and the few questions about it that everybody asks.
+// The fields common to all API objects, and basic accessors.
 import type { ObjectMeta } from "../gen/meta-v1.ts";
 
 /** Any API object in its decoded form; generated kinds such as Pod are assignable to it. */
@@ -9,7 +9,7 @@ export type KubeObject = {
   readonly [field: string]: unknown;
 };
 
-/** A list as the API answers it; `metadata.resourceVersion` is the revision it was read at. */
+/** A list response; `metadata.resourceVersion` is the revision it was read at. */
 export type KubeList = {
   readonly apiVersion: string;
   readonly kind: string;

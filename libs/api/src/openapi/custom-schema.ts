@@ -1,5 +1,5 @@
-// The schemas that OpenAPI publishes of a custom resource: itself and its list. Version 2 cannot say everything that a
-// definition says; what it has no word for is left out, so that clients accept whatever the server accepts.
+// The OpenAPI schemas of a custom resource and its list. Constructs that v2 cannot express are omitted, so that clients
+// accept everything that the server accepts.
 import { isJsonObject } from "../object/json.ts";
 import { gvkOf, type Kind } from "../kinds/kind.ts";
 import { type OpenApiVersion, partOf } from "./schema-document.ts";
@@ -46,7 +46,7 @@ export function customSchemas(kind: Kind, version: OpenApiVersion): Readonly<Rec
 }
 
 function wholeSchema(said: Json, version: OpenApiVersion): Json {
-  // Were any field named, clients of version 2 would refuse the others.
+  // If any field were listed, v2 clients would reject the others.
   if (version === 2 && said["x-kubernetes-preserve-unknown-fields"] === true) return { type: "object" };
   const schema = version === 2 ? simplified(said) : said;
   const properties = isJsonObject(schema["properties"]) ? schema["properties"] : {};
@@ -57,7 +57,7 @@ function wholeSchema(said: Json, version: OpenApiVersion): Json {
 const notInVersion2: ReadonlySet<string> = new Set(["anyOf", "oneOf", "allOf", "not", "nullable", "default"]);
 
 function simplified(schema: Json): Json {
-  // Clients of version 2 refuse a null, a second type and undeclared fields unless nothing is said at all.
+  // v2 clients reject nulls, a second type and undeclared fields unless the schema is empty.
   const isFree = schema["x-kubernetes-preserve-unknown-fields"] === true || schema["nullable"] === true;
   const out: Json = {};
   for (const [name, value] of Object.entries(schema)) {

@@ -1,9 +1,9 @@
-// OpenAPI v2 in the protobuf form that kubectl asks for (package openapi.v2 of gnostic): it validates Lists and looks
-// up patch strategies with it. Written from the JSON document, as far as such documents go here.
+// OpenAPI v2 in the protobuf format (gnostic's openapi.v2) that kubectl uses to validate Lists and look up patch
+// strategies. It is encoded from the JSON document, and covers only the constructs that Keelson emits.
 import { isJsonObject, type JsonObject } from "../object/json.ts";
 import { ProtoWriter } from "../protobuf/proto-writer.ts";
 
-/** The media type of {@link encodeOpenApiV2} in answers. */
+/** The response media type of {@link encodeOpenApiV2}. */
 export const openApiV2ProtobufType = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 
 /** True when an Accept header asks for it, in either spelling. */

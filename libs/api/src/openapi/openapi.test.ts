@@ -1,4 +1,4 @@
-// Proves that the documents hold what kubectl looks up in them, and that every reference in them resolves.
+// Tests that the documents contain what kubectl looks up, and that every reference resolves.
 import { ByteReader } from "@keelson/wire";
 import { describe, expect, it } from "vitest";
 import { aggregatedDiscoveryDocument, apiGroupListDocument, apiResourceListDocument } from "../discovery/discovery.ts";

@@ -102,7 +102,7 @@ export function openApiV2Document(kinds: KindTable, options: OpenApiOptions): Js
   };
 }
 
-/** Without custom resources: a new one changes no document but its own. */
+/** Excludes custom resources, so that a new CRD changes only its own document. */
 function groupVersionsOf(kinds: KindTable): GroupVersion[] {
   return kinds.groups.flatMap(({ group, versions }) =>
     versions
@@ -152,7 +152,7 @@ function pathV3(item: PathItem): Json {
   return out;
 }
 
-/** Clients send what they find here; a strategic merge needs more than a definition says. */
+/** Clients choose a patch type from this list. Custom resources do not support strategic merge patch. */
 function patchTypesOf({ answer }: Operation): readonly string[] {
   return answer === undefined ? patchTypes.filter((type) => !type.includes("strategic")) : patchTypes;
 }

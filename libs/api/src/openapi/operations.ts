@@ -17,7 +17,7 @@ export type Operation = {
   readonly query: readonly Parameter[];
   /** Definition of the request body (`none`: there is no body); undefined for custom resources. */
   readonly body: string | undefined;
-  /** Definition of the answer (`text`: a stream); undefined for custom resources. */
+  /** Definition of the response (`text` for a stream); undefined for custom resources. */
   readonly answer: string | undefined;
 };
 export type PathItem = {

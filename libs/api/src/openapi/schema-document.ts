@@ -27,7 +27,7 @@ export function referenceTo(name: string, version: OpenApiVersion): Schema {
   return { $ref: `${version === 2 ? "#/definitions/" : "#/components/schemas/"}${publishedName(name)}` };
 }
 
-/** The schema of a field that holds this definition and has words of its own. */
+/** The schema of a field that references this definition and has its own description. */
 export function partOf(name: string, version: OpenApiVersion): Schema {
   return version === 2 ? referenceTo(name, 2) : { allOf: [referenceTo(name, 3)] };
 }

@@ -1,5 +1,5 @@
-// One entry for the three patch types: bytes of a patch and the current object in, the patched JSON or a Status out.
-// The caller then decodes the result again (`shape`), defaults and validates it as for an update.
+// The entry point for the three patch types: takes the patch bytes and the current object, and returns the patched JSON
+// or a Status. The caller then conforms (`shape`), defaults and validates the result as for an update.
 import { strictText } from "@keelson/base";
 import { parseJson } from "../decode/json-parser.ts";
 import type { KubeObject } from "../object/kube-object.ts";

@@ -1,5 +1,5 @@
-// The order of list items after a strategic merge: items named by the patch keep the patch's order, items only the
-// server has keep theirs, and the two are woven so that neighbours on the server stay neighbours where possible.
+// The order of list items after a strategic merge. Items in the patch keep the patch's order, items only on the server
+// keep theirs, and the two are interleaved so that neighbours on the server stay adjacent where possible.
 
 /** What identifies an item: the value of its merge key, or the item itself. */
 export type Identity = (item: unknown) => unknown;
@@ -17,7 +17,7 @@ export function orderElements(
   const serverOnly = items.filter((item) => !inPatch.has(identity(item)));
   patched.sort((a, b) => rank(inPatch, identity(a)) - rank(inPatch, identity(b)));
   serverOnly.sort((a, b) => rank(onServer, identity(a)) - rank(onServer, identity(b)));
-  return weave(serverOnly, patched, onServer, identity);
+  return interleave(serverOnly, patched, onServer, identity);
 }
 
 function positions(items: readonly unknown[], identity: Identity): Map<unknown, number> {
@@ -30,7 +30,7 @@ function rank(order: ReadonlyMap<unknown, number>, key: unknown): number {
   return order.get(key) ?? order.size;
 }
 
-function weave(
+function interleave(
   left: readonly unknown[],
   right: readonly unknown[],
   order: ReadonlyMap<unknown, number>,

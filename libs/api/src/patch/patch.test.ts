@@ -1,4 +1,4 @@
-// Proves the three patch types on the bodies that kubectl sends, and that none can corrupt or escape the object.
+// Tests the three patch types on the bodies that kubectl sends, and that none can corrupt or escape the object.
 import { utf8 } from "@keelson/base";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

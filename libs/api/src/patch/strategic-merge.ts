@@ -20,7 +20,7 @@ type Rule = {
   readonly replace: boolean;
 };
 
-class PatchRefused extends Error {
+class PatchError extends Error {
   readonly kind: "malformed" | "inapplicable";
 
   constructor(kind: "malformed" | "inapplicable", message: string) {
@@ -45,7 +45,7 @@ export function strategicMergePatch(target: Fields, patch: unknown, definition: 
   try {
     return { ok: true, value: mergeObject(target, patch, { of: "definition", name: definition }) };
   } catch (error) {
-    if (error instanceof PatchRefused) return { ok: false, kind: error.kind, message: error.message };
+    if (error instanceof PatchError) return { ok: false, kind: error.kind, message: error.message };
     throw error;
   }
 }
@@ -68,7 +68,7 @@ function mergeObject(original: Fields, patch: Fields, type: ValueType | undefine
   if (action !== undefined) {
     if (action === "replace") return cleanObject(patch);
     if (action === "delete") return emptyObject();
-    if (action !== "merge") throw new PatchRefused("malformed", `unknown patch type found: ${plainText(action)}`);
+    if (action !== "merge") throw new PatchError("malformed", `unknown patch type found: ${plainText(action)}`);
   }
   const out = retained(original, patch);
   const ordered = mergeOrderedLists(out, original, patch, type);
@@ -86,12 +86,12 @@ function retained(original: Fields, patch: Fields): Record<string, unknown> {
   const out = emptyObject();
   const keys = patch[retainKeys];
   if (keys !== undefined && !Array.isArray(keys))
-    throw new PatchRefused("malformed", "invalid patch format of retainKeys list: $retainKeys");
+    throw new PatchError("malformed", "invalid patch format of retainKeys list: $retainKeys");
   const kept = keys === undefined ? undefined : new Set<unknown>(keys);
   if (kept !== undefined)
     for (const key of Object.keys(patch))
       if (!key.startsWith("$") && patch[key] !== null && !kept.has(key))
-        throw new PatchRefused("malformed", "invalid patch format of retainKeys list: $retainKeys");
+        throw new PatchError("malformed", "invalid patch format of retainKeys list: $retainKeys");
   for (const key of Object.keys(original)) if (kept === undefined || kept.has(key)) out[key] = original[key];
   return out;
 }
@@ -119,7 +119,7 @@ function mergeOrderedLists(
   for (const [key, order] of Object.entries(patch)) {
     if (!key.startsWith(orderPrefix)) continue;
     const field = key.slice(orderPrefix.length);
-    if (!Array.isArray(order)) throw new PatchRefused("malformed", "invalid patch format of setElementOrder list");
+    if (!Array.isArray(order)) throw new PatchError("malformed", "invalid patch format of setElementOrder list");
     const rule = ruleOf(type, field);
     const items = patch[field];
     if (items === null) continue;
@@ -147,19 +147,18 @@ function mergeList(original: readonly unknown[], patch: readonly unknown[], rule
   if (patch.length === 0) return [...original];
   if (!isJsonObject(patch[0])) return [...new Set([...original, ...patch])];
   const { mergeKey } = rule;
-  if (mergeKey === undefined)
-    throw new PatchRefused("inapplicable", `cannot merge lists without merge key for ${field}`);
+  if (mergeKey === undefined) throw new PatchError("inapplicable", `cannot merge lists without merge key for ${field}`);
   const itemType = rule.type?.of === "list" ? rule.type.item : undefined;
   if (patch.some((item) => isJsonObject(item) && item[directive] === "replace"))
     return patch.filter((item) => !(isJsonObject(item) && Object.hasOwn(item, directive))).map(clean);
   const merged: unknown[] = [...original];
-  const places = placesByKey(merged, mergeKey);
+  const places = indexesByKey(merged, mergeKey);
   const named: unknown[] = [];
   for (const item of patch) {
-    if (!isJsonObject(item)) throw new PatchRefused("inapplicable", `list ${field} must contain only objects`);
+    if (!isJsonObject(item)) throw new PatchError("inapplicable", `list ${field} must contain only objects`);
     const key = item[mergeKey];
     if (key === undefined)
-      throw new PatchRefused(
+      throw new PatchError(
         "inapplicable",
         `map: ${JSON.stringify(item)} does not contain declared merge key: ${mergeKey}`,
       );
@@ -178,11 +177,11 @@ function mergeList(original: readonly unknown[], patch: readonly unknown[], rule
   return orderElements(left, named, original, identityOf(rule));
 }
 
-/** Stands where an item was deleted, so that the places of the others stay what they are. */
+/** A placeholder for a deleted item, which keeps the other indexes stable. */
 const gone: unique symbol = Symbol("gone");
 
-/** Merge key → places in the list. Lists are as long as bodies allow: looking for each item would take quadratic time. */
-function placesByKey(items: readonly unknown[], mergeKey: string): Map<unknown, number[]> {
+/** Merge key → indexes in the list. Lists can be long, so searching for each item would take quadratic time. */
+function indexesByKey(items: readonly unknown[], mergeKey: string): Map<unknown, number[]> {
   const places = new Map<unknown, number[]>();
   for (const [at, item] of items.entries()) {
     if (!isJsonObject(item)) continue;
@@ -200,7 +199,7 @@ function scalarOf(key: unknown): unknown {
 }
 
 function deleteFromList(out: Record<string, unknown>, field: string, values: unknown): void {
-  if (!Array.isArray(values)) throw new PatchRefused("malformed", "invalid patch format of primitive list");
+  if (!Array.isArray(values)) throw new PatchError("malformed", "invalid patch format of primitive list");
   const current = out[field];
   const deleted = new Set<unknown>(values);
   if (Array.isArray(current)) out[field] = current.filter((item) => !deleted.has(item));

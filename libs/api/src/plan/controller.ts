@@ -22,7 +22,7 @@ export function changed<T>(change: Change<T>): T {
   return change.kind === "deleted" ? change.previous : change.object;
 }
 
-/** Says which keys a change of one resource concerns. */
+/** Maps a change of one resource to the keys to reconcile. */
 export type Trigger = {
   readonly type: ResourceType;
   readonly keys: (change: Change<ObjectLike>, view: ObjectView) => Iterable<ObjectKey>;

@@ -1,5 +1,5 @@
-// What a pure planner decides, as data: writes to the API with their preconditions, when to look again, and why.
-// Controllers, scheduler and kubelet return these; the control loop in libs/control carries them out.
+// The output of a pure planner: API writes with their preconditions, when to requeue, and the reason. Controllers, the
+// scheduler and the kubelet return plans, and the control loop in libs/control executes them.
 import type { Prng } from "@keelson/base";
 import type { ObjectKey, ObjectLike, ResourceType } from "./resource-type.ts";
 
@@ -73,7 +73,7 @@ export type DeleteCollectionAction = {
 export type Action = (CreateAction | UpdateAction | PatchAction | DeleteAction | DeleteCollectionAction) & {
   /** Recorded when the action succeeded; `{name}` in the message becomes the written object's name. */
   readonly event?: EventNote | undefined;
-  /** Recorded when the API refused it; `{error}` in the message becomes the refusal. */
+  /** Recorded if the API rejected the action; `{error}` in the message becomes the error. */
   readonly failureEvent?: EventNote | undefined;
 };
 
@@ -86,18 +86,18 @@ export type Plan = {
   /** Wall-clock time (`nowMs` plus a delay) at which to plan this key again although nothing changed. */
   readonly wakeAtMs?: number | undefined;
   /**
-   * Revision that the whole view has to reach before the key can be decided: it is planned again then. Streams that are
-   * silent are asked for it.
+   * A revision that the whole view must reach before the key is planned again. Idle streams are asked for a progress
+   * notification.
    */
   readonly needsRevision?: number | undefined;
   /**
-   * Paths of the API to be read before the key can be decided, for what no view holds: measurements, discovery. Nothing else
-   * of the plan counts then; the key is planned again at once with `PlanContext.answers`.
+   * API paths to read first, for data that no view holds, such as metrics and discovery. The rest of the plan is then
+   * ignored, and the key is planned again immediately with `PlanContext.answers`.
    */
   readonly asks?: readonly string[] | undefined;
   /** What the next plan of this key gets as `PlanContext.memory`; kept while this process leads. */
   readonly memory?: unknown;
-  /** One line for people: what was found and what follows from it. Empty: nothing to say. */
+  /** A human-readable line with the finding and the resulting action. May be empty. */
   readonly why: string;
 };
 
@@ -106,7 +106,7 @@ export function idlePlan(why = ""): Plan {
   return { steps: [], why };
 }
 
-/** The action of the previous attempt at the same key that the API refused. */
+/** The action that the API rejected in the previous attempt at the same key. */
 export type PlanFailure = {
   readonly action: Action;
   /** HTTP status. */
@@ -115,14 +115,14 @@ export type PlanFailure = {
   readonly message: string;
 };
 
-/** What the API said to a path that a plan asked for. */
+/** The API's response for a path in `Plan.asks`. */
 export type ApiAnswer =
   | { readonly ok: true; readonly object: unknown }
-  /** `code`: HTTP status; 0 when nobody answered. */
+  /** `code` is the HTTP status, or 0 if there was no response. */
   | { readonly ok: false; readonly code: number; readonly message: string };
 
 export type PlanContext = {
-  /** Wall clock, milliseconds since the epoch: for what people read. */
+  /** Wall clock, in milliseconds since the epoch; for timestamps. */
   readonly nowMs: number;
   /** Monotonic clock, comparable with `ObjectView.seenMs`: for grace periods. */
   readonly monoMs: number;
@@ -131,9 +131,9 @@ export type PlanContext = {
   readonly failure?: PlanFailure | undefined;
   /** How often planning this key failed or conflicted in a row. */
   readonly attempt: number;
-  /** To what earlier plans of this run asked, by path. */
+  /** Responses to the `asks` of earlier plans in this run, by path. */
   readonly answers?: ReadonlyMap<string, ApiAnswer> | undefined;
-  /** What the last plan of this key that was carried out left as `memory`. */
+  /** The `memory` of the last executed plan for this key. */
   readonly memory?: unknown;
 };
 

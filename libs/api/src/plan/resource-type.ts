@@ -26,7 +26,7 @@ export type OwnerReferenceLike = {
   readonly blockOwnerDeletion?: boolean | undefined;
 };
 
-/** The least that any object of the API has. */
+/** The fields common to all API objects. */
 export type ObjectLike = {
   readonly apiVersion?: string | undefined;
   readonly kind?: string | undefined;

@@ -1,4 +1,4 @@
-// Proves that whatever a stranger left in the store becomes a message that can be read: one bad object must not end every watch.
+// Tests that any stored value encodes to a readable message, so that one bad object cannot break every watch.
 import fc from "fast-check";
 import { must } from "@keelson/base";
 import { expect, test } from "vitest";

@@ -1,6 +1,6 @@
-// JSON objects to Kubernetes protobuf, the inverse of decodeProtobuf over the same tables. Fields are written in number order, like
-// Go does, all into one buffer. It never throws: anybody may have written an object into the store, and a list, map or message that
-// is something else there is written as an empty one.
+// Encodes JSON objects as Kubernetes protobuf, the inverse of decodeProtobuf. Fields are written in number order, as Go
+// does, into one buffer. It never throws: the store may hold arbitrary values, so a list, map or message of the wrong
+// type is encoded as an empty one.
 import { concatBytes, decodeBase64, emptyBytes, parseDuration } from "@keelson/base";
 import { isJsonObject } from "../object/json.ts";
 import { plainText } from "../values/plain-text.ts";

@@ -1,7 +1,7 @@
-// Fields of a message that no generated codec knows, by number.
+// Writes protobuf fields by number, for messages without a generated codec.
 import { ByteWriter } from "@keelson/wire";
 
-/** As a number it is rounded up, and would come out negative. */
+/** As a double this value rounds up, and would overflow to a negative int64. */
 const int64Max = 2n ** 63n - 1n;
 
 /** Writes tagged fields in call order. */

@@ -30,7 +30,7 @@ export type FieldSchema = {
   readonly dropZero: boolean;
   /** Always there: holds the zero value of its type when it was not given. */
   readonly always: boolean;
-  /** Accepted and not kept: upstream has the field behind a feature gate that is off. */
+  /** Accepted but dropped, because upstream has the field behind a disabled feature gate. */
   readonly gated: boolean;
   /** A Go struct by value, or always there: it exists wherever its parent does. */
   readonly byValue: boolean;

@@ -1,5 +1,5 @@
-// Field selectors: `status.phase!=Failed,spec.nodeName=n1`. Which fields a kind offers is a table; all others are
-// refused with the text clients know.
+// Field selectors: `status.phase!=Failed,spec.nodeName=n1`. A table lists the selectable fields of each kind; other
+// fields are rejected with upstream's message.
 import type { Kind } from "../kinds/kind.ts";
 import { isJsonObject } from "../object/json.ts";
 import { type GroupVersionKind, type KubeObject, parseApiVersion } from "../object/kube-object.ts";
@@ -92,7 +92,7 @@ const fieldsOfKind: Readonly<Record<string, Fields>> = {
 
 const metadataFields: Fields = { "metadata.name": at("metadata.name"), "metadata.namespace": at("metadata.namespace") };
 
-/** What is selected: custom resources say themselves which fields they offer. */
+/** The kind being selected. Custom resources declare their own selectable fields. */
 export type Selectable = GroupVersionKind & Pick<Kind, "custom">;
 
 function readerOf(kind: Selectable, field: string): Read | undefined {
@@ -107,7 +107,7 @@ function nameInTable({ group, kind }: Pick<GroupVersionKind, "group" | "kind">):
   return group === "" ? kind : `${kind}.${group}`;
 }
 
-/** Fields that selectors call otherwise than objects do. */
+/** Fields whose selector name differs from their path in the object. */
 const storedAs: Readonly<Record<string, string>> = { "status.successful": "status.succeeded" };
 
 /** By kind: the paths that its fields are read from. None is longer than two steps. */
@@ -118,7 +118,7 @@ const pathsOfKind: ReadonlyMap<string, readonly (readonly string[])[]> = new Map
   ]),
 );
 
-/** All that label and field selectors see of an object of a built-in kind, with its type: a small part of it. */
+/** A small copy of a built-in object with only its type and the fields that selectors read. */
 export function outlineOf(object: KubeObject): KubeObject {
   const { kind, apiVersion } = object;
   const { name, namespace, labels } = object.metadata;

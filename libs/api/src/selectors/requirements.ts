@@ -1,4 +1,4 @@
-// What label selectors, node selectors and queries ask of labels. One evaluator serves all of them.
+// The evaluator for label requirements, shared by label selectors, node selectors and queries.
 import type { NodeSelectorTerm, Node } from "../gen/core-v1.ts";
 import type { LabelSelector } from "../gen/meta-v1.ts";
 
@@ -58,7 +58,7 @@ export function hasLabels(labels: Labels | undefined, wanted: Labels): boolean {
   return true;
 }
 
-/** Terms are alternatives; what stands within one must hold together; an empty term matches nothing. */
+/** Terms are ORed, and the requirements within a term are ANDed. An empty term matches nothing. */
 export function nodeMatchesTerm(node: Node, term: NodeSelectorTerm): boolean {
   const expressions = term.matchExpressions ?? [];
   const fields = term.matchFields ?? [];

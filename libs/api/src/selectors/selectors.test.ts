@@ -1,4 +1,4 @@
-// Proves which objects selectors choose, and the texts for selectors that are refused.
+// Tests selector matching, and the error messages for invalid selectors.
 import { describe, expect, it } from "vitest";
 import { fieldSelectorMatches, outlineOf, parseFieldSelector } from "./field-selector.ts";
 import { everything, formatSelector, parseSelector, selectorMatches, selectorOf } from "./label-selector.ts";

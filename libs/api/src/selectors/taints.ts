@@ -1,4 +1,4 @@
-// Taints and what tolerates them.
+// Matching of taints and tolerations.
 import type { Taint, Toleration } from "../gen/core-v1.ts";
 
 export function tolerates(toleration: Toleration, taint: Taint): boolean {

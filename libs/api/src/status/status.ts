@@ -1,5 +1,5 @@
-// Answers of the API server that are not objects: Status values with the reasons, codes and message texts that
-// clients parse and people read. Every function here is pure; the edge sends `status.code` as the HTTP status.
+// Status responses, with the reasons, codes and messages that clients depend on. Every function here is pure. The API
+// server sends `status.code` as the HTTP status.
 import { qualifiedKind, qualifiedResource } from "../object/kube-object.ts";
 
 export type StatusReason =
@@ -50,7 +50,7 @@ export type FailureStatus = {
   readonly code: number;
 };
 
-/** A Status of success, as deletes answer. */
+/** A successful Status, as returned by deletes. */
 export type SuccessStatus = {
   readonly kind: "Status";
   readonly apiVersion: "v1";
@@ -85,12 +85,12 @@ function about(resource: ResourceName, name: string, more: StatusDetails = {}): 
   };
 }
 
-/** Answer of a finished delete. */
+/** The response to a completed delete. */
 export function deletedStatus(resource: ResourceName, name: string, uid: string): SuccessStatus {
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", details: about(resource, name, { uid }) };
 }
 
-/** A bare success, as collection deletes and bindings answer. */
+/** A bare success, as returned by collection deletes and bindings. */
 export function successStatus(): SuccessStatus {
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success" };
 }

@@ -1,5 +1,5 @@
-// The pod row: readiness, the one word that tells best what the pod is doing, restarts. Follows upstream's order of
-// precedence: pod reason, init containers, containers, deletion.
+// The pod row: readiness, status and restarts. The status follows upstream's order of precedence: pod reason, init
+// containers, containers, deletion.
 import type { Container, ContainerStatus, Pod } from "../gen/core-v1.ts";
 import { parseTime } from "../values/time.ts";
 import { humanAge } from "../values/duration.ts";
@@ -121,7 +121,7 @@ function containerSummary(pod: Pod, summary: Summary): void {
   if (summary.reason !== "Completed") return;
   const ready =
     pod.status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true;
-  // One container that is done says nothing about the others.
+  // One completed container does not make the pod completed.
   if (running && ready) summary.reason = "Running";
   else if (failure !== "") summary.reason = failure;
   else if (running) summary.reason = "NotReady";

@@ -9,7 +9,7 @@ export type Column = {
   readonly type: "string" | "integer" | "number" | "boolean" | "date";
   readonly format: string;
   readonly description: string;
-  /** From 1 on only with `-o wide`. */
+  /** Columns with a priority above 0 are shown only with `-o wide`. */
   readonly priority: number;
 };
 /** Null: nothing to show. */

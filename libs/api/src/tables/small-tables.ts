@@ -1,4 +1,5 @@
-// Rows of kinds with few columns: addresses of Services, devices, certificates of pods, classes of volumes, migrations.
+// Rows of kinds with few columns: Service IP ranges, devices, pod certificates, volume attribute classes and
+// migrations.
 import type { ClusterTrustBundle, PodCertificateRequest } from "../gen/certificates-v1.ts";
 import type { IPAddress, ServiceCIDR } from "../gen/networking-v1.ts";
 import type { DeviceTaintRule, ResourceClaim, ResourceSlice } from "../gen/resource-v1.ts";

@@ -1,4 +1,4 @@
-// Proves the rows that `kubectl get` prints, and that conversions between versions lose nothing.
+// Tests the rows that `kubectl get` prints, and that conversions between versions lose nothing.
 import { must } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { convertTo } from "../convert/convert.ts";

@@ -18,7 +18,7 @@ export type TableColumns = { readonly columnDefinitions: readonly Column[]; read
 export type TableFormOptions = {
   /** Wall clock, for ages. */
   readonly nowMs: number;
-  /** What stands beside the cells: nothing, the metadata, or the whole object. */
+  /** What each row includes besides its cells: nothing, the metadata, or the whole object. */
   readonly includeObject: "None" | "Metadata" | "Object";
   /** A printer for kinds that have none built in (custom resources). */
   readonly printer?: AnyPrinter | undefined;

@@ -1,5 +1,5 @@
-// Bootstrap tokens `id.secret`: with one a machine that nobody knows yet asks for a certificate, and believes what it is told
-// of the cluster. Each is a Secret. Names and rules are upstream's.
+// Bootstrap tokens (`id.secret`), which a joining machine uses to request its certificate and to verify the cluster
+// information. Each is stored as a Secret. Names and rules are upstream's.
 import { decodeBase64Loose, strictText } from "@keelson/base";
 import { isJsonObject } from "../object/json.ts";
 import type { ObjectLike } from "../plan/resource-type.ts";
@@ -8,18 +8,18 @@ import { parseTime } from "../values/time.ts";
 export const bootstrapTokens = {
   secretType: "bootstrap.kubernetes.io/token",
   namespace: "kube-system",
-  /** Before the token's id in the Secret's name. */
+  /** The prefix of the token id in the Secret's name. */
   namePrefix: "bootstrap-token-",
 } as const;
 
 export type BootstrapToken = {
   readonly id: string;
   readonly secret: string;
-  /** Undefined: never. What is no time counts as long ago. */
+  /** Undefined if the token never expires. An invalid time counts as expired. */
   readonly expiresMs: number | undefined;
   readonly mayAuthenticate: boolean;
   readonly maySign: boolean;
-  /** Of whoever shows it; undefined when a name among them is not allowed. */
+  /** The groups of the token's user; undefined if any of them is not allowed. */
   readonly groups: readonly string[] | undefined;
 };
 
@@ -34,7 +34,7 @@ export function splitBootstrapToken(text: string): { readonly id: string; readon
   return id === undefined || secret === undefined ? undefined : { id, secret };
 }
 
-/** What the Secret says; undefined when it is no such token, or one that is being deleted. */
+/** Parses the Secret. Undefined if it is not a bootstrap token or is being deleted. */
 export function bootstrapTokenOf(object: SecretLike | undefined): BootstrapToken | undefined {
   if (object?.metadata?.namespace !== bootstrapTokens.namespace) return undefined;
   const { type, data, metadata } = object;

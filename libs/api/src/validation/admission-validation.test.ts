@@ -1,13 +1,13 @@
-// Proves what a webhook configuration or admission policy must say, in upstream's words.
+// Tests validation of webhook configurations and admission policies, with upstream's messages.
 import { expect, it } from "vitest";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { KubeObject } from "../object/kube-object.ts";
-import { pageOf } from "../pages/pages.ts";
+import { strategyOf } from "../strategies/strategies.ts";
 
 function problemsOf(resource: string, object: object): readonly string[] {
   const kind = builtinKinds.byResource("admissionregistration.k8s.io", "v1", resource);
   if (kind === undefined) throw new Error(`no ${resource}`);
-  const page = pageOf(kind);
+  const page = strategyOf(kind);
   const whole = page.defaults({ metadata: { name: "x" }, ...object } as KubeObject);
   return page.validateCreate(whole).map(({ field, message }) => `${field}: ${message}`);
 }

@@ -147,7 +147,7 @@ function validateMatch(match: MatchResources | undefined, at: Problems): void {
 
 type AnyPolicySpec = NonNullable<ValidatingAdmissionPolicy["spec"] | MutatingAdmissionPolicy["spec"]>;
 
-/** What both kinds of policies have. */
+/** Validates the fields common to validating and mutating policies. */
 function validatePolicy(spec: AnyPolicySpec, at: Problems): void {
   at.at("failurePolicy").oneOf(spec.failurePolicy, ["Fail", "Ignore"]);
   if (spec.matchConstraints === undefined) at.at("matchConstraints").required();
@@ -205,7 +205,7 @@ export function validateMutatingPolicy({ spec = {} }: MutatingAdmissionPolicy, p
   at.at("reinvocationPolicy").oneOf(spec.reinvocationPolicy, ["IfNeeded", "Never"]);
 }
 
-/** What is deleted cannot be changed; `*` and `CONNECT` are let through as upstream does. */
+/** DELETE cannot be mutated. `*` and `CONNECT` are allowed, as upstream does. */
 function validateMutatedOperations(match: MatchResources | undefined, at: Problems): void {
   for (const { operations } of match?.resourceRules ?? [])
     for (const operation of operations ?? [])
@@ -234,7 +234,7 @@ export function validateMutatingPolicyBinding({ spec = {} }: MutatingAdmissionPo
   validateMutatedOperations(spec.matchResources, problems.at("spec").at("matchResources"));
 }
 
-/** What the bindings of both kinds of policies have. */
+/** Validates the fields common to both kinds of policy binding. */
 function validateBinding(
   { policyName = "", matchResources, paramRef }: NonNullable<MutatingAdmissionPolicyBinding["spec"]>,
   at: Problems,

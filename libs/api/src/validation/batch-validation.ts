@@ -50,12 +50,12 @@ function validateJobSpec(spec: JobSpec, problems: Problems): void {
   validateSuccessPolicy(spec, problems);
 }
 
-/** Pods at a time, and indexes that may fail, of any Indexed job. */
+/** Maximum parallelism and maxFailedIndexes of an Indexed Job. */
 const indexesMax = 100_000;
-/** The same for a job with more completions than that whose indexes fail by themselves. */
+/** The same for a Job with more completions than that and a per-index backoff limit. */
 const indexesOfLargeJobMax = 10_000;
 
-/** How many indexes may fail, and how many pods may run: what the status has to keep is bounded. */
+/** Limits failed indexes and parallelism, which bounds the size of the status. */
 function validateIndexLimits(spec: JobSpec, problems: Problems): void {
   const { backoffLimitPerIndex, completions = 0, maxFailedIndexes } = spec;
   const at = { maxFailedIndexes: problems.at("maxFailedIndexes"), parallelism: problems.at("parallelism") };
@@ -104,7 +104,7 @@ export function validateJobUpdate(job: Job, old: Job, problems: Problems): void 
   if (!jsonEqual(template(now), template(was))) at.at("template").invalid(now.template, "field is immutable");
 }
 
-/** The template without what a queue controller may still decide before a suspended job starts. */
+/** The template without the scheduling fields that may change while a suspended Job has not started. */
 function schedulingFree({ template }: JobSpec): unknown {
   const {
     nodeSelector: _n,

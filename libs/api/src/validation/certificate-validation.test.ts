@@ -1,4 +1,4 @@
-// Proves that requests for certificates are refused where upstream refuses them, with upstream's words.
+// Tests that CSR validation matches upstream's, including the messages.
 import { encodeBase64, utf8 } from "@keelson/base";
 import { expect, it } from "vitest";
 import type { CertificateSigningRequest } from "../gen/certificates-v1.ts";

@@ -1,5 +1,4 @@
-// Rules for requests for certificates, as upstream's validation has them. Whether the request itself is sound is found
-// out by who signs it.
+// Validation of CertificateSigningRequests, following upstream. The signer verifies the PKCS#10 request itself.
 import { decodeBase64Loose, strictText } from "@keelson/base";
 import type { CertificateSigningRequest } from "../gen/certificates-v1.ts";
 import { jsonEqual } from "../object/json.ts";
@@ -67,7 +66,7 @@ function validateSignerName(name: string, problems: Problems): void {
 
 const finalTypes: readonly string[] = ["Approved", "Denied", "Failed"];
 
-/** Who writes the status of a request for a certificate issues it; that it was approved is said elsewhere, and stays. */
+/** The status subresource issues the certificate. It can neither add nor remove an approval. */
 export function validateIssuance(
   request: CertificateSigningRequest,
   old: CertificateSigningRequest,
@@ -79,7 +78,7 @@ export function validateIssuance(
   validateApproval(request, old, problems);
 }
 
-/** What is said about a request is said once, for good, and is not both yes and no. */
+/** Final conditions cannot be removed, no condition may repeat, and Approved and Denied are mutually exclusive. */
 export function validateApproval(
   request: CertificateSigningRequest,
   old: CertificateSigningRequest,
@@ -90,7 +89,7 @@ export function validateApproval(
     if (countOf(request, type) < countOf(old, type))
       at.forbidden(`updates may not remove a condition of type "${type}"`);
   const conditions = request.status?.conditions ?? [];
-  // What an earlier release let in may stay.
+  // Unchanged conditions that an earlier release accepted remain valid.
   if (jsonEqual(conditions, old.status?.conditions ?? [])) return;
   const types = conditions.map(({ type }) => type);
   for (const [i, { type, status }] of conditions.entries()) {

@@ -139,7 +139,7 @@ export function validatePersistentVolumeUpdate(
     Object.fromEntries(Object.entries(spec ?? {}).filter(([field]) => !volumeFields.has(field)));
   const at = problems.at("spec");
   const [csi, before] = [volume.spec?.csi, old.spec?.csi];
-  // The secret for growing a volume may be added later, once.
+  // controllerExpandSecretRef may be set once after creation.
   const isAdded = csi !== undefined && before !== undefined && before.controllerExpandSecretRef === undefined;
   const present = isAdded
     ? { ...volume, spec: { ...volume.spec, csi: { ...csi, controllerExpandSecretRef: undefined } } }

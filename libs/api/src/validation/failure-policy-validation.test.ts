@@ -1,4 +1,4 @@
-// Proves that a job's failure policy is refused where upstream refuses it, with upstream's words.
+// Tests that validation of a Job's pod failure policy matches upstream's, including the messages.
 import { expect, it } from "vitest";
 import type { JobSpec, PodFailurePolicyRule } from "../gen/batch-v1.ts";
 import { validateFailurePolicy } from "./failure-policy-validation.ts";

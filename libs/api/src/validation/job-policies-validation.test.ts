@@ -1,4 +1,4 @@
-// Proves that a job's limits per index and its success policy are refused where upstream refuses them, with upstream's words.
+// Tests that validation of a Job's per-index limits and success policy matches upstream's, including the messages.
 import { expect, it } from "vitest";
 import type { Job, JobSpec, SuccessPolicyRule } from "../gen/batch-v1.ts";
 import { validateJob } from "./batch-validation.ts";

@@ -1,5 +1,5 @@
-// Rules for names, labels and annotations, with the texts the API answers. Every function returns the problems of
-// one value; none means it is fine.
+// Validation of names, labels and annotations, with upstream's messages. Every function returns the problems of one
+// value, which is valid if there are none.
 
 const labelRule = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 const subdomainRule = `${labelRule}(\\.${labelRule})*`;

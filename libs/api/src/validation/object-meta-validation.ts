@@ -16,8 +16,8 @@ export function validateObjectMeta(
 ): void {
   const { metadata } = object;
   if (metadata.generateName !== undefined && metadata.generateName !== "") {
-    const trial = metadata.generateName.replace(/-$/, "") + generatedNameSuffix;
-    problems.at("generateName").invalidAll(metadata.generateName, nameRule(trial));
+    const sampleName = metadata.generateName.replace(/-$/, "") + generatedNameSuffix;
+    problems.at("generateName").invalidAll(metadata.generateName, nameRule(sampleName));
   }
   if (metadata.name !== undefined && metadata.name !== "")
     problems.at("name").invalidAll(metadata.name, nameRule(metadata.name));

@@ -1,7 +1,7 @@
-// Rules for `pods/resize`: what the containers of a pod that runs may ask for instead of what they asked for before.
+// Validation of `pods/resize`: which resource changes are allowed for a running pod.
 import type { Container, Pod } from "../gen/core-v1.ts";
 import { jsonEqual } from "../object/json.ts";
-import { qosClassOf } from "../pages/pod-qos.ts";
+import { qosClassOf } from "../strategies/pod-qos.ts";
 import { compareQuantity, quantityOf } from "../values/quantity.ts";
 import type { Problems } from "./problems.ts";
 

@@ -1,4 +1,4 @@
-// Proves that a late report does not bring back a container that has ended for good, and stops no other report.
+// Tests that a late status update cannot revive a permanently terminated container, and that other updates pass.
 import { describe, expect, it } from "vitest";
 import type { ContainerStatus, Pod } from "../gen/core-v1.ts";
 import { validatePodStatusUpdate } from "./pod-status-validation.ts";

@@ -1,5 +1,5 @@
-// What a report about a pod may not take back. Upstream's ValidatePodStatusUpdate: a report that was sent
-// earlier and arrives later must not bring a container back to life that has ended for good.
+// Validation of pod status updates (upstream's ValidatePodStatusUpdate). A delayed update must not revive a container
+// that has terminated permanently.
 import type { ContainerStatus, Pod } from "../gen/core-v1.ts";
 import type { Problems } from "./problems.ts";
 
@@ -7,26 +7,31 @@ export function validatePodStatusUpdate(pod: Pod, old: Pod, problems: Problems):
   const policy = old.spec?.restartPolicy ?? "Always";
   if (policy === "Always") return;
   const at = problems.at("status");
-  // Containers with a policy of their own may run again in a pod that does not.
+  // A container with its own restart policy may restart even if the pod's policy forbids it.
   const own = [...(old.spec?.initContainers ?? []), ...(old.spec?.containers ?? [])].filter(
     (container) => container.restartPolicy !== undefined,
   );
   const free = new Set(own.map(({ name }) => name));
-  const lasting = (status: ContainerStatus): boolean => !free.has(status.name) && endedForGood(status, policy);
-  stayEnded(pod.status?.containerStatuses, old.status?.containerStatuses?.filter(lasting), at.at("containerStatuses"));
-  stayEnded(
+  const lasting = (status: ContainerStatus): boolean =>
+    !free.has(status.name) && isPermanentlyTerminated(status, policy);
+  validateStaysTerminated(
+    pod.status?.containerStatuses,
+    old.status?.containerStatuses?.filter(lasting),
+    at.at("containerStatuses"),
+  );
+  validateStaysTerminated(
     pod.status?.initContainerStatuses,
     old.status?.initContainerStatuses?.filter(lasting),
     at.at("initContainerStatuses"),
   );
 }
 
-function endedForGood({ state }: ContainerStatus, policy: string): boolean {
+function isPermanentlyTerminated({ state }: ContainerStatus, policy: string): boolean {
   if (state?.terminated === undefined) return false;
   return policy === "Never" || state.terminated.exitCode === 0;
 }
 
-function stayEnded(
+function validateStaysTerminated(
   statuses: readonly ContainerStatus[] = [],
   ended: readonly ContainerStatus[] = [],
   problems: Problems,

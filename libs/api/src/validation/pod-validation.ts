@@ -107,7 +107,7 @@ function validateContainers(spec: PodSpec, volumes: ReadonlySet<string>, problem
 const restartRulesMax = 20;
 const restartCodesMax = 255;
 
-/** When a container runs again, where it says so itself. */
+/** Validates a container's own restart policy and rules. */
 function validateRestarts({ restartPolicy, restartPolicyRules: rules = [] }: Container, problems: Problems): void {
   if (restartPolicy !== undefined) problems.at("restartPolicy").oneOf(restartPolicy, ["Always", "Never", "OnFailure"]);
   else if (rules.length > 0)
@@ -226,8 +226,8 @@ export function validatePodUpdate(pod: Pod, old: Pod, problems: Problems): void 
   const now = pod.spec.activeDeadlineSeconds;
   if (was !== undefined && (now === undefined || now > was))
     problems.at("spec").at("activeDeadlineSeconds").invalid(now, "must be less than or equal to previous value");
-  const kept = new Set((pod.spec.tolerations ?? []).map(lastingPart));
-  if ((old.spec.tolerations ?? []).some((toleration) => !kept.has(lastingPart(toleration))))
+  const kept = new Set((pod.spec.tolerations ?? []).map(immutablePart));
+  if ((old.spec.tolerations ?? []).some((toleration) => !kept.has(immutablePart(toleration))))
     problems
       .at("spec")
       .at("tolerations")
@@ -243,8 +243,8 @@ export function validatePodUpdate(pod: Pod, old: Pod, problems: Problems): void 
   problems.at("spec").forbidden(`${changeable}\nchanged: ${changed.join(", ")}\n`);
 }
 
-/** What may not change about a toleration, as one text. */
-function lastingPart({ key, operator, value, effect }: Toleration): string {
+/** The immutable fields of a toleration, as one string. */
+function immutablePart({ key, operator, value, effect }: Toleration): string {
   return JSON.stringify([key, operator, value, effect]);
 }
 

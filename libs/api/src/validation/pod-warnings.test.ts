@@ -1,4 +1,4 @@
-// Proves which parts of a pod are accepted with a warning, with upstream's words.
+// Tests the warnings for pods, with upstream's messages.
 import { expect, it } from "vitest";
 import type { KubeObject } from "../object/kube-object.ts";
 import { podWarnings } from "./pod-warnings.ts";

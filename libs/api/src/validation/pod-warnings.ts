@@ -1,15 +1,15 @@
-// What is accepted in a pod and hardly meant: upstream's texts, sent as warnings. Also for the templates of workloads.
+// Upstream's warnings for pod fields that are valid but probably unintended. They also apply to workload templates.
 import type { PodTemplateSpec } from "../gen/core-v1.ts";
 import { isJsonObject } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 
-/** Where objects have a pod inside. */
+/** The paths at which objects embed a pod. */
 const places: readonly (readonly string[])[] = [
   ["spec", "jobTemplate", "spec", "template"],
   ["spec", "template"],
 ];
 
-/** Annotations of earlier releases, and the fields that took their place. */
+/** Deprecated annotations, and the fields that replace them. */
 const oldAnnotations: Readonly<Record<string, string>> = {
   "scheduler.alpha.kubernetes.io/critical-pod": 'non-functional in v1.16+; use the "priorityClassName" field instead',
   "seccomp.security.alpha.kubernetes.io/pod": 'non-functional in v1.27+; use the "seccompProfile" field instead',
@@ -54,10 +54,10 @@ function warnings(template: PodTemplateSpec, at: string): readonly string[] {
         );
         const variables = (container.env ?? []).map(({ name }) => name);
         return [
-          ...again(ports).map(
+          ...duplicatePairs(ports).map(
             ([first, second]) => `${path}.ports[${second}]: duplicate port definition with ${path}.ports[${first}]`,
           ),
-          ...again(variables).map(
+          ...duplicatePairs(variables).map(
             ([, second]) =>
               `${path}.env[${second}]: hides previous definition of "${variables[second]}", which may be dropped when using apply`,
           ),
@@ -67,8 +67,8 @@ function warnings(template: PodTemplateSpec, at: string): readonly string[] {
   ];
 }
 
-/** Pairs of places with the same text: the first one and each later one. */
-function again(texts: readonly string[]): readonly (readonly [first: number, later: number])[] {
+/** Index pairs of duplicates: the first occurrence and each later one. */
+function duplicatePairs(texts: readonly string[]): readonly (readonly [first: number, later: number])[] {
   return texts.flatMap((text, index) => {
     const first = texts.indexOf(text);
     return first === index ? [] : [[first, index] as const];

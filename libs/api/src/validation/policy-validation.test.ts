@@ -1,4 +1,4 @@
-// Proves that a NetworkPolicy that could not mean what it says is refused, with the places and words of upstream.
+// Tests that invalid NetworkPolicies are rejected with upstream's field paths and messages.
 import { expect, it } from "vitest";
 import type { NetworkPolicySpec } from "../gen/networking-v1.ts";
 import { validateNetworkPolicy } from "./policy-validation.ts";

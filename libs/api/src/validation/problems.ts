@@ -1,5 +1,5 @@
-// Collects what is wrong with an object, each with its field path and the text the API answers. Paths are built as
-// validation walks down: `at("spec").at("ports").index(0)`.
+// Collects validation errors with their field paths and upstream's messages. Paths are built as validation descends:
+// `at("spec").at("ports").index(0)`.
 import { validationProblemsMax } from "../limits.ts";
 import { jsonEqual } from "../object/json.ts";
 import type { FieldProblem } from "../status/status.ts";
@@ -17,27 +17,27 @@ export class Problems {
     return this.#found;
   }
 
-  /** Deeper: a field of this value. */
+  /** Descends to a field. */
   at(field: string): Problems {
     return new Problems(this.path === "" ? field : `${this.path}.${field}`, this.#found);
   }
 
-  /** Deeper: an item of this list. */
+  /** Descends to a list item. */
   index(position: number): Problems {
     return new Problems(`${this.path}[${position}]`, this.#found);
   }
 
-  /** Deeper: a key of this map. */
+  /** Descends to a map key. */
   key(name: string): Problems {
     return new Problems(`${this.path}[${name}]`, this.#found);
   }
 
-  /** Another place of the same object. */
+  /** Switches to another path in the same object. */
   elsewhere(path: string): Problems {
     return new Problems(path, this.#found);
   }
 
-  /** Takes over what was found by others. */
+  /** Adds problems found elsewhere. */
   add(found: readonly FieldProblem[]): void {
     for (const problem of found) if (this.#found.length < validationProblemsMax) this.#found.push(problem);
   }
@@ -80,7 +80,7 @@ export class Problems {
     this.#add("FieldValueTooMany", `Too many: ${count}: must have at most ${limit} items`);
   }
 
-  /** The message has the words in the order of the alphabet. */
+  /** The message lists the supported values alphabetically. */
   notSupported(value: unknown, supported: readonly string[]): void {
     this.#notSupported(value, supported.toSorted());
   }
@@ -90,12 +90,12 @@ export class Problems {
     this.#add("FieldValueNotSupported", `Unsupported value: ${show(value)}: supported values: ${list.join(", ")}`);
   }
 
-  /** The value must be one of these words. */
+  /** The value must be one of `supported`. */
   oneOf(value: string | undefined, supported: readonly string[]): void {
     this.oneInOrder(value, supported.toSorted());
   }
 
-  /** The same with words that upstream tells in an order of their own. */
+  /** The same, but the message lists the values in the given order, as upstream does for some fields. */
   oneInOrder(value: string | undefined, supported: readonly string[]): void {
     if (value === undefined || value === "") this.required();
     else if (!supported.includes(value)) this.#notSupported(value, supported);

@@ -33,13 +33,13 @@ export function validateService({ spec }: Service, problems: Problems): void {
   at.at("type").oneOf(spec.type, ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"]);
   for (const field of ["externalTrafficPolicy", "internalTrafficPolicy"] as const)
     if (spec[field] !== undefined) at.at(field).oneOf(spec[field], ["Cluster", "Local"]);
-  validateOutside(spec, at);
+  validateExternalAccess(spec, at);
 }
 
-/** What only Services have that are reached from outside of the cluster. */
-function validateOutside(spec: ServiceSpec, problems: Problems): void {
+/** Validates the fields that only externally accessible Services may set. */
+function validateExternalAccess(spec: ServiceSpec, problems: Problems): void {
   const { externalTrafficPolicy = "", healthCheckNodePort = 0 } = spec;
-  if (!isForOutside(spec) && externalTrafficPolicy !== "")
+  if (!isExternallyAccessible(spec) && externalTrafficPolicy !== "")
     problems
       .at("externalTrafficPolicy")
       .invalid(externalTrafficPolicy, "may only be set for externally-accessible services");
@@ -53,12 +53,12 @@ function validateOutside(spec: ServiceSpec, problems: Problems): void {
     );
 }
 
-/** Whether it is reached from outside of the cluster. */
-export function isForOutside({ externalIPs, type }: Pick<ServiceSpec, "externalIPs" | "type">): boolean {
+/** Whether the Service is accessible from outside the cluster. */
+export function isExternallyAccessible({ externalIPs, type }: Pick<ServiceSpec, "externalIPs" | "type">): boolean {
   return type === "NodePort" || type === "LoadBalancer" || (type !== "ExternalName" && (externalIPs ?? []).length > 0);
 }
 
-/** Whether load balancers ask each node for its endpoints. */
+/** Whether the Service needs a health check node port. */
 export function hasHealthCheck({
   type,
   externalTrafficPolicy,

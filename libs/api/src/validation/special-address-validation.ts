@@ -1,5 +1,5 @@
-// Addresses that a Service may not claim or lead to (upstream's ValidateNonSpecialIP). On an update only new addresses are
-// checked, so an object that an earlier release stored can still be changed and deleted.
+// Special addresses that Services and endpoints may not use (upstream's ValidateNonSpecialIP). On an update only new
+// addresses are checked, so an object that an earlier release stored can still be changed and deleted.
 import type { Endpoints, Service } from "../gen/core-v1.ts";
 import type { EndpointSlice } from "../gen/discovery-v1.ts";
 import { type SpecialRange, specialRangeOf } from "../values/ip-address.ts";

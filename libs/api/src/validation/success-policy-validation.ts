@@ -40,7 +40,7 @@ function validateRule(rule: SuccessPolicyRule, completions: number, problems: Pr
   if (succeededIndexes !== undefined) atMost(total, "indexes in the specified succeededIndexes field");
 }
 
-/** How many indexes a text such as `0-2,5` names; a text says what is wrong with it. */
+/** Counts the indexes in a string such as `0-2,5`, or returns an error message. */
 function countIndexes(text: string, completions: number): number | string {
   if (text === "") return 0;
   let total = 0;

@@ -12,7 +12,7 @@ import { validateTemplate } from "./pod-validation.ts";
 import type { Problems } from "./problems.ts";
 import { validateLabelSelector, validateWorkloadSelector } from "./selector-validation.ts";
 
-/** A template whose pods run for ever. */
+/** Validates a template whose pods must run indefinitely. */
 function validateRunningTemplate(template: PodTemplateSpec, what: string, problems: Problems): void {
   validateTemplate(template, problems);
   const { restartPolicy, activeDeadlineSeconds } = template.spec ?? {};
@@ -215,7 +215,7 @@ export function validateHpaV1({ metadata, spec }: HpaV1, problems: Problems): vo
 
 type ScaleRange = Pick<NonNullable<HpaV1["spec"]>, "minReplicas" | "maxReplicas" | "scaleTargetRef">;
 
-/** Without pods, only metrics of something else can tell that some are needed again. */
+/** At zero replicas, only Object or External metrics can trigger a scale-up. */
 function validateScaleRange(spec: ScaleRange | undefined, mayBeZero: boolean, problems: Problems): void {
   const minimum = spec?.minReplicas ?? 1;
   const maximum = spec?.maxReplicas ?? 0;

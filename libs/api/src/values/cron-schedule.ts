@@ -1,8 +1,8 @@
-// Cron schedules as CronJob takes them: five fields with lists, ranges, steps and names, a descriptor such as `@daily`, or
-// `@every 5m`. When the next time is belongs to the controller.
+// Parses CronJob schedules: five fields with lists, ranges, steps and names, a descriptor such as `@daily`, or `@every
+// 5m`. The controller computes the next run.
 import { parseDuration } from "@keelson/base";
 
-/** Minutes, hours and days that match; or a distance from the time before. */
+/** The matching minutes, hours and days, or a fixed interval. */
 export type CronTimes = CronCalendar | { readonly everyMs: number };
 
 export type CronCalendar = {
@@ -12,7 +12,7 @@ export type CronCalendar = {
   readonly months: ReadonlySet<number>;
   /** 0 is Sunday. */
   readonly weekdays: ReadonlySet<number>;
-  /** The field is not restricted; where both are, either of them decides. */
+  /** True if the field is unrestricted. If both day fields are restricted, either one may match. */
   readonly anyDay: boolean;
   readonly anyWeekday: boolean;
 };

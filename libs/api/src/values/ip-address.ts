@@ -40,7 +40,7 @@ const specialRanges: readonly (readonly [SpecialRange, ipv4: RegExp, ipv6: RegEx
   ["link-local multicast", /^1110{21}/, /^1{8}.{4}0010/],
 ];
 
-/** The range of an address that means something else on every host; undefined for any other text. IPv4-mapped counts as IPv4. */
+/** The special range of a host-dependent address, such as loopback; otherwise undefined. IPv4-mapped counts as IPv4. */
 export function specialRangeOf(address: string): SpecialRange | undefined {
   if (ipFamily(address) === undefined) return undefined;
   const bits = bitsOf(address).replace(/^0{80}1{16}/, "");

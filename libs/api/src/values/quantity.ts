@@ -1,13 +1,13 @@
-// Resource amounts: exact to a billionth, printed in the one canonical form of the notation they came in
-// (`0.5` → `500m`, `1024Ki` → `1Mi`, `1000m` → `1`). Follows the rules of apimachinery's resource.Quantity:
-// finer amounts are rounded away from zero, larger ones are capped at 2^63 - 1.
+// Resource quantities, exact to a billionth and printed in the canonical form of their notation (`0.5` → `500m`,
+// `1024Ki` → `1Mi`, `1000m` → `1`). Follows apimachinery's resource.Quantity: finer values are rounded away from zero,
+// and larger ones are capped at 2^63 - 1.
 
 export type QuantityFormat = "DecimalSI" | "BinarySI" | "DecimalExponent";
 
-/** An amount in billionths, and the notation to print it in. */
+/** A quantity in billionths, and the notation to print it in. */
 export type Quantity = { readonly nanos: bigint; readonly format: QuantityFormat };
 
-/** The text clients see for an amount that cannot be parsed. */
+/** The error message for an invalid quantity. */
 export const quantityPatternMessage =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
@@ -31,7 +31,7 @@ const binarySuffixes: readonly string[] = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei
 
 export const zeroQuantity: Quantity = { nanos: 0n, format: "DecimalSI" };
 
-/** Parses `250m`, `1.5Gi`, `1e3`, …; undefined when the text is not an amount. */
+/** Parses `250m`, `1.5Gi`, `1e3`, …; undefined if the text is not a quantity. */
 export function parseQuantity(text: string): Quantity | undefined {
   if (text.length > quantityTextLengthMax) return undefined;
   const match = /^([+-]?)(\d*)(?:\.(\d*))?(?:([KMGTPE]i)|([numkMGTPE])|[eE]([+-]?\d+))?$/.exec(text);
@@ -56,7 +56,7 @@ function scaleToNanos(digits: bigint, power: number): bigint {
   return (digits + divisor - 1n) / divisor;
 }
 
-/** The canonical text of an amount. */
+/** The canonical text of a quantity. */
 export function formatQuantity(quantity: Quantity): string {
   const { nanos } = quantity;
   if (nanos === 0n) return "0";
@@ -87,13 +87,13 @@ function formatDecimal(nanos: bigint, format: QuantityFormat): string {
   return `${mantissa}${suffixOfExponent.get(exponent) ?? ""}`;
 }
 
-/** The canonical form of an amount's text; undefined when it is not an amount. */
+/** Canonicalizes a quantity's text; undefined if it is invalid. */
 export function canonicalQuantity(text: string): string | undefined {
   const quantity = parseQuantity(text);
   return quantity === undefined ? undefined : formatQuantity(quantity);
 }
 
-/** The amount of a field that validation has accepted; zero when absent or unreadable. */
+/** The quantity of a validated field; zero if it is absent or invalid. */
 export function quantityOf(text: string | number | undefined): Quantity {
   return (text === undefined ? undefined : parseQuantity(String(text))) ?? zeroQuantity;
 }

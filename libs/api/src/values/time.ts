@@ -4,10 +4,10 @@
 const pattern = /^(\d{4})-(\d\d)-(\d\d)[Tt](\d\d):(\d\d):(\d\d)(?:[.,](\d{1,9})\d*)?([Zz]|[+-]\d\d:\d\d)$/;
 const secondsOf400Years = 146_097 * 86_400;
 
-/** Milliseconds and remaining nanoseconds of a time; `nanos` covers what lies below a second. */
+/** A time as seconds since the epoch plus nanoseconds. */
 export type Instant = { readonly seconds: number; readonly nanos: number };
 
-/** The times of one object, and of those around it, are mostly the same. */
+/** Caches the last result, because consecutive timestamps are often equal. */
 const lastParsed: { text: string; instant: Instant | undefined } = { text: "", instant: undefined };
 
 /** Parses RFC 3339; undefined when the text or the date is not valid. */
@@ -29,7 +29,7 @@ function instantOf(text: string): Instant | undefined {
   const zone = match[8] as string;
   const offset =
     zone.length === 1 ? 0 : Number(`${zone.charAt(0)}1`) * (Number(zone.slice(1, 3)) * 60 + Number(zone.slice(4, 6)));
-  // Date.UTC takes the years before 100 for those of the last century; the calendar repeats itself after 400.
+  // Date.UTC maps years below 100 to the 1900s, so shift by one 400-year calendar cycle.
   const seconds = Date.UTC(year + 400, month - 1, day, hour, minute - offset, second) / 1000 - secondsOf400Years;
   return { seconds, nanos: match[7] === undefined ? 0 : Number(match[7].padEnd(9, "0")) };
 }
@@ -45,13 +45,15 @@ export function parseTime(text: string | null | undefined): number | undefined {
   return instant === undefined ? undefined : instant.seconds * 1000 + Math.floor(instant.nanos / 1_000_000);
 }
 
-/** The last second that RFC 3339 has a text for. */
+/** The last second that RFC 3339 can represent. */
 const lastMs = Date.UTC(9999, 11, 31, 23, 59, 59);
 
-/** The second that was written last, which is mostly the next one, too. */
+/** Caches the last formatted second, which is usually also the next one. */
 const latest = { seconds: 0, text: "1970-01-01T00:00:00Z" };
 
-/** `2006-01-02T15:04:05Z`: how Time fields are written; fractions are cut off, what is beyond year 9999 is its end. */
+/**
+ * The format of Time fields, `2006-01-02T15:04:05Z`. Fractions are truncated, and times are capped at the end of 9999.
+ */
 export function formatTime(ms: number): string {
   const seconds = Math.floor(Math.min(ms, lastMs) / 1000);
   if (seconds === latest.seconds) return latest.text;

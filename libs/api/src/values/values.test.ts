@@ -1,4 +1,4 @@
-// Proves the texts of amounts, times, durations and bytes: what goes in and the canonical form that comes out.
+// Tests parsing and canonical formatting of quantities, times, durations and bytes.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatDuration, parseDuration } from "@keelson/base";

@@ -1,18 +1,18 @@
-// What binder, scheduler and provisioners write on claims and volumes for each other. Upstream's names: provisioners
-// of others read them too.
+// Annotations that the binder, scheduler and provisioners set on claims and volumes. They have upstream's names,
+// because external provisioners read them too.
 import type { PersistentVolumeClaim } from "../gen/core-v1.ts";
 
 export const volumeAnnotations = {
-  /** On a claim: its volume was found and the claim written; from then on the volume is not chosen again. */
+  /** On a claim: binding is complete, and the volume is not chosen again. */
   bindCompleted: "pv.kubernetes.io/bind-completed",
   /** On either: the binder chose the other side, not the user. */
   boundByController: "pv.kubernetes.io/bound-by-controller",
-  /** On a volume: who made it, and has to delete its data. */
+  /** On a volume: the provisioner that created it and must delete its data. */
   provisionedBy: "pv.kubernetes.io/provisioned-by",
-  /** On a claim: who is to make its volume. */
+  /** On a claim: the provisioner that should create its volume. */
   provisioner: "volume.kubernetes.io/storage-provisioner",
   betaProvisioner: "volume.beta.kubernetes.io/storage-provisioner",
-  /** On a claim that waited for its first pod: where that pod will run. */
+  /** On a WaitForFirstConsumer claim: the node chosen for its first pod. */
   selectedNode: "volume.kubernetes.io/selected-node",
 } as const;
 

@@ -1,4 +1,4 @@
-// Classes that stand in where an object names none: one annotation marks them, and of several the youngest counts.
+// Default StorageClasses and IngressClasses. An annotation marks them, and if there are several the newest wins.
 import type { ObjectLike } from "../plan/resource-type.ts";
 
 /** Annotations of a StorageClass and of an IngressClass that is the default of its kind. */

@@ -1,5 +1,5 @@
-// Which PersistentVolume a claim may have. The binder asks for claims that are bound at once, the scheduler, node by
-// node, for those that wait for their first pod; both must come to the same answer.
+// Matches claims to PersistentVolumes. The binder uses it for immediate binding, and the scheduler uses it per node for
+// WaitForFirstConsumer claims; both must reach the same result.
 import type { PersistentVolume, PersistentVolumeClaim } from "../gen/core-v1.ts";
 import { selectorMatches, selectorOf } from "../selectors/label-selector.ts";
 import { compareQuantity, quantityOf } from "../values/quantity.ts";
@@ -16,7 +16,7 @@ export function classOfVolume({ metadata, spec }: PersistentVolume): string {
   return metadata.annotations?.[betaClassAnnotation] ?? spec?.storageClassName ?? "";
 }
 
-/** True when the volume is kept for this claim: by name, and by uid once it is bound. */
+/** True if the volume is reserved for this claim: by name, and also by uid once it is bound. */
 export function isClaimedBy({ spec }: PersistentVolume, { metadata }: PersistentVolumeClaim): boolean {
   const ref = spec?.claimRef;
   if (ref === undefined || ref.name !== metadata.name || ref.namespace !== metadata.namespace) return false;
@@ -37,11 +37,11 @@ export type VolumeSearch = {
   readonly volumes: readonly PersistentVolume[];
   /** Whether the volume can be used where the claim's pod is to run; default: anywhere. */
   readonly reaches?: ((volume: PersistentVolume) => boolean) | undefined;
-  /** Only a volume that is already kept for the claim: the rest is for the scheduler to choose. */
+  /** Considers only a volume already reserved for the claim, leaving other choices to the scheduler. */
   readonly onlyReserved?: boolean | undefined;
 };
 
-/** The volume kept for the claim, else the smallest free one that serves it. */
+/** The volume reserved for the claim, else the smallest suitable free one. */
 export function findVolume(claim: PersistentVolumeClaim, search: VolumeSearch): PersistentVolume | undefined {
   const reaches = search.reaches ?? (() => true);
   const serves = search.volumes.filter(

@@ -13,7 +13,7 @@ import {
 import { applyDefaults, withoutNulls } from "../schema/defaults.ts";
 import { prune } from "../schema/prune.ts";
 import type { Schema } from "../schema/schema.ts";
-import { resourcePage } from "../validation/resource.ts";
+import { resourceStrategy } from "../validation/resource.ts";
 import { printerOf } from "./columns.ts";
 import { isServed, isTrue } from "./conditions.ts";
 import { conversionWebhookOf } from "./conversion.ts";
@@ -47,7 +47,7 @@ export function customKinds(definition: CustomResourceDefinition): readonly Kind
       subresources: subresourcesOf(definition, version),
       definition: undefined,
       keyPrefix: `/registry/${group}/${names.plural}`,
-      page: resourcePage(version.schema?.openAPIV3Schema),
+      page: resourceStrategy(version.schema?.openAPIV3Schema),
       custom: customKind(definition, version),
     }));
 }

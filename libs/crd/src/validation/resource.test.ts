@@ -2,15 +2,15 @@
 import { type KubeObject, Problems } from "@keelson/api";
 import { describe, expect, it } from "vitest";
 import type { Schema } from "../schema/schema.ts";
-import { resourcePage } from "./resource.ts";
+import { resourceStrategy } from "./resource.ts";
 
 /** `field: message` of everything that is wrong with an object with this spec. */
 function problemsOf(spec: unknown, schema: Schema, oldSpec?: unknown): string[] {
-  const page = resourcePage({ type: "object", properties: { spec: schema } });
+  const strategy = resourceStrategy({ type: "object", properties: { spec: schema } });
   const object = (inner: unknown): KubeObject => ({ metadata: { name: "a" }, spec: inner }) as KubeObject;
   const problems = new Problems();
-  if (oldSpec === undefined) page.validateCreate?.(object(spec), problems);
-  else page.validateUpdate?.(object(spec), object(oldSpec), problems);
+  if (oldSpec === undefined) strategy.validateCreate?.(object(spec), problems);
+  else strategy.validateUpdate?.(object(spec), object(oldSpec), problems);
   return problems.found.map(({ field, message }) => `${field}: ${message}`);
 }
 

@@ -1,5 +1,5 @@
 // The strategy for a custom resource: validates its schema and CEL rules on create and update.
-import { type AnyPage, definePage, type KubeObject, Problems } from "@keelson/api";
+import { type AnyStrategy, defineStrategy, type KubeObject, Problems } from "@keelson/api";
 import type { Schema } from "../schema/schema.ts";
 import { validateRules } from "./rules.ts";
 import { validateValue } from "./values.ts";
@@ -13,7 +13,7 @@ const blocking: ReadonlySet<string> = new Set([
   "FieldValueTypeInvalid",
 ]);
 
-export function resourcePage(schema: Schema | undefined): AnyPage {
+export function resourceStrategy(schema: Schema | undefined): AnyStrategy {
   const check = (object: KubeObject, old: KubeObject | undefined, problems: Problems): void => {
     if (schema === undefined) return;
     const own = new Problems();
@@ -25,7 +25,7 @@ export function resourcePage(schema: Schema | undefined): AnyPage {
       problems.elsewhere("<nil>").invalid(undefined, text);
     } else validateRules(object, old, schema, problems);
   };
-  return definePage<KubeObject>({
+  return defineStrategy<KubeObject>({
     hasGeneration: true,
     allowUnconditionalUpdate: false,
     validateCreate: (object, problems) => check(object, undefined, problems),

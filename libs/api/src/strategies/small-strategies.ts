@@ -1,4 +1,5 @@
-// Pages of kinds with few rules: addresses of Services, devices, bundles of certificates, classes of volumes, migrations.
+// Strategies of kinds with few rules: Service IP ranges, devices, trust bundles, volume attribute classes and
+// migrations.
 import { ipFamily } from "@keelson/base";
 import type { ClusterTrustBundle } from "../gen/certificates-v1.ts";
 import type { IPAddress, ServiceCIDR } from "../gen/networking-v1.ts";
@@ -13,9 +14,9 @@ import type { VolumeAttributesClass } from "../gen/storage-v1.ts";
 import type { StorageVersionMigration } from "../gen/storagemigration-v1.ts";
 import type { Draft } from "../object/json.ts";
 import { isCidr } from "../values/ip-address.ts";
-import { definePage } from "./page.ts";
+import { defineStrategy } from "./strategy.ts";
 
-export const ipAddressPage = definePage<IPAddress>({
+export const ipAddressStrategy = defineStrategy<IPAddress>({
   nameProblems: (name) => (ipFamily(name) === undefined ? ["must be a valid IP address"] : []),
   validate({ spec }, problems) {
     const at = problems.at("spec").at("parentRef");
@@ -27,7 +28,7 @@ export const ipAddressPage = definePage<IPAddress>({
     problems.at("spec").at("parentRef").immutable(spec?.parentRef, old.spec?.parentRef),
 });
 
-export const serviceCidrPage = definePage<ServiceCIDR>({
+export const serviceCidrStrategy = defineStrategy<ServiceCIDR>({
   validate({ spec }, problems) {
     const at = problems.at("spec").at("cidrs");
     const ranges = spec?.cidrs ?? [];
@@ -46,7 +47,7 @@ export const serviceCidrPage = definePage<ServiceCIDR>({
   },
 });
 
-export const clusterTrustBundlePage = definePage<ClusterTrustBundle>({
+export const clusterTrustBundleStrategy = defineStrategy<ClusterTrustBundle>({
   validate({ metadata, spec }, problems) {
     const prefix = (spec.signerName ?? "") === "" ? "" : `${spec.signerName?.replaceAll("/", ":") ?? ""}:`;
     const name = metadata.name ?? "";
@@ -66,7 +67,7 @@ export const clusterTrustBundlePage = definePage<ClusterTrustBundle>({
     problems.at("spec").at("signerName").immutable(spec.signerName, old.spec.signerName),
 });
 
-export const volumeAttributesClassPage = definePage<VolumeAttributesClass>({
+export const volumeAttributesClassStrategy = defineStrategy<VolumeAttributesClass>({
   validate({ driverName }, problems) {
     if (driverName === "") problems.at("driverName").required();
   },
@@ -77,7 +78,7 @@ export const volumeAttributesClassPage = definePage<VolumeAttributesClass>({
   },
 });
 
-export const storageVersionMigrationPage = definePage<StorageVersionMigration>({
+export const storageVersionMigrationStrategy = defineStrategy<StorageVersionMigration>({
   validate({ spec }, problems) {
     if ((spec?.resource.resource ?? "") === "")
       problems.at("spec").at("resource").at("resource").required("resource is required to be set");
@@ -85,7 +86,7 @@ export const storageVersionMigrationPage = definePage<StorageVersionMigration>({
   validateUpdate: ({ spec }, old, problems) => problems.at("spec").immutable(spec, old.spec),
 });
 
-/** One device is asked for where nothing else is said. */
+/** A request defaults to one device. */
 function defaultRequests(devices: Draft<DeviceClaim> | undefined): void {
   for (const { exactly, firstAvailable } of devices?.requests ?? [])
     for (const request of [...(exactly === undefined ? [] : [exactly]), ...(firstAvailable ?? [])]) {
@@ -94,24 +95,24 @@ function defaultRequests(devices: Draft<DeviceClaim> | undefined): void {
     }
 }
 
-export const resourceClaimPage = definePage<ResourceClaim>({
+export const resourceClaimStrategy = defineStrategy<ResourceClaim>({
   defaults: ({ spec }) => defaultRequests(spec?.devices),
   validateUpdate: ({ spec }, old, problems) => problems.at("spec").immutable(spec, old.spec),
 });
 
-export const resourceClaimTemplatePage = definePage<ResourceClaimTemplate>({
+export const resourceClaimTemplateStrategy = defineStrategy<ResourceClaimTemplate>({
   defaults: ({ spec }) => defaultRequests(spec?.spec?.devices),
   validateUpdate: ({ spec }, old, problems) => problems.at("spec").immutable(spec, old.spec),
 });
 
-export const deviceTaintRulePage = definePage<DeviceTaintRule>({
+export const deviceTaintRuleStrategy = defineStrategy<DeviceTaintRule>({
   hasGeneration: true,
   onCreate({ metadata, spec }) {
     if (spec?.taint !== undefined) spec.taint.timeAdded ??= metadata.creationTimestamp;
   },
 });
 
-export const resourceSlicePage = definePage<ResourceSlice>({
+export const resourceSliceStrategy = defineStrategy<ResourceSlice>({
   hasGeneration: true,
   onCreate({ metadata, spec }) {
     for (const device of spec?.devices ?? [])

@@ -1,5 +1,5 @@
-// CustomResourceDefinitions as Kubernetes' own API server stores them to this day: at v1beta1, where what all versions have
-// in common stands beside the list of versions.
+// Converts CustomResourceDefinitions from v1beta1, the version at which upstream's API server still stores them. In
+// v1beta1, settings common to all versions are top-level fields.
 import { isJsonObject, type JsonObject, type JsonValue } from "../object/json.ts";
 
 export const oldDefinitionVersion = "apiextensions.k8s.io/v1beta1";

@@ -1,4 +1,5 @@
-// Pages of the remaining groups: networking, discovery, RBAC, storage, scheduling, coordination and extension points.
+// Strategies of the remaining groups: networking, discovery, RBAC, storage, scheduling, coordination and extension
+// points.
 import type {
   MutatingAdmissionPolicy,
   MutatingAdmissionPolicyBinding,
@@ -46,22 +47,22 @@ import {
   validateMutatingPolicyBinding,
   validateWebhooks,
 } from "../validation/admission-validation.ts";
-import { definePage } from "./page.ts";
+import { defineStrategy } from "./strategy.ts";
 
-export const ingressPage = definePage<Ingress>({
+export const ingressStrategy = defineStrategy<Ingress>({
   hasGeneration: true,
   initialStatus: () => ({ loadBalancer: {} }),
   validate: validateIngress,
 });
 
-export const ingressClassPage = definePage<IngressClass>({
+export const ingressClassStrategy = defineStrategy<IngressClass>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec?.parameters !== undefined) spec.parameters.scope ??= "Cluster";
   },
 });
 
-export const networkPolicyPage = definePage<NetworkPolicy>({
+export const networkPolicyStrategy = defineStrategy<NetworkPolicy>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -72,7 +73,7 @@ export const networkPolicyPage = definePage<NetworkPolicy>({
   validate: validateNetworkPolicy,
 });
 
-export const endpointSlicePage = definePage<EndpointSlice>({
+export const endpointSliceStrategy = defineStrategy<EndpointSlice>({
   hasGeneration: true,
   defaults({ ports }) {
     for (const port of ports ?? []) {
@@ -86,13 +87,13 @@ export const endpointSlicePage = definePage<EndpointSlice>({
 
 const rbacGroup = "rbac.authorization.k8s.io";
 
-export const rolePage = definePage<KubeObject>({
+export const roleStrategy = defineStrategy<KubeObject>({
   allowCreateOnUpdate: true,
   nameProblems: pathSegmentProblems,
   validate: validateRole,
 });
 
-export const roleBindingPage = definePage<ClusterRoleBinding>({
+export const roleBindingStrategy = defineStrategy<ClusterRoleBinding>({
   allowCreateOnUpdate: true,
   nameProblems: pathSegmentProblems,
   defaults({ roleRef, subjects }) {
@@ -104,9 +105,9 @@ export const roleBindingPage = definePage<ClusterRoleBinding>({
   validateUpdate: validateRoleBindingUpdate,
 });
 
-export const leasePage = definePage<Lease>({ allowCreateOnUpdate: true, validate: validateLease });
+export const leaseStrategy = defineStrategy<Lease>({ allowCreateOnUpdate: true, validate: validateLease });
 
-export const storageClassPage = definePage<StorageClass>({
+export const storageClassStrategy = defineStrategy<StorageClass>({
   defaults(entry) {
     entry.reclaimPolicy ??= "Delete";
     entry.volumeBindingMode ??= "Immediate";
@@ -115,7 +116,7 @@ export const storageClassPage = definePage<StorageClass>({
   validateUpdate: validateStorageClassUpdate,
 });
 
-export const csiDriverPage = definePage<CSIDriver>({
+export const csiDriverStrategy = defineStrategy<CSIDriver>({
   defaults({ spec }) {
     if (spec === undefined) return;
     spec.attachRequired ??= true;
@@ -128,7 +129,7 @@ export const csiDriverPage = definePage<CSIDriver>({
   },
 });
 
-export const priorityClassPage = definePage<PriorityClass>({
+export const priorityClassStrategy = defineStrategy<PriorityClass>({
   defaults(entry) {
     entry.preemptionPolicy ??= "PreemptLowerPriority";
   },
@@ -136,7 +137,7 @@ export const priorityClassPage = definePage<PriorityClass>({
   validateUpdate: validatePriorityClassUpdate,
 });
 
-export const certificateSigningRequestPage = definePage<CertificateSigningRequest>({
+export const certificateSigningRequestStrategy = defineStrategy<CertificateSigningRequest>({
   onUpdate(request, old) {
     // The request itself never changes; only its status and approval do.
     request.spec = draftOf(old.spec);
@@ -167,7 +168,7 @@ function defaultWebhook(webhook: Webhook): void {
   if (webhook.clientConfig?.service !== undefined) webhook.clientConfig.service.port ??= 443;
 }
 
-export const validatingWebhookPage = definePage<ValidatingWebhookConfiguration>({
+export const validatingWebhookStrategy = defineStrategy<ValidatingWebhookConfiguration>({
   hasGeneration: true,
   validate: validateWebhooks,
   defaults({ webhooks }) {
@@ -175,7 +176,7 @@ export const validatingWebhookPage = definePage<ValidatingWebhookConfiguration>(
   },
 });
 
-export const mutatingWebhookPage = definePage<MutatingWebhookConfiguration>({
+export const mutatingWebhookStrategy = defineStrategy<MutatingWebhookConfiguration>({
   hasGeneration: true,
   validate: validateWebhooks,
   defaults({ webhooks }) {
@@ -186,7 +187,7 @@ export const mutatingWebhookPage = definePage<MutatingWebhookConfiguration>({
   },
 });
 
-export const admissionPolicyPage = definePage<ValidatingAdmissionPolicy>({
+export const admissionPolicyStrategy = defineStrategy<ValidatingAdmissionPolicy>({
   hasGeneration: true,
   validate: validateAdmissionPolicy,
   defaults({ spec }) {
@@ -196,13 +197,13 @@ export const admissionPolicyPage = definePage<ValidatingAdmissionPolicy>({
   },
 });
 
-export const admissionPolicyBindingPage = definePage<ValidatingAdmissionPolicyBinding>({
+export const admissionPolicyBindingStrategy = defineStrategy<ValidatingAdmissionPolicyBinding>({
   hasGeneration: true,
   validate: validateAdmissionPolicyBinding,
   defaults: ({ spec }) => defaultMatch(spec?.matchResources),
 });
 
-export const mutatingPolicyPage = definePage<MutatingAdmissionPolicy>({
+export const mutatingPolicyStrategy = defineStrategy<MutatingAdmissionPolicy>({
   hasGeneration: true,
   validate: validateMutatingPolicy,
   defaults({ spec }) {
@@ -212,27 +213,27 @@ export const mutatingPolicyPage = definePage<MutatingAdmissionPolicy>({
   },
 });
 
-export const mutatingPolicyBindingPage = definePage<MutatingAdmissionPolicyBinding>({
+export const mutatingPolicyBindingStrategy = defineStrategy<MutatingAdmissionPolicyBinding>({
   hasGeneration: true,
   validate: validateMutatingPolicyBinding,
   defaults: ({ spec }) => defaultMatch(spec?.matchResources),
 });
 
-export const apiServicePage = definePage<APIService>({
+export const apiServiceStrategy = defineStrategy<APIService>({
   allowUnconditionalUpdate: false,
   defaults({ spec }) {
     if (spec?.service !== undefined) spec.service.port ??= 443;
   },
 });
 
-export const flowSchemaPage = definePage<FlowSchema>({
+export const flowSchemaStrategy = defineStrategy<FlowSchema>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec !== undefined) spec.matchingPrecedence ||= 1000;
   },
 });
 
-export const priorityLevelPage = definePage<PriorityLevelConfiguration>({
+export const priorityLevelStrategy = defineStrategy<PriorityLevelConfiguration>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec?.exempt !== undefined) {

@@ -1,4 +1,4 @@
-// Pages of the core group except the workload controllers.
+// Strategies of the core group, except the workload controllers.
 import type {
   ConfigMap,
   Endpoints,
@@ -38,16 +38,16 @@ import { validatePodStatusUpdate } from "../validation/pod-status-validation.ts"
 import { validatePod, validatePodUpdate } from "../validation/pod-validation.ts";
 import {
   hasHealthCheck,
-  isForOutside,
+  isExternallyAccessible,
   validateService,
   validateServiceCreate,
   validateServiceUpdate,
 } from "../validation/service-validation.ts";
-import { definePage } from "./page.ts";
+import { defineStrategy } from "./strategy.ts";
 import { defaultPod } from "./pod-defaults.ts";
 import { qosClassOf } from "./pod-qos.ts";
 
-export const podPage = definePage<Pod>({
+export const podStrategy = defineStrategy<Pod>({
   hasGeneration: true,
   defaults: defaultPod,
   initialStatus: (pod) => ({ phase: "Pending", qosClass: qosClassOf(pod) }),
@@ -59,7 +59,7 @@ export const podPage = definePage<Pod>({
   statusMayChangeLabels: true,
 });
 
-export const nodePage = definePage<Node>({
+export const nodeStrategy = defineStrategy<Node>({
   defaults({ status }) {
     if (status?.capacity !== undefined) status.allocatable ??= { ...status.capacity };
   },
@@ -70,7 +70,7 @@ export const nodePage = definePage<Node>({
   statusMayChangeLabels: true,
 });
 
-export const namespacePage = definePage<Namespace>({
+export const namespaceStrategy = defineStrategy<Namespace>({
   defaults(namespace) {
     const name = namespace.metadata.name ?? "";
     if (name !== "") namespace.metadata.labels = { ...namespace.metadata.labels, "kubernetes.io/metadata.name": name };
@@ -89,7 +89,7 @@ export const namespacePage = definePage<Namespace>({
   nameProblems: dnsLabelProblems,
 });
 
-export const servicePage = definePage<Service>({
+export const serviceStrategy = defineStrategy<Service>({
   allowCreateOnUpdate: true,
   defaults: defaultService,
   initialStatus: () => ({ loadBalancer: {} }),
@@ -100,14 +100,14 @@ export const servicePage = definePage<Service>({
   nameProblems: dnsLabelProblems,
 });
 
-/** What only the old Service needed goes with that need, unless the writer changed it too. */
+/** Clears fields that only the old Service type needed, unless the update also changed them. */
 function dropWithType({ spec: now }: Draft<Service>, { spec: was }: Service): void {
   if (now === undefined || was === undefined) return;
   const drop = (...fields: readonly (keyof typeof now)[]): void => {
     for (const field of fields) if (jsonEqual(now[field], was[field])) delete now[field];
   };
   if (!hasHealthCheck(now)) drop("healthCheckNodePort");
-  if (!isForOutside(now)) drop("externalTrafficPolicy");
+  if (!isExternallyAccessible(now)) drop("externalTrafficPolicy");
   if (now.type === was.type) return;
   if (now.type !== "LoadBalancer") drop("allocateLoadBalancerNodePorts", "loadBalancerClass");
   if (now.type === "NodePort" || now.type === "LoadBalancer") return;
@@ -130,12 +130,12 @@ function defaultService({ spec }: Draft<Service>): void {
     port.protocol ||= "TCP";
     if (port.targetPort === undefined || port.targetPort === 0 || port.targetPort === "") port.targetPort = port.port;
   }
-  if (isForOutside(spec)) spec.externalTrafficPolicy ||= "Cluster";
+  if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= "Cluster";
   if (spec.type !== "ExternalName") spec.internalTrafficPolicy ??= "Cluster";
   if (spec.type === "LoadBalancer") spec.allocateLoadBalancerNodePorts ??= true;
 }
 
-export const endpointsPage = definePage<Endpoints>({
+export const endpointsStrategy = defineStrategy<Endpoints>({
   allowCreateOnUpdate: true,
   defaults({ subsets }) {
     for (const subset of subsets ?? []) for (const port of subset.ports ?? []) port.protocol ||= "TCP";
@@ -143,7 +143,7 @@ export const endpointsPage = definePage<Endpoints>({
   validate: validateEndpoints,
 });
 
-export const secretPage = definePage<Secret>({
+export const secretStrategy = defineStrategy<Secret>({
   defaults(secret) {
     secret.type ||= "Opaque";
     foldStringData(secret);
@@ -161,14 +161,14 @@ function foldStringData(secret: Draft<Secret>): void {
   for (const [key, text] of Object.entries(stringData)) data[key] = encodeBase64(utf8(text));
 }
 
-export const configMapPage = definePage<ConfigMap>({
+export const configMapStrategy = defineStrategy<ConfigMap>({
   validate: validateConfigMap,
   validateUpdate: validateConfigMapUpdate,
 });
 
-export const serviceAccountPage = definePage<ServiceAccount>({});
+export const serviceAccountStrategy = defineStrategy<ServiceAccount>({});
 
-export const persistentVolumePage = definePage<PersistentVolume>({
+export const persistentVolumeStrategy = defineStrategy<PersistentVolume>({
   defaults({ spec }) {
     if (spec === undefined) return;
     spec.persistentVolumeReclaimPolicy ||= "Retain";
@@ -180,7 +180,7 @@ export const persistentVolumePage = definePage<PersistentVolume>({
   validateUpdate: validatePersistentVolumeUpdate,
 });
 
-export const persistentVolumeClaimPage = definePage<PersistentVolumeClaim>({
+export const persistentVolumeClaimStrategy = defineStrategy<PersistentVolumeClaim>({
   defaults({ spec }) {
     if (spec !== undefined) spec.volumeMode ??= "Filesystem";
   },
@@ -189,7 +189,7 @@ export const persistentVolumeClaimPage = definePage<PersistentVolumeClaim>({
   validateUpdate: validatePersistentVolumeClaimUpdate,
 });
 
-export const limitRangePage = definePage<LimitRange>({
+export const limitRangeStrategy = defineStrategy<LimitRange>({
   allowCreateOnUpdate: true,
   defaults({ spec }) {
     for (const limit of spec?.limits ?? []) {
@@ -203,6 +203,6 @@ export const limitRangePage = definePage<LimitRange>({
   validate: validateLimitRange,
 });
 
-export const resourceQuotaPage = definePage<ResourceQuota>({ validate: validateResourceQuota });
+export const resourceQuotaStrategy = defineStrategy<ResourceQuota>({ validate: validateResourceQuota });
 
-export const eventPage = definePage<Event>({ allowCreateOnUpdate: true, validate: validateEvent });
+export const eventStrategy = defineStrategy<Event>({ allowCreateOnUpdate: true, validate: validateEvent });

@@ -1,13 +1,13 @@
 // The strategy for CustomResourceDefinition: defaults, server-set fields, and deletion, which first removes all of its
 // custom resources.
-import { type CustomResourceDefinition, definePage, type KubeObject } from "@keelson/api";
+import { type CustomResourceDefinition, defineStrategy, type KubeObject } from "@keelson/api";
 import { withConditions } from "./conditions.ts";
 import { validateDefinition, validateDefinitionUpdate, validateStoredVersions } from "./validate.ts";
 
 /** Keeps a terminating CRD until all of its custom resources are deleted. */
 export const cleanupFinalizer = "customresourcecleanup.apiextensions.k8s.io";
 
-export const customResourceDefinitionPage = definePage<CustomResourceDefinition>({
+export const customResourceDefinitionStrategy = defineStrategy<CustomResourceDefinition>({
   hasGeneration: true,
   allowUnconditionalUpdate: false,
   defaults({ spec }) {

@@ -14,7 +14,7 @@ import type { Draft } from "../object/json.ts";
 
 type AnyContainer = Container | EphemeralContainer;
 
-/** Rules that hold for pods but not for templates, then those of the spec. */
+/** Applies the defaults specific to pods (not templates), then those of the spec. */
 export function defaultPod(pod: Draft<Pod>): void {
   if (pod.status !== undefined) alignAddresses(pod.status);
   const spec = pod.spec;
@@ -27,7 +27,7 @@ export function defaultPod(pod: Draft<Pod>): void {
     for (const port of container.ports ?? []) if ((port.hostPort ?? 0) === 0) port.hostPort = port.containerPort;
 }
 
-/** The one address and the first of all are the same; programs that know only one field write `podIP`. */
+/** Keeps `podIP` equal to the first of `podIPs`. Older clients write only `podIP`. */
 function alignAddresses(status: Draft<PodStatus>): void {
   const first = status.podIPs?.[0]?.ip;
   if (status.podIP === undefined) {

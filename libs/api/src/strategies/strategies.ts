@@ -1,93 +1,94 @@
-// Every kind's page, and how a page becomes what the verbs call: spec and status are kept apart, drafts are made and
-// thrown away, metadata rules are added.
+// The table of strategies, and the generic behaviour added to each: separating spec from status, copying objects into
+// drafts, and validating metadata.
 import type { Pod } from "../gen/core-v1.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { draftOf } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import { defaultNameRule, validateObjectMeta } from "../validation/object-meta-validation.ts";
 import { Problems } from "../validation/problems.ts";
-import * as core from "./core-pages.ts";
-import * as other from "./other-pages.ts";
-import type { AnyPage, Page } from "./page.ts";
-import * as small from "./small-pages.ts";
-import * as workload from "./workload-pages.ts";
+import * as core from "./core-strategies.ts";
+import * as other from "./other-strategies.ts";
+import type { AnyStrategy, KindStrategy } from "./strategy.ts";
+import * as small from "./small-strategies.ts";
+import * as workload from "./workload-strategies.ts";
 
-const pages: Readonly<Record<string, AnyPage>> = {
-  "core.v1.Pod": core.podPage,
-  "core.v1.Node": core.nodePage,
-  "core.v1.Namespace": core.namespacePage,
-  "core.v1.Service": core.servicePage,
-  "core.v1.Endpoints": core.endpointsPage,
-  "core.v1.Secret": core.secretPage,
-  "core.v1.ConfigMap": core.configMapPage,
-  "core.v1.ServiceAccount": core.serviceAccountPage,
-  "core.v1.PersistentVolume": core.persistentVolumePage,
-  "core.v1.PersistentVolumeClaim": core.persistentVolumeClaimPage,
-  "core.v1.LimitRange": core.limitRangePage,
-  "core.v1.ResourceQuota": core.resourceQuotaPage,
-  "core.v1.Event": core.eventPage,
-  "core.v1.PodTemplate": workload.podTemplatePage,
-  "core.v1.ReplicationController": workload.replicationControllerPage,
-  "apps.v1.Deployment": workload.deploymentPage,
-  "apps.v1.ReplicaSet": workload.replicaSetPage,
-  "apps.v1.DaemonSet": workload.daemonSetPage,
-  "apps.v1.StatefulSet": workload.statefulSetPage,
-  "apps.v1.ControllerRevision": workload.controllerRevisionPage,
-  "batch.v1.Job": workload.jobPage,
-  "batch.v1.CronJob": workload.cronJobPage,
-  "autoscaling.v2.HorizontalPodAutoscaler": workload.hpaPage,
-  "autoscaling.v1.HorizontalPodAutoscaler": workload.hpaV1Page,
-  "policy.v1.PodDisruptionBudget": workload.podDisruptionBudgetPage,
-  "networking.v1.Ingress": other.ingressPage,
-  "networking.v1.IngressClass": other.ingressClassPage,
-  "networking.v1.NetworkPolicy": other.networkPolicyPage,
-  "discovery.v1.EndpointSlice": other.endpointSlicePage,
+const strategies: Readonly<Record<string, AnyStrategy>> = {
+  "core.v1.Pod": core.podStrategy,
+  "core.v1.Node": core.nodeStrategy,
+  "core.v1.Namespace": core.namespaceStrategy,
+  "core.v1.Service": core.serviceStrategy,
+  "core.v1.Endpoints": core.endpointsStrategy,
+  "core.v1.Secret": core.secretStrategy,
+  "core.v1.ConfigMap": core.configMapStrategy,
+  "core.v1.ServiceAccount": core.serviceAccountStrategy,
+  "core.v1.PersistentVolume": core.persistentVolumeStrategy,
+  "core.v1.PersistentVolumeClaim": core.persistentVolumeClaimStrategy,
+  "core.v1.LimitRange": core.limitRangeStrategy,
+  "core.v1.ResourceQuota": core.resourceQuotaStrategy,
+  "core.v1.Event": core.eventStrategy,
+  "core.v1.PodTemplate": workload.podTemplateStrategy,
+  "core.v1.ReplicationController": workload.replicationControllerStrategy,
+  "apps.v1.Deployment": workload.deploymentStrategy,
+  "apps.v1.ReplicaSet": workload.replicaSetStrategy,
+  "apps.v1.DaemonSet": workload.daemonSetStrategy,
+  "apps.v1.StatefulSet": workload.statefulSetStrategy,
+  "apps.v1.ControllerRevision": workload.controllerRevisionStrategy,
+  "batch.v1.Job": workload.jobStrategy,
+  "batch.v1.CronJob": workload.cronJobStrategy,
+  "autoscaling.v2.HorizontalPodAutoscaler": workload.hpaStrategy,
+  "autoscaling.v1.HorizontalPodAutoscaler": workload.hpaV1Strategy,
+  "policy.v1.PodDisruptionBudget": workload.podDisruptionBudgetStrategy,
+  "networking.v1.Ingress": other.ingressStrategy,
+  "networking.v1.IngressClass": other.ingressClassStrategy,
+  "networking.v1.NetworkPolicy": other.networkPolicyStrategy,
+  "discovery.v1.EndpointSlice": other.endpointSliceStrategy,
   "events.v1.Event": { allowCreateOnUpdate: true },
-  "rbac.v1.Role": other.rolePage,
-  "rbac.v1.ClusterRole": other.rolePage,
-  "rbac.v1.RoleBinding": other.roleBindingPage,
-  "rbac.v1.ClusterRoleBinding": other.roleBindingPage,
-  "coordination.v1.Lease": other.leasePage,
-  "storage.v1.StorageClass": other.storageClassPage,
-  "storage.v1.CSIDriver": other.csiDriverPage,
-  "scheduling.v1.PriorityClass": other.priorityClassPage,
-  "certificates.v1.CertificateSigningRequest": other.certificateSigningRequestPage,
-  "admissionregistration.v1.ValidatingWebhookConfiguration": other.validatingWebhookPage,
-  "admissionregistration.v1.MutatingWebhookConfiguration": other.mutatingWebhookPage,
-  "admissionregistration.v1.ValidatingAdmissionPolicy": other.admissionPolicyPage,
-  "admissionregistration.v1.ValidatingAdmissionPolicyBinding": other.admissionPolicyBindingPage,
-  "admissionregistration.v1.MutatingAdmissionPolicy": other.mutatingPolicyPage,
-  "admissionregistration.v1.MutatingAdmissionPolicyBinding": other.mutatingPolicyBindingPage,
-  "certificates.v1.ClusterTrustBundle": small.clusterTrustBundlePage,
-  "networking.v1.IPAddress": small.ipAddressPage,
-  "networking.v1.ServiceCIDR": small.serviceCidrPage,
+  "rbac.v1.Role": other.roleStrategy,
+  "rbac.v1.ClusterRole": other.roleStrategy,
+  "rbac.v1.RoleBinding": other.roleBindingStrategy,
+  "rbac.v1.ClusterRoleBinding": other.roleBindingStrategy,
+  "coordination.v1.Lease": other.leaseStrategy,
+  "storage.v1.StorageClass": other.storageClassStrategy,
+  "storage.v1.CSIDriver": other.csiDriverStrategy,
+  "scheduling.v1.PriorityClass": other.priorityClassStrategy,
+  "certificates.v1.CertificateSigningRequest": other.certificateSigningRequestStrategy,
+  "admissionregistration.v1.ValidatingWebhookConfiguration": other.validatingWebhookStrategy,
+  "admissionregistration.v1.MutatingWebhookConfiguration": other.mutatingWebhookStrategy,
+  "admissionregistration.v1.ValidatingAdmissionPolicy": other.admissionPolicyStrategy,
+  "admissionregistration.v1.ValidatingAdmissionPolicyBinding": other.admissionPolicyBindingStrategy,
+  "admissionregistration.v1.MutatingAdmissionPolicy": other.mutatingPolicyStrategy,
+  "admissionregistration.v1.MutatingAdmissionPolicyBinding": other.mutatingPolicyBindingStrategy,
+  "certificates.v1.ClusterTrustBundle": small.clusterTrustBundleStrategy,
+  "networking.v1.IPAddress": small.ipAddressStrategy,
+  "networking.v1.ServiceCIDR": small.serviceCidrStrategy,
   "resource.v1.DeviceClass": { hasGeneration: true },
-  "resource.v1.DeviceTaintRule": small.deviceTaintRulePage,
-  "resource.v1.ResourceClaim": small.resourceClaimPage,
-  "resource.v1.ResourceClaimTemplate": small.resourceClaimTemplatePage,
-  "resource.v1.ResourceSlice": small.resourceSlicePage,
-  "storage.v1.VolumeAttributesClass": small.volumeAttributesClassPage,
-  "storagemigration.v1.StorageVersionMigration": small.storageVersionMigrationPage,
-  "apiregistration.v1.APIService": other.apiServicePage,
-  "flowcontrol.v1.FlowSchema": other.flowSchemaPage,
-  "flowcontrol.v1.PriorityLevelConfiguration": other.priorityLevelPage,
+  "resource.v1.DeviceTaintRule": small.deviceTaintRuleStrategy,
+  "resource.v1.ResourceClaim": small.resourceClaimStrategy,
+  "resource.v1.ResourceClaimTemplate": small.resourceClaimTemplateStrategy,
+  "resource.v1.ResourceSlice": small.resourceSliceStrategy,
+  "storage.v1.VolumeAttributesClass": small.volumeAttributesClassStrategy,
+  "storagemigration.v1.StorageVersionMigration": small.storageVersionMigrationStrategy,
+  "apiregistration.v1.APIService": other.apiServiceStrategy,
+  "flowcontrol.v1.FlowSchema": other.flowSchemaStrategy,
+  "flowcontrol.v1.PriorityLevelConfiguration": other.priorityLevelStrategy,
 };
 
-const plainPage: AnyPage = {};
-const customPage: AnyPage = { hasGeneration: true, allowUnconditionalUpdate: false };
-const built = new WeakMap<Kind, Page>();
+const plainStrategy: AnyStrategy = {};
+const customStrategy: AnyStrategy = { hasGeneration: true, allowUnconditionalUpdate: false };
+const built = new WeakMap<Kind, KindStrategy>();
 
-/** The page of a kind; kinds without one get generic behaviour. */
-export function pageOf(kind: Kind): Page {
+/** The strategy of a kind. Kinds without one get generic behaviour. */
+export function strategyOf(kind: Kind): KindStrategy {
   const known = built.get(kind);
   if (known !== undefined) return known;
-  const spec = kind.page ?? (kind.definition === undefined ? customPage : (pages[kind.definition] ?? plainPage));
-  const page = buildPage(kind, spec);
-  built.set(kind, page);
-  return page;
+  const spec =
+    kind.page ?? (kind.definition === undefined ? customStrategy : (strategies[kind.definition] ?? plainStrategy));
+  const strategy = buildStrategy(kind, spec);
+  built.set(kind, strategy);
+  return strategy;
 }
 
-function buildPage(kind: Kind, spec: AnyPage): Page {
+function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
   const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
   const check = (object: KubeObject): Problems => {
     const problems = new Problems();
@@ -150,7 +151,7 @@ type Update = {
   readonly old: KubeObject;
   readonly subresource: string;
   readonly hasStatus: boolean;
-  readonly spec: AnyPage;
+  readonly spec: AnyStrategy;
 };
 
 function prepareForUpdate({ object, old, subresource, hasStatus, spec }: Update): KubeObject {
@@ -158,7 +159,7 @@ function prepareForUpdate({ object, old, subresource, hasStatus, spec }: Update)
     case "status":
       return withStatus({ ...old, metadata: statusMetadata(object, old, spec) }, object["status"]);
     case "approval": {
-      // Who may approve a request for a certificate may not issue it.
+      // The approval subresource changes only conditions, so an approver cannot issue the certificate.
       const { conditions } = (object["status"] ?? {}) as { readonly conditions?: unknown };
       const status = { ...(old["status"] as object | undefined), conditions };
       return withStatus({ ...old, metadata: statusMetadata(object, old, spec) }, status);
@@ -183,7 +184,7 @@ function prepareForUpdate({ object, old, subresource, hasStatus, spec }: Update)
   }
 }
 
-/** Only what containers ask for may be changed that way. */
+/** The resize subresource changes only container resources and resize policies. */
 function resized(pod: Pod, old: Pod): Pod {
   const wanted = new Map(pod.spec?.containers.map((container) => [container.name, container]));
   const containers = (old.spec?.containers ?? []).map((container) => {
@@ -197,8 +198,8 @@ function resized(pod: Pod, old: Pod): Pod {
   };
 }
 
-/** What the status endpoint may change beside status: annotations, and labels where upstream lets it. */
-function statusMetadata(object: KubeObject, old: KubeObject, spec: AnyPage): KubeObject["metadata"] {
+/** The metadata that the status subresource may change: annotations, and labels where upstream allows it. */
+function statusMetadata(object: KubeObject, old: KubeObject, spec: AnyStrategy): KubeObject["metadata"] {
   const { annotations, managedFields, resourceVersion, uid } = object.metadata;
   const labels = spec.statusMayChangeLabels === true ? object.metadata.labels : old.metadata.labels;
   const { annotations: _a, labels: _l, managedFields: _m, ...rest } = old.metadata;

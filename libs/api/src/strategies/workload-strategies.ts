@@ -1,4 +1,4 @@
-// Pages of the workload controllers: apps, batch, autoscaling, policy and ReplicationController.
+// Strategies of the workload controllers: apps, batch, autoscaling, policy and ReplicationController.
 import type { ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet } from "../gen/apps-v1.ts";
 import type { HorizontalPodAutoscaler as HpaV1 } from "../gen/autoscaling-v1.ts";
 import type { HorizontalPodAutoscaler } from "../gen/autoscaling-v2.ts";
@@ -22,10 +22,10 @@ import {
   validateStatefulSetUpdate,
 } from "../validation/workload-validation.ts";
 import { validateTemplate } from "../validation/pod-validation.ts";
-import { definePage } from "./page.ts";
+import { defineStrategy } from "./strategy.ts";
 import { defaultTemplate } from "./pod-defaults.ts";
 
-export const deploymentPage = definePage<Deployment>({
+export const deploymentStrategy = defineStrategy<Deployment>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -45,7 +45,7 @@ export const deploymentPage = definePage<Deployment>({
   validateUpdate: validateSelectorUnchanged,
 });
 
-export const replicaSetPage = definePage<ReplicaSet>({
+export const replicaSetStrategy = defineStrategy<ReplicaSet>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -57,7 +57,7 @@ export const replicaSetPage = definePage<ReplicaSet>({
   validateUpdate: validateSelectorUnchanged,
 });
 
-export const replicationControllerPage = definePage<ReplicationController>({
+export const replicationControllerStrategy = defineStrategy<ReplicationController>({
   hasGeneration: true,
   defaults(controller) {
     const { spec } = controller;
@@ -74,7 +74,7 @@ export const replicationControllerPage = definePage<ReplicationController>({
   validate: validateReplicationController,
 });
 
-export const daemonSetPage = definePage<DaemonSet>({
+export const daemonSetStrategy = defineStrategy<DaemonSet>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -98,7 +98,7 @@ export const daemonSetPage = definePage<DaemonSet>({
   validateUpdate: validateSelectorUnchanged,
 });
 
-export const statefulSetPage = definePage<StatefulSet>({
+export const statefulSetStrategy = defineStrategy<StatefulSet>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -128,12 +128,12 @@ export const statefulSetPage = definePage<StatefulSet>({
   validateUpdate: validateStatefulSetUpdate,
 });
 
-export const controllerRevisionPage = definePage<ControllerRevision>({
+export const controllerRevisionStrategy = defineStrategy<ControllerRevision>({
   validate: validateControllerRevision,
   validateUpdate: validateControllerRevisionUpdate,
 });
 
-export const jobPage = definePage<Job>({
+export const jobStrategy = defineStrategy<Job>({
   hasGeneration: true,
   defaults(job) {
     const { spec } = job;
@@ -160,7 +160,7 @@ export const jobPage = definePage<Job>({
   validateUpdate: validateJobUpdate,
 });
 
-/** Gives a job's pods labels that only they can have, unless the job says it selects them itself. */
+/** Generates a unique selector and pod labels for a Job, unless it sets manualSelector. */
 function generateJobSelector(job: Draft<Job>): void {
   const { spec } = job;
   if (spec === undefined || spec.manualSelector === true) return;
@@ -179,7 +179,7 @@ function generateJobSelector(job: Draft<Job>): void {
   if (Object.keys(job.metadata.labels ?? {}).length === 0) job.metadata.labels = { ...template.labels };
 }
 
-export const cronJobPage = definePage<CronJob>({
+export const cronJobStrategy = defineStrategy<CronJob>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -192,7 +192,7 @@ export const cronJobPage = definePage<CronJob>({
   validate: validateCronJob,
 });
 
-export const hpaPage = definePage<HorizontalPodAutoscaler>({
+export const hpaStrategy = defineStrategy<HorizontalPodAutoscaler>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -218,7 +218,7 @@ export const hpaPage = definePage<HorizontalPodAutoscaler>({
   validate: validateHpa,
 });
 
-export const hpaV1Page = definePage<HpaV1>({
+export const hpaV1Strategy = defineStrategy<HpaV1>({
   hasGeneration: true,
   defaults({ spec }) {
     if (spec !== undefined) spec.minReplicas ??= 1;
@@ -227,13 +227,13 @@ export const hpaV1Page = definePage<HpaV1>({
   validate: validateHpaV1,
 });
 
-export const podDisruptionBudgetPage = definePage<PodDisruptionBudget>({
+export const podDisruptionBudgetStrategy = defineStrategy<PodDisruptionBudget>({
   hasGeneration: true,
   initialStatus: () => ({ currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 }),
   validate: validatePodDisruptionBudget,
 });
 
-export const podTemplatePage = definePage<PodTemplate>({
+export const podTemplateStrategy = defineStrategy<PodTemplate>({
   hasGeneration: true,
   defaults: ({ template }) => defaultTemplate(template),
   validate: (object, problems) => validateTemplate(object.template, problems.at("template")),

@@ -1,24 +1,24 @@
-// What is known about the place of a value, and what its separately owned parts are.
+// Types for a value's position in the schema, and for its separately owned parts.
 import type { JSONSchemaProps } from "../gen/apiextensions-v1.ts";
 import { isJsonObject } from "../object/json.ts";
 import type { FieldSchema, ValueType } from "../schema/schema.ts";
 
-/** What is known about a value's place: its type and, for fields, how lists and maps merge. */
-export type Place = {
+/** A value's position in the schema: its type and, for fields, how lists and maps merge. */
+export type SchemaPosition = {
   readonly type: ValueType | undefined;
   readonly field: FieldSchema | undefined;
-  /** Inside custom resources: what their definition says of this value. */
+  /** For custom resources, the CRD's schema of this value. */
   readonly schema?: JSONSchemaProps | undefined;
   readonly isRoot?: boolean | undefined;
 };
 
-export type Part = { readonly value: unknown; readonly place: Place };
+export type Part = { readonly value: unknown; readonly position: SchemaPosition };
 export type PartKind = "struct" | "map" | "list" | "set";
 export type Parts = { readonly kind: PartKind; readonly items: ReadonlyMap<string, Part> };
 
-export const unknownPlace: Place = { type: undefined, field: undefined };
+export const unknownPosition: SchemaPosition = { type: undefined, field: undefined };
 
-/** Values that keys have when an item does not say. */
+/** Default values of list keys that an item omits. */
 const keyDefaults: Readonly<Record<string, unknown>> = { protocol: "TCP" };
 
 /** `k:{"name":"c"}` of an item. */

@@ -1,4 +1,4 @@
-// Proves what becomes of written objects: defaults, spec and status kept apart, and the refusals that users read.
+// Tests defaulting, the separation of spec and status, and validation messages.
 import { must, utf8 } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { decodeBody } from "../decode/decode-body.ts";
@@ -6,7 +6,7 @@ import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import { invalid } from "../status/status.ts";
 import { pullPolicyOf } from "./pod-defaults.ts";
-import { pageOf } from "./pages.ts";
+import { strategyOf } from "./strategies.ts";
 
 const kindOf = (kind: string) =>
   must(
@@ -29,16 +29,16 @@ function create(kindName: string, body: object): KubeObject {
   };
   const decoded = decodeBody(utf8(JSON.stringify(full)), "application/json", { expected, fieldValidation: "Strict" });
   if (!decoded.ok) throw new Error(decoded.status.message);
-  const page = pageOf(kind);
+  const page = strategyOf(kind);
   return page.prepareForCreate(page.defaults(decoded.object));
 }
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 const problems = (kindName: string, body: object): string[] =>
-  pageOf(kindOf(kindName))
+  strategyOf(kindOf(kindName))
     .validateCreate(create(kindName, body))
     .map((problem) => `${problem.field}: ${problem.message}`);
 const updateProblems = (kindName: string, body: object, old: object): string[] => {
-  const page = pageOf(kindOf(kindName));
+  const page = strategyOf(kindOf(kindName));
   const before = create(kindName, old);
   return page
     .validateUpdate(page.prepareForUpdate(create(kindName, body), before, ""), before, "")
@@ -52,7 +52,7 @@ const scaled = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { kind: "Deploy
 describe("a resize", () => {
   const pod = (resources: object, more: object = {}): KubeObject =>
     create("Pod", { spec: { containers: [{ name: "c", image: "nginx:1", resources, ...more }] } });
-  const page = pageOf(kindOf("Pod"));
+  const page = strategyOf(kindOf("Pod"));
   const small = { requests: { cpu: "100m", memory: "32Mi" }, limits: { cpu: "200m" } };
   const resize = (wanted: KubeObject): readonly [KubeObject, readonly string[]] => {
     const old = pod(small);
@@ -67,7 +67,7 @@ describe("a resize", () => {
     expect(made["spec"]).toMatchObject({ containers: [{ name: "c", image: "nginx:1", resources: larger }] });
   });
 
-  it("keeps the class of service and whatever is no CPU and no memory", () => {
+  it("keeps the QoS class and resources other than CPU and memory", () => {
     const [, found] = resize(pod({ requests: { cpu: "200m", memory: "1Gi", "ephemeral-storage": "1Gi" }, limits: {} }));
     expect(found).toEqual([
       "spec.containers[0].resources.limits[cpu]: Forbidden: resource limits cannot be removed",
@@ -82,7 +82,7 @@ describe("a resize", () => {
 
 describe("defaults", () => {
   it("of a pod's addresses: one field follows from the other", () => {
-    const page = pageOf(kindOf("Pod"));
+    const page = strategyOf(kindOf("Pod"));
     const statusOf = (status: object): unknown =>
       (
         plain(page.defaults({ apiVersion: "v1", kind: "Pod", metadata: {}, status } as KubeObject)) as {
@@ -185,7 +185,7 @@ describe("defaults", () => {
         selector: { matchLabels: { "batch.kubernetes.io/controller-uid": "u1" } },
       },
     });
-    expect(pageOf(kindOf("Job")).validateCreate(job)).toEqual([]);
+    expect(strategyOf(kindOf("Job")).validateCreate(job)).toEqual([]);
     expect(plain(create("Secret", { stringData: { a: "hi" } }))).toMatchObject({ type: "Opaque", data: { a: "aGk=" } });
     expect(
       plain(
@@ -220,7 +220,7 @@ describe("defaults", () => {
             ? workload
             : {},
       );
-      expect(plain(pageOf(kindOf(kind)).defaults(object))).toEqual(plain(object));
+      expect(plain(strategyOf(kindOf(kind)).defaults(object))).toEqual(plain(object));
     }
   });
   it.each([
@@ -425,7 +425,11 @@ describe("rules", () => {
     ).toEqual(["data: Forbidden: field is immutable when `immutable` is set"]);
   });
   it("make one Invalid answer", () => {
-    const status = invalid({ group: "", kind: "Pod" }, "x", pageOf(kindOf("Pod")).validateCreate(create("Pod", {})));
+    const status = invalid(
+      { group: "", kind: "Pod" },
+      "x",
+      strategyOf(kindOf("Pod")).validateCreate(create("Pod", {})),
+    );
     expect(status).toMatchObject({
       code: 422,
       reason: "Invalid",
@@ -440,7 +444,7 @@ describe("rules", () => {
 });
 
 describe("spec and status", () => {
-  const page = pageOf(kindOf("Deployment"));
+  const page = strategyOf(kindOf("Deployment"));
   const old = { ...create("Deployment", workload), status: { replicas: 3 } } as KubeObject;
   it("an update keeps the status", () => {
     const update = {
@@ -469,7 +473,7 @@ describe("spec and status", () => {
       status: { phase: "Active" },
     });
     const update = { ...namespace, spec: { finalizers: [] } } as KubeObject;
-    expect(plain(pageOf(kindOf("Namespace")).prepareForUpdate(update, namespace, ""))).toMatchObject({
+    expect(plain(strategyOf(kindOf("Namespace")).prepareForUpdate(update, namespace, ""))).toMatchObject({
       spec: { finalizers: ["kubernetes"] },
     });
   });
