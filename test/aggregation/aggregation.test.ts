@@ -5,7 +5,7 @@ import { encodeBase64, utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import { keepAggregation } from "../../services/apiserver/src/aggregation/keeper.ts";
+import { runAggregationController } from "../../services/apiserver/src/aggregation/controller.ts";
 import {
   createTestServer,
   type TestAnswer,
@@ -35,7 +35,7 @@ beforeEach(async () => {
   adapter.hold = undefined;
   clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   test = await createTestServer(clock, [], createNodeHttpClient(), { frontProxyTls: identity });
-  test.server.world.scope.run("aggregation", (scope) => keepAggregation(test.server, scope));
+  test.server.world.scope.run("aggregation", (scope) => runAggregationController(test.server, scope));
   await clock.advance(1_000);
 });
 

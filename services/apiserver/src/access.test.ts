@@ -1,5 +1,5 @@
-// Proves what some may not do although their roles seem to allow it: nodes that reach for secrets and tokens, creation
-// through other verbs, the return of what was deleted, and requests for certificates in another's name.
+// Tests requests that must be denied although the user's roles seem to allow them: nodes reading other Secrets and
+// tokens, creation through other verbs, recreating deleted objects, and CSRs in another user's name.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "./testing/test-server.ts";
@@ -50,7 +50,7 @@ it("a node makes no pod that would open secrets or accounts to it", async () => 
   await send("POST", `${core}/serviceaccounts`, { metadata: { name: "default" } });
   const bound = { spec: { boundObjectRef: { apiVersion: "v1", kind: "Pod", name: "m", uid } } };
   expect((await send("POST", `${core}/serviceaccounts/default/token`, bound, { user: node })).code).toBe(403);
-  // Nor does anybody else bind a token to a pod that runs as another.
+  // No other user can bind a token to a pod that runs as a different service account either.
   expect((await send("POST", `${core}/serviceaccounts/boss/token`, bound)).code).toBe(400);
 });
 

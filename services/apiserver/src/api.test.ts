@@ -1,5 +1,5 @@
-// Proves the API end to end over a store in memory: verbs, resource versions, watches, access, and that nothing is
-// stored by a request that fails.
+// Tests the API end to end over an in-memory store: verbs, resource versions, watches, access control, and that a
+// failed request stores nothing.
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it } from "vitest";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
@@ -419,7 +419,7 @@ describe("access", () => {
         user: null,
         headers: { authorization: `Bearer ${token}` },
       });
-    // The test tokens are JSON with spaces nowhere, so that they fit into a header.
+    // The test tokens are JSON without spaces, so that they fit in a header.
     expect((await whoami()).json()).toMatchObject({
       status: { userInfo: { username: "system:serviceaccount:default:app" } },
     });

@@ -1,4 +1,4 @@
-// The shared parts of a running server, wired together. Tests put a store of their own under it.
+// Wires together the shared parts of a running server. Tests supply their own store.
 import type { KindTable } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { EtcdClient } from "@keelson/feeds";
@@ -7,7 +7,7 @@ import { createAdmission } from "./admission/admission.ts";
 import { createLookup } from "./admission/lookup.ts";
 import { admissionPlugins } from "./admission/plugins.ts";
 import { WebhookCaller } from "./admission/webhook-caller.ts";
-import { WebhookPlaces } from "./admission/webhook-places.ts";
+import { WebhookResolver } from "./admission/webhook-resolver.ts";
 import { ServiceAllocator } from "./allocation/service-allocator.ts";
 import { createAuditor } from "./audit/auditor.ts";
 import { createAuthorizer } from "./auth/authorizer.ts";
@@ -19,7 +19,7 @@ import type { ApiserverConfig } from "./config.ts";
 import { Conversions } from "./extensions/conversions.ts";
 import { servedKinds } from "./extensions/served-kinds.ts";
 import { createEncryptedStore } from "./encryption/encrypted-store.ts";
-import { openVault } from "./encryption/live-vault.ts";
+import { createTransformer } from "./encryption/reloading-transformer.ts";
 import { createFairness } from "./fairness/fairness.ts";
 import { createInFlightLimits } from "./fairness/in-flight.ts";
 import { metricsFreshMs } from "./limits.ts";
@@ -40,8 +40,8 @@ export function assemble(
 ): Running {
   const { clock, entropy, telemetry } = world;
   const cache = new WatchCache(clock);
-  const vault = openVault(world, config.encryption);
-  const encrypted = vault === undefined ? undefined : createEncryptedStore(rawStore, vault);
+  const transformer = createTransformer(world, config.encryption);
+  const encrypted = transformer === undefined ? undefined : createEncryptedStore(rawStore, transformer);
   const store = encrypted?.store ?? rawStore;
   const objects = new ObjectStore(store, cache, () => clock.monoMs(), encrypted?.isStale);
   const lookup = createLookup(cache, objects);
@@ -75,7 +75,7 @@ export function assemble(
     world,
     config,
     store,
-    vault,
+    transformer,
     cache,
     objects,
     kinds,
@@ -92,7 +92,7 @@ export function assemble(
     tokens,
     authorizer,
     conversions: new Conversions(
-      new WebhookCaller(world.httpClient, clock, new WebhookPlaces(lookup, objects, entropy)),
+      new WebhookCaller(world.httpClient, clock, new WebhookResolver(lookup, objects, entropy)),
       () => uuid(entropy.bytes(16)),
     ),
     admission,

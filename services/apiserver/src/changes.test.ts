@@ -1,5 +1,5 @@
-// Proves changes that are legal and less usual: parts that a configuration no longer names, Services that get simpler,
-// many patches at once, a second delete, and watches of metadata only.
+// Tests valid but unusual changes: fields removed from an applied configuration, Services that change to a simpler
+// type, concurrent patches, a second delete, and metadata-only watches.
 import { AppError } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it, vi } from "vitest";
@@ -24,7 +24,7 @@ it("says what took the place of Endpoints", async () => {
   );
 });
 
-it("a write that the store has no room for is to be sent again later", async () => {
+it("a write that an overloaded store rejects is to be retried later", async () => {
   test.store.create = () => Promise.reject(new AppError("store.overloaded", "etcdserver: too many requests"));
   const { code, headers } = await send("POST", `${core}/configmaps`, { metadata: { name: "a" } });
   expect([code, headers["retry-after"]]).toEqual([429, "1"]);
@@ -82,7 +82,7 @@ describe("a configuration that is applied again", () => {
     expect(JSON.stringify((changed.json() as { spec: unknown }).spec)).not.toContain(part);
   });
 
-  // kubectl makes these the owner's of the applied configuration, and what it does not name then goes.
+  // kubectl transfers these fields to the apply manager, so they would be removed if the configuration omits them.
   it("does not own what the server has added to what was created", async () => {
     const template = { spec: { restartPolicy: "Never", containers: [{ name: "c", image: "i" }] } };
     const jobs = "/apis/batch/v1/namespaces/default/jobs";
@@ -198,7 +198,7 @@ it("an unready pod may be evicted when its budget's others are healthy", async (
   expect(await evict()).toBe(429);
   await healthy(2);
   expect(await evict()).toBe(201);
-  // Jobs that do not count evictions look for this.
+  // Jobs that ignore evictions rely on this condition.
   const { status } = (await send("GET", `${core}/pods/broken`)).json();
   expect(status).toMatchObject({
     conditions: [{ type: "Ready" }, { type: "DisruptionTarget", status: "True", reason: "EvictionByEvictionAPI" }],

@@ -1,5 +1,5 @@
-// Proves what clients ask for in other ways than kubectl: a watch over a WebSocket, tables of what has no rows, and words that
-// libraries go by.
+// Tests features that clients other than kubectl use: watches over WebSocket, tables of kinds without rows, and texts
+// that libraries match on.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
@@ -19,7 +19,7 @@ it("a watch over a WebSocket has one event in each message of text", async () =>
   expect(watch.code).toBe(101);
   await test.send({ method: "POST", path: `${core}/configmaps`, body: configMap("second") });
   await expect.poll(() => watch.text()).toContain('"second"');
-  // Between two events stands only the head of a frame.
+  // Only a frame header separates two events.
   const messages = watch
     .text()
     .split(/(?=\{"type":)/)

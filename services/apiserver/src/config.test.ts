@@ -1,4 +1,4 @@
-// Proves that a command line is read whole: every problem at once, unknown flags by name, upstream's defaults.
+// Tests flag parsing: all problems are reported together, unknown flags are named, and defaults match upstream's.
 import { describe, expect, it } from "vitest";
 import { formatIp, ipInRange, parseIp, parseRange } from "./allocation/ip-range.ts";
 import { parseApiserverConfig } from "./config.ts";

@@ -1,12 +1,12 @@
-// Flags of keelson-apiserver: upstream's names where the meaning is shared, plus the event log's address. Flags of
-// upstream that have nothing to switch here are accepted with a warning; unknown ones are problems.
+// Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. Upstream flags that
+// have no effect here are accepted with a warning, and unknown flags are errors.
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { type AggregationConfig, aggregationConfigOf, aggregationFlags } from "./aggregation/flags.ts";
 import { type IpRange, parseRange } from "./allocation/ip-range.ts";
 import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
-import type { EncryptionFlags } from "./encryption/live-vault.ts";
+import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
 import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
@@ -184,7 +184,7 @@ const spec = {
   v: { kind: "int", default: 0, help: "accepted; see --log-level", deprecated: noEffect },
 } as const satisfies FlagSpec;
 
-/** A certificate and its key by path. */
+/** Paths of a certificate and its key. */
 export type TlsFiles = {
   readonly certificate: string | undefined;
   readonly key: string | undefined;
@@ -202,9 +202,9 @@ export type ApiserverConfig = {
   };
   /** `host:port`. */
   readonly listenAddress: string;
-  /** Further ones, the same form. */
+  /** Additional listen addresses, also `host:port`. */
   readonly extraListenAddresses: readonly string[];
-  /** `host:port` that clients are told. */
+  /** The advertised `host:port`. */
   readonly advertiseAddress: string;
   readonly serving: TlsFiles;
   readonly tokenAuthFile: string | undefined;
@@ -215,7 +215,7 @@ export type ApiserverConfig = {
   readonly jwksUri: string | undefined;
   readonly apiAudiences: readonly string[];
   readonly authorizationModes: readonly AuthorizationMode[];
-  /** Names of the admission plug-ins that run. */
+  /** Names of the enabled admission plugins. */
   readonly admission: { readonly plugins: ReadonlySet<string> };
   readonly auth: AuthConfig;
   readonly audit: AuditConfig;
@@ -224,7 +224,7 @@ export type ApiserverConfig = {
   readonly serviceIpRange: IpRange;
   readonly nodePorts: { readonly from: number; readonly to: number };
   readonly aggregation: AggregationConfig;
-  /** Read from the files of `aggregation` by the entry point; its `ca` is the authority. */
+  /** Read from the files in `aggregation` by the entry point. Its `ca` is the front-proxy CA. */
   readonly frontProxyTls: Partial<TlsMaterial> | undefined;
   readonly kubeletTlsFiles: TlsFiles;
   /** Read from `kubeletTlsFiles` by the entry point. */
@@ -244,7 +244,7 @@ export type ApiserverConfigResult =
   | { readonly ok: true; readonly config: ApiserverConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads the command line; every problem at once. */
+/** Parses the command line and reports all problems together. */
 export function parseApiserverConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -318,7 +318,7 @@ function configOf(
       reload: values["encryption-provider-config-automatic-reload"],
     },
     tokenAuthFile: values["token-auth-file"],
-    // Whoever allows everything does not allow everybody.
+    // Anonymous access is disabled with AlwaysAllow, which would otherwise give everyone full access.
     anonymousAuth:
       values["anonymous-auth"] &&
       (values["authorization-config"] !== undefined || !values["authorization-mode"].includes("AlwaysAllow")),
@@ -326,7 +326,7 @@ function configOf(
     issuerKeyFiles: values["service-account-key-file"],
     signingKeyFile: values["service-account-signing-key-file"],
     jwksUri: values["service-account-jwks-uri"],
-    // Of all issuers: tokens of the one before stay good until they end.
+    // Defaults to all issuers, so that tokens of a previous issuer stay valid until they expire.
     apiAudiences: values["api-audiences"].length > 0 ? values["api-audiences"] : values["service-account-issuer"],
     authorizationModes: values["authorization-mode"] as readonly string[] as readonly AuthorizationMode[],
     admission: { plugins: pluginsInUse(values["enable-admission-plugins"], values["disable-admission-plugins"]) },

@@ -1,8 +1,9 @@
-// Proves that a CustomResourceDefinition makes its resource a resource like any other, on every server, until it goes.
+// Tests that a CustomResourceDefinition makes its resource behave like any other, on every API server, until it is
+// deleted.
 import { utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it } from "vitest";
-import { settleDefinitions } from "./extensions/definitions.ts";
+import { reconcileDefinitions } from "./extensions/definitions.ts";
 import { define, definitionOf } from "./testing/definitions.ts";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
 
@@ -78,7 +79,7 @@ describe("a definition", () => {
     await post(widgets, { ...widget("b"), metadata: { name: "b", finalizers: ["example.com/hold"] } });
     await test.send({ method: "DELETE", path: `${definitions}/widgets.example.com` });
     expect((await post(widgets, widget("c"))).code).toBe(405);
-    expect(await settleDefinitions(test.server)).toBe(false);
+    expect(await reconcileDefinitions(test.server)).toBe(false);
     expect((await test.send({ path: `${definitions}/widgets.example.com` })).json()).toMatchObject({
       metadata: { finalizers: ["customresourcecleanup.apiextensions.k8s.io"] },
       status: { conditions: [{}, {}, { type: "Terminating", status: "True" }] },
@@ -88,7 +89,7 @@ describe("a definition", () => {
       "/registry/example.com/widgets/default/b",
       Number((await test.store.get("/registry/example.com/widgets/default/b")).entry?.modRevision),
     );
-    expect(await settleDefinitions(test.server)).toBe(true);
+    expect(await reconcileDefinitions(test.server)).toBe(true);
     expect((await test.send({ path: `${definitions}/widgets.example.com` })).code).toBe(404);
     expect((await test.send({ path: widgets })).code).toBe(404);
   });
@@ -135,7 +136,7 @@ describe("a custom resource", () => {
     expect((await test.send({ path: "/apis/example.com/v1/widgets" })).json()).toMatchObject({
       kind: "WidgetList",
       apiVersion: "example.com/v1",
-      // Clients that know no schema learn from the item itself what it is.
+      // Clients without a schema read the type from each item.
       items: [
         { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "a", generation: 2 }, spec: { size: 2 } },
       ],
@@ -159,7 +160,7 @@ describe("a custom resource", () => {
     });
     const watch = await test.send({ path: `${widgets}?watch=true` });
     await patch(`${definitions}/widgets.example.com`, { spec: { names: { shortNames: ["wd"] } } });
-    await settleDefinitions(test.server);
+    await reconcileDefinitions(test.server);
     await post(widgets, widget("b"));
     await new Promise<void>((resolve) => setImmediate(resolve));
     expect(watch.ended).toBe(true);
@@ -293,7 +294,7 @@ it("a custom resource is in OpenAPI, and no document of others changes", async (
   const anything = { type: "object", "x-kubernetes-preserve-unknown-fields": true } as const;
   await define(test, definitionOf("gadgets", [{ schema: { openAPIV3Schema: anything } }]));
   const gvk = [{ group: "example.com", version: "v1", kind: "Gadget" }];
-  // A client that reads of some fields would refuse all others.
+  // If any field were listed, clients would reject all others.
   expect(await definitions()).toHaveProperty(["com.example.v1.Gadget"], {
     type: "object",
     "x-kubernetes-group-version-kind": gvk,

@@ -1,5 +1,5 @@
-// Proves what hostile requests come to: no field of theirs reaches a prototype, no name leaves its segment of the key
-// space, no scope but the right one is served, no header names a user, and a name that was authorized is all they see.
+// Tests hostile requests: no prototype pollution, no escape from a key prefix, no access at the wrong scope, no
+// identity from headers, and no access beyond an authorized name.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "./testing/test-server.ts";
@@ -20,7 +20,7 @@ const post = (path: string, body: unknown, more: Partial<TestRequest> = {}) =>
   test.send({ method: "POST", path, body, ...more });
 const configMap = (name: string) => ({ apiVersion: "v1", kind: "ConfigMap", metadata: { name } });
 
-/** Lets bob do what the rules say, everywhere. */
+/** Grants bob the rules cluster-wide. */
 async function allow(rules: readonly object[]): Promise<void> {
   const apiVersion = "rbac.authorization.k8s.io/v1";
   await post(`${rbac}/clusterroles`, { apiVersion, kind: "ClusterRole", metadata: { name: "bobs" }, rules });

@@ -1,62 +1,62 @@
-// Bounds of the API server. What happens at each is said beside it.
+// Limits of the API server. Each comment says what happens at the limit.
 
 /** Request bodies (bytes); beyond it 413. */
 export const bodyBytesMax = 3 * 1024 * 1024;
-/** Waiting for seats among the requests that are worked on; then 429 with Retry-After. */
+/** Maximum wait for Priority and Fairness seats; then 429 with Retry-After. */
 export const seatWaitMs = 15_000;
-/** How often the objects of priority and fairness are looked after. */
+/** Interval for reconciling FlowSchemas and priority levels. */
 export const flowStatusEveryMs = 10_000;
-/** Until a server that is asked about a token, or about access, has answered. */
+/** Timeouts of the authentication and authorization webhooks. */
 export const tokenWebhookTimeoutMs = 30_000;
 export const accessWebhookTimeoutMs = 30_000;
-/** Answers of one such server that are kept; the oldest goes first. */
-export const hookAnswersKept = 8_192;
-/** Keys of token issuers are not fetched more often, and for no longer. */
+/** Cached responses per such webhook; the oldest is evicted first. */
+export const hookCacheEntriesMax = 8_192;
+/** Minimum interval between fetches of an issuer's keys, and the timeout of a fetch. */
 export const issuerKeysEveryMs = 10_000;
 export const issuerTimeoutMs = 10_000;
 /** Waiting for a resource version the store has not reached yet; then 504. */
 export const futureRevisionWaitMs = 3_000;
-/** Waiting for the cache to reach the store's revision in a consistent read; then the store answers. */
+/** Wait for the cache to reach the store's revision in a consistent read; then the read goes to the store. */
 export const cacheLagMs = 1_000;
-/** Without an answer of the store for so long this server is not ready; how often it asks. */
-export const storeAnswerMs = 2_000;
-export const storeAskEveryMs = 1_000;
-/** A whole non-watch request. */
+/** The server is not ready if the store does not respond within the timeout; and the interval between probes. */
+export const storeProbeTimeoutMs = 2_000;
+export const storeProbeIntervalMs = 1_000;
+/** Timeout of a non-watch request. */
 export const requestTimeoutMs = 60_000;
-/** Until something behind `/proxy` begins to answer; then 503. */
-export const proxyAnswerMs = 600_000;
+/** Timeout for the response headers of a `/proxy` backend; then 503. */
+export const proxyResponseTimeoutMs = 600_000;
 /** Changes kept per resource for watches that resume; older ones come from the store. */
 export const historyEventsMax = 8_192;
 export const historyEventsMin = 512;
 /** Changes older than this are dropped once more than `historyEventsMin` are kept. */
 export const historyAgeMs = 300_000;
-/** Stored bytes of the objects that stay parsed; the oldest are parsed again when somebody looks into them. */
+/** Encoded size of the objects that stay parsed; older ones are parsed again on access. */
 export const parsedBytesMax = 16 * 1024 * 1024;
-/** Changes that one watch writes before others have their turn. */
+/** Events that one watch writes before yielding to the event loop. */
 export const watchEventsPerTurn = 500;
-/** Objects whose events are kept as bytes for the next watch, and the bytes of all of them. */
+/** Number of objects whose encoded events are cached for other watches, and their total size. */
 export const sharedFramesMax = 256;
 export const sharedFrameBytesMax = 8 * 1024 * 1024;
-/** Kubelets that are asked for metrics at the same time, how long each may take, and how much it may say. */
+/** Concurrent metrics requests to kubelets, their timeout, and the size limit of a response. */
 export const metricsKubeletsAtOnce = 32;
 export const metricsTimeoutMs = 5_000;
-export const metricsAnswerBytesMax = 16 * 1024 * 1024;
-/** What a kubelet said is told again for so long. */
+export const metricsResponseBytesMax = 16 * 1024 * 1024;
+/** How long a kubelet's metrics are cached. */
 export const metricsFreshMs = 5_000;
-/** Batches of audit events are sent so often, each waiting so long for an answer; then they are given up. */
+/** Attempts per batch of audit events, and the timeout of each; then the batch is dropped. */
 export const auditWebhookAttempts = 5;
 export const auditWebhookTimeoutMs = 30_000;
-/** An answer of a server of the administrator's (bytes). */
-export const hookAnswerBytesMax = 1024 * 1024;
-/** How often a KMS plug-in is asked for its current key while values are written, and how long one goes on without it. */
-export const kmsAskEveryMs = 60_000;
+/** Size limit of a response from an audit, authentication or authorization webhook, or a token issuer (bytes). */
+export const hookResponseBytesMax = 1024 * 1024;
+/** How often a KMS plugin's current key is checked during writes, and how long a seed stays usable without that. */
+export const kmsStatusIntervalMs = 60_000;
 export const kmsSeedValidMs = 180_000;
-/** Seeds of encrypted values that are kept; the oldest is asked for again. */
+/** Cached KMS seeds; the oldest is evicted and decrypted again when needed. */
 export const kmsSeedsMax = 4_096;
 /** How often the encryption configuration is read again, with --encryption-provider-config-automatic-reload. */
 export const encryptionReloadMs = 60_000;
-/** Before a value is tried again whose key could not be had. */
-export const sealedRetryMs = 1_000;
+/** Delay before retrying a value whose decryption key was unavailable. */
+export const decryptRetryMs = 1_000;
 /** Interval of bookmarks. */
 export const bookmarkEveryMs = 60_000;
 /** A watch without timeoutSeconds ends after a random time between this and its double. */
@@ -67,19 +67,19 @@ export const patchAttemptsMax = 1_000;
 export const updateAttemptsMax = 32;
 /** Names tried for generateName. */
 export const generateNameAttemptsMax = 8;
-/** Longer lists are encoded while they are sent, so many bytes at a time. */
+/** Lists longer than this are encoded while they are sent, in chunks of the size below. */
 export const listObjectsAtOnce = 1_000;
-export const listPieceBytes = 256 * 1024;
-/** Objects that a selector looks at before others have their turn. */
+export const listChunkBytes = 256 * 1024;
+/** Objects that a selector examines before yielding to the event loop. */
 export const selectedPerTurn = 1_000;
 /** Keys per page when a list is read from the store. */
 export const storePageKeys = 1_000;
-/** Between two searches for reserved addresses that nobody holds. */
+/** Interval of the repair loop for leaked Service IPs and node ports. */
 export const allocationRepairMs = 180_000;
-/** Objects that one question to a conversion webhook holds, and how long its answer may take. */
+/** Objects per conversion webhook request, and the request's timeout. */
 export const conversionObjectsMax = 500;
 export const conversionTimeoutMs = 30_000;
-/** Until a definition that could not be settled, or whose objects are still going, is looked at again. */
+/** Delay before retrying a CRD that failed to reconcile or whose objects are still being deleted. */
 export const definitionRetryMs = 250;
 /** Lifetime of Event objects. */
 export const eventTtlSeconds = 3_600;
@@ -92,23 +92,23 @@ export const tokenSecondsMin = 600;
 export const tokenSecondsMax = 2 ** 32;
 /** Characters of a writer's reason that are kept with a revision. */
 export const whyLengthMax = 512;
-/** Requests that may wait for one admission webhook; further ones are treated as if it had failed. */
+/** Pending requests per admission webhook; further ones are treated as webhook failures. */
 export const webhookWaitsMax = 100;
-/** An answer of a webhook (bytes): a patch of a whole object in base64 fits. */
-export const webhookAnswerBytesMax = 8 * 1024 * 1024;
-/** Webhooks' servers to which connections are kept. */
+/** Size limit of a webhook response (bytes). It fits a base64-encoded patch of a whole object. */
+export const webhookResponseBytesMax = 8 * 1024 * 1024;
+/** Webhook servers with pooled connections. */
 export const webhookOriginsMax = 64;
-/** Pods of a namespace that are looked at when it asks for a stricter level of security. */
+/** Existing pods that are checked when a namespace's Pod Security level becomes stricter. */
 export const podsCheckedMax = 3_000;
-/** Between two looks at what quotas count. */
+/** Interval of the quota controller. */
 export const quotaEveryMs = 1_000;
-/** A quota that somebody charged a moment ago counts what may be on its way to the store: it is not lowered so soon. */
+/** Usage is not lowered this soon after a charge, because the charged write may still be in flight. */
 export const quotaSettledMs = 2_000;
-/** All quotas are counted anew at least so often: pods end by the clock, too. */
+/** Interval of a full recalculation of all quotas. Pods can stop counting just because time passes. */
 export const quotaRecountMs = 300_000;
-/** Between two looks for policies whose expressions have not been checked against types. */
+/** Interval for finding policies whose expressions have not been type-checked. */
 export const policyStatusEveryMs = 1_000;
-/** Written objects that have not come back from the store yet; further ones are parsed like those of others. */
+/** Own writes tracked until the watch returns them; beyond it they are parsed like other servers' writes. */
 export const ownWritesMax = 1_000;
-/** Decisions of one kind that are remembered; then all are forgotten. */
-export const rememberedAnswersMax = 10_000;
+/** Cached authorization decisions per cache; beyond it the cache is cleared. */
+export const cachedDecisionsMax = 10_000;

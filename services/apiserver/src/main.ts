@@ -34,7 +34,7 @@ await runMain({
       ],
     });
     const signing = config.signingKeyFile === undefined ? undefined : read(config.signingKeyFile);
-    // Only an encryption configuration can name a KMS plug-in.
+    // Only an encryption configuration can name a KMS plugin.
     const external = config.encryption.configFile === undefined ? undefined : await import("@keelson/adapters/grpc-js");
     return createApiserverService(
       {

@@ -1,4 +1,4 @@
-// The API server as other code sees it: its configuration and its service.
+// The API server's public interface: its configuration and its service.
 export type { ApiserverConfig, ApiserverConfigResult } from "./config.ts";
 export { apiserverHelp, parseApiserverConfig } from "./config.ts";
 export type { WatchCache } from "./cache/watch-cache.ts";

@@ -1,4 +1,4 @@
-// What a step of a request comes to: a value, or the Status that the client is answered with.
+// The result of a request step: a value, or the Status to return to the client.
 import type { FailureStatus } from "@keelson/api";
 
 export type Outcome<T> =

@@ -1,5 +1,5 @@
-// Proves with a small number of objects what holds for very many: long lists go out in pieces at the client's pace while others
-// are served, pages outlive a compaction, and a client that does not read its watch slows no other.
+// Tests scalability properties with few objects: long lists are streamed at the client's pace while others are served,
+// pagination survives a compaction, and a stalled watch slows no other.
 import { text, utf8 } from "@keelson/base";
 import type { HttpRequest, HttpResponse } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
@@ -19,7 +19,7 @@ beforeEach(async () => {
   test = await createTestServer(clock);
 });
 
-/** Puts pods into the cache alone: the store in memory is not made for so many. */
+/** Puts pods directly into the cache, because the in-memory store is too slow for this many. */
 function fill(): void {
   const filler = "x".repeat(1_000);
   const entries = Array.from({ length: count }, (_, index) => {

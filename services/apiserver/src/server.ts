@@ -7,7 +7,7 @@ import type { Authorizer } from "./auth/authorizer.ts";
 import type { Aggregation } from "./aggregation/aggregation.ts";
 import type { Auditor } from "./audit/auditor.ts";
 import type { Admission } from "./admission/admission.ts";
-import type { Vault } from "./encryption/vault.ts";
+import type { Transformer } from "./encryption/transformer.ts";
 import type { Fairness } from "./fairness/fairness.ts";
 import type { WatchCache } from "./cache/watch-cache.ts";
 import type { Conversions } from "./extensions/conversions.ts";
@@ -21,10 +21,10 @@ import type { ApiserverWorld } from "./world.ts";
 export type ApiServer = {
   readonly world: ApiserverWorld;
   readonly config: ApiserverConfig;
-  /** Its values are as they are without encryption; streams of `rotation` are not. */
+  /** Returns decrypted values, except on streams opened through `rotation`. */
   readonly store: EtcdClient;
-  /** Undefined: nothing is encrypted at rest. */
-  readonly vault: Vault | undefined;
+  /** Undefined if encryption at rest is off. */
+  readonly transformer: Transformer | undefined;
   readonly cache: WatchCache;
   readonly objects: ObjectStore;
   /** The kinds served now; a request reads it once. */
@@ -35,21 +35,21 @@ export type ApiServer = {
   readonly tokens: TokenAuthenticator;
   readonly authorizer: Authorizer;
   readonly admission: Admission;
-  /** Between versions of custom resources. */
+  /** Converts between versions of custom resources. */
   readonly conversions: Conversions;
   readonly fairness: Fairness;
-  /** Undefined: nothing is recorded. */
+  /** Undefined if auditing is off. */
   readonly auditor: Auditor | undefined;
   /** For the Metrics API. */
   readonly nodeSummaries: NodeSummaries;
   readonly services: ServiceAllocator;
-  /** What other servers serve behind this one. */
+  /** Aggregated API servers. */
   readonly aggregation: Aggregation;
-  /** True once namespaces, roles and priority classes of the system are there. */
+  /** True once the system namespaces, roles and priority classes exist. */
   readonly bootstrapped: () => boolean;
   /** True from the moment the server is told to stop. */
   readonly draining: () => boolean;
   readonly onDrain: (callback: () => void) => () => void;
-  /** Watches that are open now, and what they share. */
+  /** The number of open watches, and their shared cache of encoded events. */
   readonly watches: { open: number; readonly frames: SharedFrames };
 };

@@ -4,23 +4,23 @@ import type { HttpListener, TlsMaterial } from "@keelson/ports";
 import { createEtcdClient, type Follower } from "@keelson/feeds";
 import type { Service } from "@keelson/process";
 import type { UserInfo } from "@keelson/rest";
-import { keepPolicyStatus } from "./admission/policy-status.ts";
+import { runPolicyStatusController } from "./admission/policy-status.ts";
 import { repairAllocations } from "./allocation/repair-loop.ts";
-import { keepAggregation } from "./aggregation/keeper.ts";
-import { keepAuthoritiesPublished, publishAuthorities } from "./aggregation/published-authorities.ts";
+import { runAggregationController } from "./aggregation/controller.ts";
+import { runAuthenticationConfigMapController, publishCas } from "./aggregation/authentication-config-map.ts";
 import { assemble } from "./assemble.ts";
-import { keepEndpoints, type KeptEndpoints } from "./bootstrap/endpoints.ts";
+import { startEndpointReconciler, type EndpointReconciler } from "./bootstrap/endpoints.ts";
 import { bootstrapSystem } from "./bootstrap/system-objects.ts";
 import { feedCache } from "./cache/feeder.ts";
 import type { WatchCache } from "./cache/watch-cache.ts";
 import type { ApiserverConfig } from "./config.ts";
-import { keepDefinitions } from "./extensions/definitions.ts";
-import { keepFlowObjects } from "./fairness/conditions.ts";
+import { runCrdController } from "./extensions/definitions.ts";
+import { runFlowControlController } from "./fairness/conditions.ts";
 import { createHandler } from "./http/handler.ts";
 import { warmDocuments } from "./http/non-resource.ts";
 import { createRequestMetrics } from "./http/request-metrics.ts";
-import { keepQuotas } from "./quota/keep.ts";
-import { compactRegularly } from "./storage/compaction.ts";
+import { runQuotaController } from "./quota/run-controller.ts";
+import { runCompactor } from "./storage/compaction.ts";
 import { StoreHealth } from "./storage/store-health.ts";
 import type { ApiserverWorld } from "./world.ts";
 
@@ -31,7 +31,7 @@ export type ApiserverSecrets = {
   readonly staticTokens: ReadonlyMap<string, UserInfo>;
 };
 
-/** `cache` is for those who look at a running server from outside. */
+/** `cache` is exposed for inspecting a running server. */
 export type ApiserverService = Service & { readonly cache: WatchCache };
 
 const stopGraceMs = 3_000;
@@ -54,7 +54,7 @@ export function createApiserverService(
   const running = assemble(world, config, store, secrets.staticTokens);
   const listeners: HttpListener[] = [];
   let follower: Follower | undefined;
-  let endpoints: KeptEndpoints | undefined;
+  let endpoints: EndpointReconciler | undefined;
   return {
     cache: running.server.cache,
     start: async () => {
@@ -75,20 +75,22 @@ export function createApiserverService(
       running.setBootstrapped();
       warmDocuments(running.server.kinds());
       world.scope.run("store health", (scope) => storeHealth.follow(running.server.store, clock, scope));
-      world.scope.run("policies", (scope) => keepPolicyStatus(running.server, scope));
-      world.scope.run("flows", (scope) => keepFlowObjects(running.server, scope));
-      world.scope.run("quotas", (scope) => keepQuotas(running.server, scope));
-      world.scope.run("definitions", (scope) => keepDefinitions(running.server, scope));
-      await retry(world, () => publishAuthorities(running.server, secrets.serving));
-      world.scope.run("authorities", (scope) => keepAuthoritiesPublished(running.server, secrets.serving, scope));
-      world.scope.run("aggregation", (scope) => keepAggregation(running.server, scope));
+      world.scope.run("policies", (scope) => runPolicyStatusController(running.server, scope));
+      world.scope.run("flows", (scope) => runFlowControlController(running.server, scope));
+      world.scope.run("quotas", (scope) => runQuotaController(running.server, scope));
+      world.scope.run("definitions", (scope) => runCrdController(running.server, scope));
+      await retry(world, () => publishCas(running.server, secrets.serving));
+      world.scope.run("authorities", (scope) =>
+        runAuthenticationConfigMapController(running.server, secrets.serving, scope),
+      );
+      world.scope.run("aggregation", (scope) => runAggregationController(running.server, scope));
       world.scope.run("allocations", (scope) => repairAllocations(running.server, scope));
       const { compactionIntervalMs: intervalMs } = config.store;
       if (intervalMs > 0) {
         const compaction = { store: running.server.store, logger: world.telemetry.logger, intervalMs };
-        world.scope.run("compaction", (scope) => compactRegularly(compaction, scope));
+        world.scope.run("compaction", (scope) => runCompactor(compaction, scope));
       }
-      endpoints = keepEndpoints(running.server, world.scope);
+      endpoints = startEndpointReconciler(running.server, world.scope);
     },
     stop: async () => {
       await endpoints?.withdraw();

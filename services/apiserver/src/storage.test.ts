@@ -1,5 +1,5 @@
-// Proves what the server decides about claims and volumes: the class of a claim that names none, the finalizers that
-// protect what is in use, and which claims may grow. The same rule of default classes for Ingresses.
+// Tests admission of claims and volumes: the default StorageClass, protection finalizers and claim expansion, and the
+// default IngressClass.
 import type { KubeObject } from "@keelson/api";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { beforeEach, describe, expect, it } from "vitest";

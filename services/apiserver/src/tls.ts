@@ -3,13 +3,13 @@ import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { LiveTls, usualTls } from "@keelson/process";
 import type { TlsFiles } from "./config.ts";
 
-/** Follows the files; undefined without a certificate. */
+/** Reloads the files when they change; undefined without a certificate. */
 export function liveTls({ certificate, key, ca }: TlsFiles, read: (path: string) => string): LiveTls | undefined {
   if (certificate === undefined || key === undefined) return undefined;
   return new LiveTls({ ...usualTls, certFile: certificate, keyFile: key, caFile: ca }, read);
 }
 
-/** What the files hold now; a CA alone will do. */
+/** The current contents of the files. A CA without a certificate is allowed. */
 export function tlsOf(files: TlsFiles, read: (path: string) => string): Partial<TlsMaterial> | undefined {
   if (files.certificate === undefined && files.key === undefined && files.ca === undefined) return undefined;
   return {
@@ -19,7 +19,10 @@ export function tlsOf(files: TlsFiles, read: (path: string) => string): Partial<
   };
 }
 
-/** What kubelets are shown. Without a CA theirs is not verified, as upstream: many vouch for themselves. */
+/**
+ * TLS settings for connections to kubelets. As upstream, their certificates are not verified without a CA, since many
+ * are self-signed.
+ */
 export function kubeletTls(files: TlsFiles, tls: Partial<TlsMaterial> | undefined): ClientTls {
   if (files.ca !== undefined) return tls ?? {};
   return {

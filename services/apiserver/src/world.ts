@@ -1,4 +1,4 @@
-// What the API server needs from outside. `main.ts` and the simulator build it.
+// The API server's injected dependencies, built by `main.ts` or by the simulator.
 import type {
   Ciphers,
   Clock,
@@ -19,7 +19,7 @@ export interface TokenKeys {
   sign(claims: Readonly<Record<string, unknown>>): Promise<string>;
   /** The claims of a token signed by one of the keys; undefined when none signed it. Times are not checked. */
   verify(token: string): Promise<Readonly<Record<string, unknown>> | undefined>;
-  /** Of the keys in use, in JOSE's words. */
+  /** The JOSE algorithm names of the keys in use. */
   readonly algorithms: readonly string[];
   /** JSON Web Key Set of the public keys. */
   jwks(): Promise<{ readonly keys: readonly Readonly<Record<string, unknown>>[] }>;
@@ -32,7 +32,7 @@ export type VerifyJwt = (
   algorithms: readonly string[],
 ) => Promise<Readonly<Record<string, unknown>> | undefined>;
 
-/** What flags name on this machine. */
+/** Access to the files that flags name. */
 export type HostFiles = {
   readonly disk: Disk;
   /** A small text file; throws AppError `file.unreadable`. */
@@ -47,9 +47,9 @@ export type ApiserverWorld = {
   readonly scope: Scope;
   readonly telemetry: Telemetry;
   readonly rpcClient: RpcClient;
-  /** For KMS plug-ins. Undefined: they are called with `rpcClient`, like the store. */
+  /** For KMS plugins. If undefined, they are called with `rpcClient`, like the store. */
   readonly kmsClient?: RpcClient | undefined;
-  /** Undefined: a member of the store whose machine is gone is left when its answers are late. */
+  /** Detects unreachable store hosts. Without it, failover waits for a timeout. */
   readonly netProbe?: NetProbe | undefined;
   readonly httpServer: HttpServer;
   readonly httpClient: HttpClient;
@@ -60,9 +60,9 @@ export type ApiserverWorld = {
   readonly files?: HostFiles | undefined;
   /** Undefined where nothing is encrypted at rest. */
   readonly ciphers?: Ciphers | undefined;
-  /** Undefined where nobody else's tokens are believed. */
+  /** Undefined if no external token issuer is configured. */
   readonly verifyJwt?: VerifyJwt | undefined;
-  /** gzip of a response body that is made while it is sent. */
+  /** Compresses a streamed response body with gzip. */
   readonly compressPieces?: ((pieces: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>) | undefined;
   /** gzip of a response body. */
   readonly compress: (bytes: Uint8Array) => Promise<Uint8Array>;

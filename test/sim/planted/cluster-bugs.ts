@@ -73,7 +73,7 @@ const bugs: readonly ClusterBug[] = [
     seed: 4,
     what: "a watch from before the history begins at the oldest change that is left instead of 410 Gone",
     file: "services/apiserver/src/cache/collection.ts",
-    find: "if (revision < this.#floor) return undefined;",
+    find: "if (revision < this.#historyStart) return undefined;",
     replace: "",
     narrow: {
       clusterFaults: ["kill", "reset", "cut-from-store"],
@@ -261,7 +261,7 @@ const bugs: readonly ClusterBug[] = [
     replace: "},",
     also: [
       {
-        file: "libs/api/src/pages/core-pages.ts",
+        file: "libs/api/src/strategies/core-strategies.ts",
         find: "  validateStatus: validatePodStatusUpdate,\n",
         replace: "",
       },

@@ -1,11 +1,11 @@
-// Admission: plug-ins with the upstream names, mutating ones first, in upstream's order. A plug-in sees old and new
-// object and answers with a changed object or a refusal.
-import { Rounds } from "@keelson/admission";
+// The admission chain: plugins with upstream's names and order, mutating before validating. A plugin receives the old
+// and new object, and returns a mutated object or a rejection.
+import { Reinvocation } from "@keelson/admission";
 import type { FailureStatus, JsonObject, Kind, KubeObject } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { Outcome } from "../outcome.ts";
 
-/** Upstream's names, those that are on unless they are disabled. */
+/** Plugins that are enabled by default, by upstream's names. */
 const standardPlugins = [
   "NamespaceLifecycle",
   "LimitRanger",
@@ -30,19 +30,19 @@ const standardPlugins = [
   "ResourceQuota",
 ] as const;
 
-/** Those that are off unless they are enabled. */
-const furtherPlugins = [
+/** Plugins that are disabled by default. */
+const defaultOffPlugins = [
   "DenyServiceExternalIPs",
   "OwnerReferencesPermissionEnforcement",
   "PodTolerationRestriction",
 ] as const;
 
-export type PluginName = (typeof standardPlugins)[number] | (typeof furtherPlugins)[number];
+export type PluginName = (typeof standardPlugins)[number] | (typeof defaultOffPlugins)[number];
 
-/** All that can be asked for. */
-export const admissionPluginNames: readonly PluginName[] = [...standardPlugins, ...furtherPlugins];
+/** Every plugin that can be enabled. */
+export const admissionPluginNames: readonly PluginName[] = [...standardPlugins, ...defaultOffPlugins];
 
-/** The names of the flags as the set that runs; disabling wins. */
+/** The set of plugins to run, from the enable and disable flags. Disabling takes precedence. */
 export function pluginsInUse(enabled: readonly string[], disabled: readonly string[]): ReadonlySet<string> {
   return new Set([...standardPlugins, ...enabled].filter((name) => !disabled.includes(name)));
 }
@@ -56,39 +56,39 @@ export type AdmissionRequest = {
   readonly name: string;
   readonly user: UserInfo;
   readonly dryRun: boolean;
-  /** CreateOptions, UpdateOptions, … as the client gave them. */
+  /** CreateOptions, UpdateOptions, … as sent by the client. */
   readonly options: JsonObject;
-  /** Texts for the client are added here. */
+  /** Plugins add warnings for the client here. */
   readonly warnings: string[];
-  /** Notes for the audit log are added here. */
+  /** Plugins add audit annotations here. */
   readonly annotations: Map<string, string>;
-  /** When the client is given up on, on the monotonic clock. */
+  /** When the request times out, on the monotonic clock. */
   readonly deadlineMs: number;
   /** The object as it would be stored; for a delete the stored one. */
   readonly object: KubeObject;
   readonly old: KubeObject | undefined;
-  /** Set while plug-ins change the object. */
-  readonly rounds?: Rounds;
+  /** Set during the mutating phase. */
+  readonly reinvocation?: Reinvocation;
 };
 
 export type AdmissionPlugin = {
-  /** The last three are no plug-ins upstream: what they guard is always guarded there. */
+  /** The last three are not plugins upstream, which always runs these checks. */
   readonly name: PluginName | "RBACEscalation" | "ExpressionCheck" | "EndpointAddresses";
   readonly mutate?: (request: AdmissionRequest) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
   readonly validate?: (request: AdmissionRequest) => Promise<FailureStatus | undefined> | FailureStatus | undefined;
 };
 
 export interface Admission {
-  /** Requests that wait for webhooks now: they take no place of others. */
+  /** Number of requests that are waiting for webhooks. They do not count against the concurrency limits. */
   waiting(): number;
   mutate(request: AdmissionRequest): Promise<Outcome<KubeObject>>;
   validate(request: AdmissionRequest): Promise<FailureStatus | undefined>;
 }
 
-/** Runs `plugins` in their order, and the changing ones twice when a webhook changed the object. */
+/** Runs `plugins` in order. The mutating plugins run a second time if a webhook changed the object. */
 export function createAdmission(plugins: readonly AdmissionPlugin[]): Admission {
-  const changing = plugins.filter(({ mutate }) => mutate !== undefined);
-  const checking = plugins.filter(({ validate }) => validate !== undefined);
+  const mutators = plugins.filter(({ mutate }) => mutate !== undefined);
+  const validators = plugins.filter(({ validate }) => validate !== undefined);
   let waiting = 0;
   const counted = async <T>(work: Promise<T>): Promise<T> => {
     waiting++;
@@ -100,9 +100,9 @@ export function createAdmission(plugins: readonly AdmissionPlugin[]): Admission 
   };
   const mutateOnce = async (request: AdmissionRequest): Promise<Outcome<KubeObject>> => {
     let asked = request;
-    for (const plugin of changing) {
+    for (const plugin of mutators) {
       const work = plugin.mutate?.(asked);
-      // Most know at once; a turn for each of them would cost more than they do.
+      // Most plugins are synchronous, and awaiting each would cost more than the plugin itself.
       const result = work instanceof Promise ? await (isWebhook(plugin) ? counted(work) : work) : work;
       if (result === undefined) continue;
       if (!result.ok) return result;
@@ -113,13 +113,13 @@ export function createAdmission(plugins: readonly AdmissionPlugin[]): Admission 
   return {
     waiting: () => waiting,
     mutate: async (request) => {
-      const rounds = new Rounds();
-      const first = await mutateOnce({ ...request, rounds });
-      if (!first.ok || !rounds.startSecond()) return first;
-      return mutateOnce({ ...request, rounds, object: first.value });
+      const reinvocation = new Reinvocation();
+      const first = await mutateOnce({ ...request, reinvocation });
+      if (!first.ok || !reinvocation.startSecond()) return first;
+      return mutateOnce({ ...request, reinvocation, object: first.value });
     },
     validate: async (request) => {
-      for (const plugin of checking) {
+      for (const plugin of validators) {
         const work = plugin.validate?.(request);
         const refused = work instanceof Promise ? await (isWebhook(plugin) ? counted(work) : work) : work;
         if (refused !== undefined) return refused;
@@ -133,7 +133,7 @@ function isWebhook({ name }: AdmissionPlugin): boolean {
   return name.endsWith("Webhook");
 }
 
-/** True for a request about whole objects of one core resource. */
+/** True for a request to the given core resource itself, not to a subresource. */
 export function isCore(request: AdmissionRequest, resource: string): boolean {
   return request.kind.group === "" && request.kind.resource === resource && request.subresource === "";
 }

@@ -1,4 +1,4 @@
-// Answers `authorizer` in expressions: may the user of the request, or a service account, do this?
+// Implements the `authorizer` variable of CEL expressions, for the requesting user or for a service account.
 import type { AuthorizerSource } from "@keelson/cel";
 import { resourceAttributes, type UserInfo } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";

@@ -1,4 +1,4 @@
-// Proves that nobody gets a certificate of the administrators by another way to write their group's name.
+// Tests that no alternative encoding of the group name yields a system:masters certificate.
 import { expect, test } from "vitest";
 import { encodeBase64, utf8 } from "@keelson/base";
 import type { AdmissionRequest } from "./admission.ts";

@@ -1,5 +1,5 @@
-// Requests for certificates. CertificateApproval and CertificateSigning: who approves or issues one needs the verb for its
-// signer, not only for the endpoint. CertificateSubjectRestriction: nobody asks for a certificate of the administrators.
+// Admission plugins for CSRs. CertificateApproval and CertificateSigning require the `approve` or `sign` verb on the
+// signer, in addition to access to the subresource. CertificateSubjectRestriction rejects requests for system:masters.
 import { decodeBase64, text } from "@keelson/base";
 import { type FailureStatus, forbidden, jsonEqual } from "@keelson/api";
 import { child, resourceAttributes, textAt } from "@keelson/rest";
@@ -66,7 +66,7 @@ function mayFor(
 /** The last number of an attribute's object identifier, 2.5.4.x. */
 const attributeIds = { commonName: 3, organization: 10 } as const;
 
-/** Every value that the request (base64 of PEM) has for the attribute. */
+/** All values of the attribute in the request (base64-encoded PEM). */
 export function subjectValues(request: string, attribute: keyof typeof attributeIds): readonly string[] {
   const pem = decodeBase64(request);
   const [, body = ""] = /-----BEGIN [^-]+-----([^-]*)-----END/.exec(pem.ok ? text(pem.bytes) : "") ?? [];
@@ -82,8 +82,8 @@ export function subjectValues(request: string, attribute: keyof typeof attribute
 }
 
 /**
- * The text whose length begins at `at`: one byte, or the number of bytes that follow with it. Some kinds of text have two or four
- * bytes a letter: the zeros among them are no letters.
+ * Decodes the DER string whose length (short or long form) starts at `at`. Some string types use two or four bytes per
+ * character, so zero bytes are dropped.
  */
 function textOf(bytes: Uint8Array, at: number): string {
   const first = bytes[at] ?? 0;

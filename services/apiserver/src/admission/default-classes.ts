@@ -1,10 +1,10 @@
-// DefaultStorageClass and DefaultIngressClass: who names no class gets the one that is marked as the default.
+// DefaultStorageClass and DefaultIngressClass: an object without a class gets the one marked as default.
 import { classOfClaim, defaultClass, type PersistentVolumeClaim } from "@keelson/api";
 import { child, withField } from "@keelson/rest";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
 import type { Lookup } from "./lookup.ts";
 
-/** A claim that is made before there is a default class gets it later, from the binder. */
+/** A claim created before a default class exists is assigned one later by the volume binder. */
 export function defaultStorageClass(lookup: Lookup): AdmissionPlugin {
   return {
     name: "DefaultStorageClass",

@@ -1,4 +1,4 @@
-// Configurations of admission itself are never shown to webhooks and policies: a broken one can always be mended.
+// Admission configuration objects are never sent to webhooks or policies, so that a broken one can always be fixed.
 import type { Kind } from "@keelson/api";
 
 const exempt: ReadonlySet<string> = new Set([

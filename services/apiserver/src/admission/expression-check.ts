@@ -1,5 +1,5 @@
-// Policies and webhook configurations whose expressions cannot be read are refused, so that nobody finds out by what they
-// let through.
+// Rejects policies and webhook configurations whose CEL expressions do not compile, so that the mistake is not
+// discovered by a request that should have been denied.
 import { expressionProblems } from "@keelson/admission";
 import { invalid } from "@keelson/api";
 import type { AdmissionPlugin } from "./admission.ts";

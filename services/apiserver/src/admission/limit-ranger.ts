@@ -1,5 +1,5 @@
-// LimitRanger: containers get the requests and limits that their namespace has for those who name none, and what is outside
-// of its bounds is refused.
+// LimitRanger: applies the namespace's default requests and limits to containers, and rejects values outside its
+// ranges.
 import { claimRangeProblems, podRangeProblems, withDefaultResources } from "@keelson/admission";
 import { forbidden, type KubeObject, type LimitRange, type PersistentVolumeClaim, type Pod } from "@keelson/api";
 import type { ObjectStore } from "../storage/object-store.ts";

@@ -1,5 +1,5 @@
-// Objects that admission looks up: from the cache and, when they are not there, from the store, because the object
-// may have been created through another server a moment ago.
+// Object lookups for admission. A cache miss falls back to the store, because the object may just have been created
+// through another API server.
 import type { KubeObject } from "@keelson/api";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
@@ -7,7 +7,7 @@ import type { ObjectStore } from "../storage/object-store.ts";
 export type Lookup = {
   /** One object by its store key. */
   get(key: string): Promise<KubeObject | undefined>;
-  /** Every object of a resource, as the cache has it. */
+  /** All cached objects of a resource. */
   all(resource: string): readonly KubeObject[];
 };
 

@@ -1,16 +1,15 @@
-// What somebody else made of an object during admission: it gets the shape and the defaults of its kind again, and keeps
-// its identity.
-import { internalError, type KubeObject, pageOf, shape, subresourceOf } from "@keelson/api";
+// Processes an object mutated by a webhook or policy: it is pruned and defaulted again, and must keep its identity.
+import { internalError, type KubeObject, strategyOf, shape, subresourceOf } from "@keelson/api";
 import { bindToPath, checkIdentity, child, numberAt, withField } from "@keelson/rest";
 import type { Outcome } from "../outcome.ts";
 import { expectedOf } from "../rest/body.ts";
 import { atVersion } from "../rest/forms.ts";
-import { type ConvertParts, isWholeObject, type Seen } from "./subject.ts";
+import { type ConvertParts, isWholeObject, type VersionedRequest } from "./subject.ts";
 
-/** `value` takes the place of the object in `seen`; the result is at the version of the request. */
+/** `value` replaces the object in `seen`. The result is converted to the version of the request. */
 export async function acceptMutated(
   { convert }: ConvertParts,
-  seen: Seen,
+  seen: VersionedRequest,
   value: unknown,
 ): Promise<Outcome<KubeObject>> {
   const { request, kind } = seen;
@@ -24,12 +23,12 @@ export async function acceptMutated(
     return { ok: true, value: withField(request.object, "spec", spec) };
   }
   if (!isWholeObject(request)) return { ok: true, value: shaped.object };
-  const changed = pageOf(kind).defaults(shaped.object);
+  const changed = strategyOf(kind).defaults(shaped.object);
   const failed = kind === request.kind ? undefined : await convert(request.kind, [changed]);
   if (failed !== undefined) return { ok: false, status: failed };
   const object = atVersion(changed, request.kind);
   const target = { kind: request.kind, namespace: request.namespace, name: request.name };
-  // A new object may still be given another name, never another namespace.
+  // A new object's name may still change, but its namespace may not.
   const bound = request.operation === "CREATE" ? bindToPath(object, target) : checkIdentity(object, target);
   return bound.ok ? { ok: true, value: bound.object } : bound;
 }

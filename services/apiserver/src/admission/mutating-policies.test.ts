@@ -1,4 +1,4 @@
-// Proves MutatingAdmissionPolicy over a running API server: configurations that are applied, JSON patches, parameters.
+// Tests MutatingAdmissionPolicy against a running API server: apply configurations, JSON patches and parameters.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createTestServer, type TestAnswer, type TestServer } from "../testing/test-server.ts";
@@ -55,7 +55,7 @@ it("a configuration is laid over the object, and lists are merged by their keys"
   expect(made.code, made.text()).toBe(201);
   expect(made.json()).toMatchObject({
     metadata: { labels: { own: "x", mesh: "on" } },
-    // What was added has its defaults, too.
+    // Added fields are defaulted too.
     spec: {
       containers: [{ name: "c" }, { name: "mesh", image: "mesh:1", terminationMessagePath: "/dev/termination-log" }],
     },

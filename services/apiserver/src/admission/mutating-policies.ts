@@ -1,6 +1,6 @@
-// MutatingAdmissionPolicy: people's expressions change objects before webhooks see them. Policies come in the order of their
-// names, each after the one before it.
-import { CompiledMutation, kindInResources, Rounds, subjectValues } from "@keelson/admission";
+// MutatingAdmissionPolicy: CEL expressions mutate objects before webhooks see them. Policies run one after another in
+// name order.
+import { CompiledMutation, kindInResources, Reinvocation, subjectValues } from "@keelson/admission";
 import {
   forbidden,
   jsonEqual,
@@ -15,7 +15,7 @@ import { isExempt } from "./exempt.ts";
 import { acceptMutated } from "./mutated.ts";
 import { findParams } from "./params.ts";
 import type { PolicyParts } from "./policies.ts";
-import { equivalentsOf, namespaceLabelsOf, shownAs, targetOf } from "./subject.ts";
+import { equivalentsOf, namespaceLabelsOf, convertRequest, targetOf } from "./subject.ts";
 
 export function mutatingPolicies(parts: PolicyParts): AdmissionPlugin {
   const compiled = new WeakMap<KubeObject, CompiledMutation>();
@@ -31,21 +31,21 @@ export function mutatingPolicies(parts: PolicyParts): AdmissionPlugin {
       const policies = parts.lookup.all("mutatingadmissionpolicies") as readonly MutatingAdmissionPolicy[];
       if (policies.length === 0) return unchanged(request);
       const bindings = parts.lookup.all("mutatingadmissionpolicybindings") as readonly MutatingAdmissionPolicyBinding[];
-      const rounds = request.rounds ?? new Rounds();
-      rounds.begin(request.object);
+      const reinvocation = request.reinvocation ?? new Reinvocation();
+      reinvocation.begin(request.object);
       let { object } = request;
       for (const policy of policies) {
         const id = `policy/${policy.metadata.uid ?? ""}`;
-        if (!rounds.isDue(id)) continue;
+        if (!reinvocation.isDue(id)) continue;
         for (const binding of bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name)) {
           const changed = await apply(parts, { ...request, object }, policy, binding, compile);
           if (!changed.ok) return changed;
           const change = !jsonEqual(changed.value, object);
-          rounds.called(id, { change, wantsMore: policy.spec?.reinvocationPolicy === "IfNeeded" });
+          reinvocation.called(id, { change, wantsMore: policy.spec?.reinvocationPolicy === "IfNeeded" });
           object = changed.value;
         }
       }
-      rounds.end(object);
+      reinvocation.end(object);
       return { ok: true, value: object };
     },
   };
@@ -74,7 +74,7 @@ async function apply(
   const authorize = createAuthorize(parts, request.user);
   let now = request;
   for (const params of found.params) {
-    const shown = await shownAs(parts, now, kind);
+    const shown = await convertRequest(parts, now, kind);
     if (!shown.ok) return shown;
     const seen = shown.value;
     const subjectFor = (object: KubeObject): ReturnType<typeof subjectValues> =>
@@ -89,7 +89,7 @@ async function apply(
   return unchanged(now);
 }
 
-/** A policy that fails refuses, unless its failurePolicy says otherwise. */
+/** A policy error rejects the request unless the failurePolicy is Ignore. */
 function fail(
   request: AdmissionRequest,
   { metadata, spec }: MutatingAdmissionPolicy,

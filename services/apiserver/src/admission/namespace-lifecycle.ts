@@ -1,11 +1,10 @@
-// NamespaceLifecycle: nothing is created in a namespace that is missing or going away, and the namespaces that the
-// system needs cannot be deleted.
+// NamespaceLifecycle: rejects creation in a missing or terminating namespace, and deletion of system namespaces.
 import { type FailureStatus, forbidden, notFound } from "@keelson/api";
 import { child, textAt } from "@keelson/rest";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
 import type { Lookup } from "./lookup.ts";
 
-const immortal: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
+const immortalNamespaces: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
 
 export function namespaceLifecycle(lookup: Lookup): AdmissionPlugin {
   return {
@@ -15,7 +14,7 @@ export function namespaceLifecycle(lookup: Lookup): AdmissionPlugin {
       return refused === undefined ? { ok: true, value: request.object } : { ok: false, status: refused };
     },
     validate: (request) => {
-      if (request.operation !== "DELETE" || !isCore(request, "namespaces") || !immortal.has(request.name))
+      if (request.operation !== "DELETE" || !isCore(request, "namespaces") || !immortalNamespaces.has(request.name))
         return undefined;
       return forbidden(request.kind, request.name, "this namespace may not be deleted");
     },
@@ -26,7 +25,7 @@ async function check(request: AdmissionRequest, lookup: Lookup): Promise<Failure
   if (request.operation !== "CREATE" || request.namespace === "" || !request.kind.namespaced) return undefined;
   const namespace = await lookup.get(`/registry/namespaces/${request.namespace}`);
   if (namespace === undefined) return notFound({ group: "", resource: "namespaces" }, request.namespace);
-  // A review inside a namespace that is going away is no new content.
+  // An access review creates nothing, so it is allowed in a terminating namespace.
   if (request.kind.kind === "LocalSubjectAccessReview" || textAt(child(namespace, "status"), "phase") !== "Terminating")
     return undefined;
   const status = forbidden(

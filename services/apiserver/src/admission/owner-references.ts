@@ -1,5 +1,5 @@
-// OwnerReferencesPermissionEnforcement: whoever names an owner may have the object deleted with it, and whoever blocks the
-// owner's deletion holds it up; both need the rights to do so directly.
+// OwnerReferencesPermissionEnforcement: setting an owner reference can get the object deleted, and blockOwnerDeletion
+// delays the owner's deletion. Both require the permission to do the same directly.
 import {
   type FailureStatus,
   forbidden,
@@ -28,7 +28,7 @@ export function ownerReferences(authorizer: Authorizer, kinds: () => KindTable):
 function checkDeletion(authorizer: Authorizer, request: AdmissionRequest): FailureStatus | undefined {
   const { kind, user, namespace, name, operation } = request;
   const { group, version, resource } = kind;
-  // A new object has no name that rights could be about.
+  // On create there is no existing name for a permission to refer to.
   const asked = { user, verb: "delete", group, version, resource, namespace, name: operation === "CREATE" ? "" : name };
   if (authorizer.decide(resourceAttributes(asked)).allowed) return undefined;
   return forbidden(kind, name, "cannot set an ownerRef on a resource you can't delete: , <nil>");

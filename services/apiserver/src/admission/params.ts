@@ -1,4 +1,4 @@
-// The parameter objects of a policy's binding: one by its name, or all that a selector picks.
+// Resolves the parameter objects of a policy binding, by name or by selector.
 import {
   type KindTable,
   type KubeObject,
@@ -20,7 +20,7 @@ export type ParamParts = {
 };
 
 export type Params =
-  /** One evaluation each; undefined for a policy without parameters. */
+  /** The policy is evaluated once per element. An element is undefined if the policy has no parameters. */
   | { readonly ok: true; readonly params: readonly (KubeObject | undefined)[] }
   | { readonly ok: false; readonly problem: string };
 

@@ -1,11 +1,11 @@
-// The plug-ins of this server in upstream's order: those that may change an object, webhooks behind them.
+// The admission plugins in upstream's order: built-in plugins, then policies and webhooks, then ResourceQuota.
 import type { KindTable } from "@keelson/api";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { uuid } from "../auth/service-account-tokens.ts";
 import type { ApiserverConfig } from "../config.ts";
 import { versionDocument } from "../http/version.ts";
 import { QuotaCharger } from "../quota/charger.ts";
-import { drawSuffix } from "../rest/target.ts";
+import { generateSuffix } from "../rest/target.ts";
 import { Conversions } from "../extensions/conversions.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -32,7 +32,7 @@ import { claimResize, storageProtection } from "./storage.ts";
 import type { ConvertParts } from "./subject.ts";
 import { WebhookCaller } from "./webhook-caller.ts";
 import { webhookRecorder } from "./webhook-metrics.ts";
-import { WebhookPlaces } from "./webhook-places.ts";
+import { WebhookResolver } from "./webhook-resolver.ts";
 import { mutatingWebhooks, validatingWebhooks, type WebhookParts } from "./webhooks.ts";
 
 export type PluginInputs = {
@@ -41,11 +41,11 @@ export type PluginInputs = {
   readonly lookup: Lookup;
   readonly objects: ObjectStore;
   readonly authorizer: Authorizer;
-  /** Every kind that is served now. */
+  /** All kinds currently served. */
   readonly kinds: () => KindTable;
 };
 
-/** Those that are switched on. */
+/** Returns the enabled plugins. */
 export function admissionPlugins({
   world,
   config,
@@ -56,7 +56,7 @@ export function admissionPlugins({
 }: PluginInputs): AdmissionPlugin[] {
   const { clock, entropy, telemetry, httpClient } = world;
   const uid = (): string => uuid(entropy.bytes(16));
-  const caller = new WebhookCaller(httpClient, clock, new WebhookPlaces(lookup, objects, entropy));
+  const caller = new WebhookCaller(httpClient, clock, new WebhookResolver(lookup, objects, entropy));
   const conversions = new Conversions(caller, uid);
   const convert: ConvertParts["convert"] = (kind, list) => conversions.prepare(kind, list);
   const webhooks: WebhookParts = {
@@ -74,7 +74,7 @@ export function admissionPlugins({
   const all: AdmissionPlugin[] = [
     namespaceLifecycle(lookup),
     limitRanger(objects),
-    serviceAccount(lookup, () => drawSuffix({ world })),
+    serviceAccount(lookup, () => generateSuffix({ world })),
     nodeRestriction(lookup, authorizer),
     taintNodesByCondition,
     podSecurity({ lookup, objects, latest: Number(versionDocument.minor) }),
@@ -97,7 +97,7 @@ export function admissionPlugins({
     validatingWebhooks(webhooks),
     resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
   ];
-  // What these guard is guarded whatever the flags say, and before anything is charged.
+  // These checks run regardless of the flags, and before any quota is charged.
   const always = [rbacEscalation(authorizer), expressionCheck, endpointAddresses(config)];
   return [...always, ...all.filter((plugin) => config.admission.plugins.has(plugin.name))];
 }

@@ -7,7 +7,7 @@ import type { Lookup } from "./lookup.ts";
 const tolerationSeconds = 300;
 const toleratedTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
 
-/** Pods stay five minutes on a node that stopped answering, unless they say otherwise. */
+/** By default, pods tolerate a not-ready or unreachable node for five minutes. */
 export const defaultTolerationSeconds: AdmissionPlugin = {
   name: "DefaultTolerationSeconds",
   mutate: (request) => {
@@ -77,7 +77,7 @@ function pick(object: JsonObject | undefined, names: readonly string[]): JsonObj
   return picked;
 }
 
-/** A new node takes no pods before it has said that it is ready. */
+/** Taints a new node, so that no pods are scheduled to it until it reports Ready. */
 export const taintNodesByCondition: AdmissionPlugin = {
   name: "TaintNodesByCondition",
   mutate: (request) => {

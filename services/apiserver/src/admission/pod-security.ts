@@ -1,5 +1,5 @@
-// PodSecurity: the labels of a namespace say which level its pods must keep, which one is only warned about and which one is
-// noted. Templates of pods are never refused: their author is warned before any pod is.
+// PodSecurity: namespace labels set the enforce, warn and audit levels for pods. Pod templates are never rejected; they
+// only produce warnings and audit annotations.
 import {
   describeViolations,
   formatSecurityPolicy,
@@ -26,7 +26,7 @@ const templated: ReadonlySet<string> = new Set([
   "statefulsets.apps",
 ]);
 
-/** Subresources of pods that may change what its containers are. */
+/** Pod subresources that can change the pod's containers. */
 const relevant: ReadonlySet<string> = new Set(["", "ephemeralcontainers", "resize"]);
 
 type Parts = {
@@ -98,7 +98,7 @@ function warn(parts: Parts, request: AdmissionRequest, pod: SecuredPod, policy: 
   if (text !== undefined) request.warnings.push(text);
 }
 
-/** After its creation only images and ephemeral containers of a pod change what it may do. */
+/** After creation, only changes to images and ephemeral containers are relevant to the policy. */
 function isSignificant({ operation, object, old }: AdmissionRequest): boolean {
   if (operation === "CREATE") return true;
   const images = (pod: KubeObject | undefined): unknown =>
@@ -108,7 +108,7 @@ function isSignificant({ operation, object, old }: AdmissionRequest): boolean {
   return !jsonEqual(images(object), images(old));
 }
 
-/** Labels must be readable; a stricter level is told which pods already break it. */
+/** Validates the labels. When the enforce level becomes stricter, warns about existing pods that violate it. */
 function checkNamespace(parts: Parts, request: AdmissionRequest): FailureStatus | undefined {
   const { kind, name, object, old } = request;
   const now = securityPoliciesOf(object.metadata.labels);

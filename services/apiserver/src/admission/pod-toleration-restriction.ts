@@ -1,4 +1,4 @@
-// PodTolerationRestriction: annotations of a namespace give its pods tolerations and say which ones they may have.
+// PodTolerationRestriction: namespace annotations set default tolerations and an allowlist for its pods.
 import { forbidden, jsonEqual, type KubeObject, parseJson, type Toleration } from "@keelson/api";
 import { child, items, withField } from "@keelson/rest";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
@@ -39,7 +39,7 @@ function tolerationsOf(namespace: KubeObject | undefined, annotation: string): r
   return parsed.ok && Array.isArray(parsed.value) ? (parsed.value as readonly Toleration[]) : [];
 }
 
-/** True when everything that `one` tolerates is tolerated by `list`, for as long. */
+/** True if `list` tolerates everything that `one` tolerates, for at least as long. */
 function covers(list: Toleration, one: Toleration): boolean {
   const same = (field: "key" | "effect"): boolean => (list[field] ?? "") === "" || list[field] === one[field];
   if (!same("key") || !same("effect")) return false;

@@ -1,4 +1,4 @@
-// Proves ValidatingAdmissionPolicy over a running API server: what bindings, parameters, variables, messages and actions do.
+// Tests ValidatingAdmissionPolicy against a running API server: bindings, parameters, variables, messages and actions.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { checkPolicies } from "./policy-status.ts";

@@ -1,5 +1,5 @@
-// ValidatingAdmissionPolicy: expressions of people decide about requests, without a server of their own. A policy acts
-// where a binding names it, once for each parameter object; the binding says whether a failure refuses, warns or is noted.
+// ValidatingAdmissionPolicy: validates requests with CEL expressions, in process. A policy is evaluated once per
+// binding and parameter object. The binding's actions (Deny, Warn, Audit) determine the effect of a failed validation.
 import {
   CompiledPolicy,
   kindInResources,
@@ -20,7 +20,7 @@ import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
 import { isExempt } from "./exempt.ts";
 import { findParams, type ParamParts } from "./params.ts";
-import { type ConvertParts, equivalentsOf, namespaceLabelsOf, shownAs, targetOf } from "./subject.ts";
+import { type ConvertParts, equivalentsOf, namespaceLabelsOf, convertRequest, targetOf } from "./subject.ts";
 
 export type PolicyParts = ConvertParts & ParamParts & Parameters<typeof createAuthorize>[0];
 
@@ -72,7 +72,7 @@ async function decide(
   };
   const kind = kindInResources(policy.spec?.matchConstraints, target, kinds, about);
   if (kind === undefined) return { ok: true, value: [] };
-  const shown = await shownAs(parts, request, kind);
+  const shown = await convertRequest(parts, request, kind);
   if (!shown.ok) return shown;
   const seen = shown.value;
   const namespace =
@@ -94,7 +94,7 @@ function misconfigured(problem: string): PolicyFinding {
   return { message: `failed to configure binding: ${problem}`, reason: "Invalid", index: undefined, isError: true };
 }
 
-/** Warns and notes as the binding wants it; returns what refuses the request. */
+/** Applies the binding's Warn and Audit actions, and returns the denials. */
 function act(
   request: AdmissionRequest,
   policy: ValidatingAdmissionPolicy,
@@ -107,7 +107,7 @@ function act(
   const noted: object[] = [];
   for (const finding of outcome.findings) {
     if (finding.isError) {
-      // The policy is broken, not the object: its failurePolicy decides, whatever the binding says.
+      // An error in the policy itself is handled by its failurePolicy, regardless of the binding's actions.
       if (policy.spec?.failurePolicy !== "Ignore") denials.push({ finding, policy: policyName, binding: bindingName });
       continue;
     }

@@ -1,5 +1,5 @@
-// MutatingAdmissionPolicy at the versions before v1, which earlier releases served: objects are taken as they come, without the
-// rules of v1.
+// The pre-v1 versions of MutatingAdmissionPolicy, which earlier releases served. Their objects are accepted without v1
+// validation.
 import type { Kind } from "@keelson/api";
 
 const verbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"] as const;

@@ -1,5 +1,5 @@
-// Writes into the status of policies what checking their expressions against types has found. Several servers may do this at
-// once: they find the same.
+// Type-checks the expressions of admission policies and writes the results to their status. Several API servers may do
+// this concurrently, because they compute the same result.
 import { typeWarnings } from "@keelson/admission";
 import { AppError, messageOf } from "@keelson/base";
 import { conflict, jsonEqual, type KubeObject, notFound, type ValidatingAdmissionPolicy } from "@keelson/api";
@@ -12,7 +12,7 @@ const resource = { group: "admissionregistration.k8s.io", resource: "validatinga
 const cause = { actor: "system:apiserver", why: "type-checked its expressions" };
 
 /** Runs until the scope stops. */
-export async function keepPolicyStatus(server: ApiServer, scope: Scope): Promise<void> {
+export async function runPolicyStatusController(server: ApiServer, scope: Scope): Promise<void> {
   let seen = -1;
   while (!scope.stopped) {
     const { lastRevision } = server.cache.collection(resource.resource);
@@ -29,7 +29,7 @@ export async function keepPolicyStatus(server: ApiServer, scope: Scope): Promise
   }
 }
 
-/** Looks at every policy that changed since it was looked at last. */
+/** Checks every policy that changed since its last check. */
 export async function checkPolicies(server: ApiServer): Promise<void> {
   const prefix = `/registry/${resource.resource}/`;
   for (const object of server.objects.cachedBelow(prefix)) {

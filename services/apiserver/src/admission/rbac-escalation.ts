@@ -1,7 +1,7 @@
-// Nobody grants what they lack: writing a role needs its rules (or the verb escalate), writing a binding needs the
-// rules of the role it refers to (or the verb bind).
+// Prevents privilege escalation. Writing a role requires holding its permissions or the `escalate` verb. Writing a
+// binding requires holding the permissions of the referenced role or the `bind` verb.
 import { forbidden, jsonEqual, type KubeObject, notFound } from "@keelson/api";
-import { child, missingRights, type PolicyRule, resourceAttributes, textAt } from "@keelson/rest";
+import { child, missingPermissions, type PolicyRule, resourceAttributes, textAt } from "@keelson/rest";
 import { type Authorizer, rulesIn } from "../auth/authorizer.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 
@@ -12,7 +12,7 @@ export function rbacEscalation(authorizer: Authorizer): AdmissionPlugin {
       const { kind, user } = request;
       if (kind.group !== "rbac.authorization.k8s.io" || request.operation === "DELETE") return undefined;
       if (user.groups.includes("system:masters")) return undefined;
-      // Letting go of an object grants nothing.
+      // An update that only changes garbage collection fields grants nothing.
       if (request.old !== undefined && jsonEqual(granting(request.object), granting(request.old))) return undefined;
       const isRole = kind.resource === "roles" || kind.resource === "clusterroles";
       const ref = roleRefOf(request.object);
@@ -22,22 +22,22 @@ export function rbacEscalation(authorizer: Authorizer): AdmissionPlugin {
       if (authorizer.decide(resourceAttributes({ ...asked, verb: isRole ? "escalate" : "bind" })).allowed)
         return undefined;
       const wanted = isRole ? wantedBy(request.object) : authorizer.rulesOfRole(ref, request.namespace);
-      // Nobody knows yet what a role that is missing will hold.
+      // The permissions of a role that does not exist yet are unknown.
       if (wanted === undefined) return notFound({ group: kind.group, resource }, ref.name);
-      const missing = missingRights(authorizer.rules(user, request.namespace), wanted);
+      const missing = missingPermissions(authorizer.rules(user, request.namespace), wanted);
       if (missing.length === 0) return undefined;
       return forbidden(kind, request.name, refusal(request, missing));
     },
   };
 }
 
-/** The object without what garbage collection writes. */
+/** The object without the fields that the garbage collector writes. */
 function granting({ metadata, ...rest }: KubeObject): object {
   const { finalizers: _f, ownerReferences: _o, managedFields: _m, ...own } = metadata;
   return { ...rest, metadata: own };
 }
 
-/** Rules of a role; one that gathers other roles' rules may come to hold any. */
+/** The rules of a role. An aggregated role can gain any rule, so it counts as having all of them. */
 function wantedBy(role: KubeObject): readonly PolicyRule[] {
   return child(role, "aggregationRule") === undefined ? rulesIn(role) : everything;
 }

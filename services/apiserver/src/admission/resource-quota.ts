@@ -1,5 +1,5 @@
-// ResourceQuota: what a request adds must fit into every quota of its namespace that looks at it. It comes last, so that
-// nothing is charged for a request that somebody else refuses.
+// ResourceQuota: the usage that a request adds must fit every matching quota in its namespace. It runs last, so that a
+// request rejected by another plugin is not charged.
 import { type Amounts, isInScopes, missingAmounts, subtractAmounts, usageOf } from "@keelson/admission";
 import { forbidden, type ResourceQuota, zeroQuantity } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
@@ -36,7 +36,7 @@ export function resourceQuota({ charger, objects, clock }: Parts): AdmissionPlug
   };
 }
 
-/** Creations of everything in a namespace; later only Services, claims and resized pods come to use more. */
+/** Every namespaced create is counted. Only updates of Services and claims, and pod resizes, can increase usage. */
 function isCounted(request: AdmissionRequest): boolean {
   const { kind, namespace, operation, subresource } = request;
   if (namespace === "" || !kind.namespaced || kind.keyPrefix === "") return false;
@@ -46,7 +46,7 @@ function isCounted(request: AdmissionRequest): boolean {
   return isResize || isCore(request, "services") || isCore(request, "persistentvolumeclaims");
 }
 
-/** An update is charged for what it adds; what it gives back is counted later. */
+/** An update is charged for increases only. The quota controller accounts for decreases later. */
 function addedBy({ kind, object, old }: AdmissionRequest, nowMs: number): Amounts {
   const usage = usageOf(kind, object, nowMs);
   if (old === undefined) return usage;

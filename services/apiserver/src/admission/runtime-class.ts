@@ -1,5 +1,4 @@
-// RuntimeClass: the class that a pod names must exist, and says what its sandbox takes beside the containers and where it
-// can run.
+// RuntimeClass: the pod's class must exist. It supplies the pod's overhead and scheduling constraints.
 import { forbidden, type JsonObject, jsonEqual } from "@keelson/api";
 import { child, items, textAt, withField } from "@keelson/rest";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
@@ -20,7 +19,7 @@ export function runtimeClass(lookup: Lookup): AdmissionPlugin {
         return rejected(request, "Pod Overhead set without corresponding RuntimeClass defined Overhead");
       if (given !== undefined && !jsonEqual(given, overhead))
         return rejected(request, "Pod's Overhead doesn't match RuntimeClass's defined Overhead");
-      const placed = place(spec, child(found, "scheduling"));
+      const placed = applyScheduling(spec, child(found, "scheduling"));
       if (placed === undefined)
         return rejected(request, "conflict: runtimeClass nodeSelector and pod nodeSelector differ");
       const next = overhead === undefined ? placed : { ...placed, overhead };
@@ -29,8 +28,8 @@ export function runtimeClass(lookup: Lookup): AdmissionPlugin {
   };
 }
 
-/** Undefined when pod and class want the same label with different values. */
-function place(spec: JsonObject, scheduling: JsonObject | undefined): JsonObject | undefined {
+/** Undefined if the node selectors of the pod and the class conflict. */
+function applyScheduling(spec: JsonObject, scheduling: JsonObject | undefined): JsonObject | undefined {
   const wanted = child(scheduling, "nodeSelector") ?? {};
   const own = child(spec, "nodeSelector") ?? {};
   if (Object.entries(wanted).some(([label, value]) => own[label] !== undefined && own[label] !== value))

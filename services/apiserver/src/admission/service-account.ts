@@ -1,12 +1,12 @@
-// ServiceAccount: every pod runs as a service account that exists, and gets its token mounted unless pod or account
-// decline. The token itself is made by the kubelet when the pod starts.
+// ServiceAccount: every pod runs as an existing service account, whose token is mounted unless the pod or the account
+// opts out. The kubelet requests the token when the pod starts.
 import { type FailureStatus, forbidden, type JsonObject, type KubeObject } from "@keelson/api";
 import { child, items, textAt, withField } from "@keelson/rest";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
 import type { Lookup } from "./lookup.ts";
 
 export const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
-/** Lifetime of mounted tokens, as clients of the API expect it. */
+/** Lifetime of projected tokens; the same value as upstream. */
 const mountedTokenSeconds = 3607;
 
 export function serviceAccount(lookup: Lookup, suffix: () => string): AdmissionPlugin {

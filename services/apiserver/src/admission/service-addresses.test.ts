@@ -1,4 +1,5 @@
-// Proves that Services claim and lead to no special addresses, and that those stored earlier can be changed and deleted.
+// Tests that Services and endpoints cannot use special addresses, and that existing ones can still be updated and
+// deleted.
 import { createVirtualClock } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { ensure } from "../bootstrap/system-objects.ts";

@@ -1,4 +1,4 @@
-// Checks of the addresses that Services claim and lead to, where they depend on the server's configuration.
+// Checks of Service and endpoint addresses that depend on the server's configuration.
 import {
   type Endpoints,
   type EndpointSlice,

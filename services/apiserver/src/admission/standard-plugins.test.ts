@@ -1,9 +1,9 @@
-// Proves upstream's standard plug-ins over a running API server: limit ranges, quotas under a rush of writers, levels of pod
-// security, certificates, and the flags that switch them.
+// Tests the standard admission plugins against a running API server: limit ranges, quotas under concurrent writes, Pod
+// Security levels, certificates, and the flags that enable them.
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { beforeEach, expect, it } from "vitest";
-import { quotaKeeperOf } from "../quota/keep.ts";
+import { quotaControllerOf } from "../quota/run-controller.ts";
 import { createTestServer, type TestAnswer, type TestServer } from "../testing/test-server.ts";
 
 const core = "/api/v1/namespaces/default";
@@ -47,7 +47,7 @@ it("a limit range fills in what pods leave out and refuses what is too large", a
   );
 });
 
-it("of a hundred writers at the same time as many succeed as a quota has room for", async () => {
+it("of a hundred concurrent writers, exactly as many succeed as the quota allows", async () => {
   await quota({ "count/configmaps": "40", configmaps: "40" });
   const answers = await Promise.all(
     Array.from({ length: 100 }, (_, index) => post(`${core}/configmaps`, { metadata: { name: `m${index}` } })),
@@ -64,15 +64,15 @@ it("of a hundred writers at the same time as many succeed as a quota has room fo
 it("a quota counts what was there before, and gives back what is deleted or was never stored", async () => {
   await post(`${core}/configmaps`, { metadata: { name: "old" } });
   await quota({ configmaps: "3", pods: "1" });
-  const keeper = quotaKeeperOf(test.server);
+  const keeper = quotaControllerOf(test.server);
   await keeper.pass();
   expect(await used()).toEqual({ configmaps: "1", pods: "0" });
-  // A name that is taken is charged before anybody knows.
+  // The create is charged before the name conflict is detected.
   expect((await post(`${core}/configmaps`, { metadata: { name: "old" } })).code).toBe(409);
   expect(await used()).toEqual({ configmaps: "2", pods: "0" });
   await test.send({ method: "DELETE", path: `${core}/configmaps/old` });
   await keeper.pass();
-  // Not at once: what was charged may still be on its way.
+  // Usage is not lowered immediately, because a charged write may still be in flight.
   expect(await used()).toEqual({ configmaps: "2", pods: "0" });
   await clock.advance(3_000);
   await keeper.pass();

@@ -1,5 +1,5 @@
-// StorageObjectInUseProtection: claims and volumes carry a finalizer from birth, so that a delete waits until nobody
-// uses them. PersistentVolumeClaimResize: a claim grows only where its class says that it can.
+// StorageObjectInUseProtection: claims and volumes get a finalizer on creation, so that deletion waits until they are
+// unused. PersistentVolumeClaimResize: a claim can be expanded only if its StorageClass allows it.
 import { classOfClaim, compareQuantity, forbidden, type PersistentVolumeClaim, quantityOf } from "@keelson/api";
 import { withMeta } from "@keelson/rest";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";

@@ -1,4 +1,4 @@
-// A request as webhooks and policies see it: in the version they ask for, and with the body of the subresource where that
+// A request as presented to webhooks and policies: in the version they ask for, and with the subresource's body if that
 // is not the whole object.
 import type { ReviewSubject, Target } from "@keelson/admission";
 import { withField } from "@keelson/rest";
@@ -9,9 +9,9 @@ import { scaleOf } from "../rest/scale-of.ts";
 import type { AdmissionRequest } from "./admission.ts";
 import type { Lookup } from "./lookup.ts";
 
-export type Seen = {
+export type VersionedRequest = {
   readonly request: AdmissionRequest;
-  /** The version that the object is shown in. */
+  /** The version in which the object is presented. */
   readonly kind: Kind;
   readonly subject: Omit<ReviewSubject, "uid">;
 };
@@ -27,7 +27,7 @@ export function equivalentsOf(kind: Kind, kinds: () => readonly Kind[]): readonl
   return kinds().filter((other) => other.keyPrefix === kind.keyPrefix && other !== kind);
 }
 
-/** What a namespace selector looks at; undefined for objects outside of namespaces. */
+/** The labels that a namespace selector is matched against; undefined for cluster-scoped objects. */
 export async function namespaceLabelsOf(
   lookup: Lookup,
   { kind, subresource, namespace, name, operation, object }: AdmissionRequest,
@@ -40,22 +40,22 @@ export async function namespaceLabelsOf(
 }
 
 export type ConvertParts = {
-  /** Has webhooks convert custom resources to the version of `kind`; a Status when one fails. */
+  /** Calls conversion webhooks to convert custom resources to the version of `kind`. Returns a Status on failure. */
   readonly convert: (kind: Kind, objects: readonly KubeObject[]) => Promise<FailureStatus | undefined>;
 };
 
 /** The request with its objects at the version of `kind`. */
-export async function shownAs(
+export async function convertRequest(
   { convert }: ConvertParts,
   request: AdmissionRequest,
   kind: Kind,
-): Promise<Outcome<Seen>> {
+): Promise<Outcome<VersionedRequest>> {
   const objects = request.old === undefined ? [request.object] : [request.object, request.old];
   const failed = kind === request.kind ? undefined : await convert(kind, objects);
-  return failed === undefined ? { ok: true, value: seenAs(request, kind) } : { ok: false, status: failed };
+  return failed === undefined ? { ok: true, value: versionedRequestOf(request, kind) } : { ok: false, status: failed };
 }
 
-function seenAs(request: AdmissionRequest, kind: Kind): Seen {
+function versionedRequestOf(request: AdmissionRequest, kind: Kind): VersionedRequest {
   const { subresource, operation, name, old, user, dryRun, options } = request;
   const show = (object: KubeObject): KubeObject => {
     if (subresource === "scale") return scaleOf(object, kind);

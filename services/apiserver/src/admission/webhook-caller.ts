@@ -1,43 +1,43 @@
-// Asks admission webhooks over HTTPS. Connections are kept between calls; each webhook has its own timeout and its own
-// number of callers that may wait, so that one that hangs or talks nonsense costs the others nothing.
+// Calls admission webhooks over HTTPS and reuses connections. Each webhook has its own timeout and its own limit on
+// pending calls, so that a hanging or misbehaving webhook does not affect the others.
 import { AppError, decodeBase64, messageOf, text, utf8 } from "@keelson/base";
 import { parseJson, type WebhookClientConfig } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
 import { textAt } from "@keelson/rest";
-import { readAnswer } from "../hooks/answer-body.ts";
+import { readResponseBody } from "../hooks/response-body.ts";
 import { OriginPool } from "../hooks/origin-pool.ts";
-import { WaitingRooms } from "../hooks/waiting-rooms.ts";
-import { webhookAnswerBytesMax, webhookOriginsMax, webhookWaitsMax } from "../limits.ts";
-import type { WebhookPlaces } from "./webhook-places.ts";
+import { PendingLimiter } from "../hooks/pending-limiter.ts";
+import { webhookResponseBytesMax, webhookOriginsMax, webhookWaitsMax } from "../limits.ts";
+import type { WebhookResolver } from "./webhook-resolver.ts";
 
 export type WebhookCall = {
-  /** Whose callers are counted together. */
+  /** Calls with the same id share one limit on pending calls. */
   readonly id: string;
   readonly clientConfig: WebhookClientConfig;
   readonly timeoutMs: number;
   readonly question: object;
 };
 
-export type WebhookAnswer =
+export type WebhookResponse =
   | { readonly ok: true; readonly body: string }
   | { readonly ok: false; readonly problem: string };
 
 export class WebhookCaller {
   readonly #http: HttpClient;
   readonly #clock: Clock;
-  readonly #places: WebhookPlaces;
+  readonly #resolver: WebhookResolver;
   readonly #origins = new OriginPool(webhookOriginsMax);
-  readonly #rooms = new WaitingRooms(webhookWaitsMax);
+  readonly #pending = new PendingLimiter(webhookWaitsMax);
 
-  constructor(http: HttpClient, clock: Clock, places: WebhookPlaces) {
+  constructor(http: HttpClient, clock: Clock, resolver: WebhookResolver) {
     this.#http = http;
     this.#clock = clock;
-    this.#places = places;
+    this.#resolver = resolver;
   }
 
-  /** The body of an answer with status 200, or why there is none, in the words of Go's client. */
-  async call(call: WebhookCall): Promise<WebhookAnswer> {
-    const leave = this.#rooms.enter(call.id);
+  /** Returns the body of a 200 response, or an error worded like client-go's. */
+  async call(call: WebhookCall): Promise<WebhookResponse> {
+    const leave = this.#pending.enter(call.id);
     if (leave === undefined)
       return { ok: false, problem: `${webhookWaitsMax} requests are already waiting for this webhook` };
     try {
@@ -47,32 +47,32 @@ export class WebhookCaller {
     }
   }
 
-  async #post({ clientConfig, timeoutMs, question }: WebhookCall): Promise<WebhookAnswer> {
-    const place = await this.#places.find(clientConfig);
+  async #post({ clientConfig, timeoutMs, question }: WebhookCall): Promise<WebhookResponse> {
+    const endpoint = await this.#resolver.find(clientConfig);
     const seconds = `timeout=${Math.ceil(timeoutMs / 1000)}s`;
-    const shown = `${place.url}${place.url.includes("?") ? "&" : "?"}${seconds}`;
-    const failed = (why: string): WebhookAnswer => ({ ok: false, problem: `Post ${JSON.stringify(shown)}: ${why}` });
-    if (!place.ok) return failed(place.problem);
-    const authority = authorityOf(clientConfig.caBundle);
-    if (authority === undefined) return failed("unable to load root certificates: unable to parse bytes as PEM block");
-    const pooled = this.#originOf(place.connectTo, authority);
+    const shown = `${endpoint.url}${endpoint.url.includes("?") ? "&" : "?"}${seconds}`;
+    const failed = (why: string): WebhookResponse => ({ ok: false, problem: `Post ${JSON.stringify(shown)}: ${why}` });
+    if (!endpoint.ok) return failed(endpoint.problem);
+    const caPem = caOf(clientConfig.caBundle);
+    if (caPem === undefined) return failed("unable to load root certificates: unable to parse bytes as PEM block");
+    const pooled = this.#originOf(endpoint.connectTo, caPem);
     if (pooled === undefined) return failed("invalid character in host name");
     const started = this.#clock.monoMs();
     try {
       const response = await pooled.origin.request({
         method: "POST",
-        target: `${place.target}${place.target.includes("?") ? "&" : "?"}${seconds}`,
-        headers: { "content-type": "application/json", accept: "application/json, */*", host: place.host },
+        target: `${endpoint.target}${endpoint.target.includes("?") ? "&" : "?"}${seconds}`,
+        headers: { "content-type": "application/json", accept: "application/json, */*", host: endpoint.host },
         body: utf8(JSON.stringify(question)),
         timeoutMs,
       });
       const leftMs = timeoutMs - (this.#clock.monoMs() - started);
-      const body = await readAnswer(response, this.#clock, { bytesMax: webhookAnswerBytesMax, leftMs });
+      const body = await readResponseBody(response, this.#clock, { bytesMax: webhookResponseBytesMax, leftMs });
       if (body === "late") return failed("context deadline exceeded");
       if (body === "too long") return failed("the response is too large");
       return response.status === 200
         ? { ok: true, body: text(body) }
-        : { ok: false, problem: refusalText(response.status, text(body)) };
+        : { ok: false, problem: errorTextOf(response.status, text(body)) };
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       return failed(error.code === "net.timeout" ? "context deadline exceeded" : messageOf(error));
@@ -81,7 +81,7 @@ export class WebhookCaller {
     }
   }
 
-  /** Undefined for a URL that is none. */
+  /** Undefined for an invalid URL. */
   #originOf(url: string, ca: string): ReturnType<OriginPool["take"]> | undefined {
     try {
       return this.#origins.take(`${url} ${ca}`, () => this.#http.origin(url, ca === "" ? {} : { ca }));
@@ -92,16 +92,16 @@ export class WebhookCaller {
   }
 }
 
-/** PEM; empty: the system's authorities; undefined: the text is none. */
-export function authorityOf(caBundle: string | undefined): string | undefined {
+/** Returns PEM. Empty means the system's root CAs, and undefined means that the bundle is invalid. */
+export function caOf(caBundle: string | undefined): string | undefined {
   if (caBundle === undefined || caBundle === "") return "";
   const decoded = decodeBase64(caBundle);
   const pem = decoded.ok ? text(decoded.bytes) : "";
   return pem.includes("-----BEGIN CERTIFICATE-----") ? pem : undefined;
 }
 
-/** What Go's client says about an answer that is no success; a Status in the body speaks for itself. */
-function refusalText(status: number, body: string): string {
+/** client-go's error text for an unsuccessful response. If the body is a Status, its message is used. */
+function errorTextOf(status: number, body: string): string {
   const parsed = parseJson(body);
   const said = parsed.ok ? textAt(parsed.value as Record<string, unknown> | undefined, "message") : "";
   if (said !== "") return said;

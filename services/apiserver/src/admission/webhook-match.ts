@@ -7,7 +7,7 @@ import type { Outcome } from "../outcome.ts";
 import type { AdmissionRequest } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
 import type { Lookup } from "./lookup.ts";
-import { type ConvertParts, equivalentsOf, namespaceLabelsOf, shownAs, targetOf } from "./subject.ts";
+import { type ConvertParts, equivalentsOf, namespaceLabelsOf, convertRequest, targetOf } from "./subject.ts";
 
 export type HookParts = ConvertParts & {
   readonly lookup: Lookup;
@@ -19,7 +19,7 @@ export type Webhook = ValidatingWebhook & Pick<MutatingWebhook, "reinvocationPol
 
 export type Hook = { readonly id: string; readonly configuration: string; readonly webhook: Webhook };
 
-/** All webhooks, in the order of their configurations' names. */
+/** All webhooks, ordered by the name of their configuration. */
 export function hooksIn(lookup: Lookup, resource: string): readonly Hook[] {
   return lookup.all(resource).flatMap((entry) =>
     items(entry, "webhooks").map((webhook, index) => ({
@@ -30,7 +30,7 @@ export function hooksIn(lookup: Lookup, resource: string): readonly Hook[] {
   );
 }
 
-/** The kind that the webhook wants to see; undefined when the request is none of its business. */
+/** The kind in which to send the request to the webhook; undefined if the webhook does not match. */
 export async function kindFor(
   parts: HookParts,
   { webhook }: Hook,
@@ -46,7 +46,7 @@ export async function kindFor(
   if (!isSelected(webhook, { namespaceLabels, objects })) return none;
   if ((webhook.matchConditions ?? []).length === 0) return { ok: true, value: kind };
   const authorize = createAuthorize(parts, request.user);
-  const seen = await shownAs(parts, request, kind);
+  const seen = await convertRequest(parts, request, kind);
   if (!seen.ok) return seen;
   const match = conditionsOf(webhook)(subjectValues({ about: seen.value.subject, namespace: undefined, authorize }));
   if (match.matches !== undefined) return match.matches ? { ok: true, value: kind } : none;

@@ -1,4 +1,4 @@
-// What webhooks cost and refuse, under upstream's names: the first place to look when writes are slow.
+// Admission webhook latency and rejection metrics, under upstream's names. Check them first when writes are slow.
 import type { Metrics } from "@keelson/ports";
 
 export type WebhookCallRecord = {
@@ -6,7 +6,7 @@ export type WebhookCallRecord = {
   readonly mutating: boolean;
   readonly operation: string;
   readonly elapsedMs: number;
-  /** The code that the client sees; undefined when the request goes on. */
+  /** The status code returned to the client; undefined if the request was admitted. */
   readonly refusedWith: number | undefined;
   /** True when the webhook itself failed. */
   readonly isFailure: boolean;

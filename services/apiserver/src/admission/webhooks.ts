@@ -1,7 +1,7 @@
-// MutatingAdmissionWebhook and ValidatingAdmissionWebhook: people's own services decide about requests. Mutating ones are
-// asked one after the other, in the order of their configurations' names; validating ones all at the same time.
-// Configurations of admission itself are never sent to a webhook: a broken one can always be mended.
-import { admissionReview, readVerdict, reviewVersionOf, Rounds, type Verdict } from "@keelson/admission";
+// MutatingAdmissionWebhook and ValidatingAdmissionWebhook. Mutating webhooks are called serially, ordered by
+// configuration name, and validating webhooks in parallel. Admission configuration objects are never sent to a webhook,
+// so that a broken one can always be fixed.
+import { admissionReview, readVerdict, reviewVersionOf, Reinvocation, type Verdict } from "@keelson/admission";
 import {
   badRequest,
   type FailureStatus,
@@ -17,7 +17,7 @@ import type { Outcome } from "../outcome.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { isExempt } from "./exempt.ts";
 import { acceptMutated } from "./mutated.ts";
-import { type Seen, shownAs } from "./subject.ts";
+import { type VersionedRequest, convertRequest } from "./subject.ts";
 import type { WebhookCaller } from "./webhook-caller.ts";
 import type { WebhookCallRecord } from "./webhook-metrics.ts";
 import { type Hook, type HookParts, hooksIn, kindFor } from "./webhook-match.ts";
@@ -30,8 +30,8 @@ export type WebhookParts = HookParts & {
   readonly record: (call: WebhookCallRecord) => void;
 };
 
-/** How a call ended: an answer, a refusal of this server's own, or a failure that failurePolicy decides about. */
-type Asked =
+/** The result of a call: a response, a rejection by this server, or an error that is subject to failurePolicy. */
+type CallResult =
   | { readonly kind: "answered"; readonly verdict: Verdict }
   | { readonly kind: "refused"; readonly status: FailureStatus }
   | { readonly kind: "failed"; readonly problem: string };
@@ -43,27 +43,27 @@ export function mutatingWebhooks(parts: WebhookParts): AdmissionPlugin {
       if (isExempt(request.kind)) return { ok: true, value: request.object };
       const hooks = hooksIn(parts.lookup, "mutatingwebhookconfigurations");
       if (hooks.length === 0) return { ok: true, value: request.object };
-      const rounds = request.rounds ?? new Rounds();
-      rounds.begin(request.object);
+      const reinvocation = request.reinvocation ?? new Reinvocation();
+      reinvocation.begin(request.object);
       let { object } = request;
       for (const [index, hook] of hooks.entries()) {
         const now = { ...request, object };
         const kind = await kindFor(parts, hook, now);
         if (!kind.ok) return kind;
-        if (kind.value === undefined || !rounds.isDue(hook.id)) continue;
-        const changed = await askToMutate(
+        if (kind.value === undefined || !reinvocation.isDue(hook.id)) continue;
+        const changed = await invokeMutating(
           parts,
           hook,
           kind.value,
           now,
-          `round_${rounds.isSecond ? 1 : 0}_index_${index}`,
+          `round_${reinvocation.isSecond ? 1 : 0}_index_${index}`,
         );
         if (!changed.ok) return changed;
         const change = !jsonEqual(changed.value, object);
-        rounds.called(hook.id, { change, wantsMore: hook.webhook.reinvocationPolicy === "IfNeeded" });
+        reinvocation.called(hook.id, { change, wantsMore: hook.webhook.reinvocationPolicy === "IfNeeded" });
         object = changed.value;
       }
-      rounds.end(object);
+      reinvocation.end(object);
       return { ok: true, value: object };
     },
   };
@@ -80,9 +80,9 @@ export function validatingWebhooks(parts: WebhookParts): AdmissionPlugin {
           const kind = await kindFor(parts, hook, request);
           if (!kind.ok) return kind.status;
           if (kind.value === undefined) return undefined;
-          const seen = await shownAs(parts, request, kind.value);
+          const seen = await convertRequest(parts, request, kind.value);
           if (!seen.ok) return seen.status;
-          const asked = await ask(parts, hook, seen.value, false);
+          const asked = await invokeWebhook(parts, hook, seen.value, false);
           if (asked.kind === "refused") return asked.status;
           if (asked.kind === "answered") return asked.verdict.refusal;
           const key = `failed-open.validating.webhook.admission.k8s.io/round_0_index_${index}`;
@@ -94,9 +94,14 @@ export function validatingWebhooks(parts: WebhookParts): AdmissionPlugin {
   };
 }
 
-async function ask(parts: WebhookParts, hook: Hook, seen: Seen, mutating: boolean): Promise<Asked> {
+async function invokeWebhook(
+  parts: WebhookParts,
+  hook: Hook,
+  seen: VersionedRequest,
+  mutating: boolean,
+): Promise<CallResult> {
   const startedMs = parts.clock.monoMs();
-  const asked = await askOnce(parts, hook, seen, mutating);
+  const asked = await invokeOnce(parts, hook, seen, mutating);
   const { name, failurePolicy: onFailure } = hook.webhook;
   parts.record({
     name,
@@ -109,13 +114,18 @@ async function ask(parts: WebhookParts, hook: Hook, seen: Seen, mutating: boolea
   return asked;
 }
 
-function codeOf(asked: Asked, isIgnored: boolean): number | undefined {
+function codeOf(asked: CallResult, isIgnored: boolean): number | undefined {
   if (asked.kind === "refused") return asked.status.code;
   if (asked.kind === "answered") return asked.verdict.refusal?.code;
   return isIgnored ? undefined : 500;
 }
 
-async function askOnce(parts: WebhookParts, hook: Hook, seen: Seen, mutating: boolean): Promise<Asked> {
+async function invokeOnce(
+  parts: WebhookParts,
+  hook: Hook,
+  seen: VersionedRequest,
+  mutating: boolean,
+): Promise<CallResult> {
   const { webhook } = hook;
   const { request } = seen;
   if (request.dryRun && webhook.sideEffects !== "None" && webhook.sideEffects !== "NoneOnDryRun")
@@ -148,7 +158,7 @@ async function askOnce(parts: WebhookParts, hook: Hook, seen: Seen, mutating: bo
   return { kind: "answered", verdict: read.verdict };
 }
 
-async function askToMutate(
+async function invokeMutating(
   parts: WebhookParts,
   hook: Hook,
   kind: Kind,
@@ -156,10 +166,10 @@ async function askToMutate(
   place: string,
 ): Promise<Outcome<KubeObject>> {
   const { configuration, webhook } = hook;
-  const shown = await shownAs(parts, request, kind);
+  const shown = await convertRequest(parts, request, kind);
   if (!shown.ok) return shown;
   const seen = shown.value;
-  const asked = await ask(parts, hook, seen, true);
+  const asked = await invokeWebhook(parts, hook, seen, true);
   if (asked.kind === "refused") return { ok: false, status: asked.status };
   if (asked.kind === "failed") {
     const key = `failed-open.mutation.webhook.admission.k8s.io/${place}`;
@@ -178,7 +188,7 @@ async function askToMutate(
 
 async function applyMutation(
   parts: WebhookParts,
-  seen: Seen,
+  seen: VersionedRequest,
   webhook: string,
   patch: readonly unknown[],
 ): Promise<Outcome<KubeObject>> {
@@ -191,7 +201,7 @@ async function applyMutation(
   return patched.ok ? acceptMutated(parts, seen, patched.value) : { ok: false, status: internalError(patched.message) };
 }
 
-/** What a failure means: with Ignore nothing, and the audit log hears of it. */
+/** Applies the failurePolicy. With Ignore, the request continues and the failure is recorded as an audit annotation. */
 function failurePolicy(
   parts: WebhookParts,
   { webhook }: Hook,

@@ -1,7 +1,7 @@
-// Group versions that other servers serve, as the rest of this server sees them.
+// The aggregation layer's interface to the rest of the API server.
 import type { TlsMaterial } from "@keelson/ports";
 import type { Lookup } from "../admission/lookup.ts";
-import { WebhookPlaces } from "../admission/webhook-places.ts";
+import { WebhookResolver } from "../admission/webhook-resolver.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -24,7 +24,7 @@ export type AggregationParts = {
 };
 
 export function createAggregation({ world, cache, objects, lookup, identity }: AggregationParts): Aggregation {
-  const places = new WebhookPlaces(lookup, objects, world.entropy);
+  const places = new WebhookResolver(lookup, objects, world.entropy);
   return {
     apis: new RemoteApis(cache),
     servers: new RemoteServers({ http: world.httpClient, places, identity }),

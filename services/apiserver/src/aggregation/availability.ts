@@ -1,11 +1,11 @@
-// Whether the server behind an APIService can be used: its Service, that Service's endpoints, and what it says about itself. The
-// condition's reasons and messages are upstream's.
+// Computes the Available condition of an APIService from its Service, its endpoints and its discovery response. The
+// reasons and messages are upstream's.
 import { formatTime, internalError, jsonEqual, parseJson } from "@keelson/api";
 import { AppError, messageOf, text } from "@keelson/base";
 import type { Clock, HttpClientResponse } from "@keelson/ports";
 import { child, items, numberAt, textAt, withField } from "@keelson/rest";
 import { systemCause } from "../bootstrap/system-objects.ts";
-import { readAnswer } from "../hooks/answer-body.ts";
+import { readResponseBody } from "../hooks/response-body.ts";
 import { discoveryBytesMax, discoveryTimeoutMs } from "./limits.ts";
 import { endpointsOf } from "../rest/service-endpoints.ts";
 import type { ApiServer } from "../server.ts";
@@ -16,7 +16,7 @@ export type Availability = {
   readonly isAvailable: boolean;
   readonly reason: string;
   readonly message: string;
-  /** Its APIResourceList, when it said one. */
+  /** The server's APIResourceList, if it returned one. */
   readonly resources?: unknown;
 };
 
@@ -32,7 +32,7 @@ export async function checkApi(server: ApiServer, api: RemoteApi): Promise<Avail
   try {
     return await server.aggregation.servers.use(api, async ({ origin, host }) => {
       const headers = { accept: "application/json", host };
-      // The system's own name, as upstream asks: what anybody may see is enough.
+      // Uses the same identity as upstream's aggregator.
       const repeated = { "x-remote-user": ["system:kube-aggregator"], "x-remote-group": ["system:masters"] };
       const request = { method: "GET", target, headers, repeated, timeoutMs: discoveryTimeoutMs };
       const answer = await origin.request(request);
@@ -70,14 +70,14 @@ function lackingEndpoints(
 }
 
 async function bodyOf(answer: HttpClientResponse, clock: Clock): Promise<string> {
-  const body = await readAnswer(answer, clock, { bytesMax: discoveryBytesMax, leftMs: discoveryTimeoutMs });
+  const body = await readResponseBody(answer, clock, { bytesMax: discoveryBytesMax, leftMs: discoveryTimeoutMs });
   if (body === "late") throw new AppError("net.disconnected", "timed out reading the response");
   if (body === "too long")
     throw new AppError("net.disconnected", `the discovery response exceeds ${discoveryBytesMax} bytes`);
   return text(body);
 }
 
-/** Writes the condition where it says something else; several API servers may do this at once. */
+/** Updates the condition if it changed. Several API servers may do this concurrently. */
 export async function writeAvailability(
   { objects, world }: ApiServer,
   { name, uid }: RemoteApi,

@@ -1,4 +1,4 @@
-// Flags about servers that stand behind this one, and about who may speak for users.
+// Flags for aggregated API servers and the front-proxy certificate.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { TlsFiles } from "../config.ts";
 
@@ -22,7 +22,7 @@ export type AggregationConfig = {
   readonly allowedNames: readonly string[];
 };
 
-/** Fills `problems`. */
+/** Adds invalid flag combinations to `problems`. */
 export function aggregationConfigOf(
   values: FlagValues<typeof aggregationFlags>,
   problems: string[],

@@ -1,16 +1,16 @@
-// Bounds and set times of API aggregation.
+// Limits and intervals of API aggregation.
 
-/** Aggregated API servers' addresses to which connections are kept. */
+/** Maximum number of aggregated API server addresses with pooled connections. */
 export const remoteOriginsMax = 64;
-/** Requests that may wait for the answer of one aggregated API; further ones are refused. */
+/** Maximum pending requests per aggregated API; further ones are rejected. */
 export const remoteWaitsMax = 100;
-/** What an aggregated API server may say about its resources (bytes), and how long it may take. */
+/** Size limit (bytes) and timeout of an aggregated API server's discovery response. */
 export const discoveryBytesMax = 8 * 1024 * 1024;
 export const discoveryTimeoutMs = 5_000;
-/** Between two checks of an aggregated API server: while it answers, and while it does not. */
+/** Interval between availability checks of an available and of an unavailable server. */
 export const availableRecheckMs = 30_000;
 export const unavailableRecheckMs = 5_000;
-/** How long an APIService of this server's own stays after its last kind went. */
+/** How long a local APIService remains after its last kind was removed. */
 export const localApiGraceMs = 10_000;
-/** Between two looks whether the authorities that are published have changed. */
-export const authoritiesLookMs = 10_000;
+/** Interval for checking whether the published CAs have changed. */
+export const caPublishIntervalMs = 10_000;

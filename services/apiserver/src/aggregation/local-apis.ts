@@ -1,5 +1,5 @@
-// An APIService for each group version that this server serves itself, as upstream has them: scripts wait for them, and an installed
-// server takes one over by naming its Service there.
+// Registers an APIService for each locally served group version, as upstream does. Scripts wait for them, and an
+// aggregated server takes one over by setting its Service.
 import { formatTime, internalError, type KindTable, type KubeObject } from "@keelson/api";
 import { child } from "@keelson/rest";
 import { ensure, systemCause } from "../bootstrap/system-objects.ts";
@@ -13,14 +13,14 @@ const automanaged = "kube-aggregator.kubernetes.io/automanaged";
 export class LocalApis {
   readonly #server: ApiServer;
   #kinds: KindTable | undefined;
-  /** Names that are served no more, and since when: another server may know of a definition sooner. */
+  /** When each name stopped being served. Deletion is delayed because another API server may see a new CRD sooner. */
   readonly #idleSince = new Map<string, number>();
 
   constructor(server: ApiServer) {
     this.#server = server;
   }
 
-  /** Writes down what is served now. Cheap while nothing changed. */
+  /** Reconciles the APIServices with the served group versions. Cheap if nothing changed. */
   async keep(): Promise<void> {
     const kinds = this.#server.ownKinds();
     if (kinds === this.#kinds && this.#idleSince.size === 0) return;
@@ -50,7 +50,7 @@ export class LocalApis {
   }
 }
 
-/** Groups that discovery names first have the higher priority. */
+/** Groups listed earlier in discovery get a higher priority. */
 function apiServicesOf({ groups }: KindTable, now: string): readonly KubeObject[] {
   return groups.flatMap(({ group, versions }, at) =>
     versions.map((version, index) => ({

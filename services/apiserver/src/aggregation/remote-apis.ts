@@ -1,26 +1,29 @@
-// The group versions that other servers serve, as the APIService objects of the watch cache say. Asked for by every request;
-// read anew only when an APIService changed.
+// The group versions served by aggregated API servers, according to the cached APIServices. Consulted on every request,
+// and rebuilt only when an APIService changes.
 import { type APIService, builtinKinds } from "@keelson/api";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 
 export type RemoteApi = {
-  /** Of the APIService: `v1beta1.example.com`. */
+  /** Name of the APIService: `v1beta1.example.com`. */
   readonly name: string;
   readonly uid: string;
   readonly group: string;
   readonly version: string;
   readonly service: { readonly namespace: string; readonly name: string; readonly port: number };
-  /** Base64 of the authorities that its certificate is verified against; undefined: the system's. */
+  /** Base64-encoded CAs that verify the server's certificate; undefined means the system's root CAs. */
   readonly caBundle: string | undefined;
-  /** Takes any certificate. */
+  /** Skips TLS verification. */
   readonly isUnverified: boolean;
-  /** What its condition says: whether requests are passed on. */
+  /** The Available condition. Requests are proxied only if it is true. */
   readonly isAvailable: boolean;
 };
 
 const resource = "apiregistration.k8s.io/apiservices";
-/** Nobody takes these over. Measurements of nodes and pods are not among them: an installed metrics server replaces them. */
+/**
+ * Groups that an APIService cannot take over. metrics.k8s.io is not among them, so that metrics-server can replace the
+ * built-in one.
+ */
 const ownGroups: ReadonlySet<string> = new Set(builtinKinds.groups.map(({ group }) => group));
 
 export class RemoteApis {
@@ -32,7 +35,7 @@ export class RemoteApis {
     this.#cache = cache;
   }
 
-  /** Whose path it is: `/apis/<group>/<version>` and all below, and the OpenAPI document about it. */
+  /** The API that serves a path: `/apis/<group>/<version>`, anything below it, or its OpenAPI document. */
   of(path: string): RemoteApi | undefined {
     const apis = this.#current();
     if (apis.size === 0) return undefined;
@@ -57,7 +60,7 @@ export class RemoteApis {
   }
 }
 
-/** Undefined for a group version of this server. */
+/** Undefined for a locally served group version. */
 function remoteApiOf({ metadata, spec, status }: APIService): RemoteApi | undefined {
   const { group = "", version = "", service } = spec ?? {};
   if (service === undefined || service === null || group === "" || ownGroups.has(group)) return undefined;

@@ -1,5 +1,5 @@
-// What other servers serve, as kinds: discovery names them beside this server's own. What a server said last holds while it is
-// away, so that its requests fail by name and nobody else's do.
+// The kinds of aggregated API servers, which discovery lists next to the local ones. A server's last response is kept
+// while it is unavailable, so that only requests for its own resources fail.
 import type { JsonObject, Kind, KindTable, Verb } from "@keelson/api";
 import { items, strings, textAt } from "@keelson/rest";
 import type { RemoteApi } from "./remote-apis.ts";
@@ -12,7 +12,7 @@ export class RemoteKinds {
   #table: KindTable | undefined;
   #own: KindTable | undefined;
 
-  /** The kinds of this server, `own`, and of all others. */
+  /** The local kinds, `own`, plus all remote kinds. */
   with(own: KindTable): KindTable {
     if (this.#kinds.size === 0) return own;
     if (this.#table === undefined || this.#own !== own) this.#table = own.with([...this.#kinds.values()].flat());
@@ -20,7 +20,7 @@ export class RemoteKinds {
     return this.#table;
   }
 
-  /** Takes what the servers said, by the name of their APIService; others are forgotten. */
+  /** Replaces all discovery responses, keyed by APIService name. */
   replace(said: ReadonlyMap<string, { readonly api: RemoteApi; readonly resources: unknown }>): void {
     const text = JSON.stringify([...said].map(([name, { resources }]) => [name, resources]));
     if (text === this.#text) return;
@@ -32,8 +32,8 @@ export class RemoteKinds {
 }
 
 /**
- * The kinds in an APIResourceList. Adapters of metrics list subresources alone (`pods/requests`): they get a resource without verbs,
- * which discovery shows and clients pass over.
+ * The kinds in an APIResourceList. Metrics adapters list subresources without a parent (`pods/requests`). These get a
+ * parent resource without verbs, which discovery shows and clients ignore.
  */
 function kindsOf({ group, version }: RemoteApi, list: Fields): readonly Kind[] {
   const rows = items(list as JsonObject, "resources").filter((row) => textAt(row, "name") !== "");

@@ -1,18 +1,18 @@
-// Connections to the servers behind APIService objects. They know this server by its front-proxy certificate, and believe what it
-// says about users for that alone.
+// Connections to aggregated API servers. They authenticate this server by its front-proxy certificate, and trust the
+// user headers only because of it.
 import { AppError } from "@keelson/base";
 import type { ClientTls, HttpClient, HttpOrigin, TlsMaterial } from "@keelson/ports";
-import { authorityOf } from "../admission/webhook-caller.ts";
-import type { WebhookPlaces } from "../admission/webhook-places.ts";
+import { caOf } from "../admission/webhook-caller.ts";
+import type { WebhookResolver } from "../admission/webhook-resolver.ts";
 import { OriginPool } from "../hooks/origin-pool.ts";
-import { WaitingRooms } from "../hooks/waiting-rooms.ts";
+import { PendingLimiter } from "../hooks/pending-limiter.ts";
 import { remoteOriginsMax, remoteWaitsMax } from "./limits.ts";
 import type { RemoteApi } from "./remote-apis.ts";
 
 export type RemoteServersParts = {
   readonly http: HttpClient;
-  readonly places: WebhookPlaces;
-  /** The front-proxy certificate; its values may change while this runs. */
+  readonly places: WebhookResolver;
+  /** The front-proxy certificate, which may be rotated at run time. */
   readonly identity: Partial<TlsMaterial> | undefined;
 };
 
@@ -22,18 +22,18 @@ export type Connection = { readonly origin: HttpOrigin; readonly host: string; r
 export class RemoteServers {
   readonly #parts: RemoteServersParts;
   readonly #origins = new OriginPool(remoteOriginsMax);
-  /** Requests without an answer yet, by APIService. */
-  readonly #rooms = new WaitingRooms(remoteWaitsMax);
+  /** Pending requests by APIService. */
+  readonly #pending = new PendingLimiter(remoteWaitsMax);
 
   constructor(parts: RemoteServersParts) {
     this.#parts = parts;
   }
 
-  /** Rejects with AppError `net.*` when there is nobody to ask; connections stay open for the next caller. */
+  /** Rejects with AppError `net.*` if no server is reachable. Connections are pooled. */
   async use<T>(api: RemoteApi, work: (connection: Connection) => Promise<T>): Promise<T> {
     const place = await this.#parts.places.find({ service: api.service });
     if (!place.ok) throw new AppError("net.unreachable", place.problem, { retryable: true });
-    const ca = authorityOf(api.caBundle);
+    const ca = caOf(api.caBundle);
     if (ca === undefined)
       throw new AppError("net.unreachable", "the caBundle contains no certificate", { retryable: true });
     const { origin, leave } = this.#originOf(place.connectTo, ca, api.isUnverified);
@@ -45,11 +45,11 @@ export class RemoteServers {
   }
 
   /**
-   * Takes one of the places of those who wait for an answer of this API; undefined when there is none left. The result gives it
-   * back, once.
+   * Acquires a slot for a pending request to this API, and returns an idempotent release function. Undefined if the
+   * limit is reached.
    */
   wait({ name }: RemoteApi): (() => void) | undefined {
-    return this.#rooms.enter(name);
+    return this.#pending.enter(name);
   }
 
   #originOf(url: string, ca: string, isUnverified: boolean): ReturnType<OriginPool["take"]> {

@@ -33,7 +33,7 @@ export function parseRange(text: string): IpRange | undefined {
   return { text, base: ip - (ip % size), size };
 }
 
-/** Network and broadcast addresses are not handed out. */
+/** The network and broadcast addresses are never allocated. */
 export function ipInRange(ip: number, range: IpRange): boolean {
   return ip > range.base && ip < range.base + range.size - 1;
 }

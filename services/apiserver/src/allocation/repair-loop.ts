@@ -1,4 +1,5 @@
-// Finds reserved addresses that no Service holds: a server died between reserving and storing, or while giving back.
+// Releases reserved addresses that no Service uses. They leak when an API server crashes between reserving and storing,
+// or while releasing.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import { kubernetesIp } from "../bootstrap/system-objects.ts";

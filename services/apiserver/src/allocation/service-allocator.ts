@@ -1,6 +1,6 @@
-// Cluster IPs and node ports of Services. Each is reserved by creating a key of its own in the store, so that two
-// API servers can never hand out the same one; the cache only makes the first guess good. A reservation whose
-// Service was never stored is given back, or found and removed by the repair loop.
+// Allocates cluster IPs and node ports. Each is reserved by creating its own key in the store, so two API servers can
+// never allocate the same one; the cache is only used to pick a likely free candidate. A reservation whose Service was
+// never stored is released, either directly or by the repair loop.
 import { equalBytes, text, toHex, utf8 } from "@keelson/base";
 import {
   type FailureStatus,
@@ -53,7 +53,7 @@ export class ServiceAllocator {
     return this.#allocate(kind, carryOver(object, old), old, dryRun);
   }
 
-  /** Gives back what `object` holds and `kept` does not; never fails the request it follows. */
+  /** Releases what `object` uses and `kept` does not. Never fails the request. */
   async release(kind: Kind, object: KubeObject, kept: KubeObject | undefined): Promise<void> {
     if (!isService(kind)) return;
     const still = new Set(kept === undefined ? [] : reservationsOf(kept));
@@ -81,7 +81,7 @@ export class ServiceAllocator {
       if (mine.has(key) || held.includes(key)) return true;
       if (dryRun) return this.#options.cache.collection("ranges").objects.get(utf8(key)) === undefined;
       const written = await this.#options.store.create(key, value);
-      // An update that is tried again after a conflict finds what it reserved the first time.
+      // An update that is retried after a conflict finds its own earlier reservation.
       const own = written.ok || (written.current !== undefined && equalBytes(written.current.value, value));
       if (own) held.push(key);
       return own;
@@ -157,7 +157,7 @@ export class ServiceAllocator {
     const { ipRange, cache } = this.#options;
     const taken = cache.collection("ranges").objects;
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      // The lower part of the range is left to addresses that people choose.
+      // The lower part of the range is left for statically assigned addresses.
       const reservedLow = Math.min(Math.max(16, Math.floor(ipRange.size / 16)), 256);
       const low = ipRange.size > reservedLow * 2 && attempt < attemptsMax / 2 ? reservedLow : 1;
       const ip = formatIp(ipRange.base + low + this.#random(ipRange.size - low - 1));
@@ -175,7 +175,7 @@ export class ServiceAllocator {
     }: {
       readonly field: string;
       readonly reserve: (key: string) => Promise<boolean>;
-      /** Ports of the Service that have theirs already. */
+      /** The Service's ports that already have a node port. */
       readonly before: readonly JsonObject[];
     },
   ): Promise<number | FieldProblem> {
@@ -204,14 +204,14 @@ export class ServiceAllocator {
     return { type: "InternalError", field: "spec.ports", message: "Internal error: range is full" };
   }
 
-  /** Takes a key whatever the objects say: the address of a Service that the server itself makes. */
+  /** Reserves an address unconditionally, for a Service that the API server creates itself. */
   async reserveIp(ip: string): Promise<void> {
     await this.#options.store.create(ipPrefix + ip, utf8(JSON.stringify({ owner: "apiserver", metadata: {} })));
   }
 
   /**
-   * Gives back reservations that no Service holds, if they stood in `suspects` already; returns the suspects of this
-   * pass. Two passes far apart, so that a Service that is just being written keeps what it reserved.
+   * Releases unused reservations that were already in `suspects`, and returns this pass's suspects. Requiring two
+   * passes far apart protects the reservations of a Service that is still being written.
    */
   async repair(suspects: ReadonlySet<string>, kept: readonly string[]): Promise<ReadonlySet<string>> {
     const { cache } = this.#options;
@@ -240,7 +240,7 @@ export class ServiceAllocator {
   }
 }
 
-/** Addresses come from one range, of IPv4: what asks for more would wait for ever. */
+/** There is one IPv4 range, so a request for IPv6 or dual-stack can never be satisfied. */
 function familyProblem(spec: JsonObject): FieldProblem | undefined {
   const refused = (field: string, value: string, why: string): FieldProblem => ({
     type: "FieldValueInvalid",
@@ -259,12 +259,12 @@ function isService(kind: Kind): boolean {
   return kind.group === "" && kind.resource === "services";
 }
 
-/** Load balancers ask there which nodes have endpoints. */
+/** Load balancers use the health check port to find the nodes with endpoints. */
 function wantsHealthCheck(spec: JsonObject): boolean {
   return textAt(spec, "type") === "LoadBalancer" && textAt(spec, "externalTrafficPolicy") === "Local";
 }
 
-/** Addresses that an update leaves out stay as they are. */
+/** Keeps the existing addresses if an update omits them. */
 function carryOver(object: KubeObject, old: KubeObject): KubeObject {
   const spec: Record<string, JsonObject[keyof JsonObject]> = { ...child(object, "spec") };
   const before = child(old, "spec");
@@ -289,7 +289,7 @@ function carryOver(object: KubeObject, old: KubeObject): KubeObject {
   return withField(object, "spec", spec);
 }
 
-/** Store keys of what a Service holds. */
+/** Store keys of a Service's reservations. */
 export function reservationsOf(service: KubeObject): string[] {
   const spec = child(service, "spec");
   const ips = strings(spec, "clusterIPs").filter((ip) => ip !== "None" && ip !== "");

@@ -1,4 +1,4 @@
-// Proves the audit log as an administrator meets it: flags, a policy file, lines in a file that begins anew at its size.
+// Tests the audit log as an administrator uses it: flags, a policy file, and a log file that rotates by size.
 import { gunzipSync } from "node:zlib";
 import { AppError, text } from "@keelson/base";
 import type { Disk, HttpClient } from "@keelson/ports";
@@ -101,7 +101,7 @@ it("a policy that is none stops the server before it serves unrecorded requests"
   );
 });
 
-it("a log begins anew at its size, and old files are compressed and given up", async () => {
+it("a log rotates at its size limit, and old files are compressed and deleted", async () => {
   const disk = createMemoryDisk();
   const clock = clockOf();
   const compress = async (bytes: Uint8Array): Promise<Uint8Array> => {
@@ -121,7 +121,7 @@ it("a log begins anew at its size, and old files are compressed and given up", a
   expect(text(await contentOf(disk, "/log/audit.log"))).toBe("last\n");
   const newest = names.filter((name) => name.endsWith(".gz")).at(-1) ?? "";
   expect(text(gunzipSync(await contentOf(disk, `/log/${newest}`)))).toBe("much longer than a file may be\n");
-  // The next start goes on with the file that is there.
+  // After a restart, the existing file is appended to.
   const next = new LogFile(options, { disk, clock, logger: silentTelemetry.logger });
   await next.append(["more"]);
   expect(text(await contentOf(disk, "/log/audit.log"))).toBe("last\nmore\n");

@@ -1,13 +1,13 @@
-// The audit log of a server: starts a trail for every request that the policy wants recorded, and brings its events to
-// the log file and the webhook.
+// The auditor: starts an audit trail for every request that the policy selects, and sends its events to the log file
+// and the webhook.
 import { AppError, text } from "@keelson/base";
 import { type AuditEvent, type AuditStage, AuditTrail, legacyLine, readAuditPolicy, recordingOf } from "@keelson/audit";
 import { type FailureStatus, internalError, parseJson } from "@keelson/api";
 import type { HttpHeaders, HttpRequest } from "@keelson/ports";
 import type { Answer } from "../http/answer.ts";
 import { attributesOf, type RequestContext } from "../http/request-context.ts";
-import { tellingHead } from "../http/telling-head.ts";
-import { askHook, describeHook, KubeconfigHook } from "../hooks/kubeconfig-hook.ts";
+import { observeHead } from "../http/head-observer.ts";
+import { callHookWithRetries, describeHook, KubeconfigHook } from "../hooks/kubeconfig-hook.ts";
 import { auditWebhookAttempts, auditWebhookTimeoutMs } from "../limits.ts";
 import type { ApiserverWorld, HostFiles } from "../world.ts";
 import { type AuditSink, Delivery } from "./delivery.ts";
@@ -15,17 +15,20 @@ import type { AuditConfig, AuditLogConfig } from "./flags.ts";
 import { LogFile } from "./log-file.ts";
 
 export interface Auditor {
-  /** Starts the record of a request whose sender is known, or not; the Status ends a request that must be recorded and was not. */
+  /**
+   * Starts auditing a request, authenticated or not. Returns a Status if the request must fail because its event could
+   * not be written.
+   */
   begin(context: RequestContext, about: RequestKind): Promise<FailureStatus | undefined>;
-  /** After the last byte of the answer; undefined: the request ended with what was thrown. */
+  /** Called after the response is complete. The response is undefined if the handler threw. */
   end(context: RequestContext, answer: Answer | undefined, isBroken: boolean): Promise<void>;
-  /** Writes what waits. */
+  /** Flushes buffered events. */
   close(): Promise<void>;
 }
 
 export type RequestKind = { readonly isAuthenticated: boolean; readonly isLongRunning: boolean };
 
-/** Undefined when nothing is to be recorded. Throws AppError `file.invalid` for a policy that is none. */
+/** Undefined if auditing is off. Throws AppError `file.invalid` for an invalid policy. */
 export function createAuditor(world: ApiserverWorld, config: AuditConfig): Auditor | undefined {
   const { files, telemetry, scope } = world;
   if (files === undefined || (config.log === undefined && config.webhook === undefined)) return undefined;
@@ -74,16 +77,16 @@ export function createAuditor(world: ApiserverWorld, config: AuditConfig): Audit
         recording,
       );
       if (isLongRunning) {
-        const response = tellingHead(context.response, (code) => {
+        const response = observeHead(context.response, (code) => {
           trail.answers(code);
           void emit(context, trail, "ResponseStarted");
         });
         Object.assign(context, { response });
       }
       Object.assign(context, { trail });
-      // Of a request from nobody known there is one event: its refusal.
+      // An unauthenticated request produces a single event, for its rejection.
       if (!isAuthenticated) {
-        trail.refuses(triedCredentials(request));
+        trail.refuses(describeAuthenticationFailure(request));
         return undefined;
       }
       if (await emit(context, trail, "RequestReceived")) return undefined;
@@ -145,14 +148,14 @@ function webhookSink(
   const retries = { attempts: auditWebhookAttempts, firstMs: initialBackoffMs, sleep: (ms: number) => scope.sleep(ms) };
   return async (events) => {
     const list = { kind: "EventList", apiVersion: "audit.k8s.io/v1", metadata: {}, items: events };
-    const outcome = await askHook(hook, list, { timeoutMs: auditWebhookTimeoutMs, retries });
+    const outcome = await callHookWithRetries(hook, list, { timeoutMs: auditWebhookTimeoutMs, retries });
     if (outcome instanceof AppError || outcome.status >= 300)
       throw new AppError("hook.refused", `the audit webhook did not accept the events: ${describeHook(outcome)}`);
   };
 }
 
-/** What a request tried that could not prove who sent it, as upstream says it. */
-function triedCredentials({ headers, clientCertificate }: HttpRequest): string {
+/** Describes the credentials that an unauthenticated request presented, in upstream's wording. */
+function describeAuthenticationFailure({ headers, clientCertificate }: HttpRequest): string {
   const [scheme = ""] = (headers["authorization"] ?? "").trim().split(/\s+/);
   const tried = [
     ...(scheme === "" ? [] : [scheme.toLowerCase() === "bearer" ? "bearer" : "basic"]),
@@ -163,7 +166,7 @@ function triedCredentials({ headers, clientCertificate }: HttpRequest): string {
     : `Authentication failed, attempted: ${tried.join(", ")}`;
 }
 
-/** Where a request came from, the client first: what proxies say, then who is connected. */
+/** The source IPs of a request, client first: those from proxy headers, then the peer address. */
 function sourceIps(headers: HttpHeaders, remote: string): string[] {
   const forwarded = (headers["x-forwarded-for"] ?? "").split(",").map((address) => address.trim());
   const found = forwarded.filter((address) => /^[\da-f.:]+$/i.test(address));

@@ -1,12 +1,12 @@
-// Brings events to one back end: each before its request goes on, or many at a time behind the requests' backs. What a
-// back end cannot take is counted and given up: the log never stops the server.
+// Delivers audit events to one backend, either blocking the request or asynchronously in batches. Events that the
+// backend cannot accept are counted and dropped, so auditing never stalls the server.
 import { AppError, messageOf } from "@keelson/base";
 import { type AuditEvent, truncated } from "@keelson/audit";
 import type { Clock, Scope, Telemetry } from "@keelson/ports";
 
 export type DeliveryOptions = {
   readonly mode: "batch" | "blocking" | "blocking-strict";
-  /** Events that may wait; further ones are given up. */
+  /** Maximum number of buffered events; further ones are dropped. */
   readonly bufferEventsMax: number;
   readonly batchEventsMax: number;
   readonly waitMs: number;
@@ -14,7 +14,7 @@ export type DeliveryOptions = {
   readonly truncate: { readonly eventBytesMax: number; readonly batchBytesMax: number } | undefined;
 };
 
-/** Throws AppError when it cannot take them. */
+/** Throws AppError if the events cannot be written. */
 export type AuditSink = (events: readonly AuditEvent[]) => Promise<void>;
 
 export class Delivery {
@@ -30,7 +30,7 @@ export class Delivery {
   #tokens: number;
   #tokensAtMs: number;
 
-  /** `plugin` is what metrics call it. */
+  /** `plugin` is the backend's label in metrics. */
   constructor(
     plugin: string,
     sink: AuditSink,
@@ -76,7 +76,7 @@ export class Delivery {
     forget();
   }
 
-  /** Sends what waits, before the process ends. */
+  /** Flushes buffered events at shutdown. */
   async flush(): Promise<void> {
     while (this.#waiting.length > 0) if (!(await this.#send(this.#nextBatch()))) return;
   }
@@ -127,7 +127,7 @@ export class Delivery {
     logger.log("error", "failed to write audit events", { plugin: this.#plugin, events: count, why });
   }
 
-  /** Waits until one more batch may go. */
+  /** Waits until the rate limit allows another batch. */
   async #throttle(scope: Scope): Promise<void> {
     const { throttle } = this.#options;
     if (throttle === undefined) return;

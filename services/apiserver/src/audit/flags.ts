@@ -1,4 +1,4 @@
-// Flags of the audit log, with upstream's names and defaults, and what they come to.
+// Audit flags, with upstream's names and defaults, and the configuration they produce.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { DeliveryOptions } from "./delivery.ts";
 
@@ -134,19 +134,19 @@ export type AuditConfig = {
 };
 
 export type AuditLogConfig = {
-  /** `-`: standard output. */
+  /** `-` means standard output. */
   readonly path: string;
   readonly isLegacy: boolean;
   readonly bytesMax: number;
-  /** 0: all. */
+  /** 0 means no limit. */
   readonly backupsMax: number;
-  /** 0: any age. */
+  /** 0 means no limit. */
   readonly daysMax: number;
   readonly compress: boolean;
   readonly delivery: DeliveryOptions;
 };
 
-/** Problems of flags that do not fit together are added to `problems`. */
+/** Adds invalid flag combinations to `problems`. */
 export function auditConfigOf(values: FlagValues<typeof auditFlags>, problems: string[]): AuditConfig {
   const path = values["audit-log-path"];
   const configFile = values["audit-webhook-config-file"];

@@ -1,16 +1,16 @@
-// A log file that begins anew at a size. Old files are named after the time they ended, as upstream's are: `audit.log`
-// becomes `audit-2026-01-31T08-00-00.000.log`. What arrives while a write is on its way is written with the next one.
+// A log file that rotates by size. Rotated files are named after the time of rotation, as upstream does: `audit.log`
+// becomes `audit-2026-01-31T08-00-00.000.log`. Lines that arrive during a write are batched into the next one.
 import { AppError, concatBytes, messageOf, utf8 } from "@keelson/base";
 import type { Clock, Disk, DiskFile, Logger } from "@keelson/ports";
 
 export type LogFileOptions = {
   readonly path: string;
   readonly bytesMax: number;
-  /** 0: all. */
+  /** 0 means no limit. */
   readonly backupsMax: number;
-  /** 0: any age. */
+  /** 0 means no limit. */
   readonly daysMax: number;
-  /** gzip of old files; undefined: they stay as they are. */
+  /** Compresses rotated files with gzip; undefined disables compression. */
   readonly compress: ((bytes: Uint8Array) => Promise<Uint8Array>) | undefined;
 };
 
@@ -49,7 +49,7 @@ export class LogFile {
     if (this.#next === undefined) {
       const before = this.#last;
       this.#next = before.then(() => this.#write());
-      this.#last = this.#next.catch(() => undefined); // told to those who wait for these lines
+      this.#last = this.#next.catch(() => undefined); // reported to the callers of append
     }
     return this.#next;
   }
@@ -105,7 +105,7 @@ export class LogFile {
     try {
       await this.#tidy();
     } catch (error) {
-      // Old files that stay are no reason not to write new lines.
+      // A failed cleanup must not stop new lines from being written.
       if (!(error instanceof AppError)) throw error;
       this.#world.logger.log("warn", "failed to clean up rotated audit logs", { cause: messageOf(error) });
     }
@@ -135,7 +135,7 @@ export class LogFile {
     return Number.isNaN(endedMs) ? undefined : { name, endedMs, isCompressed };
   }
 
-  /** In pieces: members of gzip that follow each other are one file. */
+  /** Compresses in chunks: concatenated gzip members form a valid gzip file. */
   async #compressed(name: string, compress: (bytes: Uint8Array) => Promise<Uint8Array>): Promise<void> {
     const { disk } = this.#world;
     const from = await disk.open(this.#place(name));

@@ -1,5 +1,5 @@
-// Who sends a request: client certificate, static bearer token, service-account token, else nobody. A credential
-// that is presented and wrong is an error, never anonymous.
+// Authenticates a request by client certificate or bearer token, and otherwise treats it as anonymous. An invalid
+// credential is an error and never falls back to anonymous.
 import type { Clock, HttpRequest } from "@keelson/ports";
 import type { UserInfo } from "@keelson/rest";
 import type { Authentication } from "./authentication.ts";
@@ -12,15 +12,15 @@ export type AuthenticatorOptions = {
   readonly clock: Clock;
   readonly staticTokens: ReadonlyMap<string, UserInfo>;
   readonly serviceAccounts: TokenAuthenticator;
-  /** Asked in this order about tokens that are none of the cluster's own. */
+  /** Tried in order for tokens that the cluster did not issue. */
   readonly readers: readonly TokenReader[];
-  /** Whether a request without credentials may be anonymous at this path; else it is refused. */
+  /** Whether a request without credentials is allowed as anonymous at this path. */
   readonly mayBeAnonymous: (path: string) => boolean;
 };
 
-/** Decides who a request comes from. */
+/** Authenticates a request. */
 export async function authenticate(request: HttpRequest, options: AuthenticatorOptions): Promise<Authentication> {
-  // A certificate without a common name names nobody: whatever else the request presents decides.
+  // A certificate without a common name identifies no user, so other credentials are tried.
   if (request.clientCertificate !== undefined && request.clientCertificate.commonName !== "") {
     const { commonName, organizations, fingerprint } = request.clientCertificate;
     const extra =
@@ -37,7 +37,7 @@ export async function authenticate(request: HttpRequest, options: AuthenticatorO
   return authenticateToken(token, options);
 }
 
-/** Who a bearer token stands for; also what TokenReview asks. */
+/** Authenticates a bearer token. Also used by TokenReview. */
 export async function authenticateToken(token: string, options: AuthenticatorOptions): Promise<Authentication> {
   const known = options.staticTokens.get(token);
   if (known !== undefined) return { ok: true, user: authenticated(known) };
@@ -52,7 +52,7 @@ export async function authenticateToken(token: string, options: AuthenticatorOpt
   return refusal;
 }
 
-/** Adds the group of everybody who proved who they are. */
+/** Adds the group system:authenticated. */
 export function authenticated(user: UserInfo): UserInfo {
   return user.groups.includes("system:authenticated")
     ? user

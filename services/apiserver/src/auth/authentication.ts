@@ -1,8 +1,8 @@
-// What looking at a credential comes to. Every way of authenticating answers with it.
+// The result type shared by all authenticators.
 import type { UserInfo } from "@keelson/rest";
 
-/** `reason` is what a TokenReview shows; the holder of the credential only learns `Unauthorized`. */
+/** `reason` appears in TokenReviews. The client itself only sees `Unauthorized`. */
 export type Authentication =
-  /** `audiences`: those asked for that the credential is meant for; undefined when it names none. */
+  /** `audiences` are the requested audiences that the credential is valid for; undefined if it has none. */
   | { readonly ok: true; readonly user: UserInfo; readonly audiences?: readonly string[] | undefined }
   | { readonly ok: false; readonly reason: string };

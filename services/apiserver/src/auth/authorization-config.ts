@@ -1,5 +1,4 @@
-// Who is asked whether a request is allowed, in which order: from --authorization-mode and its companions, or from the file of
-// --authorization-config.
+// The ordered list of authorizers, from --authorization-mode and related flags or from the --authorization-config file.
 import { type ConfigFields, type ConfigResult, readConfigFile } from "@keelson/api";
 import { type AccessWebhookConfig, matchConditionsCel } from "./webhook/access-webhook.ts";
 

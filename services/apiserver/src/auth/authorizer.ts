@@ -1,5 +1,5 @@
-// Who may do what: the modes of --authorization-mode asked in order, the first that allows wins, default deny.
-// Roles and bindings are read from the watch cache and decoded once per change.
+// Authorization: the authorizers are consulted in order, the first to allow or deny decides, and the default is to
+// deny. Roles and bindings are read from the watch cache and decoded once per change.
 import { utf8 } from "@keelson/base";
 import type { Logger } from "@keelson/ports";
 import { type KubeObject, type LabelSelector, selectorMatches, selectorOf } from "@keelson/api";
@@ -23,13 +23,13 @@ import type { HookWorld, Retries } from "../hooks/kubeconfig-hook.ts";
 import type { AuthorizationMode, AuthorizerStep } from "./authorization-config.ts";
 import { AccessWebhook, type Opinion } from "./webhook/access-webhook.ts";
 import { createNodeAuthorizer } from "./node-authorizer.ts";
-import { Answers } from "./question.ts";
+import { DecisionCache } from "./decision-cache.ts";
 
 export interface Authorizer {
-  /** For those who can wait: webhooks are asked. */
-  ask(asked: Attributes): Promise<Decision>;
-  /** At once. What only a webhook knows, and nobody has asked yet, is not allowed. */
-  decide(asked: Attributes): Decision;
+  /** Asynchronous authorization, which may call webhooks. */
+  ask(attributes: Attributes): Promise<Decision>;
+  /** Synchronous authorization. A request that needs an uncached webhook decision is not allowed. */
+  decide(attributes: Attributes): Decision;
   /** Rules of `user` in a namespace, for SelfSubjectRulesReview and escalation checks. */
   rules(user: UserInfo, namespace: string): readonly PolicyRule[];
   /** Rules of a role; undefined when there is none. */
@@ -41,7 +41,7 @@ export interface Authorizer {
 
 export type AuthorizerWorld = HookWorld & Pick<Retries, "sleep"> & { readonly logger: Logger };
 
-/** `world` is for webhooks; undefined where there are none. */
+/** `world` is only needed for webhooks. */
 export function createAuthorizer(
   steps: readonly AuthorizerStep[],
   cache: WatchCache,
@@ -54,47 +54,47 @@ export function createAuthorizer(
     step,
     webhook: step.mode === "Webhook" && world !== undefined ? new AccessWebhook(step.webhook, world) : undefined,
   }));
-  /** The first clear word counts; undefined where `opinionOf` has none yet. */
+  /** The first allow or deny wins. Undefined if `opinionOf` has no decision yet. */
   const decide = (
-    asked: Attributes,
+    attributes: Attributes,
     opinionOf: (webhook: AccessWebhook) => Opinion | undefined,
   ): Decision | undefined => {
-    if (asked.user.groups.includes("system:masters")) return { allowed: true, reason: "" };
+    if (attributes.user.groups.includes("system:masters")) return { allowed: true, reason: "" };
     let reason = "";
     for (const { step, webhook } of deciders) {
       if (webhook !== undefined) {
         const opinion = opinionOf(webhook);
         if (opinion === undefined) return undefined;
-        if (opinion.says !== "nothing") return { allowed: opinion.says === "allow", reason: opinion.reason };
+        if (opinion.verdict !== "nothing") return { allowed: opinion.verdict === "allow", reason: opinion.reason };
         if (opinion.reason !== "") ({ reason } = opinion);
       } else if (step.mode !== "Webhook") {
-        const decision = decideBy(step.mode, asked, rbac, node);
+        const decision = decideBy(step.mode, attributes, rbac, node);
         if (decision.allowed) return decision;
         if (decision.reason !== "") ({ reason } = decision);
       }
     }
     return { allowed: false, reason };
   };
-  const ask = async (asked: Attributes): Promise<Decision> => {
+  const ask = async (attributes: Attributes): Promise<Decision> => {
     const opinions = new Map<AccessWebhook, Opinion>();
     for (;;) {
       const missing: AccessWebhook[] = [];
-      const decision = decide(asked, (webhook) => {
+      const decision = decide(attributes, (webhook) => {
         const opinion = opinions.get(webhook);
         if (opinion === undefined) missing.push(webhook);
         return opinion;
       });
       const [next] = missing;
       if (decision !== undefined || next === undefined) return decision ?? { allowed: false, reason: "" };
-      opinions.set(next, await next.ask(asked));
+      opinions.set(next, await next.ask(attributes));
     }
   };
   return {
     ask,
-    decide: (asked) => {
-      const decision = decide(asked, (webhook) => webhook.known(asked));
+    decide: (attributes) => {
+      const decision = decide(attributes, (webhook) => webhook.known(attributes));
       if (decision !== undefined) return decision;
-      void ask(asked); // so that the next attempt knows
+      void ask(attributes); // fills the cache for the next attempt
       return { allowed: false, reason: "the authorization webhook has not responded yet" };
     },
     rules: (user, namespace) => rulesFor(user, namespace, source),
@@ -104,9 +104,9 @@ export function createAuthorizer(
 
 function decideBy(
   mode: Exclude<AuthorizationMode, "Webhook">,
-  asked: Attributes,
-  rbac: (asked: Attributes) => Decision,
-  node: (asked: Attributes) => Decision,
+  attributes: Attributes,
+  rbac: (attributes: Attributes) => Decision,
+  node: (attributes: Attributes) => Decision,
 ): Decision {
   switch (mode) {
     case "AlwaysAllow":
@@ -114,23 +114,25 @@ function decideBy(
     case "AlwaysDeny":
       return { allowed: false, reason: "Everything is forbidden." };
     case "Node":
-      return node(asked);
+      return node(attributes);
     case "RBAC":
-      return rbac(asked);
+      return rbac(attributes);
   }
 }
 
 const rbacResources = ["clusterrolebindings", "rolebindings", "clusterroles", "roles"] as const;
 
-/** Decisions are remembered until a role or a binding changes. */
-function createRbac(cache: WatchCache, source: RbacSource): (asked: Attributes) => Decision {
-  let known: { readonly of: readonly unknown[]; readonly answers: Answers<Decision> } | undefined;
-  const answersOfNow = (): Answers<Decision> => {
+/** Decisions are cached until a role or a binding changes. */
+function createRbac(cache: WatchCache, source: RbacSource): (attributes: Attributes) => Decision {
+  let known: { readonly of: readonly unknown[]; readonly answers: DecisionCache<Decision> } | undefined;
+  const answersOfNow = (): DecisionCache<Decision> => {
     const of = rbacResources.flatMap((name) => [cache.collection(name), cache.collection(name).lastRevision]);
-    if (known === undefined || !of.every((value, i) => value === known?.of[i])) known = { of, answers: new Answers() };
+    if (known === undefined || !of.every((value, i) => value === known?.of[i]))
+      known = { of, answers: new DecisionCache() };
     return known.answers;
   };
-  return (asked) => answersOfNow().about(asked, () => rbacAuthorizeAny(asked, source)) ?? rbacAuthorize(asked, source);
+  return (attributes) =>
+    answersOfNow().about(attributes, () => rbacAuthorizeAny(attributes, source)) ?? rbacAuthorize(attributes, source);
 }
 
 function createRbacSource(cache: WatchCache): RbacSource {
@@ -140,7 +142,7 @@ function createRbacSource(cache: WatchCache): RbacSource {
   );
   const clusterRoles = memo(cache, "clusterroles", (objects) => {
     const all = [...objects];
-    return new Map(all.map((role) => [role.metadata.name ?? "", gatheredRules(role, all)]));
+    return new Map(all.map((role) => [role.metadata.name ?? "", aggregatedRules(role, all)]));
   });
   const roles = memo(
     cache,
@@ -158,8 +160,8 @@ function createRbacSource(cache: WatchCache): RbacSource {
   };
 }
 
-/** Rules of a role; of one with an aggregationRule those of the roles it selects. Each role is looked at once. */
-function gatheredRules(role: KubeObject, all: readonly KubeObject[], seen = new Set<KubeObject>()): PolicyRule[] {
+/** The rules of a role, or with an aggregationRule those of the roles it selects. Each role is visited once. */
+function aggregatedRules(role: KubeObject, all: readonly KubeObject[], seen = new Set<KubeObject>()): PolicyRule[] {
   if (seen.has(role)) return [];
   seen.add(role);
   const selectors = items(child(role, "aggregationRule"), "clusterRoleSelectors").map((selector) =>
@@ -167,10 +169,10 @@ function gatheredRules(role: KubeObject, all: readonly KubeObject[], seen = new 
   );
   if (selectors.length === 0) return rulesIn(role);
   const chosen = all.filter(({ metadata }) => selectors.some((selector) => selectorMatches(selector, metadata.labels)));
-  return chosen.flatMap((other) => gatheredRules(other, all, seen));
+  return chosen.flatMap((other) => aggregatedRules(other, all, seen));
 }
 
-/** What `build` made of a resource's objects, made again only after one of them changed. */
+/** Memoizes `build` until an object of the resource changes. */
 function memo<T>(cache: WatchCache, resource: string, build: (objects: Iterable<KubeObject>) => T): () => T {
   let built: { readonly value: T; readonly of: unknown; readonly revision: number } | undefined;
   return () => {

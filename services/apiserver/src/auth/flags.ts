@@ -1,4 +1,4 @@
-// Flags that say who is believed and who decides, with upstream's names and defaults.
+// Authentication and authorization flags, with upstream's names and defaults.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { OidcFlags } from "./tokens/config.ts";
 import type { TokenWebhookConfig } from "./webhook/token-webhook.ts";
@@ -65,7 +65,7 @@ export const authFlags = {
 } as const satisfies FlagSpec;
 
 export type AuthConfig = {
-  /** Whether machines may show bootstrap tokens. */
+  /** Whether bootstrap tokens are accepted. */
   readonly bootstrapTokens: boolean;
   readonly authenticationFile: string | undefined;
   readonly oidc: OidcFlags | undefined;
@@ -81,7 +81,7 @@ export type AuthConfig = {
     | undefined;
 };
 
-/** Problems of flags that do not fit together are added to `problems`. */
+/** Adds invalid flag combinations to `problems`. */
 export function authConfigOf(
   values: FlagValues<typeof authFlags>,
   { modes, isModeGiven }: { readonly modes: readonly string[]; readonly isModeGiven: boolean },

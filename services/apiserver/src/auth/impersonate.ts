@@ -1,11 +1,11 @@
-// Impersonation headers: who a user may pretend to be is decided by the authorizer, one header at a time.
+// Impersonation: the authorizer checks each impersonation header separately.
 import { type FailureStatus, forbidden, internalError } from "@keelson/api";
 import { type Attributes, forbiddenMessage, resourceAttributes, type UserInfo } from "@keelson/rest";
 import type { HttpHeaders } from "@keelson/ports";
 import type { Outcome } from "../outcome.ts";
 import type { Authorizer } from "./authorizer.ts";
 
-/** The user the request acts as: itself, or the impersonated one when every part of it is allowed. */
+/** The effective user: the impersonated one if every header is authorized, or the original user if there are none. */
 export async function impersonate(
   user: UserInfo,
   headers: HttpHeaders,
@@ -69,7 +69,7 @@ function decodeKey(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    return text; // a malformed escape stays as it came
+    return text; // keep a malformed escape as it is
   }
 }
 

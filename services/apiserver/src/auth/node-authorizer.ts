@@ -1,5 +1,5 @@
-// The Node authorizer: a kubelet may do what the role system:node lists, and of secrets, config maps, claims,
-// volumes and tokens only what a pod bound to its node uses; of pods, nodes, leases and CSINodes only its own.
+// The Node authorizer. A kubelet has the permissions of the system:node role, limited to the Secrets, ConfigMaps,
+// claims, volumes and tokens used by pods bound to its node, and to its own pods, Node, Lease and CSINode.
 import { startsWithBytes, utf8 } from "@keelson/base";
 import { type KubeObject, localPath } from "@keelson/api";
 import { type Attributes, bootstrapClusterRoles, child, type Decision, items, ruleAllows, textAt } from "@keelson/rest";
@@ -8,73 +8,77 @@ import type { WatchCache } from "../cache/watch-cache.ts";
 const nodeUserPrefix = "system:node:";
 const nodeRules = [
   ...(bootstrapClusterRoles.find((role) => role.name === "system:node")?.rules ?? []),
-  // A node deletes the data of its local volumes, and says so.
+  // A node deletes the data of its local volumes and then removes their finalizer.
   { apiGroups: [""], resources: ["persistentvolumes"], verbs: ["list", "watch", "update"] },
 ];
 
-/** Name of the node that a user is; undefined for everybody else. */
+/** The node name of a node user; undefined for other users. */
 export function nodeNameOf(user: { readonly name: string; readonly groups: readonly string[] }): string | undefined {
   const isNode = user.groups.includes("system:nodes") && user.name.startsWith(nodeUserPrefix);
   return isNode ? user.name.slice(nodeUserPrefix.length) : undefined;
 }
 
-export function createNodeAuthorizer(cache: WatchCache): (asked: Attributes) => Decision {
-  return (asked) => {
-    const node = nodeNameOf(asked.user);
+export function createNodeAuthorizer(cache: WatchCache): (attributes: Attributes) => Decision {
+  return (attributes) => {
+    const node = nodeNameOf(attributes.user);
     if (node === undefined) return noOpinion;
-    const refused = graphRefusal(asked, node, cache);
+    const refused = graphDenial(attributes, node, cache);
     if (refused !== undefined) return { allowed: false, reason: refused };
-    return nodeRules.some((rule) => ruleAllows(rule, asked)) ? { allowed: true, reason: "" } : noOpinion;
+    return nodeRules.some((rule) => ruleAllows(rule, attributes)) ? { allowed: true, reason: "" } : noOpinion;
   };
 }
 
 const noOpinion: Decision = { allowed: false, reason: "" };
 
-/** Why a node may not touch one object; undefined when the rules decide. */
-function graphRefusal(asked: Attributes, node: string, cache: WatchCache): string | undefined {
-  const id = `${asked.resource}.${asked.group}`;
-  const reads = ["get", "list", "watch"].includes(asked.verb);
+/** Why the node may not access this object; undefined if the static rules decide. */
+function graphDenial(attributes: Attributes, node: string, cache: WatchCache): string | undefined {
+  const id = `${attributes.resource}.${attributes.group}`;
+  const reads = ["get", "list", "watch"].includes(attributes.verb);
   switch (id) {
     case "nodes.":
-      return reads && asked.name !== node ? "can only read its own Node object" : undefined;
+      return reads && attributes.name !== node ? "can only read its own Node object" : undefined;
     case "pods.": {
-      if (!reads || asked.nodeName === node) return undefined;
-      if (asked.name === "" || asked.namespace === "")
+      if (!reads || attributes.nodeName === node) return undefined;
+      if (attributes.name === "" || attributes.namespace === "")
         return "can only list/watch pods with spec.nodeName field selector";
-      const pod = cache.collection("pods").objects.get(utf8(`/registry/pods/${asked.namespace}/${asked.name}`));
-      // What is not there may be asked for, and found missing; not waited for.
-      const isOwn = pod === undefined ? asked.verb === "get" : isOn(pod.object, node);
-      return isOwn ? undefined : noRelationship(node, asked.name);
+      const pod = cache
+        .collection("pods")
+        .objects.get(utf8(`/registry/pods/${attributes.namespace}/${attributes.name}`));
+      // A missing pod may be read (and is not found), but may not be watched.
+      const isOwn = pod === undefined ? attributes.verb === "get" : isOn(pod.object, node);
+      return isOwn ? undefined : noRelationship(node, attributes.name);
     }
     case "secrets.":
     case "configmaps.":
     case "persistentvolumeclaims.": {
-      if (asked.name === "" || asked.namespace === "") return `can only read resources of this type by name`;
-      const used = somePodOn(cache, node, asked.namespace, (pod) => uses(pod, asked.resource, asked.name));
-      return used ? undefined : noRelationship(node, asked.name);
+      if (attributes.name === "" || attributes.namespace === "") return `can only read resources of this type by name`;
+      const used = somePodOn(cache, node, attributes.namespace, (pod) =>
+        uses(pod, attributes.resource, attributes.name),
+      );
+      return used ? undefined : noRelationship(node, attributes.name);
     }
     case "persistentvolumes.": {
       if (reads) return undefined;
       const volume = cache
         .collection("persistentvolumes")
-        .objects.get(utf8(`/registry/persistentvolumes/${asked.name}`));
+        .objects.get(utf8(`/registry/persistentvolumes/${attributes.name}`));
       const isHolder = volume?.object.metadata.labels?.[localPath.nodeLabel] === node;
-      return isHolder ? undefined : noRelationship(node, asked.name);
+      return isHolder ? undefined : noRelationship(node, attributes.name);
     }
     case "serviceaccounts.": {
-      // Mirror pods, which nodes make up, have none.
-      const hasIt = (pod: KubeObject): boolean => textAt(child(pod, "spec"), "serviceAccountName") === asked.name;
-      const used = somePodOn(cache, node, asked.namespace, hasIt);
-      return used ? undefined : noRelationship(node, asked.name);
+      // Mirror pods, which nodes create, have no service account.
+      const hasIt = (pod: KubeObject): boolean => textAt(child(pod, "spec"), "serviceAccountName") === attributes.name;
+      const used = somePodOn(cache, node, attributes.namespace, hasIt);
+      return used ? undefined : noRelationship(node, attributes.name);
     }
     case "leases.coordination.k8s.io":
-      if (asked.namespace !== "kube-node-lease")
+      if (attributes.namespace !== "kube-node-lease")
         return 'can only access leases in the "kube-node-lease" system namespace';
-      return asked.verb === "create" || asked.name === node
+      return attributes.verb === "create" || attributes.name === node
         ? undefined
         : "can only access node lease with the same name as the requesting node";
     case "csinodes.storage.k8s.io":
-      return asked.verb === "create" || asked.name === node
+      return attributes.verb === "create" || attributes.name === node
         ? undefined
         : "can only access CSINode with the same name as the requesting node";
     default:
@@ -86,7 +90,7 @@ function noRelationship(node: string, name: string): string {
   return `no relationship found between node '${node}' and this object (${name})`;
 }
 
-/** Parses no more pods than it takes to find one. */
+/** Stops parsing pods at the first match. */
 function somePodOn(cache: WatchCache, node: string, namespace: string, is: (pod: KubeObject) => boolean): boolean {
   const prefix = utf8(`/registry/pods/${namespace}/`);
   const pods = cache.collection("pods").onNode(node);

@@ -1,5 +1,5 @@
-// Service-account tokens: what they claim, how they are made by TokenRequest, and when one still counts. A bound
-// token dies with its service account, pod, secret or node: all are looked up on every use.
+// Service account tokens: their claims, issuing by TokenRequest, and validation. A bound token becomes invalid when its
+// service account, pod, Secret or node is deleted; these are looked up on every use.
 import { toHex } from "@keelson/base";
 import type { Clock, Entropy } from "@keelson/ports";
 import type { KubeObject } from "@keelson/api";
@@ -20,7 +20,7 @@ export type TokenRequestInput = {
 };
 
 export interface TokenAuthenticator {
-  /** `audiences` undefined: the API server's own. */
+  /** `audiences` defaults to the API server's own. */
   authenticate(token: string, audiences: readonly string[] | undefined): Promise<Authentication>;
   issue(input: TokenRequestInput): Promise<{ readonly token: string; readonly expirationMs: number }>;
 }
@@ -29,7 +29,7 @@ export type TokenOptions = {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly keys: TokenKeys;
-  /** The first signs; all are accepted. */
+  /** The first is used for new tokens; all are accepted. */
   readonly issuers: readonly string[];
   readonly audiences: readonly string[];
   /** Looks an object up by its resource; undefined when there is none. */
@@ -106,7 +106,7 @@ async function checkClaims(
     const bound = child(own, kind);
     if (bound === undefined) continue;
     const uid = textAt(bound, "uid");
-    // A node beside a pod is information only; it need not exist any more.
+    // In a pod-bound token the node is informational and need not exist any more.
     if (kind !== "node" || child(own, "pod") === undefined) {
       const object = await options.lookup(`${kind}s`, kind === "node" ? "" : namespace, textAt(bound, "name"));
       if (object === undefined || object.metadata.uid !== uid)
@@ -123,7 +123,7 @@ async function checkClaims(
   };
 }
 
-/** The user that a service account is. */
+/** The user info of a service account. */
 export function serviceAccountUser(
   namespace: string,
   name: string,

@@ -1,5 +1,5 @@
-// What flags and files say about who is believed and who decides, put to work. Throws AppError `file.invalid` for a file that
-// cannot be used.
+// Builds the token authenticators and authorizers from flags and configuration files. Throws AppError `file.invalid`
+// for an invalid file.
 import { AppError } from "@keelson/base";
 import type { ConfigResult } from "@keelson/api";
 import { accessWebhookTimeoutMs } from "../limits.ts";
@@ -13,9 +13,9 @@ import { createIssuers, type TokenReader } from "./tokens/issuers.ts";
 import { createTokenWebhook } from "./webhook/token-webhook.ts";
 
 export type TokenSources = {
-  /** Asked in this order about tokens that are none of the cluster's own. */
+  /** Tried in order for tokens that the cluster did not issue. */
   readonly readers: readonly TokenReader[];
-  /** Undefined: --anonymous-auth alone decides. */
+  /** If undefined, only --anonymous-auth applies. */
   readonly anonymous: AnonymousRule | undefined;
 };
 

@@ -1,10 +1,10 @@
-// Proves that the endpoints of the Service kubernetes follow the API servers as they stop or are lost.
+// Tests that the endpoints of the `kubernetes` Service are updated when API servers stop or crash.
 import type { EndpointSlice } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { createTestServer } from "../testing/test-server.ts";
-import { keepEndpoints } from "./endpoints.ts";
+import { startEndpointReconciler } from "./endpoints.ts";
 
 const otherKey = "/registry/masterleases/127.0.0.1:7000";
 
@@ -12,7 +12,7 @@ async function start() {
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   const test = await createTestServer(clock, ["--secure-port=6443"]);
   const other = await test.store.create(otherKey, utf8("{}"));
-  const kept = keepEndpoints(test.server, test.server.world.scope);
+  const kept = startEndpointReconciler(test.server, test.server.world.scope);
   const ports = async (): Promise<readonly unknown[]> => {
     const list = await test.send({ path: "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices" });
     return (list.json()["items"] as EndpointSlice[]).map((slice) => slice.ports?.[0]?.port);

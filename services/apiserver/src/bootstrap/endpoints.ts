@@ -1,5 +1,5 @@
-// The endpoints of the Service named kubernetes: every API server keeps a leased key alive and writes down who else
-// has one. A server that dies disappears from the endpoints when its lease ends.
+// Reconciles the endpoints of the `kubernetes` Service. Every API server keeps a leased key alive and writes the
+// addresses of all such keys to the endpoints. A crashed server is removed when its lease expires.
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
 import { internalError, jsonEqual, type KubeObject } from "@keelson/api";
 import { prefixRange } from "@keelson/feeds";
@@ -11,22 +11,22 @@ import { ensure, systemCause } from "./system-objects.ts";
 
 const prefix = "/registry/masterleases/";
 const leaseSeconds = 6;
-/** Kubernetes' own API servers write addresses alone under the same keys, and their endpoints themselves. */
+/** Upstream API servers use the same keys without a port, and write their endpoints themselves. */
 const withPort = /^(\[.*\]|[^:]*):\d+$/;
 const everyMs = 2_000;
-/** How long a stopping server waits for the store to take its withdrawal. */
+/** How long a stopping server waits for the store while removing itself from the endpoints. */
 const withdrawTimeoutMs = 1_000;
-/** How long it serves after that, so that proxies have changed their rules before its port closes. */
+/** How long it keeps serving afterwards, so that proxies update their rules before its port closes. */
 const withdrawDrainMs = 500;
 const slicePrefix = "/registry/endpointslices/default/";
 
-export type KeptEndpoints = {
+export type EndpointReconciler = {
   /** Takes this server out of the endpoints, unless it is the last one. */
   readonly withdraw: () => Promise<void>;
 };
 
-/** Keeps the endpoints until `withdraw`, or until the scope stops. */
-export function keepEndpoints(server: ApiServer, scope: Scope): KeptEndpoints {
+/** Reconciles the endpoints until `withdraw` is called or the scope stops. */
+export function startEndpointReconciler(server: ApiServer, scope: Scope): EndpointReconciler {
   const own = scope.child("endpoints");
   let lease: bigint | undefined;
   const reconcile = async (): Promise<void> => {
@@ -100,7 +100,7 @@ async function announced(server: ApiServer): Promise<string[]> {
 }
 
 async function writeEndpoints(server: ApiServer, addresses: readonly string[]): Promise<void> {
-  // As upstream: the last known servers are of more use than none.
+  // As upstream does, keep the last known servers rather than writing an empty list.
   if (addresses.length === 0) return;
   const pairs = addresses.map((address) => {
     const colon = address.lastIndexOf(":");
@@ -149,7 +149,7 @@ async function deleteOtherSlices(server: ApiServer, wanted: ReadonlySet<string>)
   }
 }
 
-/** Creates the object, or brings some fields of it up to date. */
+/** Creates the object, or updates the given fields. */
 async function put(server: ApiServer, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
   const isCurrent = (stored: KubeObject): boolean => fields.every((field) => jsonEqual(stored[field], object[field]));
   const cached = server.objects.cached(key);

@@ -1,5 +1,5 @@
-// Proves that over data of Kubernetes' own API server, which binds its controllers' accounts alone, our controllers get
-// their rights, and that an administrator's word against it counts.
+// Tests that Keelson's controllers get their permissions on data created by an upstream API server, which binds only
+// its own controllers' accounts, and that an administrator can opt out.
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { createTestServer } from "../testing/test-server.ts";

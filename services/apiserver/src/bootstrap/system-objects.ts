@@ -1,5 +1,6 @@
-// What every cluster has from the start: namespaces, a default StorageClass, priority classes, roles and their
-// bindings, the Service named kubernetes. Several API servers may do this at once: what exists is left alone or only added to.
+// Creates the objects that every cluster starts with: namespaces, a default StorageClass, priority classes, roles and
+// bindings, and the `kubernetes` Service. Several API servers may do this concurrently: existing objects are left alone
+// or only extended.
 import { formatTime, internalError, type KubeObject } from "@keelson/api";
 import {
   type BootstrapBinding,
@@ -27,7 +28,7 @@ const defaultsLabel = { "kubernetes.io/bootstrapping": "rbac-defaults" };
 
 /** Creates what is missing. */
 export async function bootstrapSystem(server: ApiServer): Promise<void> {
-  // Only a new cluster: who deletes the class, or prefers another, has decided.
+  // Only in a new cluster, so that an administrator can delete or replace the class.
   if (server.objects.cached("/registry/namespaces/kube-system") === undefined)
     await ensure(server, "/registry/storageclasses/local-path", localPathClass);
   const tasks: (() => Promise<void>)[] = [
@@ -42,7 +43,7 @@ export async function bootstrapSystem(server: ApiServer): Promise<void> {
     () => server.services.reserveIp(kubernetesIp(server)),
     () => ensure(server, "/registry/services/specs/default/kubernetes", kubernetesService(server)),
   ];
-  // One after the other would wait for the disk of the store a hundred times.
+  // Run concurrently: serial writes would wait for about a hundred disk syncs.
   for (let i = 0; i < tasks.length; i += atOnce) await Promise.all(tasks.slice(i, i + atOnce).map((task) => task()));
 }
 
@@ -63,7 +64,9 @@ async function ensureBinding(server: ApiServer, binding: BootstrapBinding): Prom
   await ensure(server, `/registry/rolebindings/${namespace}/${name}`, { ...object, metadata, roleRef, ...subjects });
 }
 
-/** Data that Kubernetes' own API server made bind its controllers' accounts alone, under which nobody runs here. */
+/**
+ * Bindings created by an upstream API server name only its controllers' service accounts, which Keelson does not use.
+ */
 async function addSubjects(server: ApiServer, key: string, { role, subjects }: BootstrapBinding): Promise<void> {
   const missingIn = (object: KubeObject): readonly unknown[] => {
     const { roleRef, subjects: held = [] } = object as unknown as StoredBinding;
@@ -95,7 +98,7 @@ function systemWrite(what: string): Parameters<ApiServer["objects"]["modify"]>[1
   };
 }
 
-/** Creates the object unless its key is taken. */
+/** Creates the object unless it exists. */
 export async function ensure(server: ApiServer, key: string, object: KubeObject): Promise<void> {
   if (server.objects.cached(key) !== undefined) return;
   const { clock, entropy } = server.world;
@@ -195,7 +198,7 @@ function priorityClass(name: string, value: number, description: string): KubeOb
   };
 }
 
-/** The first address of the range belongs to the API itself. */
+/** The first address of the Service range belongs to the `kubernetes` Service. */
 export function kubernetesIp(server: ApiServer): string {
   return formatIp(server.config.serviceIpRange.base + 1);
 }

@@ -1,4 +1,5 @@
-// Proves that the cache keeps state and history together: positions, what is dropped, who is woken, who waits.
+// Tests that the cache keeps state and history consistent: positions, eviction, waking watchers and waiting for
+// revisions.
 import { must, utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import type { RevisionRecord } from "@keelson/wire";

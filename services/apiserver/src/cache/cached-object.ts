@@ -1,16 +1,16 @@
-// One stored object at one revision. It is parsed when looked at and encoded once per API version; both results are
-// shared by every list and watch, so nobody may change them.
+// One stored object at one revision. It is parsed lazily and encoded once per API version. Both results are shared by
+// all lists and watches and must not be mutated.
 import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
 import { decodeStored, isJsonObject, type KubeObject, outlineOf } from "@keelson/api";
-import { sealedPrefix } from "../encryption/provider.ts";
+import { encryptedPrefix } from "../encryption/provider.ts";
 import type { ParsedObjects } from "./parsed-objects.ts";
 
 export type CachedParts = {
-  /** What led to this revision, as the store keeps it; undefined when the object came from a snapshot. */
+  /** The stored cause of this revision; undefined if the object came from a snapshot. */
   readonly cause?: Uint8Array | undefined;
-  /** What the value says, where that is known. */
+  /** The parsed value, if already available. */
   readonly object?: KubeObject | undefined;
-  /** Decides how long the object stays parsed; undefined: for ever. */
+  /** The cache that limits how long the object stays parsed; if undefined, it stays parsed. */
   readonly parsed?: ParsedObjects | undefined;
 };
 
@@ -43,18 +43,21 @@ export class CachedObject {
     return typeof trace === "string" ? trace : undefined;
   }
 
-  /** The stored object with its resourceVersion. Shared: never changed. Asked for later, it may be another, equal one. */
+  /**
+   * The stored object with its resourceVersion. It is shared and must not be mutated. A later call may return an equal
+   * copy.
+   */
   get object(): KubeObject {
     return this.#object ?? this.#hold(parseStored(this.value, this.revision));
   }
 
-  /** The object, which stays parsed from now on: for who goes through the same ones again and again. */
+  /** The object, pinned in parsed form. For callers that read the same objects repeatedly. */
   get kept(): KubeObject {
     this.#parsed = undefined;
     return this.object;
   }
 
-  /** At least its type and what selectors see of it. Parses it once at most. */
+  /** At least the type and the fields that selectors read. Parses the object at most once. */
   get outline(): KubeObject {
     if (this.#object !== undefined || this.#parsed === undefined) return this.object;
     return (this.#outline ??= outlineOf(parseStored(this.value, this.revision)));
@@ -66,7 +69,7 @@ export class CachedObject {
     return object;
   }
 
-  /** Leaves bytes and outline. */
+  /** Drops everything but the bytes and the outline. */
   shrink(): void {
     if (this.#object === undefined || this.#parsed === undefined) return;
     this.#outline ??= outlineOf(this.#object);
@@ -80,12 +83,12 @@ export class CachedObject {
     return later;
   }
 
-  /** Like `encoded`, but nothing that is made for it is kept: for who passes through very many objects. */
+  /** Like `encoded`, but caches nothing. For callers that iterate over very many objects. */
   passing(variant: string, encode: (object: KubeObject) => string): Uint8Array {
     return this.#encoded?.get(variant) ?? utf8(encode(this.#object ?? parseStored(this.value, this.revision)));
   }
 
-  /** Bytes made by `encode` for `variant`, made once. */
+  /** The result of `encode`, cached per `variant`. */
   encoded(variant: string, encode: (object: KubeObject) => string): Uint8Array {
     this.#encoded ??= new Map();
     let bytes = this.#encoded.get(variant);
@@ -97,7 +100,7 @@ export class CachedObject {
   }
 }
 
-/** Decodes a stored value, of this server or of Kubernetes' own, and puts the revision into its metadata. */
+/** Decodes a value stored by Keelson or by an upstream API server, and sets its resourceVersion. */
 export function parseStored(value: Uint8Array, revision: number): KubeObject {
   const object = decode(value);
   const metadata = { ...object.metadata, resourceVersion: String(revision) };
@@ -105,8 +108,7 @@ export function parseStored(value: Uint8Array, revision: number): KubeObject {
 }
 
 /**
- * The bytes to store: the object without its resourceVersion, its type and metadata in front, where `storedFields` looks
- * for them.
+ * The bytes to store: the object without its resourceVersion, with type and metadata first, as `storedFields` expects.
  */
 export function encodeStored(object: KubeObject): Uint8Array {
   const { kind, apiVersion, metadata: all, ...rest } = object;
@@ -116,7 +118,7 @@ export function encodeStored(object: KubeObject): Uint8Array {
 
 const encodings = new WeakMap<KubeObject, Uint8Array>();
 
-/** Keeps what an object was stored as for the answer to its writer. */
+/** Remembers an object's stored bytes for the response to the write. */
 export function keepEncoding(object: KubeObject, value: Uint8Array): KubeObject {
   encodings.set(object, value);
   return object;
@@ -132,10 +134,10 @@ function decode(value: Uint8Array): KubeObject {
     const { metadata } = stored.object;
     return { ...stored.object, metadata: isJsonObject(metadata) ? (metadata as KubeObject["metadata"]) : {} };
   }
-  // An empty object in its place would be written back over it.
-  if (startsWithBytes(value, sealedPrefix))
+  // Fail rather than return an empty object, which could be written back over the encrypted value.
+  if (startsWithBytes(value, encryptedPrefix))
     throw new AppError("store.sealed", "unable to transform a stored value: no matching prefix found");
   if (stored.isForeign) throw new AppError("store.unknown-kind", `unable to decode a stored value: ${stored.message}`);
-  // Somebody wrote something else with etcdctl: it is shown as an empty object rather than breaking every list.
+  // A non-object value, such as one written with etcdctl, is shown as an empty object rather than breaking every list.
   return { metadata: {} };
 }

@@ -1,5 +1,5 @@
-// The objects of one resource and their recent changes. Readers see state and history of the same revision because
-// changes are applied synchronously; a watcher is a position in the history and never gets ahead of it.
+// The objects of one resource and their recent changes. Changes are applied synchronously, so readers see state and
+// history at the same revision. A watcher is a position in the history.
 import { Deque, OrderedMap } from "@keelson/base";
 import { historyAgeMs, historyEventsMax, historyEventsMin } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";
@@ -29,20 +29,23 @@ export class Collection {
   /** Sequence number of the first change in the history. */
   #firstSequence = 0;
   /** Every change with a greater revision is in the history. */
-  #floor: number;
-  /** Made when it is first asked for. */
+  #historyStart: number;
+  /** Built on first use. */
   #byNode: PodsByNode | undefined;
 
   constructor(name: string, revision: number) {
     this.name = name;
     this.lastRevision = revision;
-    this.#floor = revision;
+    this.#historyStart = revision;
   }
 
-  /** The revision that half of the history comes after: a watcher that goes on from there can pause without losing its place. */
+  /**
+   * The revision in the middle of the history. A watcher that resumes there can pause for a while before its position
+   * is evicted.
+   */
   get middle(): number {
     const half = this.#history.size >> 1;
-    return half === 0 ? this.#floor : this.#history.at(half - 1).revision;
+    return half === 0 ? this.#historyStart : this.#history.at(half - 1).revision;
   }
 
   get historySize(): number {
@@ -54,12 +57,12 @@ export class Collection {
     return this.#firstSequence + this.#history.size;
   }
 
-  /** False: `onNode` has to look into every object first. */
+  /** If false, `onNode` must first parse every object to build its index. */
   get knowsNodes(): boolean {
     return this.#byNode !== undefined;
   }
 
-  /** Of pods: those of one node, in key order. */
+  /** The pods of one node, in key order. */
   onNode(node: string): readonly CachedObject[] {
     if (this.#byNode !== undefined) return this.#byNode.on(node);
     const byNode = new PodsByNode();
@@ -88,7 +91,7 @@ export class Collection {
 
   /** The position of the first change after `revision`; undefined when the history does not reach back that far. */
   positionAfter(revision: number): number | undefined {
-    if (revision < this.#floor) return undefined;
+    if (revision < this.#historyStart) return undefined;
     let low = 0;
     let high = this.#history.size;
     while (low < high) {
@@ -118,7 +121,7 @@ export class Collection {
     ) {
       const dropped = this.#history.popFront();
       this.#firstSequence++;
-      this.#floor = dropped?.revision ?? this.#floor;
+      this.#historyStart = dropped?.revision ?? this.#historyStart;
     }
   }
 

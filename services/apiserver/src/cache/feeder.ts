@@ -1,19 +1,19 @@
-// Keeps the watch cache at the store's revision: a full follower of the event log, repaired by the store's watch.
-// Without an event log the store's watch alone feeds it. History that nobody has any more means a new snapshot.
+// Keeps the watch cache up to date by following the event log, and fills gaps from the store's watch. Without an event
+// log it uses the store's watch alone. If the needed history has been compacted, it loads a new snapshot.
 import { AppError } from "@keelson/base";
 import { createFollower, createStoreRepairSource, type EtcdClient, type Follower } from "@keelson/feeds";
 import { storePageKeys } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { openInto } from "../encryption/record-opener.ts";
+import { decryptInto } from "../encryption/record-decrypter.ts";
 import type { ApiServer } from "../server.ts";
 import type { SnapshotEntry } from "./watch-cache.ts";
 
-/** First key and end of everything. */
+/** The range of all keys. */
 const everything = { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
 
-/** Starts to feed the cache of a server; resolves once the first snapshot is in. */
+/** Starts filling the cache. Resolves once the first snapshot is loaded. */
 export async function feedCache(
-  { store, cache, vault }: Pick<ApiServer, "store" | "cache" | "vault">,
+  { store, cache, transformer }: Pick<ApiServer, "store" | "cache" | "transformer">,
   world: ApiserverWorld,
 ): Promise<Follower> {
   const { clock, entropy, scope, telemetry, eventBus } = world;
@@ -32,9 +32,9 @@ export async function feedCache(
       return revision;
     },
     deliver:
-      vault === undefined
+      transformer === undefined
         ? (record) => cache.apply(record)
-        : openInto(cache, vault, { scope, logger: telemetry.logger }),
+        : decryptInto(cache, transformer, { scope, logger: telemetry.logger }),
   });
   await follower.start();
   return follower;

@@ -1,5 +1,5 @@
-// Objects that this server writes and has not seen come back yet. What comes back are the same objects as bytes: who watches
-// them need not wait for these to be parsed, and shares with their writer what is made of them.
+// Objects that this server has written but not yet seen in the watch stream. When the same bytes arrive, watchers reuse
+// the writer's parsed object and encodings instead of parsing them again.
 import { isJsonObject, type KubeObject } from "@keelson/api";
 import { byteString, equalBytes, utf8 } from "@keelson/base";
 import { withMeta } from "@keelson/rest";
@@ -15,7 +15,7 @@ export class OwnWrite {
     this.#object = object;
   }
 
-  /** As it was stored at that revision: the same object for the answer and for the event, whichever comes first. */
+  /** The object as stored at that revision. The response and the watch event share the same instance. */
   at(revision: number): KubeObject {
     const resourceVersion = String(revision);
     if (this.#object.metadata.resourceVersion !== resourceVersion)
@@ -28,16 +28,16 @@ export class OwnWrites {
   /** By key, oldest first. */
   readonly #writes = new Map<string, OwnWrite>();
 
-  /** Before it is sent to the store, which may refuse it. */
+  /** Registers a write before it is sent to the store, which may still reject it. */
   begin(key: string, object: KubeObject): OwnWrite {
     const write = new OwnWrite(object);
-    if (holdsUndefined(object)) return write; // bytes have no such fields
+    if (holdsUndefined(object)) return write; // would differ from the parsed bytes
     this.#writes.set(byteString(utf8(key)), write);
     if (this.#writes.size > ownWritesMax) this.#writes.delete(this.#writes.keys().next().value as string);
     return write;
   }
 
-  /** The write that has put these bytes there, if it is one of ours. */
+  /** Removes and returns the write that produced these bytes, if this server made it. */
   take(key: Uint8Array, value: Uint8Array): OwnWrite | undefined {
     const name = byteString(key);
     const write = this.#writes.get(name);
@@ -51,7 +51,7 @@ function holdsUndefined(value: unknown): boolean {
   if (value === undefined) return true;
   if (Array.isArray(value)) return value.some(holdsUndefined);
   if (!isJsonObject(value)) return false;
-  // Sets of managed fields are half of an object, and hold nothing but names.
+  // Skip fieldsV1: it is often half of the object and contains only field names.
   for (const field in value) if (field !== "fieldsV1" && holdsUndefined(value[field])) return true;
   return false;
 }

@@ -1,5 +1,5 @@
-// The objects of a cache that are held parsed. Parsed, an object takes five times its bytes, all of it for the collector to go
-// through, and most are not looked into again once their pod runs. So only the latest stay parsed.
+// Limits how many cached objects stay parsed. A parsed object takes about five times its encoded size and adds garbage
+// collection work, and most are not read again once their pod runs. Only the most recent ones stay parsed.
 import { Deque } from "@keelson/base";
 import { parsedBytesMax } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";

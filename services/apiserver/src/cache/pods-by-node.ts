@@ -1,9 +1,9 @@
-// The pods of each node, so that what a kubelet asks costs its own pods and not those of the cluster.
+// An index of pods by node, so that a kubelet's request costs time in proportion to its own pods, not the cluster's.
 import { AppError, compareBytes } from "@keelson/base";
 import { child, textAt } from "@keelson/rest";
 import type { CachedObject } from "./cached-object.ts";
 
-/** Empty while it has none; undefined when its value cannot be read, or is no pod. */
+/** Empty for an unscheduled pod; undefined if the value is unreadable or not a pod. */
 export function nodeOf(pod: CachedObject): string | undefined {
   try {
     const { outline } = pod;
@@ -32,7 +32,7 @@ export class PodsByNode {
     if (pods?.delete(pod) === true && pods.size === 0) this.#pods.delete(node);
   }
 
-  /** In key order. Those whose node is not known are among them: the caller looks for itself. */
+  /** In key order. Includes pods whose node is unknown, so the caller must still filter. */
   on(node: string): CachedObject[] {
     const pods = [...(this.#pods.get(node) ?? []), ...(this.#pods.get(undefined) ?? [])];
     return pods.sort((a, b) => compareBytes(a.key, b.key));

@@ -40,7 +40,7 @@ export class WatchCache {
     return this.#revision > 0;
   }
 
-  /** The objects of one resource; an empty collection when there never was one. */
+  /** The objects of one resource; an empty collection if there are none. */
   collection(name: string): Collection {
     let collection = this.#collections.get(name);
     if (collection === undefined) {
@@ -54,7 +54,10 @@ export class WatchCache {
     return this.#collections.values();
   }
 
-  /** Replaces everything by a snapshot. Takes copies: what arrives are views into whole chunks of the network. Watchers of the old state find their collection gone and end. */
+  /**
+   * Replaces the contents with a snapshot. Entries are copied, because they are views into large network buffers.
+   * Existing watchers end when they find their collection replaced.
+   */
   reset(entries: Iterable<SnapshotEntry>, revision: number): void {
     const before = this.#collections;
     this.#collections = new Map();
@@ -72,12 +75,12 @@ export class WatchCache {
     for (const collection of before.values()) collection.watchers.wakeAll();
   }
 
-  /** Custom resources stay parsed: what a webhook has converted is known by the object that it was made of. */
+  /** Custom resources stay parsed, because webhook conversions are cached by object identity. */
   #parsedOf({ name }: Collection): ParsedObjects | undefined {
     return name.includes(".") ? undefined : this.#parsed;
   }
 
-  /** Applies the next revision, of which it takes copies, too. */
+  /** Applies the next revision. Its keys and values are copied too. */
   apply(record: RevisionRecord): void {
     const nowMs = this.#clock.monoMs();
     const touched = new Set<Collection>();
@@ -94,7 +97,7 @@ export class WatchCache {
       } else collection.remove(key, revision, nowMs);
     }
     this.#advance(revision);
-    for (const collection of touched) collection.watchers.wakeConcerned();
+    for (const collection of touched) collection.watchers.wakeAffected();
   }
 
   /** True as soon as everything up to `revision` has been applied; false after `timeoutMs`. */

@@ -1,13 +1,16 @@
-// Who watches one resource, by what they watch of it. Every kubelet watches the pods of its node, and single secrets and config
-// maps: a change wakes those whom it may concern, and costs nothing for the thousands of others.
+// The watchers of one resource, indexed by what they watch. Every kubelet watches its node's pods and individual
+// Secrets and ConfigMaps, so a change must wake only the watchers that it can affect.
 import { byteString, utf8 } from "@keelson/base";
 import type { CachedObject } from "./cached-object.ts";
 import { nodeOf } from "./pods-by-node.ts";
 
-/** A reader of the history; `wake` is called after each batch of changes that may concern it, and must not throw. */
+/** A reader of the history. `wake` is called after each batch of changes that may affect it, and must not throw. */
 export type Watcher = { readonly wake: () => void };
 
-/** Where all objects are that a request can mean. `key`: that of one object, or a namespace's prefix with its slash. */
+/**
+ * The set of objects that a request can match. `key` is one object's key, or a namespace prefix with its trailing
+ * slash.
+ */
 export type Topic =
   | { readonly by: "nothing" }
   | { readonly by: "key"; readonly key: string }
@@ -15,96 +18,98 @@ export type Topic =
 
 export const wholeResource: Topic = { by: "nothing" };
 
-/** The watchers of one topic, and where its latest changes stand in the history. */
-export class Audience {
+/** The watchers of one topic, and the history positions of the topic's latest changes. */
+export class WatcherGroup {
   readonly watchers = new Set<Watcher>();
-  /** No change from here up to `#newsFrom` is of the topic, and none from `#newsEnd` on. */
+  /** The topic has no changes from this position up to `#changesFrom`, and none from `#changesEnd` on. */
   #quietFrom: number;
-  #newsFrom: number;
-  #newsEnd: number;
+  #changesFrom: number;
+  #changesEnd: number;
 
   constructor(end: number) {
-    this.#quietFrom = this.#newsFrom = this.#newsEnd = end;
+    this.#quietFrom = this.#changesFrom = this.#changesEnd = end;
   }
 
-  /** Where a watcher that stands at `position` goes on: it misses nothing of its topic. `end`: of the history. */
+  /**
+   * How far a watcher at `position` can skip without missing a change of its topic. `end` is the end of the history.
+   */
   skip(position: number, end: number): number {
-    if (position >= this.#newsEnd) return end;
-    return position >= this.#quietFrom ? Math.max(position, this.#newsFrom) : position;
+    if (position >= this.#changesEnd) return end;
+    return position >= this.#quietFrom ? Math.max(position, this.#changesFrom) : position;
   }
 
-  /** `isFirst`: since its watchers were last woken. */
+  /** `isFirst` is true for the first change since the watchers were last woken. */
   note(position: number, isFirst: boolean): void {
     if (isFirst) {
-      this.#quietFrom = this.#newsEnd;
-      this.#newsFrom = position;
+      this.#quietFrom = this.#changesEnd;
+      this.#changesFrom = position;
     }
-    this.#newsEnd = position + 1;
+    this.#changesEnd = position + 1;
   }
 }
 
 export class Watchers {
-  readonly #audiences: Readonly<Record<Topic["by"], Map<string, Audience>>> = {
+  readonly #groups: Readonly<Record<Topic["by"], Map<string, WatcherGroup>>> = {
     nothing: new Map(),
     key: new Map(),
     node: new Map(),
   };
-  #concerned = new Set<Audience>();
+  #affected = new Set<WatcherGroup>();
 
-  /** `end`: of the history now. */
-  add(watcher: Watcher, topic: Topic, end: number): Audience {
-    const audiences = this.#audiences[topic.by];
+  /** `end` is the current end of the history. */
+  add(watcher: Watcher, topic: Topic, end: number): WatcherGroup {
+    const groups = this.#groups[topic.by];
     const name = nameOf(topic);
-    let audience = audiences.get(name);
-    if (audience === undefined) audiences.set(name, (audience = new Audience(end)));
-    audience.watchers.add(watcher);
-    return audience;
+    let group = groups.get(name);
+    if (group === undefined) groups.set(name, (group = new WatcherGroup(end)));
+    group.watchers.add(watcher);
+    return group;
   }
 
   delete(watcher: Watcher, topic: Topic): void {
-    const audiences = this.#audiences[topic.by];
+    const groups = this.#groups[topic.by];
     const name = nameOf(topic);
-    const watchers = audiences.get(name)?.watchers;
-    if (watchers?.delete(watcher) === true && watchers.size === 0) audiences.delete(name);
+    const watchers = groups.get(name)?.watchers;
+    if (watchers?.delete(watcher) === true && watchers.size === 0) groups.delete(name);
   }
 
-  /** The change at `position` has made `object` of `previous`. */
+  /** Records the change from `previous` to `object` at `position`. */
   note(position: number, object: CachedObject, previous: CachedObject | undefined): void {
-    const { nothing, key, node } = this.#audiences;
-    this.#tell(nothing.get(""), position);
+    const { nothing, key, node } = this.#groups;
+    this.#mark(nothing.get(""), position);
     if (key.size > 0) {
       const name = byteString(object.key);
-      this.#tell(key.get(name), position);
-      this.#tell(key.get(name.slice(0, name.lastIndexOf("/") + 1)), position);
+      this.#mark(key.get(name), position);
+      this.#mark(key.get(name.slice(0, name.lastIndexOf("/") + 1)), position);
     }
     if (node.size === 0) return;
     for (const pod of previous === undefined ? [object] : [object, previous]) {
       const name = nodeOf(pod);
-      if (name !== undefined) this.#tell(node.get(name), position);
-      else for (const audience of node.values()) this.#tell(audience, position);
+      if (name !== undefined) this.#mark(node.get(name), position);
+      else for (const group of node.values()) this.#mark(group, position);
     }
   }
 
-  #tell(audience: Audience | undefined, position: number): void {
-    if (audience === undefined) return;
-    audience.note(position, !this.#concerned.has(audience));
-    this.#concerned.add(audience);
+  #mark(group: WatcherGroup | undefined, position: number): void {
+    if (group === undefined) return;
+    group.note(position, !this.#affected.has(group));
+    this.#affected.add(group);
   }
 
-  /** Those whom a change has concerned since the last time. */
-  wakeConcerned(): void {
-    if (this.#concerned.size === 0) return;
-    const concerned = this.#concerned;
-    this.#concerned = new Set();
-    for (const audience of concerned) wake(audience);
+  /** Wakes the watchers affected by changes since the last call. */
+  wakeAffected(): void {
+    if (this.#affected.size === 0) return;
+    const affected = this.#affected;
+    this.#affected = new Set();
+    for (const group of affected) wake(group);
   }
 
   wakeAll(): void {
-    for (const audiences of Object.values(this.#audiences)) for (const audience of audiences.values()) wake(audience);
+    for (const groups of Object.values(this.#groups)) for (const group of groups.values()) wake(group);
   }
 }
 
-function wake({ watchers }: Audience): void {
+function wake({ watchers }: WatcherGroup): void {
   for (const watcher of watchers) watcher.wake();
 }
 

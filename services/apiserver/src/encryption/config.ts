@@ -1,11 +1,11 @@
-// Reads EncryptionConfiguration, the file of --encryption-provider-config: which resources are encrypted in the store, and
-// how. The first provider of a resource writes; all of them read.
+// Reads the EncryptionConfiguration file (--encryption-provider-config). A resource's first provider encrypts, and all
+// of its providers can decrypt.
 import { decodeBase64 } from "@keelson/base";
 import { type ConfigFields, type ConfigResult, readConfigFile } from "@keelson/api";
 
 export type KeyedProvider = {
   readonly kind: "aescbc" | "aesgcm" | "secretbox";
-  /** The first writes. */
+  /** The first key encrypts. */
   readonly keys: readonly { readonly name: string; readonly key: Uint8Array }[];
 };
 
@@ -79,7 +79,7 @@ function keysOf(fields: ConfigFields, kind: KeyedProvider["kind"]): KeyedProvide
     const decoded = decodeBase64(secret);
     const key = decoded.ok ? decoded.bytes : new Uint8Array(0);
     const lengths: readonly number[] = keyLengths[kind];
-    // What the key is stays out of the message: it ends in logs.
+    // Never include the key in the message, which ends up in logs.
     if (secret !== "" && !decoded.ok) entry.refuse("secret", "Invalid value: secret must be base64 encoded");
     else if (secret !== "" && !lengths.includes(key.length))
       entry.refuse(

@@ -1,31 +1,31 @@
-// The store behind a vault: whoever reads and writes through it sees values as they are without encryption.
+// Wraps the store client with a transformer, so that callers read and write plaintext values.
 import { AppError, utf8 } from "@keelson/base";
 import type { EtcdClient, StoreEntry, StoreWrite, StoreWriteOptions } from "@keelson/feeds";
 import type { mvccpb, RevisionEvent, RevisionRecord } from "@keelson/wire";
-import type { Opened } from "./provider.ts";
-import type { Vault } from "./vault.ts";
+import type { Decrypted } from "./provider.ts";
+import type { Transformer } from "./transformer.ts";
 
 export type EncryptedStore = {
   readonly store: EtcdClient;
-  /** True when the entry's value would be written otherwise now: with another key, or not encrypted. */
+  /** True if the value would now be stored differently: with another key, or unencrypted. */
   readonly isStale: (entry: StoreEntry) => boolean;
 };
 
-export function createEncryptedStore(store: EtcdClient, vault: Vault): EncryptedStore {
+export function createEncryptedStore(store: EtcdClient, transformer: Transformer): EncryptedStore {
   const stale = new WeakSet<StoreEntry>();
-  const open = async <Entry extends StoreEntry>(entry: Entry): Promise<Entry> => {
-    const opened = await openOrLeave(vault, entry.key, entry.value);
-    const same = opened.value === entry.value ? entry : { ...entry, value: opened.value };
-    if (opened.isStale) stale.add(same);
+  const decrypt = async <Entry extends StoreEntry>(entry: Entry): Promise<Entry> => {
+    const decrypted = await decryptOrKeep(transformer, entry.key, entry.value);
+    const same = decrypted.value === entry.value ? entry : { ...entry, value: decrypted.value };
+    if (decrypted.isStale) stale.add(same);
     return same;
   };
-  const openWrite = async (written: StoreWrite): Promise<StoreWrite> =>
-    written.ok || written.current === undefined ? written : { ...written, current: await open(written.current) };
+  const decryptWrite = async (written: StoreWrite): Promise<StoreWrite> =>
+    written.ok || written.current === undefined ? written : { ...written, current: await decrypt(written.current) };
   const guarded = (how: StoreWriteOptions | undefined): StoreWriteOptions | undefined => {
     const guard = how?.guard;
     if (guard === undefined) return how;
     const holds = (entry: StoreEntry | undefined): boolean =>
-      guard.holds(entry && { ...entry, value: openNow(vault, entry) });
+      guard.holds(entry && { ...entry, value: decryptNow(transformer, entry) });
     return { ...how, guard: { ...guard, holds } };
   };
   return {
@@ -34,24 +34,25 @@ export function createEncryptedStore(store: EtcdClient, vault: Vault): Encrypted
       ...store,
       get: async (key, how) => {
         const { entry, revision } = await store.get(key, how);
-        return { entry: entry === undefined ? undefined : await open(entry), revision };
+        return { entry: entry === undefined ? undefined : await decrypt(entry), revision };
       },
       range: async (from, end, how) => {
         const read = await store.range(from, end, how);
         if (how?.keysOnly === true || how?.countOnly === true) return read;
-        return { ...read, entries: await Promise.all(read.entries.map(open)) };
+        return { ...read, entries: await Promise.all(read.entries.map(decrypt)) };
       },
       create: async (key, value, how) =>
-        openWrite(await store.create(key, await vault.seal(utf8(key), value), guarded(how))),
+        decryptWrite(await store.create(key, await transformer.encrypt(utf8(key), value), guarded(how))),
       update: async (key, value, expected, how) =>
-        openWrite(await store.update(key, await vault.seal(utf8(key), value), expected, guarded(how))),
-      delete: async (key, expected, how) => openWrite(await store.delete(key, expected, guarded(how))),
+        decryptWrite(await store.update(key, await transformer.encrypt(utf8(key), value), expected, guarded(how))),
+      delete: async (key, expected, how) => decryptWrite(await store.delete(key, expected, guarded(how))),
       watch: (how, handler, scope) =>
         store.watch(
           how,
           {
             ...handler,
-            events: async (events) => handler.events(await Promise.all(events.map((event) => openEvent(vault, event)))),
+            events: async (events) =>
+              handler.events(await Promise.all(events.map((event) => decryptEvent(transformer, event)))),
           },
           scope,
         ),
@@ -59,41 +60,44 @@ export function createEncryptedStore(store: EtcdClient, vault: Vault): Encrypted
   };
 }
 
-async function openEvent(vault: Vault, event: mvccpb.Event): Promise<mvccpb.Event> {
-  const open = async (kv: mvccpb.KeyValue | undefined): Promise<mvccpb.KeyValue | undefined> =>
+async function decryptEvent(transformer: Transformer, event: mvccpb.Event): Promise<mvccpb.Event> {
+  const decrypt = async (kv: mvccpb.KeyValue | undefined): Promise<mvccpb.KeyValue | undefined> =>
     kv === undefined || kv.value.length === 0
       ? kv
-      : { ...kv, value: (await openOrLeave(vault, kv.key, kv.value)).value };
-  return { ...event, kv: await open(event.kv), prevKv: await open(event.prevKv) };
+      : { ...kv, value: (await decryptOrKeep(transformer, kv.key, kv.value)).value };
+  return { ...event, kv: await decrypt(event.kv), prevKv: await decrypt(event.prevKv) };
 }
 
-/** A value that nobody can open stays as it is: whoever needs it refuses it, and the others are not kept from theirs. */
-async function openOrLeave(vault: Vault, key: Uint8Array, value: Uint8Array): Promise<Opened> {
+/** A value that cannot be decrypted is returned as it is. It fails where it is used, without blocking other values. */
+async function decryptOrKeep(transformer: Transformer, key: Uint8Array, value: Uint8Array): Promise<Decrypted> {
   try {
-    return await vault.open(key, value);
+    return await transformer.decrypt(key, value);
   } catch (error) {
     if (error instanceof AppError && !error.retryable) return { value, isStale: false };
     throw error;
   }
 }
 
-function openNow(vault: Vault, { key, value }: StoreEntry): Uint8Array {
-  const opened = vault.open(key, value);
-  if (!(opened instanceof Promise)) return opened.value;
-  opened.catch(() => undefined); // asked for, so that the next attempt has it
+function decryptNow(transformer: Transformer, { key, value }: StoreEntry): Uint8Array {
+  const decrypted = transformer.decrypt(key, value);
+  if (!(decrypted instanceof Promise)) return decrypted.value;
+  decrypted.catch(() => undefined); // fetches the key for the next attempt
   throw new AppError("store.unavailable", "the decryption key of the guard's value is not available yet", {
     retryable: true,
   });
 }
 
-/** A record with its values opened; a promise only where a key has to be asked for. */
-export function openRecord(vault: Vault, record: RevisionRecord): RevisionRecord | Promise<RevisionRecord> {
+/** Decrypts a record's values. Returns a promise only if a key must be fetched from a KMS plugin. */
+export function decryptRecord(
+  transformer: Transformer,
+  record: RevisionRecord,
+): RevisionRecord | Promise<RevisionRecord> {
   const events = record.events.map((event) => {
     if (event.type === "delete") return event;
     try {
-      const opened = vault.open(event.key, event.value);
-      if (opened instanceof Promise) return opened.then(({ value }) => ({ ...event, value }));
-      return opened.value === event.value ? event : { ...event, value: opened.value };
+      const decrypted = transformer.decrypt(event.key, event.value);
+      if (decrypted instanceof Promise) return decrypted.then(({ value }) => ({ ...event, value }));
+      return decrypted.value === event.value ? event : { ...event, value: decrypted.value };
     } catch (error) {
       if (error instanceof AppError && !error.retryable) return event;
       throw error;

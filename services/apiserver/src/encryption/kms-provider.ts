@@ -1,5 +1,5 @@
-// A key management plug-in, version 2. The plug-in encrypts one random seed; each value has a key of its own, derived from
-// the seed, so that a write costs no call. Seeds that other servers or earlier lives used are decrypted once and kept.
+// The KMS v2 provider. The plugin encrypts one random seed, and each value's key is derived from that seed, so a write
+// needs no KMS call. Seeds from other servers or earlier runs are decrypted once and cached.
 import { AppError, concatBytes, type Init, messageOf, toHex, utf8 } from "@keelson/base";
 import {
   type Ciphers,
@@ -14,8 +14,8 @@ import {
 import { kmsv2, WireError } from "@keelson/wire";
 import { uuid } from "../auth/service-account-tokens.ts";
 import type { KmsProvider } from "./config.ts";
-import { openWithNonce, type Provider, sealWithNonce } from "./provider.ts";
-import { kmsAskEveryMs, kmsSeedsMax, kmsSeedValidMs } from "../limits.ts";
+import { decryptWithNonce, type Provider, encryptWithNonce } from "./provider.ts";
+import { kmsStatusIntervalMs, kmsSeedsMax, kmsSeedValidMs } from "../limits.ts";
 
 export type KmsTools = {
   readonly ciphers: Ciphers;
@@ -44,7 +44,7 @@ export class KmsV2 implements Provider {
   readonly #known = new Map<string, Uint8Array>();
   readonly #asked = new Map<string, Promise<Uint8Array>>();
   #seed: Seed | undefined;
-  /** When the plug-in last said that the seed's key is the current one. */
+  /** When the plugin last confirmed that the seed's key is current. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
   #refreshing: Promise<Seed> | undefined;
 
@@ -55,12 +55,12 @@ export class KmsV2 implements Provider {
     this.prefix = utf8(`k8s:enc:kms:v2:${config.name}:`);
   }
 
-  async seal(place: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
+  async encrypt(storeKey: Uint8Array, value: Uint8Array): Promise<Uint8Array> {
     const seed = await this.#currentSeed();
     const info = this.#tools.entropy.bytes(seedBytes);
-    const how = { cipher: "aes-gcm", key: this.#derive(seed.bytes, info), associated: place } as const;
+    const how = { cipher: "aes-gcm", key: this.#derive(seed.bytes, info), associated: storeKey } as const;
     const object = kmsv2.EncryptedObject.encode({
-      encryptedData: concatBytes([info, sealWithNonce(this.#tools, how, value)]),
+      encryptedData: concatBytes([info, encryptWithNonce(this.#tools, how, value)]),
       keyId: seed.keyId,
       encryptedDekSource: seed.sealed,
       annotations: seed.annotations,
@@ -69,20 +69,20 @@ export class KmsV2 implements Provider {
     return concatBytes([this.prefix, object]);
   }
 
-  open(place: Uint8Array, sealed: Uint8Array): ReturnType<Provider["open"]> {
+  decrypt(storeKey: Uint8Array, sealed: Uint8Array): ReturnType<Provider["decrypt"]> {
     const object = decoded(sealed.subarray(this.prefix.length));
     if (object === undefined) return undefined;
     const isStale = this.#seed !== undefined && object.keyId !== this.#seed.keyId;
-    const opened = (source: Uint8Array): { value: Uint8Array; isStale: boolean } | undefined => {
+    const decrypted = (source: Uint8Array): { value: Uint8Array; isStale: boolean } | undefined => {
       const isDerived = object.encryptedDekSourceType === derived;
       const data = object.encryptedData;
       const key = isDerived ? this.#derive(source, data.subarray(0, seedBytes)) : source;
-      const how = { cipher: "aes-gcm", key, associated: place } as const;
-      const value = openWithNonce(this.#tools, how, isDerived ? data.subarray(seedBytes) : data);
+      const how = { cipher: "aes-gcm", key, associated: storeKey } as const;
+      const value = decryptWithNonce(this.#tools, how, isDerived ? data.subarray(seedBytes) : data);
       return value === undefined ? undefined : { value, isStale: isStale || !isDerived };
     };
     const known = this.#known.get(idOf(object));
-    return known === undefined ? this.#decrypt(object).then(opened) : opened(known);
+    return known === undefined ? this.#decrypt(object).then(decrypted) : decrypted(known);
   }
 
   close(): void {
@@ -94,10 +94,10 @@ export class KmsV2 implements Provider {
     return this.#tools.ciphers.hmacSha256(seed, concatBytes([info, new Uint8Array([1])]));
   }
 
-  /** The seed for writing; its key is confirmed now and then, and without that it is not used for long. */
+  /** The seed for encryption. Its key is confirmed periodically, and the seed expires if that keeps failing. */
   async #currentSeed(): Promise<Seed> {
     const age = this.#tools.clock.monoMs() - this.#confirmedMs;
-    if (this.#seed !== undefined && age < kmsAskEveryMs) return this.#seed;
+    if (this.#seed !== undefined && age < kmsStatusIntervalMs) return this.#seed;
     this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = undefined));
     try {
       return await this.#refreshing;

@@ -1,5 +1,5 @@
-// Proves that a custom resource reads the same at every version that a webhook converts, and that a webhook that fails
-// or changes what it may not is named in the answer.
+// Tests that a custom resource reads the same at every version that a webhook converts, and that the error names a
+// webhook that fails or changes forbidden fields.
 import type { KubeObject } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
 import type { HttpClient } from "@keelson/ports";
@@ -26,7 +26,7 @@ function convert(object: KubeObject & { readonly spec: Spec }, apiVersion: strin
   };
 }
 
-/** What the admission webhook says of an object. */
+/** The admission webhook's response for an object. */
 let admit: (request: object) => object = () => ({ allowed: true });
 let answer: (review: Review["request"]) => object;
 const webhook: HttpClient = {
@@ -104,7 +104,7 @@ it.each<[string, typeof answer, string]>([
   ],
 ])("a webhook that %s is named", async (_what, given, why) => {
   answer = given;
-  // What was converted for its writer is not converted again.
+  // An object converted for its writer is not converted again.
   const body = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "a" }, spec: { address: "h:2" } };
   await test.send({ method: "DELETE", path: path("v1", "/a") });
   await test.send({ method: "POST", path: path("v1"), body });

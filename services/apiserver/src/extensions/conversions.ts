@@ -1,12 +1,12 @@
-// Custom resources whose versions a webhook converts. Reading an object is synchronous everywhere: whoever is about to
-// show objects at another version has them converted first, and each is converted once.
+// Webhook conversion of custom resources. Reading an object is synchronous everywhere, so callers convert objects
+// before presenting them at another version. Each conversion is cached.
 import { type FailureStatus, formatApiVersion, internalError, type Kind, type KubeObject } from "@keelson/api";
 import { conversionReview, type ConversionWebhook, readConversion } from "@keelson/crd";
 import type { WebhookCaller } from "../admission/webhook-caller.ts";
 import { conversionObjectsMax, conversionTimeoutMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 
-/** By the object as it was, then by apiVersion. */
+/** Keyed by the original object, then by apiVersion. */
 const converted = new WeakMap<KubeObject, Map<string, KubeObject>>();
 
 /** The object at another version if it was converted, else as it is. */
@@ -23,14 +23,14 @@ export class Conversions {
     this.#uid = uid;
   }
 
-  /** Makes `atVersion(object, kind)` right for all of them; a Status when the webhook fails. */
+  /** Converts the objects, so that `atVersion(object, kind)` works for them. Returns a Status if the webhook fails. */
   async prepare(kind: Kind, objects: readonly KubeObject[]): Promise<FailureStatus | undefined> {
     const webhook = kind.custom?.conversion;
     if (webhook === undefined) return undefined;
     return this.#convert(webhook, formatApiVersion(kind), kind, objects);
   }
 
-  /** The object as the store holds it. */
+  /** Converts the object to its storage version. */
   async toStorage(kind: Kind, object: KubeObject): Promise<Outcome<KubeObject>> {
     const { custom } = kind;
     if (custom === undefined || object.apiVersion === custom.storedAs) return { ok: true, value: object };

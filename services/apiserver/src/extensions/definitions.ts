@@ -1,5 +1,5 @@
-// What the server does about CustomResourceDefinitions: accepts their names, and empties the resource of one that is
-// being deleted. Several servers may do this at once: every write is guarded by what it was decided on.
+// The CRD controller: accepts the names of CustomResourceDefinitions, and deletes the custom resources of a terminating
+// one. Several API servers may run it concurrently, because every write is conditional on the revision it read.
 import { AppError, messageOf } from "@keelson/base";
 import { type CustomResourceDefinition, formatTime, internalError, jsonEqual, type KubeObject } from "@keelson/api";
 import { acceptNames, cleanupFinalizer, finishedCleanup } from "@keelson/crd";
@@ -12,7 +12,7 @@ import type { Modification } from "../storage/object-store.ts";
 import { definitionIn, definitionsResource } from "./served-kinds.ts";
 
 /** Runs until the scope stops. */
-export async function keepDefinitions(server: ApiServer, scope: Scope): Promise<void> {
+export async function runCrdController(server: ApiServer, scope: Scope): Promise<void> {
   let wake: (() => void) | undefined;
   let seen = -1;
   const isNew = (): boolean => server.cache.collection(definitionsResource).lastRevision !== seen;
@@ -23,7 +23,7 @@ export async function keepDefinitions(server: ApiServer, scope: Scope): Promise<
   while (!scope.stopped) {
     seen = server.cache.collection(definitionsResource).lastRevision;
     wakeWatches(server);
-    const isDone = await settleDefinitions(server);
+    const isDone = await reconcileDefinitions(server);
     if (!isDone) await scope.sleep(definitionRetryMs);
     else if (!isNew())
       await new Promise<void>((resolve) => {
@@ -35,13 +35,13 @@ export async function keepDefinitions(server: ApiServer, scope: Scope): Promise<
   forget();
 }
 
-/** Watches of custom resources look whether theirs is still served as it was. */
+/** Makes watches of custom resources check whether their CRD has changed. */
 function wakeWatches(server: ApiServer): void {
   for (const { name, watchers } of server.cache.collections()) if (name.includes(".")) watchers.wakeAll();
 }
 
-/** Brings every definition up to date; false when something is left to do. */
-export async function settleDefinitions(server: ApiServer): Promise<boolean> {
+/** Reconciles every CRD. Returns false if work remains. */
+export async function reconcileDefinitions(server: ApiServer): Promise<boolean> {
   let isDone = true;
   for (const definition of definitionsOf(server)) {
     try {
@@ -61,7 +61,7 @@ export async function settleDefinitions(server: ApiServer): Promise<boolean> {
   return isDone;
 }
 
-/** The oldest first: of two that ask for the same name it gets it. */
+/** Oldest first, so that the older CRD wins a name conflict. */
 function definitionsOf(server: ApiServer): CustomResourceDefinition[] {
   const { objects } = server.cache.collection(definitionsResource);
   return [...objects.range(new Uint8Array(0), undefined)]
@@ -88,11 +88,11 @@ async function accept(server: ApiServer, definition: CustomResourceDefinition): 
   });
 }
 
-/** True once nothing is left of its resource and the definition may go. */
+/** True once all its custom resources are deleted and the CRD can be removed. */
 async function cleanUp(server: ApiServer, definition: CustomResourceDefinition): Promise<boolean> {
   const plural = definition.status?.acceptedNames?.plural ?? "";
   const kind = server.kinds().all.find((one) => one.group === definition.spec.group && one.resource === plural);
-  // One that was never served has no objects.
+  // A CRD that was never served has no objects.
   if (kind !== undefined) {
     const prefix = `${kind.keyPrefix}/`;
     for (const object of server.objects.cachedBelow(prefix)) {

@@ -1,5 +1,5 @@
-// The kinds served now: the built-in ones and those of every established CustomResourceDefinition that the watch cache
-// holds. Asked for by every request; the table is made anew only when a definition changed.
+// The kinds currently served: the built-in ones and those of every established CRD in the watch cache. Consulted on
+// every request, and rebuilt only when a CRD changes.
 import {
   builtinKinds,
   conform,
@@ -10,37 +10,37 @@ import {
   type KubeObject,
   qualifiedResource,
 } from "@keelson/api";
-import { customKinds, customResourceDefinitionPage } from "@keelson/crd";
+import { customKinds, customResourceDefinitionStrategy } from "@keelson/crd";
 import { policyKinds } from "../admission/policy-kinds.ts";
 import type { CachedObject } from "../cache/cached-object.ts";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { metricsKinds } from "../metrics-api/metrics-kinds.ts";
 
-/** The cache's name of the resource that holds the definitions. */
+/** The cache's name for the CRD resource. */
 export const definitionsResource = "apiextensions.k8s.io/customresourcedefinitions";
 
 const definitionKinds = builtinKinds.all
   .filter(({ resource }) => resource === "customresourcedefinitions")
-  .map((kind) => ({ ...kind, page: customResourceDefinitionPage }));
+  .map((kind) => ({ ...kind, page: customResourceDefinitionStrategy }));
 
-/** What every server has without custom resources. */
+/** The kinds served without any CRD. */
 export const ownKinds: KindTable = builtinKinds.with([...metricsKinds, ...policyKinds, ...definitionKinds]);
 
 const ownResources: ReadonlySet<string> = new Set(ownKinds.all.map(qualifiedResource));
 
-/** What a definition makes served, as long as it says the same. */
+/** The kinds of one CRD, reused while the CRD is unchanged. */
 type Served = {
   readonly definition: CustomResourceDefinition;
   readonly kinds: readonly Kind[];
 };
 
-/** A function that gives the table as the cache has it. */
+/** Returns a function that yields the current table. */
 export function servedKinds(cache: WatchCache): () => KindTable {
   let table = ownKinds;
   let seen: { readonly collection: Collection; readonly revision: number } | undefined;
   let served = new Map<string, Served>();
-  // Schemas are large: only of what was written again they are compared.
+  // Schemas are large, so only CRDs that were rewritten are compared.
   let byObject = new Map<CachedObject, Served>();
   return () => {
     const collection = cache.collection(definitionsResource);
@@ -54,7 +54,7 @@ export function servedKinds(cache: WatchCache): () => KindTable {
       const name = definition.metadata.name ?? "";
       const before = served.get(name);
       const isSame =
-        before !== undefined && (byObject.get(cached) === before || saysTheSame(before.definition, definition));
+        before !== undefined && (byObject.get(cached) === before || isUnchanged(before.definition, definition));
       const now = isSame ? before : serve(definition);
       next.set(name, now);
       nextByObject.set(cached, now);
@@ -69,7 +69,7 @@ export function servedKinds(cache: WatchCache): () => KindTable {
 
 const definitions = new WeakMap<KubeObject, CustomResourceDefinition | undefined>();
 
-/** Undefined for what is no definition: anybody with the store's credentials can write anything under such a key. */
+/** Undefined if the value is not a valid CRD. Anyone with store credentials can write arbitrary values. */
 export function definitionIn({ object }: Pick<CachedObject, "object">): CustomResourceDefinition | undefined {
   if (!definitions.has(object)) definitions.set(object, readDefinition(object));
   return definitions.get(object);
@@ -81,11 +81,11 @@ function readDefinition(object: KubeObject): CustomResourceDefinition | undefine
   return definition === undefined || definition.spec.versions.length === 0 ? undefined : definition;
 }
 
-/** A resource of this server's own is never taken over. */
+/** A CRD can never take over a built-in resource. */
 function serve(definition: CustomResourceDefinition): Served {
   return { definition, kinds: customKinds(definition).filter((kind) => !ownResources.has(qualifiedResource(kind))) };
 }
 
-function saysTheSame(a: CustomResourceDefinition, b: CustomResourceDefinition): boolean {
+function isUnchanged(a: CustomResourceDefinition, b: CustomResourceDefinition): boolean {
   return a.metadata.uid === b.metadata.uid && jsonEqual(a.spec, b.spec) && jsonEqual(a.status, b.status);
 }

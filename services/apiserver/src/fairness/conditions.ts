@@ -1,4 +1,5 @@
-// Keeps the objects of priority and fairness: upstream's are there, and each FlowSchema says whether its level exists.
+// Ensures that upstream's default FlowSchemas and priority levels exist, and maintains each FlowSchema's Dangling
+// condition.
 import { AppError, messageOf } from "@keelson/base";
 import { defaultFlowSchemas, defaultPriorityLevels, schemaOf } from "@keelson/fairness";
 import { formatTime, internalError, type KubeObject } from "@keelson/api";
@@ -13,10 +14,10 @@ const levels = "/registry/prioritylevelconfigurations/";
 const schemas = "/registry/flowschemas/";
 
 /** Runs until the scope stops. */
-export async function keepFlowObjects(server: ApiServer, scope: Scope): Promise<void> {
+export async function runFlowControlController(server: ApiServer, scope: Scope): Promise<void> {
   while (!scope.stopped) {
     try {
-      await keepOnce(server);
+      await reconcileOnce(server);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       const { logger } = server.world.telemetry;
@@ -28,10 +29,10 @@ export async function keepFlowObjects(server: ApiServer, scope: Scope): Promise<
   }
 }
 
-export async function keepOnce(server: ApiServer): Promise<void> {
+export async function reconcileOnce(server: ApiServer): Promise<void> {
   const { objects } = server;
   const isNew = objects.cached(`${levels}exempt`) === undefined;
-  // Others than these two may be deleted for good.
+  // Only the two mandatory objects are recreated after deletion.
   const wanted = ({ metadata }: KubeObject): boolean => isNew || /^(exempt|catch-all)$/.test(metadata.name ?? "");
   for (const [prefix, defaults] of [
     [levels, defaultPriorityLevels],
@@ -45,10 +46,10 @@ export async function keepOnce(server: ApiServer): Promise<void> {
       }),
     );
   }
-  for (const schema of objects.cachedBelow(schemas)) await sayWhetherItDangles(server, schema);
+  for (const schema of objects.cachedBelow(schemas)) await updateDanglingCondition(server, schema);
 }
 
-async function sayWhetherItDangles(server: ApiServer, schema: KubeObject): Promise<void> {
+async function updateDanglingCondition(server: ApiServer, schema: KubeObject): Promise<void> {
   const { level, name } = schemaOf(schema);
   const isThere = server.objects.cached(`${levels}${level}`) !== undefined;
   const what = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;

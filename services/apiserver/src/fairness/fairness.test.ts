@@ -1,10 +1,10 @@
-// Proves priority and fairness on a running server: a flood of one client delays no heartbeat and no election, waits for its
-// seats and is refused beyond its queues; schemas and levels tell what they are.
+// Tests API Priority and Fairness on a running server: a flood from one client does not delay heartbeats or leader
+// election, queues for seats and is rejected when the queues are full; and the status of schemas and levels.
 import { resourceAttributes } from "@keelson/rest";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createTestServer, type TestAnswer, type TestServer } from "../testing/test-server.ts";
-import { keepOnce } from "./conditions.ts";
+import { reconcileOnce } from "./conditions.ts";
 import type { Seat } from "./fairness.ts";
 
 const flows = "/apis/flowcontrol.apiserver.k8s.io/v1";
@@ -18,7 +18,7 @@ let test: TestServer;
 beforeEach(async () => {
   clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
   test = await createTestServer(clock, ["--max-requests-inflight=10", "--max-mutating-requests-inflight=10"]);
-  await keepOnce(test.server);
+  await reconcileOnce(test.server);
 });
 
 it("a flood of one client delays neither heartbeats nor elections, and is refused once its queues are full", async () => {
@@ -27,7 +27,7 @@ it("a flood of one client delays neither heartbeats nor elections, and is refuse
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
   const binding = { metadata: { name: "eve" }, roleRef, subjects: [{ kind: "User", name: "eve" }] };
   await test.send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", body: binding });
-  // Reads wait for the cache, which does not hear of this write.
+  // Reads block on the cache, which does not receive this write.
   test.lag();
   await test.send({ method: "POST", path: maps, body: { metadata: { name: "m" } } });
   const answers: TestAnswer[] = [];
@@ -73,7 +73,7 @@ it("who finds no seat waits for one, and not for ever", async () => {
   await clock.advance(2_000);
   expect(seats.length).toBe(asking);
   expect(seats.at(-1)).toBeUndefined();
-  // A client that has gone away does not keep its place in the queue.
+  // A disconnected client is removed from the queue.
   const leaving: (() => void)[] = [];
   const gone = test.server.fairness.enter({
     asked,
@@ -109,17 +109,17 @@ it("answers name their flow, and schemas whether their level exists", async () =
     body: { metadata: { name: "x" }, spec },
   });
   expect(made.code, made.text()).toBe(201);
-  await keepOnce(test.server);
+  await reconcileOnce(test.server);
   expect((await object("flowschemas/x")).status).toMatchObject({
     conditions: [{ type: "Dangling", status: "True", reason: "NotFound" }],
   });
-  // Until there is such a level, the schema counts for nothing.
+  // The schema is ignored until its priority level exists.
   const before = await test.send({ path: "/version", user: eve });
   expect(before.headers).toEqual({ ...answer.headers, "audit-id": before.headers["audit-id"] });
   const limited = { nominalConcurrencyShares: 1, limitResponse: { type: "Reject" } };
   const level = { metadata: { name: "own" }, spec: { type: "Limited", limited } };
   await test.send({ method: "POST", path: `${flows}/prioritylevelconfigurations`, body: level });
-  await keepOnce(test.server);
+  await reconcileOnce(test.server);
   const schema = await object("flowschemas/x");
   expect(schema.status).toMatchObject({ conditions: [{ type: "Dangling", status: "False", reason: "Found" }] });
   const after = await test.send({ path: "/version", user: eve });

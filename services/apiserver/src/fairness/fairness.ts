@@ -1,5 +1,5 @@
-// API priority and fairness at work: every request asks for its seats here, and waits for them or is refused. The rules are in
-// libs/fairness; levels and schemas are read from the watch cache whenever one of them has changed.
+// API Priority and Fairness: every request acquires its seats here, possibly after queuing, or is rejected. The
+// algorithm is in libs/fairness. Priority levels and FlowSchemas are reloaded from the watch cache when they change.
 import {
   defaultFlowSchemas,
   defaultPriorityLevels,
@@ -16,14 +16,14 @@ import {
 import type { KubeObject } from "@keelson/api";
 import type { Clock, Telemetry } from "@keelson/ports";
 import type { Attributes } from "@keelson/rest";
-import { Answers } from "../auth/question.ts";
+import { DecisionCache } from "../auth/decision-cache.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { seatWaitMs } from "../limits.ts";
 import type { FairnessConfig } from "./flags.ts";
 
-/** A place among the requests that are worked on. */
+/** The seats held by an executing request. */
 export type Seat = {
-  /** For the headers of the answer. */
+  /** For the response headers. */
   readonly flow: { readonly schemaUid: string; readonly levelUid: string } | undefined;
   /** May be called more than once. */
   readonly leave: () => void;
@@ -31,21 +31,21 @@ export type Seat = {
 
 export type SeatRequest = {
   readonly asked: Attributes;
-  /** Of a list: what it goes through. */
+  /** For a list request: the number of stored objects and the limit. */
   readonly list: { readonly stored: number; readonly limit: number } | undefined;
-  /** Calls back when the client does not wait any more. */
+  /** Registers a callback for when the client disconnects. */
   readonly onGone?: (callback: () => void) => void;
 };
 
 export interface Fairness {
-  /** Undefined: too many requests. */
+  /** Undefined if the request is rejected. */
   enter(request: SeatRequest): Promise<Seat | undefined>;
 }
 
 export type FairnessWorld = {
   readonly clock: Clock;
   readonly telemetry: Telemetry;
-  /** Requests that wait for webhooks: they take no place of others. */
+  /** Number of requests waiting for webhooks, which do not count against the limits. */
   readonly idle: () => number;
 };
 
@@ -54,7 +54,7 @@ type Waiter = { readonly begin: () => void; readonly again: () => void };
 type Rules = {
   readonly schemas: readonly Schema[];
   readonly levels: ReadonlyMap<string, Level>;
-  readonly chosen: Answers<Schema>;
+  readonly chosen: DecisionCache<Schema>;
 };
 
 export function createFairness(
@@ -88,7 +88,7 @@ export function createFairness(
         const find = (): Schema | undefined => schemas.find((candidate) => schemaMatches(candidate, asked));
         const schema = chosen.about(asked, find) ?? find();
         const level = levels.get(schema?.level ?? "");
-        // The catch-all matches everybody; without a user there is nobody to be fair to.
+        // The catch-all schema matches every user, so this only happens without a user.
         if (schema === undefined || level === undefined) return undefined;
         const ticket: Ticket = { level: level.name, flow: flowOf(schema, asked), seats: seatsFor(list) };
         const labels = { priority_level: level.name, flow_schema: schema.name };
@@ -122,18 +122,18 @@ export function createFairness(
         timer.cancel();
         resolve(how);
       };
-      const giveUp = (how: WaitEnd) => (): void => {
+      const cancelWait = (how: WaitEnd) => (): void => {
         if (dispatcher.leave(ticket)) end(how)();
       };
-      const timer = clock.after(Math.max(0, leftMs), giveUp("time-out"));
+      const timer = clock.after(Math.max(0, leftMs), cancelWait("time-out"));
       waiters.set(ticket, { begin: end("running"), again: end("again") });
-      onGone?.(giveUp("cancelled"));
+      onGone?.(cancelWait("cancelled"));
       for (const next of dispatcher.advance()) waiters.get(next)?.begin();
     });
   }
 }
 
-/** Upstream's mandatory objects are there even while the store does not have them. */
+/** Upstream's mandatory objects apply even if they are missing from the store. */
 function digest(levels: readonly KubeObject[], schemas: readonly KubeObject[]): Rules {
   const whole = (stored: readonly KubeObject[], defaults: readonly KubeObject[]): readonly KubeObject[] => {
     const names = new Set(stored.map(({ metadata }) => metadata.name));
@@ -149,7 +149,7 @@ function digest(levels: readonly KubeObject[], schemas: readonly KubeObject[]): 
     .map(schemaOf)
     .filter(({ level }) => byName.has(level))
     .sort((a, b) => a.precedence - b.precedence || (a.name < b.name ? -1 : 1));
-  return { schemas: inOrder, levels: byName, chosen: new Answers() };
+  return { schemas: inOrder, levels: byName, chosen: new DecisionCache() };
 }
 
 type FlowLabels = { readonly priority_level: string; readonly flow_schema: string };

@@ -1,4 +1,4 @@
-// Flags that say how much a server does at once, with upstream's names.
+// Flags for request concurrency limits, with upstream's names.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
 export const fairnessFlags = {

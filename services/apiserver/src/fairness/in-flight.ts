@@ -1,9 +1,9 @@
-// Plain limits in place of priority and fairness: what comes beyond them is refused.
+// Max-in-flight limits, used when Priority and Fairness is disabled. Requests beyond them are rejected.
 import { isMutating } from "@keelson/rest";
 import type { Fairness } from "./fairness.ts";
 import type { FairnessConfig } from "./flags.ts";
 
-/** `waiting`: writes that wait for webhooks take no place of others. */
+/** `waiting` counts writes that are waiting for webhooks, which do not count against the limit. */
 export function createInFlightLimits(limits: FairnessConfig, waiting: () => number): Fairness {
   const inFlight = { reads: 0, mutations: 0 };
   return {

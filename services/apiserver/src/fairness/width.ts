@@ -1,4 +1,4 @@
-// What a request will go through, for the seats that it takes.
+// Collects the inputs for estimating a request's width (its number of seats).
 import { first } from "@keelson/rest";
 import { attributesOf, type RequestContext } from "../http/request-context.ts";
 import { collectionOf } from "../rest/read-state.ts";
@@ -9,7 +9,7 @@ export function seatRequestOf(server: ApiServer, context: RequestContext): SeatR
   const { info, query, response, user } = context;
   const asked = attributesOf(info, user);
   const onGone = (callback: () => void): void => response.onClose(callback);
-  // A list of one name is a read of one object, and the pods of a node are known without a search.
+  // A list by name reads one object, and the pods of a node come from an index.
   const isNarrow = info.name !== "" || (info.nodeName !== "" && info.resource === "pods");
   if (info.verb !== "list" || isNarrow) return { asked, list: undefined, onGone };
   const kind = server.kinds().byResource(info.group, info.version, info.resource);

@@ -1,12 +1,12 @@
-// A server of the administrator's that this one asks or tells things, described by a kubeconfig file: audit events,
-// tokens, authorization. The file and what it names are read once, at the start.
+// A client for a webhook configured by a kubeconfig file: audit, token authentication or authorization. The kubeconfig
+// and the files it references are read once, at startup.
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
 import { type ClientConfig, parseKubeconfig } from "@keelson/control";
 import type { Clock, HttpClient, HttpOrigin } from "@keelson/ports";
-import { readAnswer } from "./answer-body.ts";
-import { hookAnswerBytesMax } from "../limits.ts";
+import { readResponseBody } from "./response-body.ts";
+import { hookResponseBytesMax } from "../limits.ts";
 
-export type HookAnswer = { readonly status: number; readonly body: string };
+export type HookResponse = { readonly status: number; readonly body: string };
 
 export type HookWorld = {
   readonly clock: Clock;
@@ -34,8 +34,8 @@ export class KubeconfigHook {
     this.#target = target === "" ? "/" : target;
   }
 
-  /** Sends `question`; rejects with an AppError of the network when there is no answer in time. */
-  async post(question: object, timeoutMs: number): Promise<HookAnswer> {
+  /** Posts `question`. Rejects with a network AppError if there is no response in time. */
+  async post(question: object, timeoutMs: number): Promise<HookResponse> {
     const { token } = this.#config;
     const started = this.#world.clock.monoMs();
     const response = await this.#origin.request({
@@ -50,7 +50,7 @@ export class KubeconfigHook {
       timeoutMs,
     });
     const leftMs = timeoutMs - (this.#world.clock.monoMs() - started);
-    const body = await readAnswer(response, this.#world.clock, { bytesMax: hookAnswerBytesMax, leftMs });
+    const body = await readResponseBody(response, this.#world.clock, { bytesMax: hookResponseBytesMax, leftMs });
     if (body === "late") throw new AppError("net.timeout", "timed out reading the response", { retryable: true });
     if (body === "too long") throw new AppError("hook.too-long", "the response is too large");
     return { status: response.status, body: text(body) };
@@ -61,13 +61,13 @@ export class KubeconfigHook {
   }
 }
 
-/** True for failures that another attempt may mend: the network's, and a server that is busy or broken. */
-export function mayTryAgain(outcome: HookAnswer | AppError): boolean {
+/** True for failures worth retrying: network errors, and overloaded or failing servers. */
+export function isRetryable(outcome: HookResponse | AppError): boolean {
   return outcome instanceof AppError ? outcome.retryable : outcome.status === 429 || outcome.status >= 500;
 }
 
-/** What an attempt came to, in one line. */
-export function describeHook(outcome: HookAnswer | AppError): string {
+/** A one-line description of an attempt's outcome. */
+export function describeHook(outcome: HookResponse | AppError): string {
   return outcome instanceof AppError ? messageOf(outcome) : `status ${outcome.status}: ${outcome.body.slice(0, 256)}`;
 }
 
@@ -77,19 +77,19 @@ export type Retries = {
   readonly sleep: (ms: number) => Promise<void>;
 };
 
-/** Asks until there is an answer that another attempt would not change; waits half as long again each time. */
-export async function askHook(
+/** Retries retryable failures, with a backoff factor of 1.5. */
+export async function callHookWithRetries(
   hook: KubeconfigHook,
   question: object,
   { timeoutMs, retries }: { readonly timeoutMs: number; readonly retries: Retries },
-): Promise<HookAnswer | AppError> {
+): Promise<HookResponse | AppError> {
   let waitMs = retries.firstMs;
   for (let attempt = 1; ; attempt++) {
     const outcome = await hook.post(question, timeoutMs).catch((error: unknown) => {
       if (error instanceof AppError) return error;
       throw error;
     });
-    if (attempt >= retries.attempts || !mayTryAgain(outcome)) return outcome;
+    if (attempt >= retries.attempts || !isRetryable(outcome)) return outcome;
     await retries.sleep(waitMs);
     waitMs *= 1.5;
   }

@@ -1,4 +1,4 @@
-// Connections to servers that are not ours, kept for the next caller.
+// A pool of connections to external servers.
 import type { HttpOrigin } from "@keelson/ports";
 
 type Pooled = { readonly origin: HttpOrigin; users: number };
@@ -7,12 +7,12 @@ export class OriginPool {
   readonly #originsMax: number;
   readonly #pool = new Map<string, Pooled>();
 
-  /** Beyond `originsMax` those that nobody uses are closed. */
+  /** Idle origins beyond `originsMax` are closed. */
   constructor(originsMax: number) {
     this.#originsMax = originsMax;
   }
 
-  /** The origin that `make` gave for this key, for as long as it is used. Throws what `make` throws. */
+  /** Borrows the origin for this key, creating it with `make` if needed. Errors from `make` propagate. */
   take(key: string, make: () => HttpOrigin): { readonly origin: HttpOrigin; readonly leave: () => void } {
     let pooled = this.#pool.get(key);
     if (pooled === undefined) {

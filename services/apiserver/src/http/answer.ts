@@ -1,4 +1,4 @@
-// What a handler decided, before it is put into the form the client asked for.
+// A handler's result, before it is encoded in the format the client asked for.
 import type { FailureStatus } from "@keelson/api";
 import type { HttpHeaders } from "@keelson/ports";
 
@@ -6,7 +6,7 @@ export type Answer =
   /** One object as JSON-able data. `versioned` objects may be turned into tables or bare metadata. */
   | { readonly kind: "object"; readonly code: number; readonly object: unknown }
   | { readonly kind: "failure"; readonly status: FailureStatus }
-  /** Ready bytes. */
+  /** An already encoded body. */
   | {
       readonly kind: "bytes";
       readonly code: number;
@@ -14,7 +14,7 @@ export type Answer =
       readonly bytes: Uint8Array;
       readonly headers?: HttpHeaders;
     }
-  /** Bytes that are made while they are sent. */
+  /** A body that is encoded while it is sent. */
   | {
       readonly kind: "pieces";
       readonly code: number;

@@ -1,5 +1,5 @@
-// The documents about the API: OpenAPI in both versions and aggregated discovery. Each is built when it is first asked
-// for, and again only when one of its kinds changed.
+// The OpenAPI v2 and v3 and aggregated discovery documents. Each is built on first request, and rebuilt only when one
+// of its kinds changes.
 import {
   aggregatedDiscoveryDocument,
   encodeOpenApiV2,
@@ -18,7 +18,7 @@ export type Encoded = { readonly bytes: Uint8Array; readonly hash: string };
 
 const options = { serverVersion: versionDocument.gitVersion };
 
-/** Of one table of kinds, by name. */
+/** Documents per kind table, by name. */
 const documents = new WeakMap<KindTable, Map<string, Encoded>>();
 
 function once(kinds: KindTable, name: string, build: () => Uint8Array): Encoded {
@@ -59,7 +59,7 @@ export function openApiIndex(kinds: KindTable): Encoded {
 
 type GroupDocument = Encoded & { readonly kinds: readonly Kind[] };
 
-/** Of one group version, by its first kind: most stay as they are when a definition comes or goes. */
+/** Documents per group version, keyed by its first kind, so that most survive the creation or deletion of a CRD. */
 const ofGroups = new WeakMap<Kind, GroupDocument>();
 
 /** The documents of version 3 by their path: `apis/apps/v1`. */

@@ -1,6 +1,6 @@
-// The fence of a leader's writes. Its header names a Lease, the term (its transitions) and who holds it; the write and
-// that question are one transaction in the store, so what a deposed leader sent has no effect however late it arrives.
-// The cache only says at which revision to ask.
+// Fencing of a leader's writes. The header names a Lease, its term (leaseTransitions) and its holder. The Lease is
+// checked in the same store transaction as the write, so a deposed leader's request has no effect however late it
+// arrives. The cache only supplies the revision to compare.
 import { AppError } from "@keelson/base";
 import type { KubeObject } from "@keelson/api";
 import type { StoreGuard } from "@keelson/feeds";
@@ -11,7 +11,7 @@ import type { RequestContext } from "./request-context.ts";
 export const fenceHeader = "keelson-fence";
 
 const form = /^([a-z0-9-]{1,63})\/([a-z0-9.-]{1,253})\/([0-9]{1,15})\/([\x21-\x7e]{1,256})$/;
-/** No key has it: the store's first write is revision 2. */
+/** Matches no key, because the store's first write is revision 2. */
 const noRevision = 1;
 
 /** Undefined when the request carries no fence; throws `http.bad-fence`. */

@@ -1,5 +1,5 @@
-// Every request passes here, in upstream's order: panic recovery, audit id, request info, authentication,
-// impersonation, in-flight limits, authorization, handler. Each step may end the request with a Status.
+// The handler chain: panic recovery, audit id, request info, authentication, audit, impersonation, authorization,
+// Priority and Fairness, then the handler. Each step may end the request with a Status.
 import { AppError, AssertionFailure, messageOf } from "@keelson/base";
 import {
   badRequest,
@@ -26,7 +26,7 @@ import type { ApiServer } from "../server.ts";
 import { type Answer, answerFailure } from "./answer.ts";
 import { servePath } from "./non-resource.ts";
 import { attributesOf, type RequestContext } from "./request-context.ts";
-import { tellingHead } from "./telling-head.ts";
+import { observeHead } from "./head-observer.ts";
 import { respond, sendFailure } from "./respond.ts";
 import type { RequestMetrics } from "./request-metrics.ts";
 
@@ -86,7 +86,7 @@ function open(server: ApiServer, request: HttpRequest, response: HttpResponse): 
   };
 }
 
-/** A path with a malformed escape names nothing: it ends as not found, before any lookup. */
+/** A path with a malformed escape results in 404, without any lookup. */
 function malformed(request: HttpRequest): RequestInfo {
   const none = {
     group: "",
@@ -124,12 +124,12 @@ async function decide(server: ApiServer, context: RequestContext): Promise<Answe
     return refused === undefined ? dispatch(server, own) : answerFailure(refused);
   const seat = await server.fairness.enter(seatRequestOf(server, own));
   if (seat === undefined) return answerFailure(tooManyRequests("too many requests, please try again later", 1));
-  // Taken until the answer is out: a long list is made while it is sent.
+  // The seat is held until the response is sent, because a long list is encoded while it is sent.
   Object.assign(own, { flow: seat.flow, leaveSeat: seat.leave });
   if (refused !== undefined) return answerFailure(refused);
   if (!isStreamed) return withDeadline(server, own.info.isResource ? dispatch(server, own) : servePath(server, own));
-  // What follows the beginning of a watch takes no seat.
-  Object.assign(own, { response: tellingHead(own.response, () => seat.leave()) });
+  // A watch releases its seat once the response headers are sent.
+  Object.assign(own, { response: observeHead(own.response, () => seat.leave()) });
   return dispatch(server, own);
 }
 
@@ -153,7 +153,7 @@ function isLongRunning(info: RequestInfo): boolean {
   return streamed.has(info.subresource);
 }
 
-/** Written by their handlers as it comes. */
+/** Subresources whose handlers stream their responses. */
 const streamed: ReadonlySet<string> = new Set(["log", "exec", "attach", "portforward", "proxy"]);
 
 async function withDeadline(server: ApiServer, work: Promise<Answer>): Promise<Answer> {
@@ -168,11 +168,11 @@ async function withDeadline(server: ApiServer, work: Promise<Answer>): Promise<A
     return await Promise.race([work, late]);
   } finally {
     cancel();
-    work.catch(() => undefined); // after the deadline nobody waits for it; its own failure was answered as a timeout
+    work.catch(() => undefined); // a failure after the deadline was already reported as a timeout
   }
 }
 
-/** Turns what was thrown into an answer. The world's failures have codes; anything else is a bug that is logged. */
+/** Converts a thrown error to a response. Expected failures have error codes; anything else is a bug and is logged. */
 function recover(server: ApiServer, context: RequestContext, error: unknown): number {
   const { logger } = server.world.telemetry;
   const status = statusOf(error, context);
@@ -200,7 +200,7 @@ function statusOf(error: unknown, { info }: RequestContext): FailureStatus {
     case "store.fenced":
       return conflict(info, info.name, "the client no longer holds its leader lease");
     case "store.uncertain":
-      // The client has to decide, with what it knows by then; most wait for a second and ask again.
+      // The client must decide whether to retry. Most clients retry after a second.
       return serverTimeout(info, info.verb, 1);
     case "store.overloaded":
       return tooManyRequests("the store has too many requests, please try again later", 1);

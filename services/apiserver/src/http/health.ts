@@ -2,7 +2,7 @@
 import { utf8 } from "@keelson/base";
 import { pathNotFound } from "@keelson/api";
 import type { ApiServer } from "../server.ts";
-import { storeAnswers } from "../storage/store-health.ts";
+import { isStoreResponding } from "../storage/store-health.ts";
 import { type Answer, answerFailure } from "./answer.ts";
 import type { RequestContext } from "./request-context.ts";
 
@@ -11,7 +11,7 @@ type Check = { readonly name: string; readonly run: (server: ApiServer) => Promi
 const checks: readonly Check[] = [
   { name: "ping", run: async () => true },
   { name: "log", run: async () => true },
-  { name: "etcd", run: (server) => storeAnswers(server.store, server.world.clock) },
+  { name: "etcd", run: (server) => isStoreResponding(server.store, server.world.clock) },
   { name: "informer-sync", run: async (server) => server.cache.ready },
   { name: "poststarthook/start-apiserver-admission-initializer", run: async () => true },
   { name: "poststarthook/rbac/bootstrap-roles", run: async (server) => server.bootstrapped() },

@@ -1,4 +1,4 @@
-// Paths that are not resources: discovery, OpenAPI, version, health, metrics, keys of the token issuer.
+// Non-resource paths: discovery, OpenAPI, version, health, metrics and the service account issuer's keys.
 import { utf8 } from "@keelson/base";
 import {
   acceptsOpenApiV2Protobuf,
@@ -13,7 +13,7 @@ import {
   verbNotAllowed,
 } from "@keelson/api";
 import { acceptsKind, first, negotiate } from "@keelson/rest";
-import { passOn } from "../aggregation/pass-on.ts";
+import { proxyToAggregated } from "../aggregation/proxy-handler.ts";
 import type { ApiServer } from "../server.ts";
 import { type Answer, answerFailure, answerObject } from "./answer.ts";
 import { health, isHealthPath } from "./health.ts";
@@ -24,7 +24,7 @@ import { versionDocument } from "./version.ts";
 export async function servePath(server: ApiServer, context: RequestContext): Promise<Answer> {
   const { info, request } = context;
   const remote = server.aggregation.apis.of(info.path);
-  if (remote !== undefined) return passOn(server, context, remote);
+  if (remote !== undefined) return proxyToAggregated(server, context, remote);
   const path = info.path.length > 1 ? info.path.replace(/\/$/, "") : info.path;
   if (request.method !== "GET" && request.method !== "HEAD") return answerFailure(verbNotAllowed());
   if (isHealthPath(path)) return health(server, context, path);
@@ -79,7 +79,7 @@ function discovery(server: ApiServer, context: RequestContext, path: string): An
   return document === undefined ? answerFailure(pathNotFound()) : answerObject(document);
 }
 
-/** The first aggregated form that the client names; in the order v2, v2beta1. */
+/** The first aggregated discovery version that the client accepts, preferring v2 over v2beta1. */
 function aggregatedVersion(accept: string): "v2" | "v2beta1" | undefined {
   for (const version of ["v2", "v2beta1"] as const) {
     if (acceptsKind(accept, { group: "apidiscovery.k8s.io", version, as: "APIGroupDiscoveryList" })) return version;
@@ -106,7 +106,7 @@ function openApi(server: ApiServer, context: RequestContext, path: string): Answ
   const document = openApiV3(kinds).get(path.slice("/openapi/v3/".length));
   if (document === undefined) return answerFailure(pathNotFound());
   const answer = cacheable(context, document, "application/json");
-  // A document asked for by its hash never changes.
+  // A document requested by its hash is immutable.
   const immutable = first(context.query, "hash") === document.hash;
   if (answer.kind !== "bytes" || !immutable) return answer;
   return {

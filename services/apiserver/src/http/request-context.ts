@@ -13,7 +13,7 @@ export type RequestContext = {
   readonly info: RequestInfo;
   readonly query: Query;
   readonly user: UserInfo;
-  /** Also in the Audit-ID header of the answer. */
+  /** Also returned in the Audit-ID response header. */
   readonly auditId: string;
   readonly span: Span;
   /** Wall clock at the start, milliseconds. */
@@ -21,16 +21,16 @@ export type RequestContext = {
   readonly startedMonoMs: number;
   /** Sent as `Warning: 299` headers. */
   readonly warnings: string[];
-  /** What admission notes for the audit log. */
+  /** Audit annotations added by admission. */
   readonly annotations: Map<string, string>;
-  /** There when priority and fairness gave the request its place. */
+  /** Set once Priority and Fairness has admitted the request. */
   readonly flow?: { readonly schemaUid: string; readonly levelUid: string };
   readonly leaveSeat?: () => void;
-  /** There when the audit policy wants this request recorded. */
+  /** Set if the audit policy records this request. */
   readonly trail?: AuditTrail;
 };
 
-/** Why this request writes, for the store. */
+/** The cause to store with this request's writes. */
 export function causeOf(context: RequestContext): WriteCause {
   const { headers } = context.request;
   const parent = parseRevision(headers["keelson-parent-revision"] ?? "");
@@ -48,7 +48,7 @@ export function causeOf(context: RequestContext): WriteCause {
   };
 }
 
-/** Empty for what is not encoded as it should be: a reason is never worth a refusal. */
+/** Returns an empty string for a malformed value: an invalid reason never fails a request. */
 function decodeHeader(text: string): string {
   try {
     return decodeURIComponent(text).slice(0, whyLengthMax);

@@ -1,4 +1,4 @@
-// Sends answers: media type, headers that every answer carries, warnings, compression of large bodies.
+// Sends responses: media type, common headers, warnings, and compression of large bodies.
 import { messageOf, utf8 } from "@keelson/base";
 import { type FailureStatus, formatYaml, notAcceptable } from "@keelson/api";
 import { negotiate } from "@keelson/rest";
@@ -10,7 +10,7 @@ import type { RequestContext } from "./request-context.ts";
 
 export const supportedMedia = ["application/json", "application/yaml", "application/vnd.kubernetes.protobuf"] as const;
 
-/** Headers of every answer. */
+/** Headers sent with every response. */
 export function commonHeaders(context: Pick<RequestContext, "auditId" | "warnings" | "flow">): Record<string, string> {
   return {
     "audit-id": context.auditId,
@@ -27,7 +27,7 @@ export function commonHeaders(context: Pick<RequestContext, "auditId" | "warning
   };
 }
 
-/** Sends one answer and returns the status code that went out. */
+/** Sends the response and returns its status code. */
 export async function respond(context: RequestContext, answer: Answer, world: ApiserverWorld): Promise<number> {
   switch (answer.kind) {
     case "streamed":
@@ -73,14 +73,14 @@ async function sendPieces(
   return code;
 }
 
-/** What nginx calls a client that went away. */
+/** nginx's status code for a client that disconnected. */
 const clientClosed = 499;
 
 function acceptsGzip(headers: HttpHeaders): boolean {
   return /\bgzip\b/.test(headers["accept-encoding"] ?? "");
 }
 
-/** A failure is JSON whatever the client accepts: every client reads it. */
+/** Errors are always JSON, which every client can read. */
 export function sendFailure(context: RequestContext, status: FailureStatus): number {
   context.trail?.fails(status);
   const retry = status.details?.retryAfterSeconds;

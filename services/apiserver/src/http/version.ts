@@ -1,6 +1,6 @@
-// The release of Kubernetes that this server answers as.
+// The Kubernetes version that this server reports.
 
-/** What this server says it is; kubectl builds choose their behaviour by it. */
+/** The /version document. kubectl adapts its behaviour to it. */
 export const versionDocument = {
   major: "1",
   minor: "37",

@@ -1,5 +1,5 @@
-// A response whose lines go out as text messages of a WebSocket: how clients of other languages follow a watch. Until the
-// head is sent it is an ordinary response, so that a refusal is an ordinary answer.
+// Sends each line of a response as a WebSocket text message, which is how some non-Go clients watch. Until the headers
+// are sent it is an ordinary HTTP response, so errors are returned normally.
 import type { ByteStream, HttpResponse, Scope } from "@keelson/ports";
 import { WebSocketEnd } from "@keelson/streams";
 
@@ -14,15 +14,15 @@ export function overWebSocket(
 ): HttpResponse {
   const { switchProtocols } = response;
   if (switchProtocols === undefined || headers["upgrade"]?.toLowerCase() !== "websocket") return response;
-  // What a client says beside pings and its farewell is for nobody.
+  // Client messages other than ping and close are ignored.
   const socket = new WebSocketEnd(() => undefined);
   const left: (() => void)[] = [];
   let stream: ByteStream | undefined;
   let closed = false;
   const flush = (): boolean => {
-    let hasRoom = true;
-    for (const bytes of socket.take()) hasRoom = stream?.write(bytes) ?? true;
-    return hasRoom;
+    let isWritable = true;
+    for (const bytes of socket.take()) isWritable = stream?.write(bytes) ?? true;
+    return isWritable;
   };
   const close = (): void => {
     if (closed) return;
@@ -37,7 +37,7 @@ export function overWebSocket(
         if (socket.over) break;
       }
     } catch {
-      // cut: the same as a farewell
+      // a broken connection is treated as a close
     }
     stream?.end();
     close();

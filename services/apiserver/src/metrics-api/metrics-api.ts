@@ -1,5 +1,5 @@
-// `metrics.k8s.io`: what nodes and pods use now, for `kubectl top` and autoscalers. Each kubelet is asked for its summary;
-// what it said is told again for some seconds. A node that does not answer is left out, as upstream's server does.
+// `metrics.k8s.io`: current node and pod usage for `kubectl top` and autoscalers. Each kubelet's summary is fetched on
+// demand and cached for a few seconds. An unresponsive node is omitted, as metrics-server does.
 import {
   formatTime,
   type JsonObject,
@@ -11,8 +11,8 @@ import {
 } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
 import { child, items, numberAt, parseListOptions, textAt } from "@keelson/rest";
-import { readAnswer } from "../hooks/answer-body.ts";
-import { metricsAnswerBytesMax, metricsKubeletsAtOnce, metricsTimeoutMs } from "../limits.ts";
+import { readResponseBody } from "../hooks/response-body.ts";
+import { metricsResponseBytesMax, metricsKubeletsAtOnce, metricsTimeoutMs } from "../limits.ts";
 import { type Answer, answerFailure, answerObject } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import { kubeletOf } from "../rest/connect-kubelet.ts";
@@ -20,7 +20,7 @@ import { readPage } from "../rest/read-state.ts";
 import { selectorOf } from "../rest/selectors.ts";
 import type { ApiServer } from "../server.ts";
 
-/** Kubelets measure in this rhythm. */
+/** The kubelets' sampling interval. */
 const windowText = "10s";
 
 export async function serveMetrics(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
@@ -71,7 +71,7 @@ function metricsOf(kind: Kind, object: KubeObject, summary: JsonObject | undefin
     measured: usageOf(container),
   }));
   const [first] = containers;
-  // Half a pod would look as if it used half as much.
+  // Omit a partly measured pod, which would under-report its usage.
   if (first?.measured === undefined || containers.some(({ measured }) => measured === undefined)) return undefined;
   return {
     ...shared,
@@ -103,18 +103,18 @@ async function summariesOf(server: ApiServer, nodes: ReadonlySet<string>): Promi
   return answers;
 }
 
-/** Undefined when the kubelet does not answer. */
+/** Undefined if the kubelet does not respond. */
 async function ask(server: ApiServer, node: string): Promise<JsonObject | undefined> {
   const kubelet = kubeletOf(server, node);
   if (!kubelet.ok) return undefined;
   const origin = server.world.httpClient.origin(kubelet.value, server.config.kubeletTls);
   try {
     const answer = await origin.request({ method: "GET", target: "/stats/summary", timeoutMs: metricsTimeoutMs });
-    const limits = { bytesMax: metricsAnswerBytesMax, leftMs: metricsTimeoutMs };
-    const body = await readAnswer(answer, server.world.clock, limits);
+    const limits = { bytesMax: metricsResponseBytesMax, leftMs: metricsTimeoutMs };
+    const body = await readResponseBody(answer, server.world.clock, limits);
     if (body === "late") throw new AppError("kubelet.answer", "timed out reading the response");
     if (body === "too long")
-      throw new AppError("kubelet.answer", `the response exceeds ${metricsAnswerBytesMax} bytes`);
+      throw new AppError("kubelet.answer", `the response exceeds ${metricsResponseBytesMax} bytes`);
     return answer.status === 200 ? (JSON.parse(text(body)) as JsonObject) : undefined;
   } catch (error) {
     server.world.telemetry.logger.log("warn", "failed to fetch metrics from a kubelet", { node, cause: error });

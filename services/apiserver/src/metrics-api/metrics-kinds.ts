@@ -1,4 +1,4 @@
-// The Metrics API as kinds: measured when asked, never stored.
+// The kinds of the Metrics API, which are computed on request and never stored.
 import type { Kind } from "@keelson/api";
 
 const shared = {

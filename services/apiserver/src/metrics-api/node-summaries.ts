@@ -1,4 +1,4 @@
-// What kubelets said of themselves, kept for a moment: many callers cost a node one answer.
+// A short-lived cache of kubelet summaries, so that many callers cause one request per node.
 import type { JsonObject } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 
@@ -14,10 +14,10 @@ export class NodeSummaries {
     this.#freshMs = freshMs;
   }
 
-  /** The node's summary; `ask` brings a new one. Undefined when the node does not answer. */
+  /** The node's summary, fetched with `ask` if it is not cached. Undefined if the node does not respond. */
   get(node: string, ask: () => Promise<JsonObject | undefined>): Promise<JsonObject | undefined> {
     const nowMs = this.#clock.monoMs();
-    // Also those of nodes that are gone.
+    // This also evicts the summaries of deleted nodes.
     for (const [name, { atMs }] of this.#kept) if (nowMs - atMs > this.#freshMs) this.#kept.delete(name);
     const kept = this.#kept.get(node) ?? { atMs: nowMs, answer: ask() };
     this.#kept.set(node, kept);

@@ -1,5 +1,5 @@
-// Takes what requests add from the quotas of their namespace. Everybody who waits for the same quota is served by one
-// write, in the order of their arrival, so that a hundred writers cost a few writes and none counts twice.
+// Charges requests against the quotas of their namespace. Requests waiting for the same quota are batched into one
+// write, in arrival order, so that many writers cause few writes and none is counted twice.
 import { type Amounts, charge, subtractAmounts } from "@keelson/admission";
 import { conflict, jsonEqual, type KubeObject, notFound, type ResourceQuota } from "@keelson/api";
 import { patchAttemptsMax } from "../limits.ts";
@@ -22,7 +22,7 @@ export class QuotaCharger {
     this.#parts = parts;
   }
 
-  /** Charges all `due` quotas or none; the problem names the one without room. A dry run charges nothing. */
+  /** Charges all `due` quotas or none. The problem names the exceeded quota. A dry run charges nothing. */
   async charge(
     due: readonly { readonly key: string; readonly delta: Amounts }[],
     dryRun: boolean,
@@ -59,7 +59,7 @@ export class QuotaCharger {
     });
   }
 
-  /** Runs until nobody waits for this quota. */
+  /** Runs until this quota's queue is empty. */
   async #serve(key: string): Promise<void> {
     for (;;) {
       const batch = this.#waiting.get(key) ?? [];
@@ -100,7 +100,7 @@ export class QuotaCharger {
         return jsonEqual(quota, object) ? { kind: "keep" } : { kind: "write", object: quota as KubeObject };
       },
     );
-    // A quota that was deleted meanwhile bounds nothing.
+    // A quota that was deleted meanwhile no longer limits anything.
     if (result.ok || result.status.code === 404) return result.ok ? problems : [];
     return batch.map(() => result.status.message);
   }

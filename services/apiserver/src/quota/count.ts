@@ -1,4 +1,4 @@
-// What a quota's namespace uses now, as the cache has it.
+// Computes a quota's current usage from the cache.
 import { type Amounts, quotaTotal } from "@keelson/admission";
 import { type KindTable, type ResourceQuota, storagePrefix } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
@@ -15,5 +15,5 @@ export function countFor({ objects, kinds, clock }: QuotaParts, quota: ResourceQ
   return quotaTotal(quota, kinds().all, (kind) => objects.cachedBelow(storagePrefix(kind, namespace)), clock.wallMs());
 }
 
-/** Who writes the status of quotas, for the history. */
+/** The cause recorded in the history for quota status updates. */
 export const quotaCause = { actor: "system:apiserver", why: "updates quota usage" };

@@ -1,23 +1,27 @@
-// Admission for requests that store no object of their own: bindings, evictions and token requests, which are created, and
-// connections to pods, services and nodes, of which the options are shown.
+// Admission for requests that store no object of their own: bindings, evictions and token requests (CREATE), and
+// connections to pods, Services and nodes (CONNECT, with their options as the object).
 import type { JsonObject, Kind, KubeObject } from "@keelson/api";
 import type { WriteOptions } from "@keelson/rest";
-import { askingOf } from "../admission/asking.ts";
+import { requestAttributesOf } from "../admission/request-attributes.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ApiServer } from "../server.ts";
 
-type Other = { readonly operation: "CREATE" | "CONNECT"; readonly subresource: string; readonly object: KubeObject };
+type NonStoredRequest = {
+  readonly operation: "CREATE" | "CONNECT";
+  readonly subresource: string;
+  readonly object: KubeObject;
+};
 
-/** The object as admission changed it. */
+/** Returns the object as mutated by admission. */
 export async function admitOther(
   server: ApiServer,
   context: RequestContext,
   kind: Kind,
-  other: Other,
+  other: NonStoredRequest,
   options?: WriteOptions,
 ): Promise<Outcome<KubeObject>> {
-  const asking = askingOf(context, "CreateOptions", options ?? { dryRun: false });
+  const asking = requestAttributesOf(context, "CreateOptions", options ?? { dryRun: false });
   const { name, namespace } = context.info;
   const request = { ...asking, ...other, kind, name, namespace: kind.namespaced ? namespace : "", old: undefined };
   const admitted = await server.admission.mutate(request);
@@ -28,9 +32,9 @@ export async function admitOther(
 
 const flags: ReadonlySet<string> = new Set(["stderr", "stdin", "stdout", "tty"]);
 
-/** The query of a connection as an object of its options: `PodExecOptions` with `command`, `container`, `stdin`. */
+/** Converts a connect request's query to its options object, such as `PodExecOptions`. */
 export function connectOptions(kind: string, { query }: RequestContext): KubeObject {
-  // Plug-ins look at the metadata of everything; these are not shown to anybody.
+  // Plugins expect every object to have metadata. It is not passed on to webhooks or policies.
   const options: Record<string, JsonObject[string]> = { kind, apiVersion: "v1", metadata: {} };
   for (const [name, values] of query) {
     const [first = ""] = values;

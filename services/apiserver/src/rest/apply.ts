@@ -1,12 +1,12 @@
-// Server-side apply: the configuration is merged into the object and its author recorded; an object that does not exist
-// is created.
+// Server-side apply: merges the configuration into the object and records its field manager. A missing object is
+// created.
 import {
   applyConfiguration,
   badRequest,
   type KubeObject,
   modifiedConflict,
   notFound,
-  pageOf,
+  strategyOf,
   shape,
 } from "@keelson/api";
 import { checkIdentity, checkPreconditions, type WriteOptions } from "@keelson/rest";
@@ -16,7 +16,7 @@ import { patchAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ApiServer } from "../server.ts";
 import { expectedOf } from "./body.ts";
-import { createObject, refusedCreation } from "./create.ts";
+import { createObject, authorizeCreate } from "./create.ts";
 import { alreadyTracked, writerOf } from "./managers.ts";
 import { present } from "./present.ts";
 import { keyOfTarget } from "./target.ts";
@@ -34,13 +34,13 @@ export async function apply(
     merged(context, target, options, { live, bytes });
   if ((await server.objects.fresh(keyOfTarget(target))) === undefined) {
     if (subresource !== "") return answerFailure(notFound(kind, target.name));
-    const refused = refusedCreation(server, context, kind);
+    const refused = authorizeCreate(server, context, kind);
     if (refused !== undefined) return answerFailure(refused);
     const wanted = merge(undefined);
     if (!wanted.ok) return answerFailure(wanted.status);
     const created = await createObject(server, context, kind, wanted.value, options, alreadyTracked);
     if (created.ok) return present(server, context, kind, created.value, 201);
-    // Somebody else created it a moment ago: apply to that.
+    // The object was created concurrently, so apply to the existing one.
     if (created.status.reason !== "AlreadyExists") return answerFailure(created.status);
   }
   const changed = await changeObject(server, context, target, options, {
@@ -49,7 +49,7 @@ export async function apply(
     make: (old) => {
       const wanted = merge(old);
       if (!wanted.ok) return wanted;
-      const rules = { ...pageOf(kind), allowUnconditionalUpdate: true };
+      const rules = { ...strategyOf(kind), allowUnconditionalUpdate: true };
       const stale = checkPreconditions(wanted.value, old, target, rules) !== undefined;
       return stale ? { ok: false, status: modifiedConflict(kind, target.name) } : wanted;
     },
@@ -75,5 +75,5 @@ function merged(
   const identified = checkIdentity(shaped.object, target);
   if (!identified.ok) return { ok: false, status: identified.status };
   for (const warning of applied.warnings) if (!context.warnings.includes(warning)) context.warnings.push(warning);
-  return { ok: true, value: pageOf(kind).defaults(identified.object) };
+  return { ok: true, value: strategyOf(kind).defaults(identified.object) };
 }

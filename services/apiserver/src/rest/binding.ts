@@ -1,4 +1,4 @@
-// Binding a pod to its node: the one way spec.nodeName is set after creation. Who comes second is told so.
+// Binds a pod to a node, the only way to set spec.nodeName after creation. A second binding gets a conflict.
 import {
   formatTime,
   badRequest,
@@ -17,7 +17,7 @@ import { admitOther } from "./admit-other.ts";
 import { readObject } from "./body.ts";
 import { keyOfTarget, modifyOptions } from "./target.ts";
 
-/** `pods` is the kind of what is bound; the pod's name comes from the path, or from the body for the old form. */
+/** `pods` is the Pod kind. The pod's name comes from the path, or from the body for the legacy `bindings` resource. */
 export async function bind(server: ApiServer, context: RequestContext, pods: Kind): Promise<Answer> {
   const options = parseWriteOptions(context.query, "CreateOptions", false);
   if (!options.ok) return answerFailure(options.status);

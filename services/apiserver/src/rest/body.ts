@@ -61,7 +61,7 @@ export async function readPatch(context: RequestContext): Promise<Uint8Array> {
   return bytes;
 }
 
-/** DeleteOptions in the body; undefined when there is none. They come in every group version. */
+/** The DeleteOptions in the body, if any. They are accepted in every group version. */
 export async function readDeleteOptions(context: RequestContext): Promise<Outcome<JsonObject | undefined>> {
   const bytes = await context.request.body(bodyBytesMax);
   if (bytes.length === 0) return { ok: true, value: undefined };

@@ -1,4 +1,4 @@
-// What the server itself writes into requests for certificates: who asks, and when something was said about the request.
+// The CSR fields that the server sets: the requester's identity and the timestamps of conditions.
 import { type CertificateSigningRequest, formatTime, type Kind, type KubeObject } from "@keelson/api";
 import { child, type UserInfo, withField } from "@keelson/rest";
 
@@ -6,14 +6,14 @@ export function isCertificateRequest({ group, kind }: Kind): boolean {
   return group === "certificates.k8s.io" && kind === "CertificateSigningRequest";
 }
 
-/** Who asks for a certificate is what its approvers go by: the server says it, never the client. */
+/** Approvers rely on the requester's identity, so the server always sets it and ignores the client's values. */
 export function requestedBy({ name, uid, groups, extra }: UserInfo, object: KubeObject): KubeObject {
   const { uid: _uid, extra: _extra, ...spec } = child(object, "spec") ?? {};
   const more = { ...(uid === "" ? {} : { uid }), ...(Object.keys(extra).length === 0 ? {} : { extra }) };
   return withField(object, "spec", { ...spec, username: name, groups, ...more });
 }
 
-/** Conditions get the times that their writer left out; one that says what it said before keeps its time of change. */
+/** Fills in missing condition timestamps. An unchanged condition keeps its lastTransitionTime. */
 export function datedConditions(object: KubeObject, stored: KubeObject, nowMs: number): KubeObject {
   const { status } = object as CertificateSigningRequest;
   if (status?.conditions === undefined) return object;

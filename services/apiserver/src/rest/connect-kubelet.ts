@@ -1,4 +1,4 @@
-// Where the kubelet of a node is, and which container of a pod a request means.
+// Resolves a node's kubelet address, and the container that a request refers to.
 import { items, child, numberAt, textAt } from "@keelson/rest";
 import { type JsonObject, type KubeObject, notFound, serviceUnavailable } from "@keelson/api";
 import type { Outcome } from "../outcome.ts";

@@ -1,13 +1,13 @@
-// `/proxy` of pods, services and nodes: any method and any path go on to what they serve. What they answer comes back with
-// its links and redirects made to fit, so that a browser behind `kubectl proxy` finds its way.
+// The `/proxy` subresource of pods, Services and nodes: forwards any method and path. Links and redirects in the
+// response are rewritten, so that they work in a browser behind `kubectl proxy`.
 import { AppError, messageOf } from "@keelson/base";
 import { badRequest, type Kind, serviceUnavailable } from "@keelson/api";
 import type { HttpClientResponse, HttpHeaders, HttpOrigin } from "@keelson/ports";
 import { HtmlLinks, type LinkPlace, parseProxyName, proxiedLink } from "@keelson/rest";
-import { passResponse, passUpgrade, withoutHops } from "@keelson/relay";
+import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
-import { proxyAnswerMs } from "../limits.ts";
+import { proxyResponseTimeoutMs } from "../limits.ts";
 import type { ApiServer } from "../server.ts";
 import { readObjectOf } from "./get.ts";
 import { backendOf } from "./proxy-backend.ts";
@@ -16,14 +16,14 @@ export async function connectProxy(server: ApiServer, context: RequestContext, k
   const { request, response, info } = context;
   const name = parseProxyName(info.name);
   if (name === undefined) return answerFailure(badRequest(`invalid ${kind.singular} request "${info.name}"`));
-  const about = { ...context, info: { ...info, name: name.name }, query: new Map() }; // the query is for the other server
+  const about = { ...context, info: { ...info, name: name.name }, query: new Map() }; // the backend gets the query
   const object = await readObjectOf(server, about, kind);
   if (!object.ok) return answerFailure(object.status);
   const backend = backendOf(server, kind, object.value, name);
   if (!backend.ok) return answerFailure(backend.status);
   const [, prefix = "", path = ""] = proxyPath.exec(request.path) ?? [];
   const query = request.query === "" ? "" : `?${request.query}`;
-  // Relative links of a page at the root would otherwise lose the word "proxy".
+  // Redirect to a trailing slash, or relative links would drop the "proxy" segment.
   if (path === "" && ["GET", "HEAD"].includes(request.method)) return moved(`${prefix}/${query}`);
   const place = {
     prefix,
@@ -35,7 +35,7 @@ export async function connectProxy(server: ApiServer, context: RequestContext, k
   const origin = server.world.httpClient.origin(backend.value.url, backend.value.tls);
   try {
     if (response.switchProtocols !== undefined)
-      await passUpgrade({ origin, target, request, response, headers, clock: server.world.clock });
+      await proxyUpgrade({ origin, target, request, response, headers, clock: server.world.clock });
     else await send(origin, context, { target, headers, place });
     return { kind: "streamed" };
   } catch (error) {
@@ -46,16 +46,16 @@ export async function connectProxy(server: ApiServer, context: RequestContext, k
   }
 }
 
-/** What is before the path of the other server, and that path, both still encoded. */
+/** Captures the proxy prefix and the backend's path, both still URL-encoded. */
 const proxyPath = /^(\/+api\/+v1\/+(?:namespaces\/+[^/]+\/+)?(?:pods|services|nodes)\/+[^/]+\/+proxy)(\/.*)?$/;
 
 function moved(location: string): Answer {
   return { kind: "bytes", code: 301, contentType: "text/plain", bytes: new Uint8Array(0), headers: { location } };
 }
 
-/** Nobody behind the proxy gets to see with which credentials the API server was asked. */
+/** The client's credentials are never forwarded to the backend. */
 function headersFor({ request }: RequestContext): HttpHeaders {
-  const { authorization: _, "accept-encoding": __, ...rest } = withoutHops(request.headers);
+  const { authorization: _, "accept-encoding": __, ...rest } = withoutHopByHopHeaders(request.headers);
   const known = Object.entries(rest).filter(([name]) => !/^(impersonate-|sec-websocket-)/.test(name));
   const before = rest["x-forwarded-for"] === undefined ? "" : `${rest["x-forwarded-for"]}, `;
   return {
@@ -67,16 +67,26 @@ function headersFor({ request }: RequestContext): HttpHeaders {
   };
 }
 
-type Sending = { readonly target: string; readonly headers: HttpHeaders; readonly place: LinkPlace };
+type ProxyExchange = { readonly target: string; readonly headers: HttpHeaders; readonly place: LinkPlace };
 
-async function send(origin: HttpOrigin, context: RequestContext, { target, headers, place }: Sending): Promise<void> {
+async function send(
+  origin: HttpOrigin,
+  context: RequestContext,
+  { target, headers, place }: ProxyExchange,
+): Promise<void> {
   const { request, response } = context;
   const hasBody = headers["content-length"] !== undefined || request.headers["transfer-encoding"] !== undefined;
   const body = hasBody ? { pieces: request.pieces() } : {};
-  const upstream = await origin.request({ method: request.method, target, headers, timeoutMs: proxyAnswerMs, ...body });
+  const upstream = await origin.request({
+    method: request.method,
+    target,
+    headers,
+    timeoutMs: proxyResponseTimeoutMs,
+    ...body,
+  });
   const { location } = upstream.headers;
   const fitted = location === undefined ? {} : { location: proxiedLink(location, place) };
-  await passResponse(fitLinks(upstream, place), response, fitted);
+  await proxyResponse(fitLinks(upstream, place), response, fitted);
 }
 
 function fitLinks(upstream: HttpClientResponse, place: LinkPlace): HttpClientResponse {

@@ -1,10 +1,10 @@
-// exec, attach and portforward of a pod. A client that speaks what container runtimes speak (SPDY, WebSocket up to v4) is
-// connected to the kubelet as it is; the newer protocols of kubectl end here and go on as SPDY.
+// exec, attach and portforward. A client that uses a protocol supported by container runtimes (SPDY, WebSocket up to
+// v4) is proxied to the kubelet unchanged. kubectl's newer protocols are translated to SPDY here.
 import { messageOf } from "@keelson/base";
 import { badRequest, internalError, type KubeObject } from "@keelson/api";
 import type { HttpUpgrade } from "@keelson/ports";
 import { child, textAt } from "@keelson/rest";
-import { passResponse, passUpgrade, translate } from "@keelson/relay";
+import { proxyResponse, proxyUpgrade, translate } from "@keelson/relay";
 import { ExecTranslator, kubeletQuery, streamsOfApi, type Translator, TunnelTranslator } from "@keelson/streams";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
@@ -32,7 +32,7 @@ export async function connectStreams(
   const { clock } = server.world;
   try {
     const translator = translatorFor(context, kind);
-    if (translator === undefined) await passUpgrade({ origin, target: path.target, request, response, clock });
+    if (translator === undefined) await proxyUpgrade({ origin, target: path.target, request, response, clock });
     else {
       const headers = { upgrade: "SPDY/3.1", "x-stream-protocol-version": translator.serverProtocol };
       const answer = await origin.upgrade({ method: "POST", target: path.target, headers, timeoutMs: 30_000 });
@@ -49,15 +49,15 @@ export async function connectStreams(
   }
 }
 
-type Speaking = {
-  /** What the client is told that it speaks, and what the kubelet is asked for. */
+type TranslatorSpec = {
+  /** The protocol negotiated with the client, and the one requested from the kubelet. */
   readonly clientProtocol: string;
   readonly serverProtocol: string;
   readonly create: () => Translator;
 };
 
-/** Undefined for a client whose words the container runtime understands. */
-function translatorFor({ request, query }: RequestContext, kind: StreamSubresource): Speaking | undefined {
+/** Undefined if the container runtime supports the client's protocol. */
+function translatorFor({ request, query }: RequestContext, kind: StreamSubresource): TranslatorSpec | undefined {
   const offered = (request.headers["sec-websocket-protocol"] ?? "").split(/\s*,\s*/);
   const speaks = kind === "portforward" ? "SPDY/3.1+portforward.k8s.io" : "v5.channel.k8s.io";
   if (!offered.includes(speaks)) return undefined;
@@ -78,9 +78,9 @@ async function speak(
   server: ApiServer,
   { response }: RequestContext,
   answer: HttpUpgrade,
-  { clientProtocol, create }: Speaking,
+  { clientProtocol, create }: TranslatorSpec,
 ): Promise<void> {
-  if (!answer.switched) return void (await passResponse(answer.response, response));
+  if (!answer.switched) return void (await proxyResponse(answer.response, response));
   const client = response.switchProtocols?.({ "sec-websocket-protocol": clientProtocol });
   if (client === undefined) return answer.stream.cut();
   await translate({ client, server: answer.stream, translator: create(), clock: server.world.clock });

@@ -1,5 +1,5 @@
-// Proves where requests that lead out of the API server go: to the right address, without the credentials they came with,
-// and never to the server itself.
+// Tests that proxied requests go to the right address, without the client's credentials, and never to the API server
+// itself.
 import { utf8 } from "@keelson/base";
 import type { HttpClient, HttpClientRequest, HttpHeaders } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
@@ -94,7 +94,7 @@ it("credentials stay here, links and redirects are made to fit", async () => {
   };
   const got = await test.send({ path: `${core}/pods/web/proxy/`, headers });
   expect([got.code, got.headers["location"]]).toEqual([302, `${core}/pods/web/proxy/next`]);
-  // The head goes out before the body is there.
+  // The headers are sent before the body arrives.
   await expect.poll(() => got.text()).toBe(`<a href="${core}/pods/web/proxy/x">`);
   const sent = asked[0]?.request.headers ?? {};
   expect(sent).toMatchObject({ "x-own": "1", "x-forwarded-uri": `${core}/pods/web/proxy/` });
@@ -114,7 +114,7 @@ it("no pod's address leads to the server itself, and none to what only seems to 
 it("a page without its slash is moved to the one with it", async () => {
   const got = await test.send({ path: `${core}/pods/web/proxy?a=b` });
   expect([got.code, got.headers["location"]]).toEqual([301, `${core}/pods/web/proxy/?a=b`]);
-  // A request that changes something would lose its method or its body on the way.
+  // A redirect would lose the method or body of a mutating request.
   await test.send({ method: "POST", path: `${core}/pods/web/proxy?a=b` });
   expect(asked.map(({ request }) => `${request.method} ${request.target}`)).toEqual(["POST /?a=b"]);
 });

@@ -1,9 +1,9 @@
-// Subresources that lead out of the API server: to a pod through its kubelet, and to whatever pods, services and nodes serve.
+// Connect subresources: those that reach a pod through its kubelet, and the proxies to pods, Services and nodes.
 import { messageOf } from "@keelson/base";
 import { badRequest, internalError, type Kind, type KubeObject, type Subresource } from "@keelson/api";
 import { child, first, textAt } from "@keelson/rest";
 import type { ByteStream, HttpClientResponse } from "@keelson/ports";
-import { passResponse, translate } from "@keelson/relay";
+import { proxyResponse, translate } from "@keelson/relay";
 import { readingProtocols, ReadingTranslator } from "@keelson/streams";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
@@ -35,7 +35,7 @@ export async function connect(
   return sendLogs(server, context, pod.value);
 }
 
-/** An answer's body as a connection that nobody writes to. */
+/** Wraps a response body as a read-only stream. */
 function readOnly(answer: HttpClientResponse): ByteStream {
   const cut = (): void => answer.cancel();
   return { incoming: answer.body, write: () => true, drained: async () => undefined, end: cut, cut };
@@ -55,9 +55,9 @@ async function sendLogs(server: ApiServer, context: RequestContext, pod: KubeObj
   try {
     const upstream = await origin.request({ method: "GET", target, timeoutMs: 30_000 });
     const { switchProtocols } = context.response;
-    // A refusal is an answer like any other.
+    // An error is proxied as an ordinary response.
     if (switchProtocols === undefined || upstream.status !== 200) {
-      await passResponse(upstream, context.response, commonHeaders(context));
+      await proxyResponse(upstream, context.response, commonHeaders(context));
       return { kind: "streamed" };
     }
     const offered = (context.request.headers["sec-websocket-protocol"] ?? "").split(/\s*,\s*/);

@@ -1,5 +1,5 @@
-// POST to a collection: decode, default, mutate, finish, validate, store. A generated name that is taken is drawn
-// again; a taken given name is 409.
+// POST to a collection: decode, default, mutate, prepare, validate, store. If a generated name is taken, another one is
+// generated; if a given name is taken, the result is 409.
 import {
   alreadyExists,
   badRequest,
@@ -10,7 +10,7 @@ import {
   isStored,
   type Kind,
   type KubeObject,
-  pageOf,
+  strategyOf,
   podWarnings,
   storageKey,
 } from "@keelson/api";
@@ -23,7 +23,7 @@ import {
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
-import { askingOf } from "../admission/asking.ts";
+import { requestAttributesOf } from "../admission/request-attributes.ts";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import { fenceOf } from "../http/fence.ts";
 import { attributesOf, causeOf, type RequestContext } from "../http/request-context.ts";
@@ -47,13 +47,13 @@ export async function create(server: ApiServer, context: RequestContext, kind: K
   return created.ok ? present(server, context, kind, created.value, 201) : answerFailure(created.status);
 }
 
-/** Why an update or apply that finds nothing may not create: that takes the verb create. */
-export function refusedCreation(server: ApiServer, context: RequestContext, kind: Kind): FailureStatus | undefined {
+/** An update or apply of a missing object needs the `create` verb. Returns the Status if that is denied. */
+export function authorizeCreate(server: ApiServer, context: RequestContext, kind: Kind): FailureStatus | undefined {
   const asked = { ...attributesOf(context.info, context.user), verb: "create" };
   return server.authorizer.decide(asked).allowed ? undefined : forbidden(kind, asked.name, forbiddenMessage(asked));
 }
 
-/** Creates a decoded object; also the path of updates and applies that create. */
+/** Creates a decoded object. Also used by updates and applies that create. */
 export async function createObject(
   server: ApiServer,
   context: RequestContext,
@@ -67,13 +67,14 @@ export async function createObject(
   if (!bound.ok) return bound;
   const generated = (body.metadata.name ?? "") === "";
   for (let attempt = 1; ; attempt++) {
-    const drawn = draw(server);
-    const name = nameForCreate(bound.object, drawn.suffix);
+    const fields = draw(server);
+    const name = nameForCreate(bound.object, fields.suffix);
     const named = name === "" ? bound.object : withMeta(bound.object, { name });
     const asked = isCertificateRequest(kind) ? requestedBy(context.user, named) : named;
-    // The writer owns what it asked for and its defaults, not what the server adds: a later apply may leave that out.
-    const owned = track(kind, pageOf(kind).defaults(asked), undefined);
-    const finished = await prepare(server, context, kind, owned, options, drawn);
+    // The field manager owns the submitted fields and their defaults, but not what the server adds, which a later apply
+    // may omit.
+    const owned = track(kind, strategyOf(kind).defaults(asked), undefined);
+    const finished = await prepare(server, context, kind, owned, options, fields);
     if (!finished.ok) return finished;
     const storable = await server.conversions.toStorage(kind, finished.value);
     if (!storable.ok) return storable;
@@ -104,7 +105,7 @@ async function prepare(
   kind: Kind,
   object: KubeObject,
   options: WriteOptions,
-  drawn: ReturnType<typeof draw>,
+  fields: ReturnType<typeof draw>,
 ): Promise<Outcome<KubeObject>> {
   const request = {
     operation: "CREATE" as const,
@@ -112,7 +113,7 @@ async function prepare(
     subresource: "",
     namespace: kind.namespaced ? context.info.namespace : "",
     name: object.metadata.name ?? "",
-    ...askingOf(context, "CreateOptions", options),
+    ...requestAttributesOf(context, "CreateOptions", options),
     old: undefined,
   };
   const admitted = await server.admission.mutate({ ...request, object });
@@ -120,7 +121,7 @@ async function prepare(
   const allocated = await server.services.allocateForCreate(kind, admitted.value, options.dryRun);
   if (!allocated.ok) return allocated;
   const target = { kind, namespace: request.namespace, name: request.name };
-  const finished = finishCreate(allocated.value, target, pageOf(kind), drawn);
+  const finished = finishCreate(allocated.value, target, strategyOf(kind), fields);
   const refused = finished.ok
     ? await server.admission.validate({ ...request, object: finished.object })
     : finished.status;

@@ -1,7 +1,15 @@
 // DELETE of one object or of a collection.
-import { deletedStatus, formatTime, type Kind, type KubeObject, pageOf, storageKey, successStatus } from "@keelson/api";
+import {
+  deletedStatus,
+  formatTime,
+  type Kind,
+  type KubeObject,
+  strategyOf,
+  storageKey,
+  successStatus,
+} from "@keelson/api";
 import { decideDelete, type DeleteOptions, parseDeleteOptions, parseListOptions, type VerbTarget } from "@keelson/rest";
-import { askingOf } from "../admission/asking.ts";
+import { requestAttributesOf } from "../admission/request-attributes.ts";
 import { type Answer, answerFailure, answerObject } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import type { Outcome } from "../outcome.ts";
@@ -14,7 +22,7 @@ import { readPage } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 import { modifyOptions, targetOf } from "./target.ts";
 
-/** Kinds whose delete answers with the object that went instead of a Status. */
+/** Kinds for which DELETE returns the deleted object instead of a Status. */
 const returnsDeleted: ReadonlySet<string> = new Set([
   "pods.",
   "podtemplates.",
@@ -41,7 +49,7 @@ export async function remove(server: ApiServer, context: RequestContext, kind: K
   return present(server, context, kind, object, 200);
 }
 
-/** Deletes what the selectors match; the answer is the list of what was there. */
+/** Deletes the objects that match the selectors, and returns them as a list. */
 export async function removeCollection(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
@@ -120,7 +128,7 @@ export async function removeObject(
         subresource: "",
         namespace,
         name,
-        ...askingOf(context, "DeleteOptions", options),
+        ...requestAttributesOf(context, "DeleteOptions", options),
         object,
         old: object,
       };
@@ -128,7 +136,7 @@ export async function removeObject(
       const refused = admitted.ok ? await server.admission.validate(request) : admitted.status;
       if (refused !== undefined) return { kind: "fail", status: refused };
       const nowMs = server.world.clock.wallMs();
-      const leaving = pageOf(kind).prepareForDelete(object, formatTime(nowMs));
+      const leaving = strategyOf(kind).prepareForDelete(object, formatTime(nowMs));
       const decision = decideDelete(leaving, target, options, nowMs);
       switch (decision.kind) {
         case "refuse":

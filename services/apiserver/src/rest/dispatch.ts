@@ -1,4 +1,5 @@
-// From an authorized resource request to its handler: does the resource exist at that scope, does it have that verb.
+// Dispatches an authorized resource request to its handler, after checking that the resource exists at that scope and
+// supports the verb.
 import {
   deprecationOf,
   type FailureStatus,
@@ -10,7 +11,7 @@ import {
   type Verb,
   verbNotAllowed,
 } from "@keelson/api";
-import { passOn } from "../aggregation/pass-on.ts";
+import { proxyToAggregated } from "../aggregation/proxy-handler.ts";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import type { ApiServer } from "../server.ts";
@@ -34,7 +35,7 @@ import { watch } from "./watch.ts";
 export async function dispatch(server: ApiServer, context: RequestContext): Promise<Answer> {
   const { info } = context;
   const remote = server.aggregation.apis.of(info.path);
-  if (remote !== undefined) return passOn(server, context, remote);
+  if (remote !== undefined) return proxyToAggregated(server, context, remote);
   const kind = await findKind(server, context);
   if (kind === undefined) return answerFailure(pathNotFound());
   if (!scopeFits(kind, context))
@@ -46,26 +47,26 @@ export async function dispatch(server: ApiServer, context: RequestContext): Prom
     if (subresource === undefined) return answerFailure(pathNotFound());
     return dispatchSubresource(server, context, kind, subresource);
   }
-  // A creation names its object in the body: a name in the path would only be what was authorized.
+  // A create takes its name from the body. A name in the path would be authorized but not used.
   if (info.verb === "" || (info.verb === "create" && info.name !== "")) return answerFailure(verbNotAllowed());
   if (info.verb === "create" && kind.kind === "Binding" && kind.group === "") {
     const pods = server.kinds().byResource("", "v1", "pods");
     return pods === undefined ? answerFailure(pathNotFound()) : bind(server, context, pods);
   }
-  if (!kind.verbs.includes(info.verb as Verb)) return answerFailure(refusedVerb(kind, info.verb));
+  if (!kind.verbs.includes(info.verb as Verb)) return answerFailure(unsupportedVerb(kind, info.verb));
   if (isMetrics(kind)) return serveMetrics(server, context, kind);
   if (info.verb === "create" && isReview(kind)) return review(server, context, kind);
   return dispatchVerb(server, context, kind);
 }
 
-/** Of a custom resource that still is served only to be emptied, or of any other. */
-function refusedVerb(kind: Kind, verb: string): FailureStatus {
+/** The Status for an unsupported verb, with a specific message if the kind's CRD is terminating. */
+function unsupportedVerb(kind: Kind, verb: string): FailureStatus {
   const status = methodNotAllowed(kind, verb);
   if (kind.custom === undefined || kind.verbs.includes("create")) return status;
   return { ...status, message: `${verb} not allowed while custom resource definition is terminating` };
 }
 
-/** A definition may have been established by another server a moment ago. */
+/** Another API server may have established the CRD a moment ago. */
 async function findKind(server: ApiServer, { info }: RequestContext): Promise<Kind | undefined> {
   const find = (): Kind | undefined => server.kinds().byResource(info.group, info.version, info.resource);
   const known = find();

@@ -1,4 +1,4 @@
-// Eviction: a delete that first asks the pod's disruption budget for permission and takes it from the budget.
+// Eviction: a delete that must first be allowed by, and is charged to, the pod's disruption budget.
 import {
   formatTime,
   type FailureStatus,
@@ -52,21 +52,26 @@ export async function evict(server: ApiServer, context: RequestContext, pods: Ki
   const pod = await readObjectOf(server, context, pods);
   if (!pod.ok) return answerFailure(pod.status);
   const dryRun = options.value.dryRun || deletion.value.dryRun;
-  if (!alreadyOver(pod.value)) {
+  if (!canIgnoreBudget(pod.value)) {
     const refused = await takeFromBudget(server, context, pod.value, dryRun);
     if (refused !== undefined) return answerFailure(refused);
   }
   const target = targetOf(context, pods);
-  const told = dryRun ? undefined : await tellPod(server, context, target, deletion.value.preconditions);
-  if (told?.ok === false) return answerFailure(told.status);
+  const marked = dryRun
+    ? undefined
+    : await addDisruptionCondition(server, context, target, deletion.value.preconditions);
+  if (marked?.ok === false) return answerFailure(marked.status);
   const { preconditions } = deletion.value;
-  const removal = { ...deletion.value, dryRun, preconditions: told?.value ?? preconditions };
+  const removal = { ...deletion.value, dryRun, preconditions: marked?.value ?? preconditions };
   const removed = await removeObject(server, context, target, removal);
   return removed.ok ? answerObject(successStatus(), 201) : answerFailure(removed.status);
 }
 
-/** Writes into the pod why it ends, for owners that do not count that. Returns what the deletion has to ask for then. */
-async function tellPod(
+/**
+ * Adds the DisruptionTarget condition, for controllers that do not count evictions as failures. Returns the
+ * preconditions for the delete.
+ */
+async function addDisruptionCondition(
   server: ApiServer,
   context: RequestContext,
   target: VerbTarget,
@@ -79,27 +84,29 @@ async function tellPod(
     message: "Eviction API: evicting",
     lastTransitionTime: formatTime(server.world.clock.wallMs()),
   };
-  let isMeant = true;
-  const told = await server.objects.modify(
+  let matchesPreconditions = true;
+  const marked = await server.objects.modify(
     keyOfTarget(target),
     modifyOptions(server, context, target, false),
     ({ object }) => {
       const { metadata } = object;
-      isMeant = ["", metadata.uid].includes(uid) && ["", metadata.resourceVersion].includes(resourceVersion);
-      // Another pod than the one that was meant: the deletion will say so.
-      if (!isMeant) return { kind: "keep" };
+      matchesPreconditions =
+        ["", metadata.uid].includes(uid) && ["", metadata.resourceVersion].includes(resourceVersion);
+      // The preconditions do not match this pod; the delete reports the conflict.
+      if (!matchesPreconditions) return { kind: "keep" };
       const status = child(object, "status");
       const others = items(status, "conditions").filter((one) => textAt(one, "type") !== condition.type);
       return { kind: "write", object: withField(object, "status", { ...status, conditions: [...others, condition] }) };
     },
   );
-  if (!told.ok) return told;
-  const now = isMeant && resourceVersion !== "" ? (told.object.metadata.resourceVersion ?? "") : resourceVersion;
+  if (!marked.ok) return marked;
+  const now =
+    matchesPreconditions && resourceVersion !== "" ? (marked.object.metadata.resourceVersion ?? "") : resourceVersion;
   return { ok: true, value: { uid, resourceVersion: now } };
 }
 
-/** A pod that is over, was never started, or is going already costs no budget. */
-function alreadyOver(pod: KubeObject): boolean {
+/** A finished, pending or terminating pod does not consume budget. */
+function canIgnoreBudget(pod: KubeObject): boolean {
   const phase = textAt(child(pod, "status"), "phase");
   return (
     phase === "Succeeded" ||

@@ -1,4 +1,4 @@
-// Proves that objects are shown as they are, whoever stored them: this release, an earlier one, or somebody else.
+// Tests that objects are returned correctly whether this release, an earlier one or another writer stored them.
 import { builtinKinds, type Kind, type KubeObject } from "@keelson/api";
 import { must, text, utf8 } from "@keelson/base";
 import { describe, expect, it } from "vitest";

@@ -1,5 +1,5 @@
-// The forms one object is sent in: whole, as an item of a list, as a row of a table, or only its metadata. Bytes are
-// made once per object, form and API version and shared by all readers.
+// The representations of an object: whole, as a list item, as a table row, or as metadata only. Each is encoded once
+// per object and API version, and shared by all readers.
 import { convertTo, formatApiVersion, type Kind, type KubeObject } from "@keelson/api";
 import { concatBytes, startsWithBytes, utf8 } from "@keelson/base";
 import { convertedTo } from "../extensions/conversions.ts";
@@ -12,8 +12,8 @@ export function atVersion(object: KubeObject, kind: Kind): KubeObject {
 }
 
 /**
- * JSON of the object as it stands in a list, in pieces: only custom resources say there what they are. What is stored is
- * nearly that already.
+ * The object's JSON as a list item, in chunks that mostly reuse the stored bytes. Only custom resources include their
+ * type in list items.
  */
 export function itemPieces(cached: CachedObject, kind: Kind, isKept = true): readonly Uint8Array[] {
   const fields = fieldsOf(cached, kind);
@@ -25,7 +25,7 @@ function itemBytes(cached: CachedObject, kind: Kind): Uint8Array {
   return cached.encoded(variantOf(kind), (object) => itemText(object, kind));
 }
 
-/** What makes the bytes of one object differ between kinds. */
+/** The cache key for the encodings that differ between kinds. */
 export function variantOf(kind: Kind): string {
   return formatApiVersion(kind) + (kind.custom?.variant ?? "");
 }
@@ -38,7 +38,7 @@ export function wholeBytes(cached: CachedObject, kind: Kind): Uint8Array {
   return kind.custom === undefined ? concatBytes([typeHead(kind), item.subarray(1)]) : item;
 }
 
-/** The same with a line end, from what is stored; undefined when that is something else. */
+/** The same with a trailing newline, built from the stored bytes; undefined if they cannot be reused. */
 export function storedBytes(cached: CachedObject, kind: Kind): Uint8Array | undefined {
   const fields = fieldsOf(cached, kind);
   return fields === undefined ? undefined : atRevision(fields, kind, String(cached.revision), lineEnd);
@@ -62,7 +62,7 @@ function atRevision(fields: Uint8Array, kind: Kind, revision: string, end: Uint8
 
 const nothing = new Uint8Array(0);
 
-/** Of a value that is an object of this kind, and not only begins like one: it may come from a stranger. */
+/** Like `storedFields`, but verifies that the value parses as this kind, since another writer may have stored it. */
 function fieldsOf(cached: CachedObject, kind: Kind): Uint8Array | undefined {
   const fields = storedFields(cached.value, kind);
   return fields !== undefined && cached.outline.kind === kind.kind ? fields : undefined;
@@ -70,7 +70,7 @@ function fieldsOf(cached: CachedObject, kind: Kind): Uint8Array | undefined {
 
 const quote = 0x22;
 
-/** Everything behind `"metadata":{` of a stored value, if it is at the version of the kind. */
+/** The stored bytes after `"metadata":{`, if the value is at the kind's version. */
 function storedFields(value: Uint8Array, kind: Kind): Uint8Array | undefined {
   if (kind.custom !== undefined) return undefined;
   const head = storedHead(kind);
@@ -122,7 +122,7 @@ export function listBytes(kind: Kind, metadata: ListMetadata, objects: readonly 
   return concatBytes(parts);
 }
 
-/** What stands before the first item of a list. */
+/** The bytes before the first item of a list. */
 export function itemsHead(kind: Kind, metadata: ListMetadata): Uint8Array {
   const head = { kind: kind.listKind, apiVersion: formatApiVersion(kind), metadata };
   return utf8(`${JSON.stringify(head).slice(0, -1)},"items":[`);

@@ -1,5 +1,5 @@
-// GET of one object. Without a resource version the answer is confirmed with the store: either the cache has caught
-// up with it, or the store answers itself.
+// GET of one object. Without a resource version the read is consistent: it is served from the cache once that has
+// caught up with the store, or else from the store.
 import { badRequest, type Kind, type KubeObject, notFound, tooLargeResourceVersion } from "@keelson/api";
 import { first, parseRevision } from "@keelson/rest";
 import { type Answer, answerFailure } from "../http/answer.ts";
@@ -22,7 +22,7 @@ export async function get(server: ApiServer, context: RequestContext, kind: Kind
   return present(server, context, kind, value.object, 200, ready);
 }
 
-/** The object that the path names, as new as the query asks for. */
+/** The object that the path names, at least as fresh as the query requires. */
 export async function readObjectOf(
   server: ApiServer,
   context: RequestContext,

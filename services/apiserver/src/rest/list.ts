@@ -18,9 +18,9 @@ import { supportedMedia } from "../http/respond.ts";
 import { listObjectsAtOnce } from "../limits.ts";
 import type { ApiServer } from "../server.ts";
 import { atVersion, listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
-import { listPieces } from "./list-pieces.ts";
+import { listChunks } from "./list-chunks.ts";
 import { redactionFor } from "./pod-redaction.ts";
-import { type Page, readNextPage, readPage, wantedOf } from "./read-state.ts";
+import { type Page, readNextPage, readPage, requestedRevisionOf } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 
 export async function list(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
@@ -37,7 +37,7 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
   if (token !== undefined && options.resourceVersion !== undefined && options.resourceVersion !== 0) {
     return answerFailure(badRequest("specifying resource version is not allowed when using continue"));
   }
-  const wanted = wantedOf(options);
+  const wanted = requestedRevisionOf(options);
   const limit = wanted.kind === "any" && token === undefined ? 0 : options.limit;
   const request = {
     kind,
@@ -60,9 +60,9 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
     ...(page.next === undefined || selective ? {} : { remainingItemCount: page.remaining }),
   };
   if (form.shape.kind === "object" && form.media === "json") {
-    // The audit log holds a whole answer, if it holds it at all.
+    // The audit log needs the whole response body at level RequestResponse.
     if (page.objects.length > listObjectsAtOnce && context.trail?.level !== "RequestResponse") {
-      const pieces = listPieces(kind, metadata, page.objects, server.world.clock);
+      const pieces = listChunks(kind, metadata, page.objects, server.world.clock);
       return { kind: "pieces", code: 200, contentType: "application/json", pieces };
     }
     const bytes = listBytes(kind, metadata, page.objects);
@@ -78,13 +78,13 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
   };
 }
 
-/** Makes every object of a page ready to be shown at the version of `kind`. */
+/** Converts every object of a page to the version of `kind`. */
 export async function prepareAll(
   server: ApiServer,
   kind: Kind,
   objects: readonly CachedObject[],
 ): Promise<FailureStatus | undefined> {
-  // Without a webhook nobody has to look into the objects.
+  // Without a conversion webhook the objects need not be parsed.
   if (kind.custom?.conversion === undefined) return undefined;
   return server.conversions.prepare(
     kind,

@@ -1,4 +1,4 @@
-// Who is recorded in managedFields for a write.
+// Determines the field manager of a write, and updates managedFields.
 import {
   formatTime,
   type Kind,

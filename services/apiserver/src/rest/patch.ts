@@ -1,12 +1,12 @@
-// PATCH: the patch is applied to the stored object and the result treated like a PUT. Unless the patch itself names a
-// resource version, it is applied again to the newer object when somebody else wrote meanwhile.
+// PATCH: applies the patch to the stored object and treats the result like a PUT. On a conflict the patch is reapplied
+// to the newer object, unless it specifies a resource version.
 import {
   applyPatch,
   isJsonObject,
   type Kind,
   type KubeObject,
   modifiedConflict,
-  pageOf,
+  strategyOf,
   patchMediaTypes,
   patchTypeOf,
   shape,
@@ -50,7 +50,7 @@ export async function patch(
     attempts: patchAttemptsMax,
     make: (old) => {
       const patch = { bytes, mediaType, options: options.value };
-      const isApart = subresource === "status" && type !== "json" && pageOf(kind).hasStatusApart;
+      const isApart = subresource === "status" && type !== "json" && strategyOf(kind).hasStatusApart;
       const status = isApart ? patchedStatus(target, old, patch) : undefined;
       const patched = status ?? patchedObject(kind, old, patch);
       if (!patched.ok) return patched;
@@ -64,17 +64,17 @@ export async function patch(
   return changed.ok ? present(server, context, kind, changed.value, 200) : answerFailure(changed.status);
 }
 
-/** The result of a patch as the wanted object of an update: right name, version not outdated, defaults filled in. */
+/** Prepares a patch result for the update: checks the name and resource version, and applies defaults. */
 function acceptPatched(target: ChangeTarget, object: KubeObject, old: KubeObject): Outcome<KubeObject> {
   const { kind } = target;
   const identified = checkIdentity(object, target);
   if (!identified.ok) return { ok: false, status: identified.status };
-  const rules = { ...pageOf(kind), allowUnconditionalUpdate: true };
+  const rules = { ...strategyOf(kind), allowUnconditionalUpdate: true };
   const refused = checkPreconditions(identified.object, old, target, rules);
   if (refused !== undefined) {
     return { ok: false, status: refused.code === 409 ? modifiedConflict(kind, target.name) : refused };
   }
-  return { ok: true, value: pageOf(kind).defaults(identified.object) };
+  return { ok: true, value: strategyOf(kind).defaults(identified.object) };
 }
 
 type Patched = { readonly object: KubeObject; readonly warnings: readonly string[] };
@@ -82,8 +82,8 @@ type Patched = { readonly object: KubeObject; readonly warnings: readonly string
 type Patch = { readonly bytes: Uint8Array; readonly mediaType: string; readonly options: WriteOptions };
 
 /**
- * What a kubelet tells every moment: the spec and who owns which field, most of the object, are as they were. Undefined: the
- * patch speaks of them.
+ * Fast path for the frequent status patches of kubelets: skips the spec and managedFields, which are most of the
+ * object. Undefined if the patch touches them.
  */
 function patchedStatus(target: ChangeTarget, old: KubeObject, patch: Patch): Outcome<Patched> | undefined {
   const { spec, ...rest } = old;
@@ -104,7 +104,7 @@ function patchedObject(kind: Kind, old: KubeObject, { bytes, mediaType, options 
   return outcome.ok ? shaped(kind, outcome, options) : outcome;
 }
 
-/** Gives the result of a patch the shape of the kind again. */
+/** Conforms a patch result to the kind's schema. */
 function shaped(
   kind: Kind,
   { value, duplicates }: { readonly value: unknown; readonly duplicates: readonly string[] },

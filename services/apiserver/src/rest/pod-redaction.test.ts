@@ -1,4 +1,4 @@
-// Proves that a pod network, and a node that stands in for one, learn of other pods only what NetworkPolicies need.
+// Tests that a pod network, or a node acting as one, sees only the fields of other pods that NetworkPolicies need.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeAll, describe, expect, it } from "vitest";
 import { createTestServer, type TestServer } from "../testing/test-server.ts";

@@ -1,4 +1,4 @@
-// One object as the answer of a read or write, in the form the client asked for.
+// Encodes one object as the response to a read or write, in the format the client asked for.
 import { type Kind, type KubeObject, notAcceptable } from "@keelson/api";
 import { negotiate } from "@keelson/rest";
 import { type Answer, answerFailure, answerJson, answerObject } from "../http/answer.ts";
@@ -9,7 +9,7 @@ import { atVersion, partialMetadata, writtenBytes } from "./forms.ts";
 import { tableAnswer } from "./list.ts";
 import { protobufBytes, protobufMedia, wantsProtobuf } from "./protobuf-form.ts";
 
-/** `ready` is asked for the JSON of the whole object, which who has it need not make again. */
+/** `ready` supplies the object's JSON if the caller already has it. */
 export function present(
   server: Pick<ApiServer, "watches">,
   context: RequestContext,
@@ -23,7 +23,7 @@ export function present(
   const current = atVersion(object, kind);
   switch (form.shape.kind) {
     case "object": {
-      // The audit log reads the answers that it holds as JSON.
+      // The audit log needs the response body as JSON.
       if (wantsProtobuf(context.request.headers, kind) && context.trail?.level !== "RequestResponse") {
         const bytes = protobufBytes(server.watches.frames, object, kind);
         return { kind: "bytes", code, contentType: protobufMedia, bytes };

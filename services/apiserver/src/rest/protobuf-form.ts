@@ -1,5 +1,5 @@
-// Objects in protobuf, for clients that ask for it first: those in Go take several times as long to read JSON. An object is
-// encoded once for its writer and for all who watch.
+// Protobuf responses, for clients that prefer them; Go clients take several times longer to decode JSON. An object is
+// encoded once for its writer and all watchers.
 import { must } from "@keelson/base";
 import { encodeProtobufObject, formatApiVersion, hasProtobufForm, type Kind, type KubeObject } from "@keelson/api";
 import type { HttpHeaders } from "@keelson/ports";
@@ -9,7 +9,7 @@ import type { SharedFrames } from "./shared-frames.ts";
 
 export const protobufMedia = "application/vnd.kubernetes.protobuf";
 
-/** False also for custom resources, which have no such form. */
+/** Always false for custom resources, which have no protobuf encoding. */
 export function wantsProtobuf(headers: HttpHeaders, { custom, definition }: Kind): boolean {
   const accept = headers["accept"] ?? "";
   if (!/protobuf/i.test(accept)) return false;
@@ -24,7 +24,7 @@ export function protobufBytes(frames: SharedFrames, object: KubeObject, kind: Ki
   return frames.find(object, variant) ?? frames.keep(object, variant, inEnvelope(atVersion(object, kind), kind));
 }
 
-/** Whatever the object says of its type, it is shown as one of `kind`. */
+/** Encodes the object as `kind`, regardless of its own apiVersion and kind. */
 export function inEnvelope(object: object, kind: Kind): Uint8Array {
   const typed = { ...object, apiVersion: formatApiVersion(kind), kind: kind.kind };
   return must(encodeProtobufObject(kind.definition ?? "", typed), "the kind has a protobuf form");

@@ -1,5 +1,5 @@
-// What stands behind `/proxy`: a pod, an endpoint of a Service, a node's kubelet or another port of a node. Names, ports
-// and messages as upstream's registries have them.
+// Resolves the backend of `/proxy`: a pod, a Service endpoint, a node's kubelet or another port of a node. Names, ports
+// and messages follow upstream.
 import { badRequest, internalError, type Kind, type KubeObject, serviceUnavailable } from "@keelson/api";
 import type { ClientTls } from "@keelson/ports";
 import { child, items, mayProxyTo, numberAt, type ProxyName, textAt } from "@keelson/rest";
@@ -43,7 +43,10 @@ function serviceBackend(server: ApiServer, service: KubeObject, { scheme, name, 
   return open(server, scheme, found[dice % found.length] as ServiceEndpoint);
 }
 
-/** Without a port, or with its own, the kubelet, which is shown who asks. */
+/**
+ * Without a port, or with the kubelet's port, the backend is the kubelet, which is sent the API server's client
+ * certificate.
+ */
 function nodeBackend(server: ApiServer, node: KubeObject, { scheme, port }: ProxyName): Outcome<Backend> {
   const kubelet = kubeletOf(server, node.metadata.name ?? "");
   if (!kubelet.ok) return kubelet;
@@ -61,11 +64,11 @@ function open(
   if (port !== "" && !/^\d{1,5}$/.test(port)) return { ok: false, status: badRequest(`invalid port "${port}"`) };
   const node = server.objects.cached(`/registry/minions/${nodeName}`)?.object;
   const runtime = textAt(child(child(node, "status"), "nodeInfo"), "containerRuntimeVersion");
-  // Its pods have addresses that nobody answers at, or somebody else.
+  // The IPs of simulated pods are unreachable, or belong to something else.
   if (runtime.startsWith("hollow:"))
     return { ok: false, status: internalError(`pods of node ${nodeName} are simulated and cannot be proxied to`) };
   const host = address.includes(":") ? `[${address}]` : address;
   const url = `${scheme || "http"}://${host}${port === "" ? "" : `:${port}`}`;
-  // Pods have certificates of anybody's making, or none.
+  // Pod certificates are arbitrary, so they are not verified.
   return { ok: true, value: { url, tls: scheme === "https" ? { isUnverified: true } : undefined } };
 }

@@ -1,5 +1,5 @@
-// The state of one resource at the revision that a list or the start of a watch asks for: from the cache whenever
-// the cache holds exactly that state, else from the store at that revision.
+// Reads one resource at the revision that a list or the start of a watch asks for: from the cache if it holds exactly
+// that state, else from the store.
 import { AppError, compareBytes, startsWithBytes, text, utf8 } from "@keelson/base";
 import {
   expired,
@@ -21,8 +21,8 @@ import type { Outcome } from "../outcome.ts";
 import type { ApiServer } from "../server.ts";
 import type { ObjectSelector } from "./selectors.ts";
 
-export type Wanted =
-  /** Confirmed with the store. */
+export type RequestedRevision =
+  /** A consistent read, confirmed with the store. */
   | { readonly kind: "newest" }
   | { readonly kind: "any" }
   | { readonly kind: "atLeast"; readonly revision: number }
@@ -45,7 +45,7 @@ export type Page = {
   readonly objects: readonly CachedObject[];
   /** Where the next page starts, relative to the prefix; undefined when this was the last. */
   readonly next: string | undefined;
-  /** Objects after this page, where there is no selector. */
+  /** Number of objects after this page, if there is no selector. */
   readonly remaining: number;
 };
 
@@ -53,8 +53,8 @@ export function collectionOf(server: ApiServer, kind: Kind): Collection {
   return server.cache.collection(resourceOfKey(utf8(`${storagePrefix(kind)}x`)));
 }
 
-/** What a list without a continue token asks for (the table of resource version semantics). */
-export function wantedOf(options: ListOptions): Wanted {
+/** The resource version semantics of a list without a continue token. */
+export function requestedRevisionOf(options: ListOptions): RequestedRevision {
   const { resourceVersion, match, limit } = options;
   if (resourceVersion === undefined) return { kind: "newest" };
   if (resourceVersion === 0) return { kind: "any" };
@@ -63,7 +63,11 @@ export function wantedOf(options: ListOptions): Wanted {
 }
 
 /** Reads one page. After its awaits the cache is read in one step, so that page and revision belong together. */
-export async function readPage(server: ApiServer, wanted: Wanted, request: PageRequest): Promise<Outcome<Page>> {
+export async function readPage(
+  server: ApiServer,
+  wanted: RequestedRevision,
+  request: PageRequest,
+): Promise<Outcome<Page>> {
   const { cache } = server;
   if (request.selector.topic.by === "node") await outlinePods(server, collectionOf(server, request.kind));
   switch (wanted.kind) {
@@ -86,7 +90,10 @@ export async function readPage(server: ApiServer, wanted: Wanted, request: PageR
   }
 }
 
-/** A later page reads at the revision of the first one or, once that is gone, tells how to go on. */
+/**
+ * Reads a later page at the first page's revision. If that is compacted, returns 410 with a token for an inconsistent
+ * continuation.
+ */
 export async function readNextPage(
   server: ApiServer,
   token: ContinueToken,
@@ -108,8 +115,8 @@ export async function readNextPage(
 }
 
 /**
- * Objects never change, so those that are there at this moment are the page's. A selector has to read them: on a long list
- * others have their turn in between, and only then is the rest of it noted first.
+ * Cached objects are immutable, so the page consists of those present now. Evaluating a selector over a long list
+ * yields to the event loop, so the remaining candidates are copied before the first yield.
  */
 async function pageFromCache(server: ApiServer, request: PageRequest, revision: number): Promise<Page> {
   const { matches, selective } = request.selector;
@@ -135,7 +142,7 @@ type Candidates = {
   readonly remaining: number;
 };
 
-/** In key order, from the start of the page on: all that its selector can be true of. */
+/** All objects that the selector could match, in key order, from the start of the page. */
 function candidatesOf(collection: Collection, { kind, namespace, start, selector }: PageRequest): Candidates {
   const { objects } = collection;
   const prefix = storagePrefix(kind, namespace);
@@ -158,7 +165,7 @@ function fewOf(collection: Collection, topic: Topic): readonly CachedObject[] | 
   return one === undefined ? [] : [one];
 }
 
-/** The first question for the pods of a node has to look into every pod: others have their turn in between. */
+/** The first query for a node's pods must parse every pod, so it yields to the event loop in between. */
 async function outlinePods({ world }: ApiServer, pods: Collection): Promise<void> {
   let read = 0;
   for (const [, pod] of pods.objects.range(new Uint8Array(0), undefined)) {

@@ -1,4 +1,4 @@
-// Reviews: posted questions about access and identity, answered at once and stored nowhere.
+// Access, rules, token and self-subject reviews, which are evaluated immediately and never stored.
 import { formatTime, badRequest, type Kind, type KubeObject, notAcceptable } from "@keelson/api";
 import {
   type Attributes,
@@ -32,7 +32,7 @@ export function isReview(kind: Kind): boolean {
 }
 
 export async function review(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
-  // An answer to a question is no row of a table.
+  // Reviews have no table representation.
   if (negotiate(context.request.headers["accept"] ?? "", { transforms: false }) === undefined)
     return answerFailure(notAcceptable(supportedMedia));
   const options = parseWriteOptions(context.query, "CreateOptions", false);

@@ -1,4 +1,4 @@
-// The scale of a workload as an object: what its scale subresource shows and webhooks see.
+// Builds the Scale object of a workload, for the scale subresource and for webhooks.
 import {
   formatSelector,
   isJsonObject,
@@ -10,7 +10,7 @@ import {
 } from "@keelson/api";
 import { child, numberAt } from "@keelson/rest";
 
-/** The Scale of a workload; custom resources say where they keep it. */
+/** The Scale of a workload. A CRD specifies the paths of its fields. */
 export function scaleOf(object: KubeObject, { custom }: Kind): KubeObject {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
   const head = {

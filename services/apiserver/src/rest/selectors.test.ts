@@ -1,4 +1,5 @@
-// Proves that who asks for one node, namespace or object gets what a look through everything would find, however much else changes.
+// Tests that indexed queries by node, namespace or name return the same results as a full scan, while other objects
+// change.
 import { createPrng, utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, it } from "vitest";

@@ -1,4 +1,4 @@
-// Label and field selectors of a request as one predicate, and where the objects are that it can be true of.
+// Combines a request's label and field selectors into one predicate, and finds the topic that contains all matches.
 import {
   badRequest,
   type FieldSelector,
@@ -20,7 +20,7 @@ import { atVersion } from "./forms.ts";
 
 export type ObjectSelector = {
   readonly matches: (object: CachedObject) => boolean;
-  /** False when everything matches, and nothing has to be read for that. */
+  /** False if everything matches, so that no object needs to be parsed. */
   readonly selective: boolean;
   readonly topic: Topic;
 };
@@ -28,8 +28,8 @@ export type ObjectSelector = {
 type Scope = Pick<RequestInfo, "namespace" | "name">;
 
 /**
- * 400 with the parser's text when a selector is malformed or names a field this kind does not select by. A request
- * that was authorized for one `name` sees no object of another, whatever its selectors say.
+ * Returns 400 if a selector is malformed or uses an unsupported field. A request authorized for one `name` never
+ * matches other objects, whatever its selectors say.
  */
 export function selectorOf(
   kind: Kind,

@@ -1,4 +1,5 @@
-// Ready endpoints of a Service's port: from its EndpointSlices or, where a person wrote only Endpoints, from those.
+// Ready endpoints of a Service port: from its EndpointSlices, or from a manually created Endpoints object if it has
+// none.
 import type { KubeObject } from "@keelson/api";
 import { child, items, numberAt, strings, textAt } from "@keelson/rest";
 import type { ObjectStore } from "../storage/object-store.ts";

@@ -1,9 +1,9 @@
-// The events of the last changes as they go out. Thousands who watch the same thing get the same bytes, made once.
+// A cache of recently encoded watch events, so that each is encoded once for all watchers.
 import type { KubeObject } from "@keelson/api";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { sharedFrameBytesMax, sharedFramesMax } from "../limits.ts";
 
-/** What the bytes are made of. */
+/** The object that a frame encodes. */
 type Source = CachedObject | KubeObject;
 
 type Frames = { readonly byVariant: Map<string, Uint8Array>; bytes: number };
@@ -11,7 +11,7 @@ type Frames = { readonly byVariant: Map<string, Uint8Array>; bytes: number };
 export class SharedFrames {
   readonly #kept = new Map<Source, Frames>();
   #bytes = 0;
-  // Mostly the next one asks for what the one before got.
+  // The last lookup, which is usually also the next one.
   #object: Source | undefined;
   #variant = "";
   #frame: Uint8Array | undefined;
@@ -23,7 +23,7 @@ export class SharedFrames {
     return frame;
   }
 
-  /** Returns the frame. The oldest ones are forgotten. */
+  /** Caches and returns the frame, evicting the oldest ones. */
   keep(object: Source, variant: string, frame: Uint8Array): Uint8Array {
     let frames = this.#kept.get(object);
     if (frames === undefined) {

@@ -1,6 +1,6 @@
-// What a write is about: the kind, the key, the ids and the time it may use.
+// The target of a write: its kind and key, and the generated ids and time that it may use.
 import { formatTime, type Kind, modifiedConflict, notFound, storageKey } from "@keelson/api";
-import { type Drawn, type VerbTarget } from "@keelson/rest";
+import { type GeneratedFields, type VerbTarget } from "@keelson/rest";
 import { uuid } from "../auth/service-account-tokens.ts";
 import { fenceOf } from "../http/fence.ts";
 import { causeOf, type RequestContext } from "../http/request-context.ts";
@@ -10,15 +10,15 @@ import type { ModifyOptions } from "../storage/object-store.ts";
 const suffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
 
 /** Five characters that make a generated name unlikely to be taken. */
-export function drawSuffix(server: Pick<ApiServer, "world">): string {
+export function generateSuffix(server: Pick<ApiServer, "world">): string {
   return [...server.world.entropy.bytes(5)].map((byte) => suffixAlphabet.charAt(byte % suffixAlphabet.length)).join("");
 }
 
-export function draw(server: ApiServer): Drawn {
+export function draw(server: ApiServer): GeneratedFields {
   return {
     now: formatTime(server.world.clock.wallMs()),
     uid: uuid(server.world.entropy.bytes(16)),
-    suffix: drawSuffix(server),
+    suffix: generateSuffix(server),
   };
 }
 

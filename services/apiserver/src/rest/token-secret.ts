@@ -1,5 +1,5 @@
-// Secrets of type kubernetes.io/service-account-token: whoever makes one for an account finds a token in it that lasts as long
-// as the Secret. Upstream's controller fills it a moment later; here it is stored whole.
+// Secrets of type kubernetes.io/service-account-token get a token that is valid as long as the Secret exists.
+// Upstream's token controller adds it asynchronously; here it is added on creation.
 import { encodeBase64, utf8 } from "@keelson/base";
 import { isJsonObject, type Kind, type KubeObject } from "@keelson/api";
 import { child, textAt, withField, withMeta } from "@keelson/rest";
@@ -35,7 +35,7 @@ export async function withToken(server: ApiServer, kind: Kind, secret: KubeObjec
   const encoded = Object.fromEntries(Object.entries(filled).map(([field, text]) => [field, encodeBase64(utf8(text))]));
   return withMeta(withField(secret, "data", { ...data, ...encoded }), {
     annotations: { ...annotations, [uidAnnotation]: accountUid },
-    // It goes with its account.
+    // The Secret is garbage collected with its service account.
     ownerReferences: [{ apiVersion: "v1", kind: "ServiceAccount", name: accountName, uid: accountUid }],
   });
 }

@@ -1,5 +1,5 @@
-// PUT: the body replaces the object (or its status), guarded by the version it was made from.
-import { conflict, type FailureStatus, type Kind, type KubeObject, pageOf, sameButForTimes } from "@keelson/api";
+// PUT: the body replaces the object or its status, conditional on its resource version.
+import { conflict, type FailureStatus, type Kind, type KubeObject, strategyOf, sameButForTimes } from "@keelson/api";
 import {
   checkIdentity,
   checkPreconditions,
@@ -9,7 +9,7 @@ import {
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
-import { askingOf } from "../admission/asking.ts";
+import { requestAttributesOf } from "../admission/request-attributes.ts";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
 import type { Outcome } from "../outcome.ts";
@@ -17,7 +17,7 @@ import type { ApiServer } from "../server.ts";
 import type { Modification, Stored } from "../storage/object-store.ts";
 import { expectedOf, readObject } from "./body.ts";
 import { datedConditions, isCertificateRequest } from "./certificate-request.ts";
-import { createObject, refusedCreation } from "./create.ts";
+import { createObject, authorizeCreate } from "./create.ts";
 import { atVersion } from "./forms.ts";
 import { type Track, trackFor, writerOf } from "./managers.ts";
 import { present } from "./present.ts";
@@ -37,13 +37,13 @@ export async function update(
   const target = targetOf(context, kind);
   const identified = checkIdentity(body.value, target);
   if (!identified.ok) return answerFailure(identified.status);
-  const wanted = pageOf(kind).defaults(identified.object);
-  if (subresource === "" && pageOf(kind).allowCreateOnUpdate && (await currentOf(server, target)) === undefined) {
-    // Who names a uid means an object that was there: it is gone, and stays so.
+  const wanted = strategyOf(kind).defaults(identified.object);
+  if (subresource === "" && strategyOf(kind).allowCreateOnUpdate && (await currentOf(server, target)) === undefined) {
+    // A uid refers to an object that existed before, and a deleted object must not be recreated.
     const { uid = "" } = wanted.metadata;
     const refused =
       uid === ""
-        ? refusedCreation(server, context, kind)
+        ? authorizeCreate(server, context, kind)
         : conflict(kind, target.name, `Precondition failed: UID in precondition: ${uid}, UID in object meta: `);
     if (refused !== undefined) return answerFailure(refused);
     const made = await createObject(
@@ -57,7 +57,7 @@ export async function update(
   }
   const updated = await changeObject(server, context, { ...target, subresource }, options.value, {
     make: (stored) => {
-      const refused = checkPreconditions(wanted, stored, target, pageOf(kind));
+      const refused = checkPreconditions(wanted, stored, target, strategyOf(kind));
       return refused === undefined ? { ok: true, value: wanted } : { ok: false, status: refused };
     },
   });
@@ -72,7 +72,7 @@ async function currentOf(server: ApiServer, target: VerbTarget): Promise<Stored 
 export type ChangeTarget = VerbTarget & { readonly subresource: string };
 
 export type Change = {
-  /** Makes the wanted object from the stored one; asked again when somebody else wrote meanwhile. */
+  /** Computes the desired object from the stored one. Called again after a conflict. */
   readonly make: (stored: KubeObject) => Outcome<KubeObject>;
   readonly attempts?: number;
   /** Default: the writer owns what it changes. */
@@ -104,7 +104,7 @@ export async function changeObject(
     const admitted = await admitUpdate(server, context, target, options, { wanted: wanted.value, old });
     if (admitted.kind !== "write") return admitted;
     const object = track(target.kind, admitted.object, old);
-    // Who writes an object again may mean the version that it is stored at.
+    // A no-op update of a custom resource still rewrites it if its storage version is outdated.
     const { custom } = target.kind;
     const isCurrent = custom === undefined || stored.object.apiVersion === custom.storedAs;
     if (isCurrent && sameButForTimes(object, old)) return { kind: "keep" };
@@ -135,7 +135,7 @@ async function admitUpdate(
     subresource,
     namespace: target.namespace,
     name: target.name,
-    ...askingOf(context, "UpdateOptions", options),
+    ...requestAttributesOf(context, "UpdateOptions", options),
     old,
   };
   const admitted = await server.admission.mutate({ ...request, object: objects.wanted });
@@ -144,7 +144,7 @@ async function admitUpdate(
     subresource === "" ? await server.services.allocateForUpdate(kind, admitted.value, old, options.dryRun) : admitted;
   if (!allocated.ok) return { kind: "fail", status: allocated.status };
   const dated = isCertificateRequest(kind) ? datedConditions(allocated.value, old, context.startedMs) : allocated.value;
-  const finished = finishUpdate(dated, old, target, pageOf(kind));
+  const finished = finishUpdate(dated, old, target, strategyOf(kind));
   const refused = finished.ok
     ? await server.admission.validate({ ...request, object: finished.object })
     : finished.status;

@@ -11,7 +11,7 @@ import { tableAnswer } from "./list.ts";
 
 export type EventWriter = {
   readonly contentType: string;
-  /** False when the client's connection is full and the caller should wait. */
+  /** False if the connection's buffer is full and the caller should wait. */
   event(type: ChangeType, object: CachedObject): boolean;
   bookmark(object: object): void;
   error(status: FailureStatus): void;
@@ -31,7 +31,7 @@ export function createEventWriter(
   shape: Shape,
 ): EventWriter {
   const { response, request } = context;
-  // Our own clients go on with the trace of the change; others never see the extra field.
+  // Keelson's clients ask for the change's trace context. Other clients never see the extra field.
   const traces = request.headers["keelson-watch-trace"] === "true" && shape.kind === "object";
   const line = (value: object): void => void response.write(utf8(`${JSON.stringify(value)}\n`));
   const rest = {
@@ -40,7 +40,7 @@ export function createEventWriter(
     error: (status: FailureStatus) => line({ type: "ERROR", object: status }),
   };
   if (shape.kind === "table") {
-    // Ages are those of this moment, and columns are named once.
+    // Ages are computed per event, and column definitions are sent only once.
     let header = true;
     const event = (type: ChangeType, object: CachedObject): boolean => {
       const current = atVersion(object.object, kind);

@@ -1,17 +1,18 @@
-// The part of a watch that lasts: a position in the history of one resource. Each change is written out in the turn in
-// which the cache has it, to all who watch, without a promise or a timer for each; whoever has no room waits for itself.
+// The long-running part of a watch: a position in one resource's history. Each change is written to all watchers in the
+// event loop turn in which the cache applies it, without a promise or timer per event. Backpressure pauses only the
+// affected watch.
 import type { FailureStatus, Kind } from "@keelson/api";
 import type { HttpResponse, Timer } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
 import type { Change, Collection } from "../cache/collection.ts";
-import type { Audience, Watcher } from "../cache/watchers.ts";
+import type { WatcherGroup, Watcher } from "../cache/watchers.ts";
 import { bookmarkEveryMs, watchEventsPerTurn } from "../limits.ts";
 import type { ApiServer } from "../server.ts";
 import { prepareAll } from "./list.ts";
 import type { ObjectSelector } from "./selectors.ts";
 import type { EventWriter } from "./watch-events.ts";
 
-export type Following = {
+export type FollowOptions = {
   readonly kind: Kind;
   readonly collection: Collection;
   /** The first change that the client does not have. */
@@ -23,14 +24,14 @@ export type Following = {
   readonly prefix: Uint8Array;
   readonly selector: ObjectSelector;
   readonly timeoutMs: number;
-  /** Tells how far the watch is; undefined when the client takes no bookmarks. */
+  /** Sends a bookmark; undefined if the client does not allow bookmarks. */
   readonly bookmark: ((revision: number) => void) | undefined;
-  /** A client that resumes is told how far it is as soon as it is there: nothing may have changed for hours. */
+  /** Sends a bookmark as soon as a resumed watch has caught up, since nothing may have changed for hours. */
   readonly bookmarkFirst: boolean;
 };
 
-/** Resolves when the client has left, the time is up, the server drains, or the watch cannot go on. */
-export function follow(server: ApiServer, what: Following): Promise<void> {
+/** Resolves when the client disconnects, the watch times out, the server drains, or the watch cannot continue. */
+export function follow(server: ApiServer, what: FollowOptions): Promise<void> {
   return new Promise((resolve, reject) => {
     new ChangeFollower(server, what, { resolve, reject }).start();
   });
@@ -38,31 +39,31 @@ export function follow(server: ApiServer, what: Following): Promise<void> {
 
 type End = { readonly resolve: () => void; readonly reject: (error: unknown) => void };
 
-/** The last bookmark comes so long before the end. */
+/** How long before the timeout the last bookmark is sent. */
 const bookmarkLeadMs = 2_000;
 
 class ChangeFollower implements Watcher {
   readonly #server: ApiServer;
-  readonly #what: Following;
+  readonly #what: FollowOptions;
   readonly #end: End;
   readonly #deadlineMs: number;
-  readonly #audience: Audience;
+  readonly #group: WatcherGroup;
   #position: number;
   /** Changes up to here have been converted to the version that is watched. */
   #prepared = 0;
   #bookmarkMs: number;
-  /** Set while nothing is due by the clock. */
+  /** Set while waiting for the next bookmark or the timeout. */
   #timer: Timer | undefined;
   #isWaiting = false;
   #isOver = false;
   #forget: (() => void) | undefined;
 
-  constructor(server: ApiServer, what: Following, end: End) {
+  constructor(server: ApiServer, what: FollowOptions, end: End) {
     this.#server = server;
     this.#what = what;
     this.#end = end;
     this.#position = what.position;
-    this.#audience = what.collection.watchers.add(this, what.selector.topic, what.collection.end);
+    this.#group = what.collection.watchers.add(this, what.selector.topic, what.collection.end);
     const now = server.world.clock.monoMs();
     this.#deadlineMs = now + what.timeoutMs;
     this.#bookmarkMs = now + (what.bookmarkFirst ? 0 : bookmarkEveryMs);
@@ -75,11 +76,11 @@ class ChangeFollower implements Watcher {
     this.wake();
   }
 
-  /** There may be something to do. */
+  /** Called when there may be new changes to send. */
   wake(): void {
     if (this.#isWaiting || this.#isOver) return;
     try {
-      if (!this.#goOn()) this.#finish(this.#end.resolve);
+      if (!this.#advance()) this.#finish(this.#end.resolve);
     } catch (error) {
       this.#finish(() => this.#end.reject(error));
     }
@@ -93,28 +94,28 @@ class ChangeFollower implements Watcher {
     tell();
   }
 
-  /** False: the watch is over. */
-  #goOn(): boolean {
+  /** Returns false if the watch has ended. */
+  #advance(): boolean {
     const { collection, response } = this.#what;
     const server = this.#server;
     if (response.closed || server.draining() || server.cache.collection(collection.name) !== collection) return false;
-    this.#position = this.#audience.skip(this.#position, collection.end);
+    this.#position = this.#group.skip(this.#position, collection.end);
     const isPrepared = this.#prepared > this.#position;
     const last = isPrepared ? this.#prepared : Math.min(collection.end, this.#position + watchEventsPerTurn);
     if (!isPrepared && this.#prepare(last)) return true;
     const written = this.#write(last);
-    if (written === "gone") return false; // too slow: the history it stood in is gone
+    if (written === "gone") return false; // too slow: its position was evicted from the history
     const isThere = this.#position >= collection.end;
-    // Whoever watched has to hear of everything that went before its definition did.
+    // Deliver the deletions of all custom resources before ending the watch of a deleted CRD.
     if (isThere && !this.#isServed()) return false;
     if (this.#timer === undefined && server.world.clock.monoMs() >= this.#deadlineMs) return false;
     if (written === "full") this.#wait(response.drained());
     else if (!isThere) this.#wait(new Promise((resolve) => server.world.clock.soon(resolve)));
-    else if (this.#timer === undefined) this.#keepTime();
+    else if (this.#timer === undefined) this.#scheduleBookmark();
     return true;
   }
 
-  /** Nothing is written until it has come true. */
+  /** Pauses writing until the promise resolves. */
   #wait(until: Promise<void>): void {
     this.#isWaiting = true;
     const goOn = (): void => {
@@ -137,15 +138,15 @@ class ChangeFollower implements Watcher {
       const now = change.type !== "DELETED" && matches(change.object);
       const before = previous !== undefined && matches(previous);
       if (!now && !before) continue;
-      const hasRoom = now
+      const isWritable = now
         ? writer.event(before ? "MODIFIED" : "ADDED", change.object)
         : writer.event("DELETED", lastOf(change));
-      if (!hasRoom) return "full";
+      if (!isWritable) return "full";
     }
     return "all";
   }
 
-  /** Objects that a webhook converts are converted before they are written; true while that is under way. */
+  /** Starts webhook conversion of the pending objects. True while it is in progress. */
   #prepare(last: number): boolean {
     const { kind, collection, writer } = this.#what;
     if (kind.custom?.conversion === undefined || this.#position >= last) return false;
@@ -165,15 +166,15 @@ class ChangeFollower implements Watcher {
     return true;
   }
 
-  /** Who changes the definition of a custom resource ends its watches: clients come back and see it as it is now. */
+  /** A change to a CRD ends the watches of its resource, so that clients reconnect and see the new definition. */
   #isServed(): boolean {
     const { custom, group, version, resource } = this.#what.kind;
     if (custom === undefined) return true;
     return this.#server.kinds().byResource(group, version, resource)?.custom?.variant === custom.variant;
   }
 
-  /** Sends the bookmark that is due, and sets the time of the next look at the clock. */
-  #keepTime(): void {
+  /** Sends a bookmark if one is due, and sets the next timer. */
+  #scheduleBookmark(): void {
     const { clock } = this.#server.world;
     const { after, bookmark } = this.#what;
     const now = clock.monoMs();
@@ -193,7 +194,7 @@ class ChangeFollower implements Watcher {
 
 const lasts = new WeakMap<Change, CachedObject>();
 
-/** What went, at the revision at which it went. */
+/** The last state of the object, at the revision of the change that removed it. */
 function lastOf(change: Change): CachedObject {
   if (change.type === "DELETED") return change.object;
   const known = lasts.get(change) ?? (change.previous as CachedObject).at(change.revision);
@@ -201,7 +202,7 @@ function lastOf(change: Change): CachedObject {
   return known;
 }
 
-/** From the end: keys of one resource differ there. */
+/** Compares from the end, where keys of one resource differ. */
 function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   if (key.length < prefix.length) return false;
   for (let i = prefix.length - 1; i >= 0; i--) if (key[i] !== prefix[i]) return false;

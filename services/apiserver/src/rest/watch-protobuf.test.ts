@@ -1,4 +1,4 @@
-// Proves that watches and single objects in protobuf tell what those in JSON do, and that everybody else still gets JSON.
+// Tests that watches and single objects in protobuf match their JSON form, and that other clients still get JSON.
 import { decodeStored } from "@keelson/api";
 import { concatBytes, text } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";

@@ -1,4 +1,4 @@
-// The events of a watch in protobuf. An event is framed once for all who watch.
+// Encodes watch events in protobuf. Each event is framed once for all watchers.
 import { must } from "@keelson/base";
 import { encodeProtobufEvent, encodeProtobufObject, type Kind } from "@keelson/api";
 import type { RequestContext } from "../http/request-context.ts";

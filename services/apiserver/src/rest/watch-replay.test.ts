@@ -1,4 +1,5 @@
-// Proves that a replay hands over to the cache exactly where it stopped, whatever its stream says before it has ended.
+// Tests that a replay hands over to the cache exactly where it stopped, ignoring whatever its stream delivers
+// afterwards.
 import { utf8 } from "@keelson/base";
 import { createScope } from "@keelson/process";
 import type { EtcdClient, StoreWatchHandler } from "@keelson/feeds";
@@ -24,7 +25,7 @@ function put(revision: number): StoreEvent {
   return { type: 0, kv, prevKv: undefined };
 }
 
-/** Replays after revision 10 to a history whose middle is at `middle`; `say` is what the store's stream says. */
+/** Replays from revision 10 up to a history whose middle is at `middle`. `say` drives the store's stream. */
 async function replay(middle: number, say: (handler: StoreWatchHandler) => Promise<void>) {
   const clock = createVirtualClock(async () => undefined);
   const emitted: number[] = [];

@@ -1,5 +1,5 @@
-// Changes that the cache no longer remembers, from the store's own watch, up to the revision from which the cache's
-// history goes on. Relisting is only needed once the store itself has compacted them.
+// Replays changes older than the cache's history from the store's watch, until the cache can take over. A client has to
+// relist only if the store has compacted them.
 import { watchExpired } from "@keelson/api";
 import { prefixEnd, startsWithBytes } from "@keelson/base";
 import type { mvccpb } from "@keelson/wire";
@@ -19,7 +19,7 @@ export type ReplayRequest = {
   readonly closed: () => boolean;
 };
 
-/** The revision up to which everything was emitted: the cache's history goes on from there. */
+/** Returns the revision up to which everything was emitted. The cache's history continues from there. */
 export async function replayFromStore(
   server: ApiServer,
   collection: Collection,
@@ -27,19 +27,19 @@ export async function replayFromStore(
 ): Promise<Outcome<number>> {
   const scope = server.world.scope.child("watch-replay");
   const marks = await server.store.progressIsTrue();
-  // Without marks to be believed only the events of all keys tell how far the watch has come.
+  // Without reliable progress notifications, watch all keys to learn how far the stream has got.
   const range = marks
     ? { key: request.prefix, rangeEnd: prefixEnd(request.prefix) }
     : { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
   let done = request.after;
-  // The target is read again because history may move on.
+  // The target is re-read each time, because the history keeps moving.
   const reached = (): boolean => done >= collection.middle || request.closed() || server.draining();
   try {
     const end = await server.store.watch(
       { ...range, startRevision: request.after + 1, prevKv: true, progress: marks },
       {
         events: async (events) => {
-          // The stream ends only after this turn: what it still says is the cache's to tell, and moves nothing.
+          // The stream stops asynchronously. Ignore late events, which the cache will deliver.
           if (reached()) return;
           request.begin();
           for (const event of events) {
@@ -67,7 +67,7 @@ export async function replayFromStore(
   }
 }
 
-/** False when the client should be waited for. */
+/** False if the caller should wait for the client. */
 function emitEvent(event: mvccpb.Event, request: ReplayRequest): boolean {
   const { kv, prevKv } = event;
   if (kv === undefined) return true;

@@ -1,5 +1,5 @@
-// WATCH: where it begins, and what the client gets before changes come (watch-follow.ts): events until
-// it leaves, the time is up or the server drains. Headers go out at once; a slow client slows only its own loop.
+// WATCH: chooses the starting point and sends the initial events, then hands over to watch-follow.ts. Headers are sent
+// immediately, and a slow client delays only its own watch.
 import { utf8 } from "@keelson/base";
 import {
   type FailureStatus,
@@ -19,7 +19,7 @@ import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn, watchTimeoutMinMs
 import type { ApiServer } from "../server.ts";
 import { prepareAll } from "./list.ts";
 import { redactionFor } from "./pod-redaction.ts";
-import { collectionOf, readPage, type Wanted } from "./read-state.ts";
+import { collectionOf, readPage, type RequestedRevision } from "./read-state.ts";
 import { type ObjectSelector, selectorOf } from "./selectors.ts";
 import { replayFromStore } from "./watch-replay.ts";
 import { createEventWriter, type EventWriter } from "./watch-events.ts";
@@ -86,7 +86,7 @@ class WatchSession {
     const initial = sendInitialEvents ?? (resourceVersion === undefined || resourceVersion === 0);
     if (initial) return this.#fromState();
     if (resourceVersion === undefined || resourceVersion === 0) {
-      // No state asked for: from now on.
+      // No initial events were requested, so start at the current revision.
       if (resourceVersion === undefined) await this.#server.objects.catchUp();
       return this.#follow(this.#collection.end, this.#server.cache.revision, false);
     }
@@ -96,7 +96,7 @@ class WatchSession {
   /** Every matching object as ADDED, then changes; with sendInitialEvents a bookmark marks the end of the state. */
   async #fromState(): Promise<Answer> {
     const { resourceVersion, sendInitialEvents } = this.#options;
-    const wanted: Wanted =
+    const wanted: RequestedRevision =
       resourceVersion === undefined
         ? { kind: "newest" }
         : resourceVersion === 0
@@ -120,7 +120,8 @@ class WatchSession {
         await new Promise<void>((resolve) => this.#server.world.clock.soon(resolve));
     }
     if (sendInitialEvents === true) this.#bookmark(revision, { "k8s.io/initial-events-end": "true" });
-    // Writing the state may take longer than the history lasts. Cut off here, a client would ask for the state again, for ever.
+    // Sending the initial events may outlast the history. Ending the watch here would make the client start over
+    // forever.
     return this.#from(revision, false);
   }
 
@@ -145,11 +146,11 @@ class WatchSession {
     });
     if (!replayed.ok) return this.#refuseStart(replayed.status);
     const reached = this.#collection.positionAfter(replayed.value);
-    // The replay was broken off: the client resumes from what it has.
+    // The replay was interrupted. The client resumes from its last event.
     return reached === undefined ? this.#end() : this.#follow(reached, replayed.value, bookmarkFirst);
   }
 
-  /** As upstream: a revision that is gone is an event of the watch, by which clients know that they must list anew. */
+  /** As upstream does, reports a compacted revision as an ERROR event, which tells the client to relist. */
   #refuseStart(status: FailureStatus): Answer {
     if (status.code !== 410) return answerFailure(status);
     this.#sendHead();
@@ -185,7 +186,7 @@ class WatchSession {
   #bookmark(revision: number, annotations: Readonly<Record<string, string>>): void {
     const shape = this.#shape;
     this.#writer.bookmark({
-      // Metadata clients know no other kind: one that they cannot read ends their watch.
+      // Metadata clients end their watch on any other kind.
       ...(shape.kind === "metadata"
         ? { kind: "PartialObjectMetadata", apiVersion: `meta.k8s.io/${shape.version}` }
         : { kind: this.#kind.kind, apiVersion: formatApiVersion(this.#kind) }),

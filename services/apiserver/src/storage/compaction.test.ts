@@ -1,11 +1,11 @@
-// Proves that of several API servers one compacts per interval, that what was written within the last interval stays,
-// and that all go on when one of them is gone. Virtual time.
+// Tests in virtual time that one of several API servers compacts per interval, that the last interval's writes are
+// kept, and that compaction continues when a server stops.
 import { must, utf8 } from "@keelson/base";
 import { createScope } from "@keelson/process";
 import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, it } from "vitest";
 import { createMemoryStore } from "../testing/memory-store.ts";
-import { compactRegularly } from "./compaction.ts";
+import { runCompactor } from "./compaction.ts";
 
 const minuteMs = 60_000;
 
@@ -31,7 +31,7 @@ it("keeps one to two intervals of history, whoever is there", async () => {
     }),
   );
   for (const scope of scopes) {
-    scope.run("compaction", () => compactRegularly(options, scope));
+    scope.run("compaction", () => runCompactor(options, scope));
     await clock.advance(30_000);
   }
   const revisionAt: number[] = [];

@@ -1,6 +1,6 @@
-// Compacts a store that does not do it by itself, as upstream's API server does: after every interval the history before
-// the one before goes. Of several servers, upstream's among them, one acts per interval: the one that gets to change the
-// key which all of them know.
+// Compacts the store as upstream's API server does: at each interval, up to the revision seen one interval earlier. Of
+// several API servers, including upstream's, only the one that wins the update of a shared key compacts in that
+// interval.
 import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
 import type { EtcdClient, StoreWrite } from "@keelson/feeds";
@@ -15,7 +15,7 @@ export type CompactionOptions = {
 };
 
 /** Runs until the scope stops. */
-export async function compactRegularly({ store, logger, intervalMs }: CompactionOptions, scope: Scope): Promise<void> {
+export async function runCompactor({ store, logger, intervalMs }: CompactionOptions, scope: Scope): Promise<void> {
   /** Revision of the key as last seen, and the store's revision at that time. */
   let seen = { keyRevision: 0, storeRevision: 0 };
   while (!scope.stopped) {

@@ -1,5 +1,5 @@
-// Reads and guarded writes of single objects. A read-modify-write starts from the cache when the object is there;
-// an outcome that would end the request is only believed after the store confirmed what it was based on.
+// Reads and conditional writes of single objects. A read-modify-write starts from the cached object. If that would end
+// the request without a write, the object is first confirmed with the store.
 import { AppError, prefixEnd, utf8 } from "@keelson/base";
 import type { FailureStatus, KubeObject } from "@keelson/api";
 import type { EtcdClient, StoreEntry, StoreGuard, StoreWriteOptions, WriteCause } from "@keelson/feeds";
@@ -12,16 +12,16 @@ import { cacheLagMs, eventTtlSeconds, updateAttemptsMax } from "../limits.ts";
 export type Stored = {
   readonly object: KubeObject;
   readonly revision: number;
-  /** Its value would be written otherwise now, with another key of encryption: a write that changes nothing is worth it. */
+  /** True if the value would now be encrypted differently, so that even a no-op update should be written. */
   readonly isStale?: boolean;
 };
 
-/** What a read-modify-write wants to do with what it found. */
+/** The action that a read-modify-write chooses. */
 export type Modification =
   | { readonly kind: "write"; readonly object: KubeObject }
-  /** `object` is what the caller is told went; absent: what was stored. */
+  /** `object` is reported as the deleted object; it defaults to the stored one. */
   | { readonly kind: "remove"; readonly object?: KubeObject }
-  /** Nothing to store; answer with what is there. */
+  /** Stores nothing and returns the current object. */
   | { readonly kind: "keep" }
   | { readonly kind: "fail"; readonly status: FailureStatus };
 
@@ -35,7 +35,7 @@ export type ModifyOptions = {
   /** Checked, but not stored. */
   readonly dryRun: boolean;
   readonly missing: () => FailureStatus;
-  /** How often `change` may be asked again after somebody else wrote; then `exhausted` answers. */
+  /** How often `change` may be retried after a conflict; then `exhausted` is returned. */
   readonly attempts?: number;
   readonly exhausted: () => FailureStatus;
 };
@@ -60,34 +60,34 @@ export class ObjectStore {
     this.#monoMs = monoMs;
   }
 
-  /** As the cache has it, not looked into yet. */
+  /** The cached entry, without parsing it. */
   inCache(key: string): CachedObject | undefined {
     const bytes = utf8(key);
     return this.#cache.collection(resourceOfKey(bytes)).objects.get(bytes);
   }
 
-  /** As the cache has it. */
+  /** The cached object. */
   cached(key: string): Stored | undefined {
     const found = this.inCache(key);
     return found === undefined ? undefined : { object: found.object, revision: found.revision };
   }
 
-  /** Objects of one resource whose keys begin with `prefix`, as the cache has them. They stay parsed. */
+  /** The cached objects of one resource whose keys start with `prefix`. They stay parsed. */
   cachedBelow(prefix: string): readonly KubeObject[] {
     const from = utf8(prefix);
     const { objects } = this.#cache.collection(resourceOfKey(from));
     return [...objects.range(from, prefixEnd(from))].map(([, { kept }]) => kept);
   }
 
-  /** As the store has it now. */
+  /** Reads the object from the store. */
   async fresh(key: string): Promise<Stored | undefined> {
     const { entry } = await this.#store.get(key);
     return entry === undefined ? undefined : this.#storedOf(entry);
   }
 
   /**
-   * Makes the cache as new as the store is at this moment; false when the cache lags too far behind. Callers that
-   * arrive while a question is on its way need the next one: theirs might have been answered before they came.
+   * Waits until the cache has reached the store's current revision; false if it lags too far. A caller that arrives
+   * during a revision request must wait for the next one, because the pending result may predate its arrival.
    */
   async catchUp(): Promise<boolean> {
     const revision = await this.#currentRevision();
@@ -97,7 +97,7 @@ export class ObjectStore {
   async #currentRevision(): Promise<number> {
     const underWay = this.#confirming;
     if (underWay !== undefined) {
-      // Everybody who waits here shares the one question that starts next.
+      // All callers waiting here share the next request.
       await underWay.catch(() => 0);
       if (this.#confirming !== undefined && this.#confirming !== underWay) return this.#confirming;
     }
@@ -196,7 +196,7 @@ export class ObjectStore {
       this.#eventLease = { id, untilMs: now + leaseShareMs, uses: 1 };
       return id;
     } catch (error) {
-      if (error instanceof AppError) return undefined; // an event without an end is better than no event
+      if (error instanceof AppError) return undefined; // an Event without a TTL is better than none
       throw error;
     }
   }

@@ -1,4 +1,4 @@
-// Proves that a server knows within three seconds that its store does not answer, and that it answers again.
+// Tests that the server notices within three seconds that the store stopped responding, and that it recovered.
 import { AppError } from "@keelson/base";
 import { createScope } from "@keelson/process";
 import { createVirtualClock } from "@keelson/sim";

@@ -1,14 +1,14 @@
-// Whether the store answers. A server that is cut off from it must say so: whoever spreads connections then leaves it
-// out, and clients do not wait for answers that cannot come.
+// Tracks whether the store responds. A server that is cut off from it must report not ready, so that load balancers
+// skip it and clients do not wait in vain.
 import { AppError } from "@keelson/base";
 import type { Clock, Scope } from "@keelson/ports";
 import type { EtcdClient } from "@keelson/feeds";
-import { storeAnswerMs, storeAskEveryMs } from "../limits.ts";
+import { storeProbeTimeoutMs, storeProbeIntervalMs } from "../limits.ts";
 
 /** Confirmed by a quorum within two seconds. */
-export async function storeAnswers(store: Pick<EtcdClient, "revision">, clock: Clock): Promise<boolean> {
+export async function isStoreResponding(store: Pick<EtcdClient, "revision">, clock: Clock): Promise<boolean> {
   const { promise, resolve, reject } = Promise.withResolvers<boolean>();
-  const timer = clock.after(storeAnswerMs, () => resolve(false));
+  const timer = clock.after(storeProbeTimeoutMs, () => resolve(false));
   store.revision().then(
     () => resolve(true),
     (error: unknown) => (error instanceof AppError ? resolve(false) : reject(error)),
@@ -20,7 +20,7 @@ export async function storeAnswers(store: Pick<EtcdClient, "revision">, clock: C
   }
 }
 
-/** The last word on it, for those who cannot wait for the next. */
+/** The result of the last probe, for synchronous callers. */
 export class StoreHealth {
   #answers = true;
 
@@ -28,11 +28,11 @@ export class StoreHealth {
     return this.#answers;
   }
 
-  /** Asks every second until the scope stops. */
+  /** Probes every second until the scope stops. */
   async follow(store: Pick<EtcdClient, "revision">, clock: Clock, scope: Scope): Promise<void> {
     while (!scope.stopped) {
-      this.#answers = await storeAnswers(store, clock);
-      await scope.sleep(storeAskEveryMs);
+      this.#answers = await isStoreResponding(store, clock);
+      await scope.sleep(storeProbeIntervalMs);
     }
   }
 }

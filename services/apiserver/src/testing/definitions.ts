@@ -1,6 +1,6 @@
-// A CustomResourceDefinition in a test server: created, and settled as the server's own loop would do it.
+// Creates a CustomResourceDefinition in a test server, and reconciles it as the CRD controller would.
 import type { CustomResourceDefinition } from "@keelson/api";
-import { settleDefinitions } from "../extensions/definitions.ts";
+import { reconcileDefinitions } from "../extensions/definitions.ts";
 import type { TestAnswer, TestServer } from "./test-server.ts";
 
 export type TestVersion = Partial<CustomResourceDefinition["spec"]["versions"][number]>;
@@ -34,6 +34,6 @@ export function definitionOf(plural: string, versions: readonly TestVersion[], m
 export async function define(test: TestServer, definition: object): Promise<TestAnswer> {
   const path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
   const answer = await test.send({ method: "POST", path, body: definition });
-  await settleDefinitions(test.server);
+  await reconcileDefinitions(test.server);
   return answer;
 }

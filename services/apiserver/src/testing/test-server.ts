@@ -16,7 +16,7 @@ import type { RevisionRecord } from "@keelson/wire";
 import { assemble } from "../assemble.ts";
 import { bootstrapSystem } from "../bootstrap/system-objects.ts";
 import { type ApiserverConfig, parseApiserverConfig } from "../config.ts";
-import { openInto } from "../encryption/record-opener.ts";
+import { decryptInto } from "../encryption/record-decrypter.ts";
 import { createHandler } from "../http/handler.ts";
 import type { ApiServer } from "../server.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -25,7 +25,7 @@ import { createMemoryStore, type MemoryStore } from "./memory-store.ts";
 export type TestAnswer = {
   readonly code: number;
   readonly headers: HttpHeaders;
-  /** What has been written so far, piece by piece. */
+  /** The chunks written so far. */
   readonly writes: readonly Uint8Array[];
   /** The body so far. */
   text(): string;
@@ -52,15 +52,15 @@ export type TestServer = {
   /** Holds changes back from the cache until `catchUp`. */
   lag(): void;
   catchUp(): void;
-  /** Resolves when the handler is done, or for a watch as soon as its head is out. */
+  /** Resolves when the handler is done, or for a watch as soon as its headers are sent. */
   send(request: TestRequest): Promise<TestAnswer>;
 };
 
 const admin = { commonName: "admin", organizations: ["system:masters"] };
 
 /**
- * `httpClient` reaches what the server connects to; without one nothing can be reached. `more` is what an entry point reads
- * from files, `parts` what flags need of the world.
+ * `httpClient` handles outgoing connections; without it they all fail. `more` is what the entry point would read from
+ * files, and `parts` are the dependencies that the flags need.
  */
 export async function createTestServer(
   clock: Clock,
@@ -95,9 +95,9 @@ export async function createTestServer(
     new Map<string, UserInfo>(),
   );
   const apply =
-    server.vault === undefined
+    server.transformer === undefined
       ? (record: RevisionRecord): void => server.cache.apply(record)
-      : openInto(server.cache, server.vault, { scope: world.scope, logger: world.telemetry.logger });
+      : decryptInto(server.cache, server.transformer, { scope: world.scope, logger: world.telemetry.logger });
   server.cache.reset([], 1);
   await bootstrapSystem(server);
   setBootstrapped();
@@ -147,7 +147,7 @@ function recordResponse(headSent: () => void, isUpgrade: boolean): TestAnswer & 
   let ended = false;
   let closed = false;
   const callbacks: (() => void)[] = [];
-  // The client says nothing until it goes away; what it is sent is the body.
+  // The client sends nothing until it disconnects. What it receives is recorded as the body.
   const switchProtocols = (headers: HttpHeaders): ByteStream => {
     head = { code: 101, headers };
     headSent();

@@ -1,4 +1,4 @@
-// The shape of NodeRestriction's checks, one for each resource.
+// The signature shared by NodeRestriction's per-resource checks.
 import type { FailureStatus } from "@keelson/api";
 import type { Authorizer } from "../../auth/authorizer.ts";
 import type { AdmissionRequest } from "../admission.ts";
@@ -7,7 +7,7 @@ import type { Lookup } from "../lookup.ts";
 export type CheckContext = {
   /** Name of the node that makes the request. */
   readonly node: string;
-  /** The node as messages name it: `node "n1"`. */
+  /** The node as it appears in messages: `node "n1"`. */
   readonly who: string;
   readonly lookup: Lookup;
   readonly authorizer: Authorizer;

@@ -27,7 +27,7 @@ export async function checkTokenRequest(request: AdmissionRequest, context: Chec
   return checkAudience(request, pod, context);
 }
 
-/** A token for another audience would let the node act as the pod towards services that the pod never uses. */
+/** A token for another audience would let the node impersonate the pod to services that the pod never uses. */
 async function checkAudience(request: AdmissionRequest, pod: KubeObject, context: CheckContext): Promise<Verdict> {
   const { user, namespace, name } = request;
   const [audience = "", ...more] = strings(child(request.object, "spec"), "audiences");
@@ -41,7 +41,7 @@ async function checkAudience(request: AdmissionRequest, pod: KubeObject, context
   return `audience ${JSON.stringify(audience)} not found in pod spec volume, ${user.name} is not authorized to request tokens for this audience`;
 }
 
-/** The tokens that a volume needs: those it projects, or those that its CSI driver asks for. */
+/** The tokens that a volume needs: projected ones, or those requested by its CSI driver. */
 async function tokenRequestsOf(volume: JsonObject, pod: KubeObject, lookup: Lookup): Promise<readonly JsonObject[]> {
   const sources = items(child(volume, "projected"), "sources");
   if (sources.length > 0)

@@ -1,5 +1,5 @@
-// The objects that describe a node: its Node, Lease, CSINode and ResourceSlices. A node changes only its own, and nothing in
-// them that decides where pods go.
+// The objects that describe a node: its Node, Lease, CSINode and ResourceSlices. A node may modify only its own, and
+// not the fields that control scheduling.
 import { jsonEqual } from "@keelson/api";
 import { child, items } from "@keelson/rest";
 import type { AdmissionRequest } from "../admission.ts";
@@ -45,7 +45,7 @@ export function checkResourceSlice({ operation, object, old }: AdmissionRequest,
   return `can only ${operation.toLowerCase()} ResourceSlice with the same NodeName as the requesting node`;
 }
 
-/** The authorizer does not know the name of what is yet to be created. */
+/** On create, the name is only in the body, so the authorizer could not check it. */
 function nameOf({ name, object }: AdmissionRequest): string {
   return name === "" ? (object.metadata.name ?? "") : name;
 }
@@ -53,7 +53,7 @@ function nameOf({ name, object }: AdmissionRequest): string {
 const kubeletLabels =
   /^(beta\.kubernetes\.io\/(arch|os|instance-type)|kubernetes\.io\/(arch|os|hostname)|(topology|failure-domain\.beta)\.kubernetes\.io\/(zone|region)|([^/]+\.)?(kubelet|node)\.kubernetes\.io\/.*)$/;
 
-/** Labels of the system's own prefixes, apart from those that kubelets report. */
+/** True for labels with a reserved Kubernetes prefix, except those that kubelets may set. */
 function isReserved(key: string): boolean {
   return /^([^/]+\.)?(kubernetes|k8s)\.io\//.test(key) && !kubeletLabels.test(key);
 }

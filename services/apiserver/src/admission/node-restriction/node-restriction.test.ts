@@ -1,4 +1,4 @@
-// Proves each check of NodeRestriction. The authorizer allows everything here, so every refusal is the plug-in's own.
+// Tests each check of NodeRestriction. The authorizer allows everything here, so every rejection comes from the plugin.
 import { createVirtualClock } from "@keelson/sim";
 import { beforeAll, describe, expect, it } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "../../testing/test-server.ts";
@@ -16,7 +16,7 @@ async function create(path: string, name: string, object: object = {}): Promise<
   uids.set(name, (answer.json()["metadata"] as { uid: string }).uid);
 }
 
-/** "admitted", or the message of the refusal. Nothing is stored. */
+/** Returns "admitted" or the rejection message. Nothing is stored. */
 async function attempt(method: string, path: string, body?: object, user: TestRequest["user"] = node): Promise<string> {
   const headers = method === "PATCH" ? { "content-type": "application/merge-patch+json" } : {};
   const answer = await test.send({ method, path: `${path}?dryRun=All`, body, headers, user });
@@ -36,7 +36,7 @@ beforeAll(async () => {
   await create(`${core}/serviceaccounts`, "default");
   await create("/apis/storage.k8s.io/v1/csidrivers", "disk", { spec: { tokenRequests: [{ audience: "disk" }] } });
   const volumes = [
-    { name: "a", projected: { sources: [{ serviceAccountToken: { audience: "vault", path: "t" } }] } },
+    { name: "a", projected: { sources: [{ serviceAccountToken: { audience: "broker", path: "t" } }] } },
     { name: "b", csi: { driver: "disk" } },
   ];
   for (const name of ["n1", "n2"]) {
@@ -201,7 +201,7 @@ describe("a token", () => {
       spec: { audiences, boundObjectRef: { apiVersion: "v1", kind: "Pod", name: pod, uid: uids.get(pod), ...ref } },
     });
 
-  it.each([[[]], [["vault"]], [["disk"]]])("is issued for the audiences %j that the pod uses", async (audiences) => {
+  it.each([[[]], [["broker"]], [["disk"]]])("is issued for the audiences %j that the pod uses", async (audiences) => {
     expect(await token("on-n1", {}, audiences)).toBe("admitted");
   });
 
@@ -210,7 +210,7 @@ describe("a token", () => {
     ["a pod without its uid", "on-n1", { uid: "" }, [], "without a uid"],
     ["an earlier pod", "on-n1", { uid: "earlier" }, [], "does not match"],
     ["another's pod", "on-n2", {}, [], "different node"],
-    ["two audiences", "on-n1", {}, ["vault", "disk"], "0 or 1 audiences"],
+    ["two audiences", "on-n1", {}, ["broker", "disk"], "0 or 1 audiences"],
     ["an audience that the pod does not use", "on-n1", {}, ["bank"], "not found in pod spec"],
   ])("is not issued for %s", async (_what, pod, ref, audiences, reason) => {
     expect(await token(pod, ref, audiences)).toEqual(forbiddenFor(reason));

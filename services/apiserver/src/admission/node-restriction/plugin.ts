@@ -32,7 +32,7 @@ export function nodeRestriction(lookup: Lookup, authorizer: Authorizer): Admissi
     validate: (request) => {
       const { kind, name, user } = request;
       const node = nodeNameOf(user) ?? podNetworkNodeOf(user);
-      // Connections store nothing: the authorizer knows who may have them.
+      // CONNECT requests store nothing and are left to the authorizer.
       if (node === undefined || request.operation === "CONNECT") return undefined;
       if (node === "") return forbidden(kind, name, `could not determine node from user ${JSON.stringify(user.name)}`);
       const check = checks.get(`${kind.resource}.${kind.group}`);

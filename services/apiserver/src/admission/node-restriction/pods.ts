@@ -1,4 +1,5 @@
-// What a node may do to pods: create mirror pods that reference nothing, and report on, evict and delete its own.
+// What a node may do to pods: create mirror pods that reference no API objects, and update the status of, evict and
+// delete its own pods.
 import { jsonEqual, type KubeObject, notFound } from "@keelson/api";
 import { child, items, textAt } from "@keelson/rest";
 import { uses } from "../../auth/node-authorizer.ts";
@@ -37,7 +38,7 @@ function checkStatus({ object, old }: AdmissionRequest, { node, who }: CheckCont
   return undefined;
 }
 
-/** Runs before the eviction takes anything from a disruption budget. */
+/** Runs before the eviction consumes any disruption budget. */
 async function checkEviction(request: AdmissionRequest, { node, lookup }: CheckContext): Promise<Verdict> {
   const pod = await lookup.get(`/registry/pods/${request.namespace}/${request.name}`);
   if (pod === undefined) return notFound(request.kind, request.name);
@@ -51,7 +52,7 @@ async function checkMirrorPod(pod: KubeObject, context: CheckContext): Promise<V
   if (nodeOf(pod) !== node) return `${who} can only create pods with spec.nodeName set to itself`;
   const refused = await checkOwner(pod, context);
   if (refused !== undefined) return refused;
-  // What a pod refers to, its node may read: a pod that a node makes up must refer to nothing.
+  // A node may read whatever its pods reference, so a pod created by the node must reference nothing.
   const referenced = referencedResource(pod);
   return referenced === undefined ? undefined : `${who} can not create pods that reference ${referenced}`;
 }

@@ -22,7 +22,7 @@ export function checkClaim({ subresource, object, old }: AdmissionRequest, { who
   return `${who} is not allowed to update fields other than status.quantity and status.conditions`;
 }
 
-/** Of a volume a node may say only that its data are dealt with. */
+/** The only change a node may make to a PersistentVolume is to remove the local volume finalizer. */
 export function checkVolume({ object, old }: AdmissionRequest, { who }: CheckContext): Verdict {
   const fixedPart = ({ metadata, ...rest }: KubeObject): JsonObject => {
     const { managedFields: _fields, finalizers = [], ...others } = metadata;

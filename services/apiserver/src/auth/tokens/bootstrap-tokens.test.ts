@@ -1,4 +1,5 @@
-// Proves who a machine is that shows a bootstrap token, and that nobody is once the token is gone, has ended or is for something else.
+// Tests the identity that a bootstrap token yields, and that a deleted or expired token, or one for another usage, is
+// rejected.
 import { encodeBase64, utf8 } from "@keelson/base";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";

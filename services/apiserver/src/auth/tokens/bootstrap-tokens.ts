@@ -1,12 +1,12 @@
-// Bootstrap tokens as bearer tokens: a machine that is about to join may ask for its certificate. Their Secrets are looked up
-// at each use, in the cache alone: strangers can send any token, and must not make work for the store.
+// Authenticates bootstrap tokens, with which a joining machine requests its certificate. The Secret is looked up on
+// every use, in the cache only, so that unauthenticated clients cannot cause load on the store.
 import { bootstrapTokenOf, bootstrapTokens, hasExpired, type KubeObject, splitBootstrapToken } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { TokenReader } from "./issuers.ts";
 
 export type BootstrapTokenWorld = {
   readonly clock: Clock;
-  /** By the store's key. */
+  /** Looks up a Secret by its store key. */
   readonly secretAt: (key: string) => KubeObject | undefined;
 };
 
@@ -23,7 +23,7 @@ export function createBootstrapTokens({ clock, secretAt }: BootstrapTokenWorld):
   };
 }
 
-/** Takes as long for a secret that is nearly right as for any other. */
+/** Constant-time comparison. */
 function isSame(stored: string, shown: string): boolean {
   let difference = stored.length ^ shown.length;
   for (let i = 0; i < shown.length; i++) difference |= stored.charCodeAt(i) ^ shown.charCodeAt(i);

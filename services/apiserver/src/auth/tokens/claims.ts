@@ -1,4 +1,5 @@
-// From the claims of a verified token to a user: audiences and times, rules, mappings. Pure.
+// Maps the claims of a verified JWT to a user: checks audiences, times and validation rules, then applies the claim
+// mappings. Pure.
 import type { UserInfo } from "@keelson/rest";
 import { jsonOfCelValue } from "@keelson/cel";
 import type { Authentication } from "../authentication.ts";
@@ -30,7 +31,7 @@ export function userOfClaims(issuer: Issuer, claims: Claims, nowMs: number): Aut
   if (!name.ok) return refuse(name.problem);
   const [username = ""] = name.values;
   if (username === "") return refuse("the username is empty");
-  // Whoever has not proved an address may write any.
+  // An unverified email address could belong to anyone.
   const { username: mapping } = issuer;
   if (
     mapping.kind === "claim" &&
@@ -73,7 +74,7 @@ function mapped(mapping: Mapping, claims: Claims, mayBeMissing = false): Mapped 
   return { ok: true, values: textsOf(value).map((text) => `${mapping.prefix}${text}`) };
 }
 
-/** Why one of the rules does not hold; undefined when all do. */
+/** The message of the first failed rule; undefined if all pass. */
 function brokenRule(rules: readonly Rule[], values: Readonly<Record<string, unknown>>): string | undefined {
   for (const { program, message } of rules) {
     const result = program.run(values);

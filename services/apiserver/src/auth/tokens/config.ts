@@ -1,10 +1,10 @@
-// Reads AuthenticationConfiguration, the file of --authentication-config: issuers of JSON Web Tokens, what their claims mean,
-// and where nobody has to say who they are. Expressions are compiled here, so that a mistake is told before the server serves.
+// Reads the AuthenticationConfiguration file (--authentication-config): JWT issuers, claim mappings, and the paths that
+// allow anonymous requests. Expressions are compiled here, so that errors are reported at startup.
 import type { ConfigFields, ConfigResult } from "@keelson/api";
 import { readConfigFile } from "@keelson/api";
 import { Cel, type CelProgram, type CelType } from "@keelson/cel";
 
-/** One value of a claim, or what an expression makes of all of them. */
+/** Either a single claim, or a CEL expression over all claims. */
 export type Mapping =
   | { readonly kind: "claim"; readonly claim: string; readonly prefix: string }
   | { readonly kind: "expression"; readonly program: CelProgram };
@@ -13,7 +13,7 @@ export type Rule = { readonly program: CelProgram; readonly message: string };
 
 export type Issuer = {
   readonly url: string;
-  /** Undefined: below the issuer's URL. */
+  /** If undefined, derived from the issuer URL. */
   readonly discoveryUrl: string | undefined;
   readonly ca: string | undefined;
   readonly audiences: readonly string[];
@@ -29,7 +29,7 @@ export type Issuer = {
 
 export type AnonymousRule = {
   readonly isEnabled: boolean;
-  /** Empty: everywhere. */ readonly paths: readonly string[];
+  /** Empty means all paths. */ readonly paths: readonly string[];
 };
 
 export type AuthenticationFile = { readonly issuers: readonly Issuer[]; readonly anonymous: AnonymousRule | undefined };
@@ -189,10 +189,10 @@ export type OidcFlags = {
   readonly caFile: string | undefined;
 };
 
-/** The one issuer that the flags --oidc-… describe. */
+/** The single issuer configured by the --oidc-* flags. */
 export function issuerOfFlags(flags: OidcFlags, readFile: (path: string) => string): Issuer {
   const { usernamePrefix: given, usernameClaim } = flags;
-  // Names of several issuers must not meet; an address says where it is from.
+  // Prefix usernames to avoid clashes between issuers. Email addresses are already unique.
   const usual = usernameClaim === "email" ? "" : `${flags.issuerUrl}#`;
   return {
     url: flags.issuerUrl,

@@ -1,11 +1,11 @@
-// The keys that an issuer publishes. They are fetched when the first token arrives, and again for a token that none of them
-// signed, but not more often than now and then: strangers send tokens, too.
+// An issuer's JWKS. It is fetched for the first token, and again when no key verifies a token. Refetching is
+// rate-limited, because anyone can send tokens.
 import { AppError, text } from "@keelson/base";
 import { isJsonObject, parseJson } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
 import { items, textAt } from "@keelson/rest";
-import { readAnswer } from "../../hooks/answer-body.ts";
-import { hookAnswerBytesMax, issuerKeysEveryMs, issuerTimeoutMs } from "../../limits.ts";
+import { readResponseBody } from "../../hooks/response-body.ts";
+import { hookResponseBytesMax, issuerKeysEveryMs, issuerTimeoutMs } from "../../limits.ts";
 import type { Issuer } from "./config.ts";
 
 type Key = Readonly<Record<string, unknown>>;
@@ -28,7 +28,7 @@ export class IssuerKeys {
     return this.#keys;
   }
 
-  /** True when there may be others than before. Throws an AppError of the network. */
+  /** True if the keys may have changed. Throws an AppError on network failure. */
   async refresh(): Promise<boolean> {
     if (this.#fetching === undefined && this.#clock.monoMs() - this.#fetchedMs < issuerKeysEveryMs) return false;
     this.#fetching ??= this.#fetch().finally(() => (this.#fetching = undefined));
@@ -57,9 +57,9 @@ export class IssuerKeys {
         headers: { accept: "application/json" },
         timeoutMs: issuerTimeoutMs,
       });
-      // An issuer that never ends its answer would keep everybody from asking again.
-      const limits = { bytesMax: hookAnswerBytesMax, leftMs: issuerTimeoutMs };
-      const body = await readAnswer(response, this.#clock, limits);
+      // A response that never ends would block all later refreshes.
+      const limits = { bytesMax: hookResponseBytesMax, leftMs: issuerTimeoutMs };
+      const body = await readResponseBody(response, this.#clock, limits);
       if (body === "late")
         throw new AppError("net.timeout", `timed out reading the response from ${url}`, { retryable: true });
       if (body === "too long") throw new AppError("hook.too-long", `the response from ${url} is too large`);

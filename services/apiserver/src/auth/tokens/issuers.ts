@@ -1,4 +1,4 @@
-// Tokens of other issuers: each names its issuer, whose keys decide whether it is true.
+// Authenticates JWTs of external issuers. The token's `iss` claim selects the keys that verify it.
 import { AppError, decodeBase64Loose, messageOf, text } from "@keelson/base";
 import { parseJson } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
@@ -11,7 +11,7 @@ import { IssuerKeys } from "./issuer-keys.ts";
 
 export type IssuersWorld = { readonly clock: Clock; readonly httpClient: HttpClient; readonly verifyJwt: VerifyJwt };
 
-/** Undefined for a token that none of the issuers made. */
+/** Undefined for a token from an unknown issuer. */
 export type TokenReader = (token: string) => Promise<Authentication | undefined>;
 
 export function createIssuers(issuers: readonly Issuer[], { clock, httpClient, verifyJwt }: IssuersWorld): TokenReader {
@@ -35,7 +35,7 @@ export function createIssuers(issuers: readonly Issuer[], { clock, httpClient, v
   };
 }
 
-/** Believed only to find the keys. */
+/** The unverified issuer claim, used only to select the keys. */
 function issuerNamedIn(token: string): string {
   const [, payload = "", signature] = token.split(".");
   if (signature === undefined) return "";

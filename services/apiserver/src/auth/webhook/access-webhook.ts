@@ -1,31 +1,37 @@
-// An authorizer that asks a server of the administrator's, with a SubjectAccessReview. Match conditions say which requests it
-// is asked about. Answers are kept, so that who cannot wait finds them.
+// The webhook authorizer: sends a SubjectAccessReview for requests that meet its match conditions. Responses are
+// cached, which also makes them available to synchronous callers.
 import { AppError } from "@keelson/base";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { Cel, type CelProgram, type CelType } from "@keelson/cel";
 import type { Logger } from "@keelson/ports";
 import { type Attributes, child, textAt } from "@keelson/rest";
-import { askHook, describeHook, type HookWorld, KubeconfigHook, type Retries } from "../../hooks/kubeconfig-hook.ts";
-import { AnswerCache } from "./answer-cache.ts";
+import {
+  callHookWithRetries,
+  describeHook,
+  type HookWorld,
+  KubeconfigHook,
+  type Retries,
+} from "../../hooks/kubeconfig-hook.ts";
+import { ResponseCache } from "./response-cache.ts";
 
 export type AccessWebhookConfig = {
   readonly name: string;
   readonly configFile: string;
-  /** Of authorization.k8s.io. */
+  /** Version of authorization.k8s.io. */
   readonly version: string;
   readonly allowedMs: number;
   readonly refusedMs: number;
   readonly timeoutMs: number;
-  /** What a webhook that does not answer means. */
+  /** The decision if the webhook fails. */
   readonly failsAs: "Deny" | "NoOpinion";
   readonly conditions: readonly CelProgram[];
 };
 
-export type Opinion = { readonly says: "allow" | "deny" | "nothing"; readonly reason: string };
+export type Opinion = { readonly verdict: "allow" | "deny" | "nothing"; readonly reason: string };
 
-const nothing: Opinion = { says: "nothing", reason: "" };
+const nothing: Opinion = { verdict: "nothing", reason: "" };
 const string: CelType = { kind: "string" };
-/** Not an object type: of those, a field called `namespace` has another name in expressions. */
+/** A map rather than an object type, because CEL would escape an object field named `namespace`. */
 const attributes: CelType = { kind: "map", of: string };
 
 /** Expressions over `request`, the spec of the review. */
@@ -49,39 +55,39 @@ export function matchConditionsCel(): Cel {
 export class AccessWebhook {
   readonly #config: AccessWebhookConfig;
   readonly #hook: KubeconfigHook;
-  readonly #answers: AnswerCache<Opinion>;
+  readonly #answers: ResponseCache<Opinion>;
   readonly #retries: Retries;
   readonly #logger: Logger;
 
   constructor(config: AccessWebhookConfig, world: HookWorld & Pick<Retries, "sleep"> & { readonly logger: Logger }) {
     this.#config = config;
     this.#hook = new KubeconfigHook(config.configFile, world);
-    this.#answers = new AnswerCache(world.clock);
+    this.#answers = new ResponseCache(world.clock);
     this.#retries = { attempts: 2, firstMs: 500, sleep: world.sleep };
     this.#logger = world.logger;
   }
 
-  /** What is known without asking; undefined: it has to be asked. */
+  /** The decision available without a call; undefined if the webhook must be called. */
   known(asked: Attributes): Opinion | undefined {
     const spec = specOf(asked);
-    return this.#concerns(spec) ?? this.#answers.get(JSON.stringify(spec));
+    return this.#checkMatchConditions(spec) ?? this.#answers.get(JSON.stringify(spec));
   }
 
   async ask(asked: Attributes): Promise<Opinion> {
     const spec = specOf(asked);
     const { allowedMs, refusedMs } = this.#config;
     return (
-      this.#concerns(spec) ??
+      this.#checkMatchConditions(spec) ??
       this.#answers.ask(
         JSON.stringify(spec),
         () => this.#review(spec),
-        ({ says, reason }) => (reason === failed ? 0 : says === "allow" ? allowedMs : refusedMs),
+        ({ verdict, reason }) => (reason === failed ? 0 : verdict === "allow" ? allowedMs : refusedMs),
       )
     );
   }
 
-  /** An opinion for requests that the webhook is not asked about; undefined for the others. */
-  #concerns(spec: object): Opinion | undefined {
+  /** Evaluates the match conditions. Returns a decision if the webhook must not be called, else undefined. */
+  #checkMatchConditions(spec: object): Opinion | undefined {
     for (const condition of this.#config.conditions) {
       const result = condition.run({ request: spec });
       if (!result.ok) return this.#failure(`a match condition failed: ${result.problem}`);
@@ -99,7 +105,7 @@ export class AccessWebhook {
       spec,
       status: { allowed: false },
     };
-    const outcome = await askHook(this.#hook, review, { timeoutMs, retries: this.#retries });
+    const outcome = await callHookWithRetries(this.#hook, review, { timeoutMs, retries: this.#retries });
     if (outcome instanceof AppError || outcome.status >= 300) return this.#failure(describeHook(outcome));
     const parsed = parseJson(outcome.body);
     const status = parsed.ok && isJsonObject(parsed.value) ? child(parsed.value, "status") : undefined;
@@ -107,7 +113,7 @@ export class AccessWebhook {
     const reason = textAt(status, "reason");
     if (status["allowed"] === true && status["denied"] === true)
       return this.#failure("webhook subject access review returned both allow and deny response");
-    return { says: status["allowed"] === true ? "allow" : status["denied"] === true ? "deny" : "nothing", reason };
+    return { verdict: status["allowed"] === true ? "allow" : status["denied"] === true ? "deny" : "nothing", reason };
   }
 
   #failure(why: string): Opinion {
@@ -115,7 +121,7 @@ export class AccessWebhook {
       webhook: this.#config.name,
       why,
     });
-    return { says: this.#config.failsAs === "Deny" ? "deny" : "nothing", reason: failed };
+    return { verdict: this.#config.failsAs === "Deny" ? "deny" : "nothing", reason: failed };
   }
 }
 

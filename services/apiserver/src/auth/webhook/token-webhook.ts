@@ -1,16 +1,22 @@
-// --authentication-token-webhook-config-file: a server of the administrator's that knows what a bearer token stands for.
+// Webhook token authentication (--authentication-token-webhook-config-file).
 import { AppError } from "@keelson/base";
 import { isJsonObject, parseJson } from "@keelson/api";
 import { child, strings, textAt } from "@keelson/rest";
-import { askHook, describeHook, type HookWorld, KubeconfigHook, type Retries } from "../../hooks/kubeconfig-hook.ts";
+import {
+  callHookWithRetries,
+  describeHook,
+  type HookWorld,
+  KubeconfigHook,
+  type Retries,
+} from "../../hooks/kubeconfig-hook.ts";
 import { tokenWebhookTimeoutMs } from "../../limits.ts";
 import type { Authentication } from "../authentication.ts";
 import type { TokenReader } from "../tokens/issuers.ts";
-import { AnswerCache } from "./answer-cache.ts";
+import { ResponseCache } from "./response-cache.ts";
 
 export type TokenWebhookConfig = {
   readonly configFile: string;
-  /** Of authentication.k8s.io. */
+  /** Version of authentication.k8s.io. */
   readonly version: string;
   readonly cacheMs: number;
 };
@@ -21,7 +27,7 @@ export function createTokenWebhook(
   world: HookWorld & Pick<Retries, "sleep">,
 ): TokenReader {
   const hook = new KubeconfigHook(configFile, world);
-  const answers = new AnswerCache<Authentication>(world.clock);
+  const answers = new ResponseCache<Authentication>(world.clock);
   const retries: Retries = { attempts: 3, firstMs: 500, sleep: world.sleep };
   const ask = async (token: string): Promise<Authentication> => {
     const review = {
@@ -31,12 +37,12 @@ export function createTokenWebhook(
       spec: { token, audiences },
       status: { user: {} },
     };
-    const outcome = await askHook(hook, review, { timeoutMs: tokenWebhookTimeoutMs, retries });
+    const outcome = await callHookWithRetries(hook, review, { timeoutMs: tokenWebhookTimeoutMs, retries });
     if (outcome instanceof AppError || outcome.status >= 300)
       return { ok: false, reason: `the token webhook did not respond: ${describeHook(outcome)}` };
     return read(outcome.body, audiences);
   };
-  // An answer that there was none is not kept.
+  // Webhook failures are not cached.
   const keepMs = (answer: Authentication): number =>
     !answer.ok && answer.reason.startsWith("the token webhook") ? 0 : cacheMs;
   return (token) => answers.ask(token, () => ask(token), keepMs);
@@ -53,7 +59,7 @@ function read(body: string, audiences: readonly string[]): Authentication {
   const given = child(user, "extra") ?? {};
   const extra = Object.fromEntries(Object.keys(given).map((key) => [key, strings(given, key)]));
   const named = strings(status, "audiences");
-  // A server that knows no audiences vouches for this one.
+  // A response without audiences is valid for the API server's own.
   const fitting = named.length === 0 ? audiences : audiences.filter((audience) => named.includes(audience));
   if (fitting.length === 0) return { ok: false, reason: "the token is for another audience" };
   return {

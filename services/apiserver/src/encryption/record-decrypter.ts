@@ -1,20 +1,19 @@
-// Opens the event log's records on their way into the cache, in their order. Only a value whose key has to be asked for
-// makes the others wait.
+// Decrypts event log records, in order, before they enter the cache. Later records wait only if a key must be fetched.
 import { AppError, messageOf } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
 import type { RevisionRecord } from "@keelson/wire";
 import type { WatchCache } from "../cache/watch-cache.ts";
-import { sealedRetryMs } from "../limits.ts";
-import { openRecord } from "./encrypted-store.ts";
-import type { Vault } from "./vault.ts";
+import { decryptRetryMs } from "../limits.ts";
+import { decryptRecord } from "./encrypted-store.ts";
+import type { Transformer } from "./transformer.ts";
 
-export function openInto(
+export function decryptInto(
   cache: WatchCache,
-  vault: Vault,
+  transformer: Transformer,
   { scope, logger }: { readonly scope: Scope; readonly logger: Logger },
 ): (record: RevisionRecord) => void {
   const waiting: RevisionRecord[] = [];
-  // After a snapshot the log begins anew where the cache is: what waited from before may come twice.
+  // After a snapshot the log restarts at the cache's revision, so a queued record may arrive twice.
   const apply = (record: RevisionRecord): void => {
     if (record.revision > cache.revision) cache.apply(record);
   };
@@ -23,25 +22,25 @@ export function openInto(
       const [next] = waiting;
       if (next === undefined) return;
       try {
-        apply(await openRecord(vault, next));
+        apply(await decryptRecord(transformer, next));
         waiting.shift();
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         if (!error.retryable) {
-          apply(next); // stays sealed, and is refused where it is read
+          apply(next); // stays encrypted, and fails when it is read
           waiting.shift();
           continue;
         }
         logger.log("warn", "a stored value cannot be decrypted yet", { cause: messageOf(error) });
-        await own.sleep(sealedRetryMs);
+        await own.sleep(decryptRetryMs);
       }
     }
   };
   return (record) => {
     if (waiting.length === 0) {
-      const opened = openRecord(vault, record);
-      if (!(opened instanceof Promise)) return apply(opened);
-      opened.catch(() => undefined); // asked again below, where failures are dealt with
+      const decrypted = decryptRecord(transformer, record);
+      if (!(decrypted instanceof Promise)) return apply(decrypted);
+      decrypted.catch(() => undefined); // retried below, where errors are handled
     }
     waiting.push(record);
     if (waiting.length === 1) scope.run("encrypted values", work);

@@ -1,4 +1,4 @@
-// Proves where a webhook behind a Service is reached: at a ready endpoint, under the Service's own name.
+// Tests that a webhook behind a Service is called at a ready endpoint, using the Service's DNS name.
 import { utf8 } from "@keelson/base";
 import type { ClientTls, HttpClient, HttpClientRequest } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";

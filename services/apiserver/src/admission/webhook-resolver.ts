@@ -1,5 +1,5 @@
-// Where a webhook listens: at its URL, or at a ready endpoint of its Service. A Service's certificate is for
-// <service>.<namespace>.svc, whatever address the connection goes to.
+// Resolves a webhook to its URL or to a ready endpoint of its Service. A Service's certificate is verified against
+// <service>.<namespace>.svc, whichever address is dialed.
 import type { WebhookClientConfig } from "@keelson/api";
 import type { Entropy } from "@keelson/ports";
 import { child, items, mayProxyTo, numberAt, textAt } from "@keelson/rest";
@@ -7,10 +7,10 @@ import { endpointsOf } from "../rest/service-endpoints.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { Lookup } from "./lookup.ts";
 
-export type WebhookPlace =
+export type WebhookEndpoint =
   | {
       readonly ok: true;
-      /** As people know it. */
+      /** The URL shown in messages. */
       readonly url: string;
       readonly connectTo: string;
       /** Path and query. */
@@ -20,7 +20,7 @@ export type WebhookPlace =
     }
   | { readonly ok: false; readonly url: string; readonly problem: string };
 
-export class WebhookPlaces {
+export class WebhookResolver {
   readonly #lookup: Lookup;
   readonly #objects: ObjectStore;
   readonly #entropy: Entropy;
@@ -31,7 +31,7 @@ export class WebhookPlaces {
     this.#entropy = entropy;
   }
 
-  async find({ url, service }: WebhookClientConfig): Promise<WebhookPlace> {
+  async find({ url, service }: WebhookClientConfig): Promise<WebhookEndpoint> {
     if (service !== undefined) return this.#findService(service);
     const [, origin = "", host = "", target = ""] = /^(https:\/\/([^/?#]+))([^#]*)/.exec(url ?? "") ?? [];
     if (origin === "") return { ok: false, url: url ?? "", problem: "a webhook URL must start with https://" };
@@ -48,7 +48,7 @@ export class WebhookPlaces {
     const host = `${name}.${namespace}.svc`;
     const target = path.startsWith("/") ? path : `/${path}`;
     const url = `https://${host}:${port}${target}`;
-    const none = (problem: string): WebhookPlace => ({ ok: false, url, problem });
+    const none = (problem: string): WebhookEndpoint => ({ ok: false, url, problem });
     const service = await this.#lookup.get(`/registry/services/specs/${namespace}/${name}`);
     if (service === undefined) return none(`service ${JSON.stringify(name)} not found`);
     const spec = child(service, "spec");

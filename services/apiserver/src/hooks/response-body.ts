@@ -1,11 +1,11 @@
-// Bodies of answers from servers that are not ours: neither longer nor later than they may be.
+// Reads response bodies from external servers, with limits on size and time.
 import { concatBytes } from "@keelson/base";
 import type { Clock, HttpClientResponse } from "@keelson/ports";
 
 export type BodyLimits = { readonly bytesMax: number; readonly leftMs: number };
 
-/** The whole body, or why it was given up. Throws an AppError of the network. */
-export async function readAnswer(
+/** Returns the whole body, or the limit that was exceeded. Throws an AppError on network failure. */
+export async function readResponseBody(
   response: HttpClientResponse,
   clock: Clock,
   { bytesMax, leftMs }: BodyLimits,

@@ -1,5 +1,5 @@
-// Looks after the APIServices of other servers: each is checked by itself, soon after it or its Service changed and regularly, so
-// that one that hangs delays none of the others.
+// Checks the availability of remote APIServices, periodically and soon after an APIService or its Service changes. Each
+// is checked independently, so that a hanging server does not delay the others.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import { availableRecheckMs, unavailableRecheckMs } from "./limits.ts";
@@ -8,25 +8,25 @@ import { type Availability, checkApi, writeAvailability } from "./availability.t
 import { LocalApis } from "./local-apis.ts";
 import type { RemoteApi } from "./remote-apis.ts";
 
-/** How soon a change is noticed. */
-const lookEveryMs = 1_000;
+/** Interval for detecting changes. */
+const pollIntervalMs = 1_000;
 
 type Known = {
-  /** Of what was checked: another one is checked at once. */
-  readonly text: string;
+  /** Fingerprint of the checked configuration. A change triggers an immediate check. */
+  readonly fingerprint: string;
   readonly checkedMs: number;
   readonly isAvailable: boolean;
-  /** What the server said last, also while it is away. */
+  /** The server's last discovery response, kept while the server is unavailable. */
   readonly resources: unknown;
 };
 
 /** Runs until the scope stops. */
-export async function keepAggregation(server: ApiServer, scope: Scope): Promise<void> {
+export async function runAggregationController(server: ApiServer, scope: Scope): Promise<void> {
   const known = new Map<string, Known>();
   const busy = new Set<string>();
   const local = new LocalApis(server);
-  /** Discovery names what the servers said. */
-  const tell = (): void => {
+  /** Publishes the servers' resources in discovery. */
+  const publishDiscovery = (): void => {
     const said = server.aggregation.apis.all().flatMap((api) => {
       const resources = known.get(api.name)?.resources;
       return resources === undefined ? [] : [[api.name, { api, resources }] as const];
@@ -44,35 +44,35 @@ export async function keepAggregation(server: ApiServer, scope: Scope): Promise<
         try {
           const found = await checkApi(server, api);
           known.set(api.name, knownFrom(server, api, found, known.get(api.name)));
-          // Who waits for the condition is to find the resources in discovery.
-          tell();
+          // Update discovery first: a client that waits for the condition must find the resources there.
+          publishDiscovery();
           await attempt(server, api.name, () => writeAvailability(server, api, found));
         } finally {
           busy.delete(api.name);
         }
       });
     }
-    tell();
-    await scope.sleep(lookEveryMs);
+    publishDiscovery();
+    await scope.sleep(pollIntervalMs);
   }
 }
 
 function isDue({ world }: ApiServer, api: RemoteApi, known: Known | undefined): boolean {
-  if (known === undefined || known.text !== textOf(api)) return true;
+  if (known === undefined || known.fingerprint !== fingerprintOf(api)) return true;
   const pauseMs = known.isAvailable ? availableRecheckMs : unavailableRecheckMs;
   return world.clock.monoMs() - known.checkedMs >= pauseMs;
 }
 
 function knownFrom({ world }: ApiServer, api: RemoteApi, found: Availability, before: Known | undefined): Known {
   return {
-    text: textOf(api),
+    fingerprint: fingerprintOf(api),
     checkedMs: world.clock.monoMs(),
     isAvailable: found.isAvailable,
     resources: found.resources ?? before?.resources,
   };
 }
 
-/** What the store does not take now is written the next time. */
+/** A failed write is retried in the next round. */
 async function attempt(server: ApiServer, what: string, write: () => Promise<void>): Promise<void> {
   try {
     await write();
@@ -82,6 +82,6 @@ async function attempt(server: ApiServer, what: string, write: () => Promise<voi
   }
 }
 
-function textOf({ isAvailable: _isAvailable, ...api }: RemoteApi): string {
+function fingerprintOf({ isAvailable: _isAvailable, ...api }: RemoteApi): string {
   return JSON.stringify(api);
 }

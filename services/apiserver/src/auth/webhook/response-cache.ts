@@ -1,11 +1,11 @@
-// Answers of a server that is asked about users, kept for a while. The oldest goes first; who asks the same meanwhile shares
-// the question.
+// A TTL cache for authentication and authorization webhook responses. The oldest entry is evicted first, and concurrent
+// identical requests share one call.
 import type { Clock } from "@keelson/ports";
-import { hookAnswersKept } from "../../limits.ts";
+import { hookCacheEntriesMax } from "../../limits.ts";
 
 type Kept<T> = { readonly value: T; readonly untilMs: number };
 
-export class AnswerCache<T> {
+export class ResponseCache<T> {
   readonly #clock: Clock;
   readonly #kept = new Map<string, Kept<T>>();
   readonly #asked = new Map<string, Promise<T>>();
@@ -21,7 +21,7 @@ export class AnswerCache<T> {
     return undefined;
   }
 
-  /** `keepMs` says how long an answer is good; 0: only for who waits for it. */
+  /** `keepMs` returns a response's TTL. With 0, only the callers already waiting get it. */
   async ask(key: string, question: () => Promise<T>, keepMs: (answer: T) => number): Promise<T> {
     const known = this.get(key);
     if (known !== undefined) return known;
@@ -33,7 +33,7 @@ export class AnswerCache<T> {
     const ms = keepMs(value);
     if (ms > 0) {
       const [oldest] = this.#kept.keys();
-      if (this.#kept.size >= hookAnswersKept && oldest !== undefined) this.#kept.delete(oldest);
+      if (this.#kept.size >= hookCacheEntriesMax && oldest !== undefined) this.#kept.delete(oldest);
       this.#kept.set(key, { value, untilMs: this.#clock.monoMs() + ms });
     }
     return value;

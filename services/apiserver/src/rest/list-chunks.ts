@@ -1,13 +1,13 @@
-// A long list on its way out: encoded piece by piece while the client takes it, so that neither its length nor a slow client
-// holds memory, and other requests are served in between.
+// Streams a long list, encoding it in chunks as the client reads. Neither its length nor a slow client holds memory,
+// and other requests are served between chunks.
 import { concatBytes } from "@keelson/base";
 import type { Kind } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
-import { listPieceBytes } from "../limits.ts";
+import { listChunkBytes } from "../limits.ts";
 import { itemsEnd, itemsHead, comma, type ListMetadata, itemPieces } from "./forms.ts";
 
-export async function* listPieces(
+export async function* listChunks(
   kind: Kind,
   metadata: ListMetadata,
   objects: readonly CachedObject[],
@@ -21,7 +21,7 @@ export async function* listPieces(
       parts.push(piece);
       bytes += piece.length;
     }
-    if (bytes < listPieceBytes) continue;
+    if (bytes < listChunkBytes) continue;
     yield concatBytes(parts);
     parts = [];
     bytes = 0;

@@ -1,9 +1,9 @@
-// Requests for group versions of other servers: passed on with who asks in front-proxy headers, and answered with what comes
-// back. Users are authenticated and authorized by then; their credentials stay here.
+// Proxies requests to aggregated API servers, with the user's identity in front-proxy headers. The user has already
+// been authenticated and authorized, and their credentials are not forwarded.
 import { serviceUnavailable, tooManyRequests } from "@keelson/api";
 import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { HttpHeaders } from "@keelson/ports";
-import { passResponse, passUpgrade, withoutHops } from "@keelson/relay";
+import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
 import type { UserInfo } from "@keelson/rest";
 import { type Answer, answerFailure } from "../http/answer.ts";
 import type { RequestContext } from "../http/request-context.ts";
@@ -12,14 +12,14 @@ import type { ApiServer } from "../server.ts";
 import type { RemoteApi } from "./remote-apis.ts";
 import type { Connection } from "./remote-servers.ts";
 
-/** What kubectl prints about a 503. */
+/** The text that kubectl prints for a 503. */
 const unable = "the server is currently unable to handle the request";
 
-export async function passOn(server: ApiServer, context: RequestContext, api: RemoteApi): Promise<Answer> {
+export async function proxyToAggregated(server: ApiServer, context: RequestContext, api: RemoteApi): Promise<Answer> {
   if (!api.isAvailable) return answerFailure(serviceUnavailable(unable));
   const { telemetry } = server.world;
   const { servers } = server.aggregation;
-  // One that hangs takes no more than its share of the requests that this server can hold.
+  // Limit pending requests, so that a hanging server cannot use up this server's capacity.
   const answered = servers.wait(api);
   if (answered === undefined)
     return answerFailure(tooManyRequests(`too many requests are waiting for ${api.name}, please try again later`, 1));
@@ -37,23 +37,23 @@ export async function passOn(server: ApiServer, context: RequestContext, api: Re
   }
 }
 
-type Sending = {
+type ProxyExchange = {
   readonly connection: Connection;
-  /** Called when the answer begins: what follows may last. */
+  /** Called when the response headers arrive. The body may be streamed for a long time. */
   readonly answered: () => void;
 };
 
 async function send(
   { world: { clock } }: ApiServer,
   context: RequestContext,
-  { connection: { origin, host }, answered }: Sending,
+  { connection: { origin, host }, answered }: ProxyExchange,
 ): Promise<Answer> {
   const { request, response, info } = context;
   const target = request.query === "" ? request.path : `${request.path}?${request.query}`;
   const headers: HttpHeaders = { ...headersFor(context), host };
   const repeated = userHeaders(context.user);
   if (response.switchProtocols !== undefined) {
-    await passUpgrade({ origin, target, request, response, headers, repeated, clock });
+    await proxyUpgrade({ origin, target, request, response, headers, repeated, clock });
     return { kind: "streamed" };
   }
   const hasBody = headers["content-length"] !== undefined || request.headers["transfer-encoding"] !== undefined;
@@ -62,24 +62,24 @@ async function send(
   const timeoutMs = Math.max(1, leftMs - marginMs);
   const upstream = await origin.request({ method: request.method, target, headers, repeated, timeoutMs, ...body });
   answered();
-  // Only a watch may last; everything else ends before the request's own deadline does.
+  // Every request except a watch is cancelled before its own deadline.
   const timer = info.verb === "watch" ? undefined : clock.after(timeoutMs, () => upstream.cancel());
   try {
-    await passResponse(upstream, response, { "audit-id": context.auditId });
+    await proxyResponse(upstream, response, { "audit-id": context.auditId });
   } finally {
     timer?.cancel();
   }
   return { kind: "streamed" };
 }
 
-/** Before the request's own deadline. */
+/** Safety margin before the request's deadline. */
 const marginMs = 1_000;
 
-/** What only this server may say, or only this server may see. */
+/** Headers that are never forwarded: credentials, and those that only this server may set. */
 const ownHeaders = /^(authorization$|host$|impersonate-|x-remote-|sec-websocket-|x-forwarded-)/;
 
 function headersFor({ request }: RequestContext): HttpHeaders {
-  const kept = Object.entries(withoutHops(request.headers)).filter(([name]) => !ownHeaders.test(name));
+  const kept = Object.entries(withoutHopByHopHeaders(request.headers)).filter(([name]) => !ownHeaders.test(name));
   const before = request.headers["x-forwarded-for"];
   return {
     ...Object.fromEntries(kept),
@@ -90,7 +90,7 @@ function headersFor({ request }: RequestContext): HttpHeaders {
   };
 }
 
-/** One header for each value: their readers do not split lists. */
+/** One header per value, because receivers do not split lists. */
 export function userHeaders({ name, uid, groups, extra }: UserInfo): Readonly<Record<string, readonly string[]>> {
   const extras = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escapedKey(key)}`, values] as const);
   return {
@@ -101,7 +101,7 @@ export function userHeaders({ name, uid, groups, extra }: UserInfo): Readonly<Re
   };
 }
 
-/** Keys such as `authentication.kubernetes.io/pod-name` hold characters that no header name may have. */
+/** Keys such as `authentication.kubernetes.io/pod-name` contain characters that are invalid in header names. */
 function escapedKey(key: string): string {
   return [...utf8(key)]
     .map((byte) => {

@@ -1,18 +1,18 @@
-// The ConfigMap by which API servers behind this one learn whom to believe: the authority of client certificates, and that of
-// the front proxy with the headers in which it names users. Its names are upstream's.
+// Publishes the ConfigMap from which aggregated API servers read their authentication settings: the client CA, the
+// front-proxy CA and the names of the user headers. Its name and keys are upstream's.
 import { internalError, jsonEqual, type KubeObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Scope, TlsMaterial } from "@keelson/ports";
 import { withField } from "@keelson/rest";
 import { ensure, systemCause } from "../bootstrap/system-objects.ts";
 import type { ApiServer } from "../server.ts";
-import { authoritiesLookMs } from "./limits.ts";
+import { caPublishIntervalMs } from "./limits.ts";
 import type { Modification } from "../storage/object-store.ts";
 
 const key = "/registry/configmaps/kube-system/extension-apiserver-authentication";
 
-/** Publishes them again when they change, until the scope stops. */
-export async function keepAuthoritiesPublished(
+/** Republishes the CAs when they change, until the scope stops. */
+export async function runAuthenticationConfigMapController(
   server: ApiServer,
   serving: Partial<TlsMaterial>,
   scope: Scope,
@@ -20,19 +20,19 @@ export async function keepAuthoritiesPublished(
   const now = (): string => `${serving.ca} ${server.config.frontProxyTls?.ca}`;
   let published = now();
   while (!scope.stopped) {
-    await scope.sleep(authoritiesLookMs);
+    await scope.sleep(caPublishIntervalMs);
     const found = now();
     if (found === published) continue;
     try {
-      await publishAuthorities(server, serving);
+      await publishCas(server, serving);
       published = found;
     } catch (error) {
-      if (!(error instanceof AppError)) throw error; // the store is away: again with the next look
+      if (!(error instanceof AppError)) throw error; // the store is unavailable: retry in the next round
     }
   }
 }
 
-export async function publishAuthorities(server: ApiServer, serving: Partial<TlsMaterial>): Promise<void> {
+export async function publishCas(server: ApiServer, serving: Partial<TlsMaterial>): Promise<void> {
   const { aggregation, frontProxyTls } = server.config;
   const data = {
     ...(serving.ca === undefined ? {} : { "client-ca-file": serving.ca }),

@@ -1,15 +1,19 @@
-// The vault of --encryption-provider-config, and its reload: keys are rotated by changing the file.
+// Creates the transformer for --encryption-provider-config and reloads it, so that keys can be rotated by editing the
+// file.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import { encryptionReloadMs } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { type EncryptedResources, readEncryptionConfig } from "./config.ts";
-import { Vault } from "./vault.ts";
+import { Transformer } from "./transformer.ts";
 
 export type EncryptionFlags = { readonly configFile: string | undefined; readonly reload: boolean };
 
-/** Undefined without a configuration. Throws AppError `file.invalid` for one that is none. */
-export function openVault(world: ApiserverWorld, { configFile, reload }: EncryptionFlags): Vault | undefined {
+/** Undefined without a configuration. Throws AppError `file.invalid` for an invalid one. */
+export function createTransformer(
+  world: ApiserverWorld,
+  { configFile, reload }: EncryptionFlags,
+): Transformer | undefined {
   const { ciphers, files, telemetry, scope } = world;
   if (configFile === undefined || files === undefined || ciphers === undefined) return undefined;
   const read = (source: string): readonly EncryptedResources[] => {
@@ -18,7 +22,11 @@ export function openVault(world: ApiserverWorld, { configFile, reload }: Encrypt
     throw new AppError("file.invalid", `error while parsing file ${configFile}: ${config.problems.join("; ")}`);
   };
   let source = files.readFile(configFile);
-  const vault = new Vault(read(source), { ...world, ciphers, rpcClient: world.kmsClient ?? world.rpcClient });
+  const transformer = new Transformer(read(source), {
+    ...world,
+    ciphers,
+    rpcClient: world.kmsClient ?? world.rpcClient,
+  });
   const reloads = telemetry.metrics.counter(
     "apiserver_encryption_config_controller_automatic_reloads_total",
     "Number of successful and failed reloads of the encryption configuration.",
@@ -31,7 +39,7 @@ export function openVault(world: ApiserverWorld, { configFile, reload }: Encrypt
         const fresh = files.readFile(configFile);
         if (fresh === source) continue;
         source = fresh;
-        vault.use(read(fresh));
+        transformer.use(read(fresh));
         reloads.add(1, { status: "success" });
         telemetry.logger.log("info", "loaded new encryption configuration", { file: configFile });
       } catch (error) {
@@ -44,5 +52,5 @@ export function openVault(world: ApiserverWorld, { configFile, reload }: Encrypt
     }
   };
   if (reload) scope.run("encryption configuration", follow);
-  return vault;
+  return transformer;
 }

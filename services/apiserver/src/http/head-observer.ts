@@ -1,8 +1,8 @@
-// A response whose head is news to somebody: that a long answer has begun.
+// Wraps a response to observe when its headers are sent, which is when a streaming response has started.
 import type { HttpResponse } from "@keelson/ports";
 
-/** The response, which also tells when its head goes out. */
-export function tellingHead(response: HttpResponse, onHead: (code: number) => void): HttpResponse {
+/** Returns a response that calls `onHead` when the headers are sent. */
+export function observeHead(response: HttpResponse, onHead: (code: number) => void): HttpResponse {
   const { switchProtocols } = response;
   return {
     head: (code, headers, options) => {

@@ -1,13 +1,16 @@
-// What admission gets to know about a request beside its objects: who asks, with which options, and where to put texts for
-// the client and for the audit log.
+// The admission attributes of a request other than its objects: the user, the options, and the collections for warnings
+// and audit annotations.
 import type { JsonObject } from "@keelson/api";
 import type { RequestContext } from "../http/request-context.ts";
 import { requestTimeoutMs } from "../limits.ts";
 import type { AdmissionRequest } from "./admission.ts";
 
-export type Asking = Pick<AdmissionRequest, "user" | "dryRun" | "options" | "warnings" | "annotations" | "deadlineMs">;
+export type RequestAttributes = Pick<
+  AdmissionRequest,
+  "user" | "dryRun" | "options" | "warnings" | "annotations" | "deadlineMs"
+>;
 
-type Given = {
+type RequestOptions = {
   readonly dryRun: boolean;
   readonly fieldManager?: string;
   readonly fieldValidation?: string;
@@ -16,7 +19,7 @@ type Given = {
   readonly propagationPolicy?: string | undefined;
 };
 
-export function askingOf(context: RequestContext, kind: string, given: Given): Asking {
+export function requestAttributesOf(context: RequestContext, kind: string, given: RequestOptions): RequestAttributes {
   const { fieldManager = "", fieldValidation, gracePeriodSeconds, propagationPolicy } = given;
   const options: JsonObject = {
     kind,

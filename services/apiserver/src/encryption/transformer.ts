@@ -1,18 +1,19 @@
-// Which values are encrypted, and with what: the EncryptionConfiguration at work. It may be replaced at any moment.
+// The transformer: selects the providers for each key from the EncryptionConfiguration, and encrypts and decrypts
+// values. The configuration can be replaced at any time.
 import { AppError, startsWithBytes, text } from "@keelson/base";
 import { builtinKinds, storagePrefix } from "@keelson/api";
 import { resourceOfKey } from "@keelson/wire";
 import { utf8 } from "@keelson/base";
 import type { EncryptedResources } from "./config.ts";
 import { KmsV2, type KmsTools } from "./kms-provider.ts";
-import { identityProvider, keyedProvider, type Opened, type Provider, sealedPrefix } from "./provider.ts";
+import { identityProvider, keyedProvider, type Decrypted, type Provider, encryptedPrefix } from "./provider.ts";
 
 type Rule = { readonly resources: readonly string[]; readonly providers: readonly Provider[] };
 
-export class Vault {
+export class Transformer {
   readonly #tools: KmsTools;
   #rules: readonly Rule[] = [];
-  /** By what the store calls a resource. */
+  /** Providers by the resource's name in the store. */
   #chosen = new Map<string, readonly Provider[]>();
   #plugins = new Map<string, KmsV2>();
 
@@ -21,7 +22,7 @@ export class Vault {
     this.use(config);
   }
 
-  /** Values are written by this configuration from now on. */
+  /** Switches to this configuration. */
   use(config: readonly EncryptedResources[]): void {
     const before = this.#plugins;
     this.#plugins = new Map();
@@ -30,7 +31,7 @@ export class Vault {
       providers: providers.map((provider) => {
         if (provider.kind === "identity") return identityProvider;
         if (provider.kind !== "kms") return keyedProvider(provider, this.#tools);
-        // A plug-in that stays keeps the seeds that it has decrypted.
+        // An unchanged plugin keeps its cache of decrypted seeds.
         const id = JSON.stringify(provider);
         const plugin = before.get(id) ?? new KmsV2(provider, this.#tools);
         this.#plugins.set(id, plugin);
@@ -41,31 +42,31 @@ export class Vault {
     for (const [id, plugin] of before) if (!this.#plugins.has(id)) plugin.close();
   }
 
-  seal(key: Uint8Array, value: Uint8Array): Uint8Array | Promise<Uint8Array> {
-    return this.#providersOf(key)[0]?.seal(key, value) ?? value;
+  encrypt(key: Uint8Array, value: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    return this.#providersOf(key)[0]?.encrypt(key, value) ?? value;
   }
 
   /**
-   * The value as it was written. One that no provider can open is refused with `store.sealed`; a plug-in that does not
-   * answer is an error that may pass.
+   * Returns the plaintext. Fails with `store.sealed` if no provider can decrypt the value, and with a retryable error
+   * if a KMS plugin does not respond.
    */
-  open(key: Uint8Array, value: Uint8Array): Opened | Promise<Opened> {
+  decrypt(key: Uint8Array, value: Uint8Array): Decrypted | Promise<Decrypted> {
     const providers = this.#providersOf(key);
     // Most values are not encrypted and need not be.
-    if (providers.length === 0 && !startsWithBytes(value, sealedPrefix)) return { value, isStale: false };
+    if (providers.length === 0 && !startsWithBytes(value, encryptedPrefix)) return { value, isStale: false };
     const fitting = providers.flatMap((provider, index) =>
       startsWithBytes(value, provider.prefix) ? [{ provider, isOld: index > 0 }] : [],
     );
     for (const { provider, isOld } of fitting) {
-      const opened = provider.open(key, value);
-      if (opened instanceof Promise)
-        return opened.then((found) => {
+      const decrypted = provider.decrypt(key, value);
+      if (decrypted instanceof Promise)
+        return decrypted.then((found) => {
           if (found === undefined) throw sealed(key);
           return { value: found.value, isStale: found.isStale || isOld };
         });
-      if (opened !== undefined) return { value: opened.value, isStale: opened.isStale || isOld };
+      if (decrypted !== undefined) return { value: decrypted.value, isStale: decrypted.isStale || isOld };
     }
-    // Written before there was an encryption for it, and by a configuration without identity.
+    // The value was written before encryption was enabled, and the configuration has no identity provider.
     throw sealed(key);
   }
 
@@ -79,7 +80,7 @@ export class Vault {
     return providers;
   }
 
-  /** Those that name the resource itself; else its group; else everything. */
+  /** The providers configured for the resource itself, else for its group, else for all resources. */
   #choose(names: readonly GroupResource[]): readonly Provider[] {
     const patterns = [
       names.map(({ group, resource }) => (group === "" ? resource : `${resource}.${group}`)),
@@ -105,7 +106,7 @@ const builtins: ReadonlyMap<string, readonly GroupResource[]> = Map.groupBy(
   (kind) => resourceOfKey(utf8(`${storagePrefix(kind)}x`)),
 );
 
-/** What a resource of the store is called in the API; nothing for keys that are no objects. */
+/** The API names of a stored resource; empty for keys that are not API objects. */
 function namesOf(stored: string): readonly GroupResource[] {
   const known = builtins.get(stored);
   if (known !== undefined) return known;

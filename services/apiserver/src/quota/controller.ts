@@ -1,5 +1,6 @@
-// Keeps the status of quotas true: counts again where something changed. What requests charged and did not store, and what
-// was deleted, is given back here. Several servers may do this at once; a write is guarded by the revision that was counted.
+// The quota controller: recalculates quota usage in namespaces that changed. This releases the usage of deleted objects
+// and of requests that were charged but not stored. Several API servers may run it concurrently, because each write is
+// conditional on the revision that was counted.
 import { amountsOf, textsOf } from "@keelson/admission";
 import { AppError, messageOf, text } from "@keelson/base";
 import { compareQuantity, conflict, jsonEqual, type KubeObject, notFound, type ResourceQuota } from "@keelson/api";
@@ -9,20 +10,20 @@ import { quotaEveryMs, quotaRecountMs, quotaSettledMs } from "../limits.ts";
 import type { Modification } from "../storage/object-store.ts";
 import { countFor, quotaCause, type QuotaParts } from "./count.ts";
 
-type KeeperParts = QuotaParts & { readonly cache: WatchCache; readonly logger: Telemetry["logger"] };
+type QuotaControllerParts = QuotaParts & { readonly cache: WatchCache; readonly logger: Telemetry["logger"] };
 
 const quotas = { group: "", resource: "resourcequotas" };
 
-export class QuotaKeeper {
-  readonly #parts: KeeperParts;
-  /** Namespaces to count again. */
+export class QuotaController {
+  readonly #parts: QuotaControllerParts;
+  /** Namespaces to recalculate. */
   readonly #touched = new Set<string>();
-  /** Since when a quota has had its revision. */
+  /** When each quota's current revision was first seen. */
   readonly #seen = new Map<string, { readonly revision: string; readonly sinceMs: number }>();
   #countedTo = 0;
   #recountAtMs = 0;
 
-  constructor(parts: KeeperParts) {
+  constructor(parts: QuotaControllerParts) {
     this.#parts = parts;
   }
 
@@ -39,7 +40,7 @@ export class QuotaKeeper {
     }
   }
 
-  /** Looks once at every quota whose namespace changed. */
+  /** Recalculates every quota whose namespace changed. */
   async pass(): Promise<void> {
     const { cache, clock } = this.#parts;
     const all = [...cache.collection("resourcequotas").objects.range(new Uint8Array(0), undefined)];
@@ -61,7 +62,10 @@ export class QuotaKeeper {
     }
   }
 
-  /** Tells which namespaces have changed since the last look; all of them when that was too long ago. */
+  /**
+   * Returns a predicate for the namespaces changed since the last pass. It matches all if the history no longer reaches
+   * back.
+   */
   #changes(): (namespace: string) => boolean {
     const namespaces = new Set<string>();
     for (const collection of this.#parts.cache.collections()) {
@@ -77,7 +81,7 @@ export class QuotaKeeper {
     return (namespace) => namespaces.has(namespace);
   }
 
-  /** False when the quota has to be looked at again soon. */
+  /** False if the quota must be recalculated again soon. */
   async #count(key: string, seen: ResourceQuota, nowMs: number): Promise<boolean> {
     const { resourceVersion: revision = "" } = seen.metadata;
     const known = this.#seen.get(key);
@@ -101,7 +105,7 @@ export class QuotaKeeper {
         exhausted: () => conflict(quotas, seen.metadata.name ?? "", "the object was modified concurrently"),
       },
       ({ object }): Modification =>
-        // Somebody charged it since it was counted: the next look counts that, too.
+        // If the quota was charged since it was counted, leave it to the next pass.
         object.metadata.resourceVersion === revision
           ? { kind: "write", object: { ...object, status } as KubeObject }
           : { kind: "keep" },
