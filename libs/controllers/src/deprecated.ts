@@ -2,3 +2,5 @@
 
 /** @deprecated Use `splitCidr`. */
 export { splitCidr as cutIntoBlocks } from "./nodeipam/blocks.ts";
+/** @deprecated Use `NodeSubresource`. */
+export type { NodeSubresource as NodeRight } from "./certificates/approving.ts";

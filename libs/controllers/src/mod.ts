@@ -4,7 +4,7 @@ export { horizontalPodAutoscaler } from "./autoscaling/controller.ts";
 export { tokenCleaner } from "./bootstrap/cleaner.ts";
 export type { HmacSha256 } from "./bootstrap/signature.ts";
 export { bootstrapSigner } from "./bootstrap/signer.ts";
-export type { ApprovingOptions, NodeRight } from "./certificates/approving.ts";
+export type { ApprovingOptions, NodeSubresource } from "./certificates/approving.ts";
 export { certificateApprover } from "./certificates/approving.ts";
 export { certificateRequestCleaner } from "./certificates/cleaner.ts";
 export { servingApprover } from "./certificates/serving-approving.ts";

@@ -3,7 +3,7 @@
 import { resources, type CertificateSigningRequest } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import type { NodeRight } from "@keelson/controllers";
+import type { NodeSubresource } from "@keelson/controllers";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 
 /** How long a result is cached, since permissions can change. */
@@ -28,7 +28,7 @@ export class AccessReviews {
     this.#world = world;
   }
 
-  mayAsk = (request: CertificateSigningRequest, right: NodeRight): boolean | undefined => {
+  mayAsk = (request: CertificateSigningRequest, right: NodeSubresource): boolean | undefined => {
     const { clock, scope } = this.#world;
     const id = `${request.metadata.uid ?? ""}/${right}`;
     const known = this.#answers.get(id);
@@ -44,7 +44,7 @@ export class AccessReviews {
   };
 
   /** Returns undefined if the review failed; it will be retried. */
-  async #ask({ spec }: CertificateSigningRequest, right: NodeRight): Promise<boolean | undefined> {
+  async #ask({ spec }: CertificateSigningRequest, right: NodeSubresource): Promise<boolean | undefined> {
     const { username = "", uid, groups = [], extra } = spec;
     const resourceAttributes = {
       group: "certificates.k8s.io",

@@ -1,5 +1,5 @@
-// Approves what kubelets ask for on their own behalf: a certificate to be a node with. Whoever asks needs the right to, and
-// keeps it only as long as nobody takes it away. Everything else is approved by people.
+// Auto-approves kubelet client CSRs if a SubjectAccessReview shows that the requester is authorized, so revoking the
+// permission stops approvals. Other CSRs need manual approval.
 import {
   idlePlan,
   nodeNetworkSigner,
@@ -17,19 +17,19 @@ import { planNetworkApproval } from "./network-approving.ts";
 import { readRequest, textOf } from "./request-text.ts";
 import { signerRules } from "./signers.ts";
 
-/** `selfnodeclient`: for the node that asks; `nodeclient`: for any. */
-export type NodeRight = "selfnodeclient" | "nodeclient";
+/** `selfnodeclient` covers the requesting node's own certificate, and `nodeclient` that of any node. */
+export type NodeSubresource = "selfnodeclient" | "nodeclient";
 
 export type ApprovingOptions = {
-  /** Reads requests; undefined: nothing is approved. */
+  /** The CA that parses requests. Without it nothing is approved. */
   readonly authority: Pick<CertificateAuthority, "read"> | undefined;
-  /** Whether who made the request may create `certificatesigningrequests/<right>`. Undefined: it is being asked. */
-  readonly mayAsk: (request: CertificateSigningRequest, right: NodeRight) => boolean | undefined;
+  /** Whether the requester may create `certificatesigningrequests/<right>`. Undefined while the review is pending. */
+  readonly mayAsk: (request: CertificateSigningRequest, right: NodeSubresource) => boolean | undefined;
 };
 
 const type = resources.certificatesigningrequests;
 const signerName = "kubernetes.io/kube-apiserver-client-kubelet";
-const askAgainMs = 1_000;
+const reviewRetryMs = 1_000;
 
 export function certificateApprover(options: ApprovingOptions): ControllerSpec {
   return {
@@ -44,19 +44,19 @@ type World = { readonly context: PlanContext; readonly options: ApprovingOptions
 
 function planApproval(view: ObjectView, key: string, { context, options }: World): Plan {
   const request = view.get(type, key);
-  const { authority, mayAsk } = options;
-  if (request === undefined || authority === undefined || isDecided(request)) return idlePlan();
-  if (request.spec.signerName === nodeNetworkSigner) return planNetworkApproval(request, authority, context);
+  const { authority: ca, mayAsk } = options;
+  if (request === undefined || ca === undefined || isDecided(request)) return idlePlan();
+  if (request.spec.signerName === nodeNetworkSigner) return planNetworkApproval(request, ca, context);
   if (request.spec.signerName !== signerName) return idlePlan();
-  const asked = readRequest(authority, textOf(request));
+  const asked = readRequest(ca, textOf(request));
   if (typeof asked === "string" || signerRules[signerName]?.(asked, request.spec.usages ?? []) !== undefined)
     return idlePlan();
-  const rights: readonly NodeRight[] =
+  const rights: readonly NodeSubresource[] =
     request.spec.username === asked.commonName ? ["selfnodeclient", "nodeclient"] : ["nodeclient"];
   const answers = rights.map((right) => mayAsk(request, right));
   const right = rights[answers.indexOf(true)];
   if (right === undefined)
-    return answers.includes(undefined) ? { steps: [], wakeAtMs: context.nowMs + askAgainMs, why: "" } : idlePlan();
+    return answers.includes(undefined) ? { steps: [], wakeAtMs: context.nowMs + reviewRetryMs, why: "" } : idlePlan();
   const whose = right === "selfnodeclient" ? "self kubelet" : "kubelet";
   const message = `Auto approving ${whose} client certificate after SubjectAccessReview.`;
   return { steps: [[approve(request, message, context.nowMs)]], why: `the requester is authorized for ${right}` };

@@ -1,4 +1,4 @@
-// Proves which approved requests for certificates are signed, what their signers say of the others, and when requests go.
+// Tests which approved CSRs are signed, why signers fail the others, and when CSRs are deleted.
 import type { CertificateSigningRequest, Plan } from "@keelson/api";
 import { AppError, decodeBase64Loose, encodeBase64, strictText, utf8 } from "@keelson/base";
 import type { CertificateAuthority, CertificateOrder, CertificateRequest } from "@keelson/ports";
@@ -35,7 +35,7 @@ function requestFor(spec: object, status: object = { conditions: [approved] }): 
 
 describe("an approved request", () => {
   const orders: CertificateOrder[] = [];
-  const authority: CertificateAuthority = {
+  const ca: CertificateAuthority = {
     read: (text) => {
       if (text !== "asked") throw new AppError("certificate.bad-request", "PEM block type must be CERTIFICATE REQUEST");
       return nothing;
@@ -45,7 +45,7 @@ describe("an approved request", () => {
       return "issued";
     },
   };
-  const signer = certificateSigner({ authorities: new Map([[client, authority]]), validMs: 8760 * hours });
+  const signer = certificateSigner({ authorities: new Map([[client, ca]]), validMs: 8760 * hours });
   const plan = (request: CertificateSigningRequest): Plan => signer.plan(tableView([request]), "r", contextAt());
   const statusOf = (request: CertificateSigningRequest): CertificateSigningRequest["status"] => {
     const action = plan(request).steps.flat()[0];

@@ -1,5 +1,4 @@
-// Removes requests for certificates that nobody needs any more: an hour after they were decided, a day after they were made
-// when nobody decided them.
+// Deletes old CSRs: an hour after they were decided, or a day after creation if they are still pending.
 import {
   idlePlan,
   parseTime,
@@ -35,7 +34,7 @@ function planCleaning(view: ObjectView, key: string, { nowMs }: PlanContext): Pl
   };
 }
 
-/** Undefined: approved, and its signer has not answered yet. */
+/** Undefined if the CSR is approved but not yet signed. */
 function dueAtMs(request: CertificateSigningRequest): number | undefined {
   const { certificate, conditions = [] } = request.status ?? {};
   if (conditions.length === 0) return createdMs(request) + pendingMs;

@@ -1,4 +1,4 @@
-// What was decided about a request for a certificate, and how an approver says yes.
+// Reads a CSR's approval state, and builds the action that approves it.
 import { formatTime, resources, type Action, type CertificateSigningRequest } from "@keelson/api";
 
 export function isDecided({ status }: CertificateSigningRequest): boolean {

@@ -1,4 +1,4 @@
-// Proves that a node gets certificates for its own pod network and proxy, and no other client certificate.
+// Tests that a node gets certificates for its own pod network and proxy, and no other client certificate.
 import type { CertificateSigningRequest } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import type { CertificateRequest } from "@keelson/ports";
@@ -38,7 +38,7 @@ it.each<[string, Partial<CertificateRequest>, object?]>([
   ["is for a second group", { organizations: ["system:pod-networks", "admins"] }],
   ["has an alternative name", { dnsNames: ["n1"] }],
   ["is for a server", {}, { usages: ["client auth", "server auth"] }],
-  ["is not a known node", {}, { groups: [] }],
+  ["does not come from a node", {}, { groups: [] }],
 ])("a request that %s is not approved", (_what, asked, spec) => {
   expect(isApproved(asked, spec)).toBe(false);
 });

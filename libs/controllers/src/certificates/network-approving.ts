@@ -17,12 +17,12 @@ const nodePrefix = "system:node:";
 
 export function planNetworkApproval(
   request: CertificateSigningRequest,
-  authority: Pick<CertificateAuthority, "read">,
+  ca: Pick<CertificateAuthority, "read">,
   { nowMs }: PlanContext,
 ): Plan {
   const { username = "", groups = [], usages = [] } = request.spec;
   if (!username.startsWith(nodePrefix) || !groups.includes("system:nodes")) return idlePlan();
-  const asked = readRequest(authority, textOf(request));
+  const asked = readRequest(ca, textOf(request));
   if (typeof asked === "string" || signerRules[nodeNetworkSigner]?.(asked, usages) !== undefined) return idlePlan();
   const { commonName, organizations, dnsNames, addresses, emails, uris } = asked;
   const node = username.slice(nodePrefix.length);

@@ -1,4 +1,4 @@
-// Proves whose certificates for a kubelet's own API are approved: a node's, for what is its own and nobody else's.
+// Tests that a kubelet serving CSR is approved only for a node, and only for its own names and addresses.
 import type { CertificateSigningRequest, Node, Service } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import type { CertificateRequest } from "@keelson/ports";
@@ -61,6 +61,6 @@ it.each<[string, Partial<CertificateRequest>, object?]>([
   ["is for a name that is not the node's", { dnsNames: ["kubernetes.default"] }],
   ["is for another signer", {}, { signerName: "kubernetes.io/legacy-unknown" }],
   ["is for a client", {}, { usages: ["client auth"] }],
-])("a request that %s is left to people", (_what, asked, spec) => {
+])("a request that %s needs manual approval", (_what, asked, spec) => {
   expect(isApproved(asked, spec)).toBe(false);
 });

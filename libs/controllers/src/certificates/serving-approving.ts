@@ -1,5 +1,5 @@
-// Approves the certificates that kubelets serve their own API with. A node writes its addresses itself, so what its Node says is
-// not enough: a name that is not its own, or an address that another node or a Service has, is left to people.
+// Auto-approves kubelet serving CSRs. A node reports its own addresses, so its Node object is not proof enough: a name
+// that is not its own, or an address of another node or a Service, needs manual approval.
 import {
   idlePlan,
   jsonEqual,
@@ -23,14 +23,14 @@ const type = resources.certificatesigningrequests;
 const signerName = "kubernetes.io/kubelet-serving";
 const userPrefix = "system:node:";
 
-/** `authority` reads requests; undefined: nothing is approved. */
-export function servingApprover(authority: Pick<CertificateAuthority, "read"> | undefined): ControllerSpec {
+/** `ca` parses the requests. Without it nothing is approved. */
+export function servingApprover(ca: Pick<CertificateAuthority, "read"> | undefined): ControllerSpec {
   return {
     name: "kubelet-serving-certificate-approving",
     component: "certificate-controller",
     triggers: [
       trigger(type, (change) => (change.kind === "deleted" ? [] : [change.key])),
-      // Any node: an address is free again when the node that had it moves or is deleted.
+      // Any node matters, because an address becomes free when its node changes address or is deleted.
       trigger(resources.nodes, ({ object, previous }, view) =>
         jsonEqual(object?.status?.addresses, previous?.status?.addresses) ? [] : pending(view),
       ),
@@ -38,19 +38,19 @@ export function servingApprover(authority: Pick<CertificateAuthority, "read"> | 
       trigger(resources.configmaps, ({ key }, view) => (key === clusterConfigKey ? pending(view) : [])),
     ],
     reads: [resources.services],
-    plan: (view, key, context) => (authority === undefined ? idlePlan() : plan(view, key, { authority, context })),
+    plan: (view, key, context) => (ca === undefined ? idlePlan() : plan(view, key, { ca, context })),
   };
 }
 
-type World = { readonly authority: Pick<CertificateAuthority, "read">; readonly context: PlanContext };
+type World = { readonly ca: Pick<CertificateAuthority, "read">; readonly context: PlanContext };
 
-function plan(view: ObjectView, key: string, { authority, context }: World): Plan {
+function plan(view: ObjectView, key: string, { ca, context }: World): Plan {
   const request = view.get(type, key);
   if (request?.spec.signerName !== signerName || isDecided(request)) return idlePlan();
-  const asked = readRequest(authority, textOf(request));
+  const asked = readRequest(ca, textOf(request));
   if (typeof asked === "string" || signerRules[signerName]?.(asked, request.spec.usages ?? []) !== undefined)
     return idlePlan();
-  const node = nodeBehind(request, asked, view);
+  const node = requestingNode(request, asked, view);
   if (node === undefined) return idlePlan("needs manual approval: the requester is not a known node");
   const foreign = foreignHost(asked, node, view);
   if (foreign !== undefined)
@@ -59,8 +59,8 @@ function plan(view: ObjectView, key: string, { authority, context }: World): Pla
   return { steps: [[approve(request, message, context.nowMs)]], why: "the names and addresses belong to the node" };
 }
 
-/** The node that asks for itself. */
-function nodeBehind(
+/** The node that made the request for itself. */
+function requestingNode(
   { spec: { username = "", groups = [] } }: CertificateSigningRequest,
   { commonName }: CertificateRequest,
   view: ObjectView,

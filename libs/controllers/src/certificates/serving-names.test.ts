@@ -1,4 +1,4 @@
-// Proves that a node gets no serving certificate for what is not its own, whatever its Node reports.
+// Tests that a node gets no serving certificate for names or addresses that are not its own, whatever its Node reports.
 import { type ConfigMap, type Endpoints, ipFamily, type Node } from "@keelson/api";
 import { expect, it } from "vitest";
 import { tableView } from "../../test/table-view.ts";

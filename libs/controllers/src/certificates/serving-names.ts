@@ -1,5 +1,5 @@
-// Decides whether the names and addresses in a kubelet's serving certificate belong to its node. The cluster's CA signs it, so
-// every client of the cluster would accept it from whoever is reached under one of them.
+// Decides whether the names and addresses in a kubelet's serving certificate belong to its node. The cluster CA signs
+// the certificate, so every client of the cluster would trust its holder under any of them.
 import {
   ipFamily,
   isCidr,
@@ -25,11 +25,11 @@ type Taken = {
   readonly isOnLoopback: boolean;
 };
 
-/** The first name or address of the request that is not the node's alone; undefined when all are. */
+/** The first name or address that does not belong exclusively to the node; undefined if all do. */
 export function foreignHost(request: CertificateRequest, node: Node, view: ObjectView): string | undefined {
   const own = node.metadata.name ?? "";
   const reported = hostsOf(node);
-  const taken = takenBesides(own, view);
+  const taken = reservedByOthers(own, view);
   if (taken === undefined) return request.dnsNames[0] ?? request.addresses[0];
   const isOwnName = (name: string): boolean =>
     reported.includes(name) && (name === own || name.startsWith(`${own}.`)) && isFreeName(name, taken);
@@ -57,7 +57,7 @@ function isFreeAddress(address: string, { hosts, subnets, isOnLoopback }: Taken)
 }
 
 /** Undefined when the cluster's configuration cannot be read. */
-function takenBesides(node: string, view: ObjectView): Taken | undefined {
+function reservedByOthers(node: string, view: ObjectView): Taken | undefined {
   const config = clusterConfig(view);
   if (config === undefined) return undefined;
   const { controlPlaneEndpoint = "", apiServer, networking } = config;

@@ -1,8 +1,7 @@
-// The signers that belong to Kubernetes: which requests each of them takes, and what it says of the others. Texts and rules
-// are those of upstream.
+// The built-in Kubernetes signers and the requests that each accepts. Rules and messages are upstream's.
 import type { CertificateRequest } from "@keelson/ports";
 
-/** Undefined: the signer takes it. */
+/** Returns undefined if the signer accepts the request. */
 type Rule = (request: CertificateRequest, usages: readonly string[]) => string | undefined;
 
 /** By name, as in `spec.signerName`. */
@@ -41,7 +40,7 @@ function namesNode({ commonName }: CertificateRequest): string | undefined {
   return commonName.startsWith("system:node:") ? undefined : "subject common name does not begin with system:node:";
 }
 
-/** Exactly these; keys that encipher nothing go without `key encipherment`. */
+/** Requires exactly these usages, except that `key encipherment` is optional. */
 function usagesProblem(usages: readonly string[], purpose: string): string | undefined {
   const wanted = ["digital signature", "key encipherment", purpose].sort();
   const given = new Set([...usages, "key encipherment"]);

@@ -1,5 +1,5 @@
-// Issues the certificates of approved requests, for the signers whose authority is at hand. A request that breaks its signer's
-// rules is marked as failed, with the reason.
+// Signs approved CSRs for the signers whose CA is configured. A request that violates its signer's rules is marked
+// Failed, with the reason.
 import {
   formatTime,
   idlePlan,
@@ -21,15 +21,15 @@ import { signerRules } from "./signers.ts";
 export type SigningOptions = {
   /** By the signer's name. */
   readonly authorities: ReadonlyMap<string, CertificateAuthority>;
-  /** How long a certificate holds, unless less is asked for. */
+  /** Certificate lifetime, unless the request asks for less. */
   readonly validMs: number;
 };
 
 const type = resources.certificatesigningrequests;
 const shortestMs = 600_000;
-/** Clocks differ: a certificate holds since a little while ago. */
+/** Certificates are backdated to allow for clock skew. */
 const backdateMs = 300_000;
-/** The end of a certificate that holds for less than this is not moved with its beginning. */
+/** For lifetimes shorter than this, backdating does not also move the expiry. */
 const shortMs = 8 * 3_600_000;
 const retryMs = 60_000;
 
@@ -47,17 +47,17 @@ type World = { readonly context: PlanContext; readonly options: SigningOptions }
 function planSigning(view: ObjectView, key: string, world: World): Plan {
   const request = view.get(type, key);
   const rule = signerRules[request?.spec.signerName ?? ""];
-  const authority = world.options.authorities.get(request?.spec.signerName ?? "");
-  if (request === undefined || rule === undefined || authority === undefined) return idlePlan();
+  const ca = world.options.authorities.get(request?.spec.signerName ?? "");
+  if (request === undefined || rule === undefined || ca === undefined) return idlePlan();
   const { certificate, conditions = [] } = request.status ?? {};
   const holds = (name: string): boolean => conditions.some((one) => one.type === name && one.status === "True");
   if (certificate !== undefined || !holds("Approved") || holds("Denied") || holds("Failed")) return idlePlan();
   const text = textOf(request);
-  const asked = readRequest(authority, text);
+  const asked = readRequest(ca, text);
   const problem = typeof asked === "string" ? asked : rule(asked, request.spec.usages ?? []);
   if (problem !== undefined) return fail(request, problem, world.context.nowMs);
   try {
-    const issued = authority.issue({
+    const issued = ca.issue({
       request: text,
       usages: request.spec.usages ?? [],
       ...validity(request, world),
