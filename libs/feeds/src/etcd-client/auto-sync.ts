@@ -14,7 +14,7 @@ export async function autoSync(endpoints: Endpoints, options: AutoSyncOptions, s
       const { members } = await endpoints.call((channel, { timeoutMs }) =>
         channel.unary(etcdserverpb.Cluster.MemberList, {}, { timeoutMs }),
       );
-      // A learner refuses most requests.
+      // A learner rejects most requests.
       endpoints.setDiscovered(members.flatMap(({ isLearner, clientURLs }) => (isLearner ? [] : clientURLs)));
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

@@ -1,14 +1,13 @@
-// Several endpoints of one store as one: a call goes to the current endpoint and moves on to the next when that
-// one is unavailable or too slow, until its time budget is used up. The first endpoint is the nearest, and is gone back
-// to. Reads may always be repeated; whether a write may is the caller's to know (it says so by being idempotent under
-// its compare).
+// Failover between the endpoints of one store. A call goes to the current endpoint, and moves to the next if that one
+// is unavailable or too slow, until its time budget is spent. The first endpoint is the nearest, and is preferred again
+// once it recovers. Reads can always be retried; the caller must make writes idempotent through their compare.
 import { AppError, messageOf, must } from "@keelson/base";
 import type { Clock, NetProbe, RpcChannel, RpcClient, Telemetry, TlsMaterial } from "@keelson/ports";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { attemptMs, backoffMaxMs, backoffMinMs, callBudgetMs, probeMs } from "./limits.ts";
 import { MemberHealth } from "../members/member-health.ts";
 import { serves } from "../members/serves.ts";
-import { Silence } from "./silence.ts";
+import { DeadHostDetector } from "./dead-host-detector.ts";
 
 export type EndpointsOptions = {
   readonly rpcClient: RpcClient;
@@ -17,27 +16,27 @@ export type EndpointsOptions = {
   readonly tls: Partial<TlsMaterial> | undefined;
   readonly clock: Clock;
   readonly telemetry?: Pick<Telemetry, "logger">;
-  /** With it a machine that is gone is noticed at once. */
+  /** Detects an unreachable host quickly. */
   readonly probe?: NetProbe | undefined;
 };
 
-/** `ambiguous`: an earlier attempt may have taken effect unseen, or may yet. */
+/** `ambiguous` means that an earlier attempt may have taken effect, or still may. */
 export type Attempt = { readonly timeoutMs: number; readonly ambiguous: boolean };
 
 /**
- * Gives a channel to another member each time. One rotation serves one purpose: two that share it can fall into step,
- * and each then meets the same members for ever, dead ones too.
+ * Returns a channel to the next member on each call. Use one rotation per purpose: two users of the same one can fall
+ * into lockstep and each keep getting the same members, including dead ones.
  */
 export type ChannelRotation = () => RpcChannel;
 
-type Member = { readonly endpoint: string; channel: RpcChannel; readonly silence: Silence };
+type Member = { readonly endpoint: string; channel: RpcChannel; readonly silence: DeadHostDetector };
 
 export class Endpoints {
   readonly #options: EndpointsOptions;
   readonly #clock: Clock;
   /** The configured endpoints, then the discovered ones. */
   #members: readonly Member[];
-  /** Of the first one. */
+  /** Health of the first endpoint. */
   readonly #health = new MemberHealth();
   #current = 0;
   #closed = false;
@@ -72,12 +71,12 @@ export class Endpoints {
     }
   }
 
-  /** The channel in use, for streams; `leave` moves on from it when the stream broke. */
+  /** The current channel, for streams. Call `leave` to fail over when the stream breaks. */
   current(): { readonly channel: RpcChannel; readonly index: number } {
     return { channel: this.#at(this.#current).channel, index: this.#current };
   }
 
-  /** The members in turn, one more at each call of what this returns. */
+  /** Returns a function that cycles through the members. */
   rotation(): ChannelRotation {
     let turn = 0;
     return () => {
@@ -100,12 +99,12 @@ export class Endpoints {
     this.#current = 0;
   }
 
-  /** Runs `attempt` until it answers; throws AppError `store.*`. */
+  /** Retries `attempt` until it succeeds; throws AppError `store.*`. */
   async call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T> {
     const deadline = this.#clock.monoMs() + callBudgetMs;
     let ambiguous = false;
     let backoff = backoffMinMs;
-    if (this.#health.wantsTrial(this.#clock.monoMs())) void this.#tryFirst();
+    if (this.#health.isProbeDue(this.#clock.monoMs())) void this.#tryFirst();
     for (let tried = 1; ; tried++) {
       const { channel, index } = this.current();
       const left = deadline - this.#clock.monoMs();
@@ -116,9 +115,10 @@ export class Endpoints {
       } catch (error) {
         const failure = storeError(error);
         ambiguous ||= mayHaveEffect(error);
-        if (!failure.retryable) throw failure; // an answer, and no fault of the member
+        if (!failure.retryable) throw failure; // a definite response, not a member failure
         this.leave(index);
-        if (this.#closed || this.#clock.monoMs() + backoff >= deadline) throw ambiguous ? unsettled(failure) : failure;
+        if (this.#closed || this.#clock.monoMs() + backoff >= deadline)
+          throw ambiguous ? asAmbiguous(failure) : failure;
       } finally {
         silence.ended();
       }
@@ -134,7 +134,7 @@ export class Endpoints {
   }
 
   #open(endpoint: string): Member {
-    const silence = new Silence({
+    const silence = new DeadHostDetector({
       clock: this.#clock,
       isThere: () => isThere(this.#options.probe, endpoint),
       onGone: () => this.#cut(member),
@@ -151,7 +151,7 @@ export class Endpoints {
     this.#options.telemetry?.logger.log("info", text, { endpoint });
   }
 
-  /** What waits there goes on with the next one. */
+  /** Closes the member's connection, so that its pending calls fail over. */
   #cut(member: Member): void {
     const index = this.#members.indexOf(member);
     if (this.#closed || index < 0) return;
@@ -175,7 +175,7 @@ async function isThere(probe: NetProbe | undefined, endpoint: string): Promise<b
   return false;
 }
 
-/** etcd's texts for the two revisions out of range; the text is what tells them apart on the wire. */
+/** etcd's errors for compacted and future revisions, which differ only in their text on the wire. */
 export const compactedText = "etcdserver: mvcc: required revision has been compacted";
 export const futureRevisionText = "etcdserver: mvcc: required revision is a future revision";
 const noSpaceText = "etcdserver: mvcc: database space exceeded";
@@ -186,13 +186,13 @@ const refusedTexts: ReadonlySet<string> = new Set([
   "etcdserver: rpc not supported for learner",
 ]);
 
-/** "Too many requests" says that nothing has happened, which is not known of an earlier attempt. */
-function unsettled(failure: AppError): AppError {
+/** "Too many requests" implies that nothing was written, which is not known after an ambiguous attempt. */
+function asAmbiguous(failure: AppError): AppError {
   if (failure.code !== "store.overloaded") return failure;
   return new AppError("store.unavailable", failure.message, { retryable: true, cause: failure });
 }
 
-/** False when the request was never sent, or refused before anything was proposed. */
+/** False if the request was never sent, or was rejected before anything was proposed. */
 export function mayHaveEffect(error: unknown): boolean {
   return !(error instanceof RpcError && (error.unsent || refusedTexts.has(error.message)));
 }

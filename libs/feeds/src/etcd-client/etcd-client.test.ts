@@ -1,5 +1,5 @@
-// Proves that the store client survives its endpoints: reads and guarded writes move on to the next one, a write whose
-// answer was lost is resolved by its compare, and a watch resumes after the last revision it delivered.
+// Tests failover of the store client: reads and conditional writes move to the next endpoint, a write whose response
+// was lost is resolved by its compare, and a watch resumes after the last delivered revision.
 import { text, utf8 } from "@keelson/base";
 import { type RpcChannel, type RpcClient, RpcError, rpcStatus } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";

@@ -1,7 +1,7 @@
-// The store as the API server uses it: reads at a revision, writes guarded by the revision they replace, watches
-// that resume. A write whose answer was lost is repeated; its compare and its value tell whether the lost attempt
-// had already taken effect. Not so a creation that left nothing: "there is no such key" holds again once somebody
-// has deleted what the lost attempt made, and repeating it would bring that back.
+// The API server's store client: reads at a revision, writes conditional on the revision they replace, and resumable
+// watches. A write whose response was lost is retried; its compare and value show whether the lost attempt took effect.
+// A create is the exception: if the key is absent, the lost attempt may have succeeded and been deleted since, and a
+// retry would resurrect it.
 import { AppError, assert, equalBytes, must, prefixEnd, utf8 } from "@keelson/base";
 import type { RpcChannel, Scope, Telemetry } from "@keelson/ports";
 import { etcdserverpb, type mvccpb } from "@keelson/wire";
@@ -20,9 +20,9 @@ export type StoreEntry = {
 
 export type StoreRange = {
   readonly entries: readonly StoreEntry[];
-  /** Of the whole range, whatever the limit. */
+  /** Number of keys in the whole range, regardless of the limit. */
   readonly count: number;
-  /** The store's revision when it answered. */
+  /** The store's revision at the time of the response. */
   readonly revision: number;
 };
 
@@ -36,12 +36,12 @@ export type StoreRangeOptions = {
   readonly serializable?: boolean;
 };
 
-/** `current` is what stands at the key instead of what the writer expected. */
+/** `current` is the key's actual entry when the compare fails. */
 export type StoreWrite =
   | { readonly ok: true; readonly revision: number }
   | { readonly ok: false; readonly current: StoreEntry | undefined; readonly revision: number };
 
-/** What a write depends on beside its own key. */
+/** A condition on another key that a write depends on. */
 export type StoreGuard = {
   readonly key: string;
   /** Mod revision at which `holds` was true, as far as the writer knows. */
@@ -66,30 +66,30 @@ export interface EtcdClient {
   range(from: Uint8Array, end: Uint8Array, options?: StoreRangeOptions): Promise<StoreRange>;
   /** The store's revision, confirmed by a quorum. */
   revision(): Promise<number>;
-  /** Throws `store.uncertain` when an answer was lost and the key is not there (any more, or yet). */
+  /** Throws `store.uncertain` if a response was lost and the key does not exist. */
   create(key: string, value: Uint8Array, options?: StoreWriteOptions): Promise<StoreWrite>;
   update(key: string, value: Uint8Array, expectedRevision: number, options?: StoreWriteOptions): Promise<StoreWrite>;
   delete(key: string, expectedRevision: number, options?: StoreWriteOptions): Promise<StoreWrite>;
-  /** Makes everything before `revision` unreadable; no matter if it is already. */
+  /** Compacts the history before `revision`. Succeeds if it is already compacted. */
   compact(revision: number): Promise<void>;
-  /** Its keys go when it ends. */
+  /** Grants a lease. Its keys are deleted when it expires. */
   grantLease(ttlSeconds: number): Promise<bigint>;
-  /** Gives it its whole time again, without a revision; false when it has ended. */
+  /** Resets the lease's TTL without creating a revision; false if it has expired. */
   renewLease(id: bigint): Promise<boolean>;
   watch(options: StoreWatchOptions, handler: StoreWatchHandler, scope: Scope): Promise<StoreWatchEnd>;
   /**
-   * Whether progress marks asked for can be believed: stores before 3.4.31 and 3.5.13 send them ahead of events that
-   * are still on their way.
+   * Whether requested progress notifications are reliable. etcd before 3.4.31 and 3.5.13 can send them ahead of pending
+   * events.
    */
   progressIsTrue(): Promise<boolean>;
-  /** For streams that others manage: a channel to one member, another one each time. */
+  /** For externally managed streams: a channel to the next member on each call. */
   rotation(): ChannelRotation;
   close(): void;
 }
 
-/** One that reaches a store over the network; other implementations only behave like it. */
+/** A client connected to a real store, as opposed to an in-memory implementation. */
 export interface ConnectedEtcdClient extends EtcdClient {
-  /** Any other request, on one member after the other until there is an answer. */
+  /** Sends any other request, with failover. */
   call<T>(attempt: (channel: RpcChannel, state: Attempt) => Promise<T>): Promise<T>;
   /** Also uses the client URLs of the store's voting members, listed every `intervalMs` until the scope stops. */
   autoSync(intervalMs: number, scope: Scope): Promise<void>;
@@ -148,7 +148,7 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
       runStoreWatch(endpoints, how, handler, { scope, telemetry: options.telemetry, clock: options.clock }),
     progressIsTrue: () => {
       const asked = (progress ??= endpoints.call(askProgress));
-      asked.catch(() => (progress = undefined)); // the caller sees the failure; the next one asks again
+      asked.catch(() => (progress = undefined)); // the caller sees the failure; the next call retries
       return asked;
     },
     rotation: () => endpoints.rotation(),
@@ -162,7 +162,7 @@ export function prefixRange(prefix: string): { readonly from: Uint8Array; readon
   return { from, end: prefixEnd(from) };
 }
 
-/** A Lease is renewed every few seconds: a write seldom meets one renewal, and hardly ever two. */
+/** A Lease is renewed every few seconds, so a write rarely races with more than one renewal. */
 const guardTriesMax = 8;
 const none = new Uint8Array(0);
 const healthKey = utf8("/registry/health");
@@ -208,7 +208,7 @@ type GuardedWrite = {
   readonly key: string;
   /** Undefined deletes. */
   readonly value: Uint8Array | undefined;
-  /** Mod revision that must stand at the key; 0: no key. */
+  /** The mod revision that the key must have; 0 if it must not exist. */
   readonly expected: number;
   readonly how: StoreWriteOptions | undefined;
 };
@@ -228,7 +228,7 @@ async function write(channel: RpcChannel, state: Attempt, request: GuardedWrite)
       const done = state.ambiguous && tookEffect(request, current);
       return done ? { ok: true, revision: current?.modRevision ?? revision } : { ok: false, current, revision };
     }
-    // Only the guard has moved.
+    // Only the guard key has changed.
     if (!guard.holds(guarding))
       throw new AppError("store.fenced", `the guard condition on ${guard.key} no longer holds`);
     if (tries >= guardTriesMax)
@@ -253,7 +253,7 @@ function transactionOf({ key: name, value, expected, how }: GuardedWrite, guard:
   };
 }
 
-/** After a creation whose answer was lost: what stands there now. */
+/** After a create whose response was lost, reads the key to find out what happened. */
 async function lookForCreated(
   channel: RpcChannel,
   state: Attempt,
@@ -269,7 +269,7 @@ async function lookForCreated(
     : { ok: false, current, revision };
 }
 
-/** After a lost answer: does the key look as our own earlier attempt would have left it? */
+/** After a lost response, checks whether the key is in the state that our earlier attempt would have left. */
 function tookEffect(request: GuardedWrite, current: mvccpb.KeyValue | undefined): boolean {
   if (request.value === undefined) return current === undefined;
   return current !== undefined && current.modRevision > request.expected && equalBytes(current.value, request.value);

@@ -1,4 +1,4 @@
-// Bounds of the store client. Past `callBudgetMs` a call fails with a retryable error.
+// Limits of the store client. After `callBudgetMs` a call fails with a retryable error.
 
 /** Total time for one read or write over all attempts. */
 export const callBudgetMs = 15_000;
@@ -7,8 +7,8 @@ export const attemptMs = 4_000;
 /** Pause between attempts once every endpoint was tried; grows by doubling. */
 export const backoffMinMs = 20;
 export const backoffMaxMs = 400;
-/** Between two requests for a progress mark. */
+/** Interval between progress requests. */
 export const progressEveryMs = 100;
-/** A member that has said nothing for so long, while it was asked: its port is tried, twice since a packet may be lost. */
+/** After this long without a response, the member's port is probed; twice, since a packet may be lost. */
 export const silentMs = 300;
 export const probeMs = [100, 200] as const;

@@ -13,7 +13,7 @@ export type StoreWatchOptions = {
   /** The first revision to deliver. */
   readonly startRevision: number;
   readonly prevKv?: boolean;
-  /** Asks for progress marks every 100 ms instead of when the store feels like it. */
+  /** Requests progress notifications every 100 ms instead of relying on the store's periodic ones. */
   readonly progress?: boolean;
 };
 
@@ -39,7 +39,7 @@ export async function runStoreWatch(
     const { channel, index } = endpoints.current();
     const stream = channel.stream(etcdserverpb.Watch.Watch, { metadata: { hasleader: "true" } });
     const forget = owner.scope.onStop(() => stream.cancel());
-    const asking = new AskForProgress(() => stream.send({ progressRequest: {} }), owner.clock);
+    const asking = new ProgressRequester(() => stream.send({ progressRequest: {} }), owner.clock);
     try {
       stream.send({
         createRequest: {
@@ -78,7 +78,7 @@ export async function runStoreWatch(
       forget();
       stream.cancel();
     }
-    if (owner.scope.stopped) break; // the member did nothing wrong
+    if (owner.scope.stopped) break; // not a member failure
     endpoints.leave(index);
     await owner.scope.sleep(backoff);
     backoff = Math.min(backoff * 2, backoffMaxMs);
@@ -87,7 +87,7 @@ export async function runStoreWatch(
 }
 
 /** Sends progress requests on one stream until stopped. */
-class AskForProgress {
+class ProgressRequester {
   readonly #ask: () => void;
   readonly #clock: Clock;
   #timer: Timer | undefined;

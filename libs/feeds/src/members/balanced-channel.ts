@@ -181,7 +181,7 @@ export class BalancedChannel implements RpcChannel {
   /** Probes failed members and resolves the endpoints again when that is due. */
   #refresh(nowMs: number): void {
     if (this.#closed) return;
-    for (const member of this.#members) if (member.health.wantsTrial(nowMs)) void this.#probe(member);
+    for (const member of this.#members) if (member.health.isProbeDue(nowMs)) void this.#probe(member);
     const hasTrouble = this.#members.some(({ health }) => health.isOut);
     if (nowMs >= this.#foundUntilMs - (hasTrouble ? namesKeptMs - namesRetryMs : 0))
       this.#find().catch(() => undefined); // keep the known members

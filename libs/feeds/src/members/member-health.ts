@@ -46,7 +46,7 @@ export class MemberHealth {
   }
 
   /** True once each time a probe is due. */
-  wantsTrial(nowMs: number): boolean {
+  isProbeDue(nowMs: number): boolean {
     if (!this.isOut || this.#isProbing || nowMs < this.#retryAtMs) return false;
     this.#isProbing = true;
     return true;

@@ -1,23 +1,23 @@
-// A member whose machine is gone says nothing to those who wait for its answers, and its connections take long to break. So
-// when it has been silent for a while its port is tried: a machine that is there takes a connection, however busy its
-// processes are. Nothing runs while nobody waits.
+// Detects a store member whose host is down. Its connections take a long time to break, so after a period without
+// responses its port is probed: a live host accepts connections however busy its processes are. Nothing runs while no
+// call is pending.
 import type { Clock, Timer } from "@keelson/ports";
 import { silentMs } from "./limits.ts";
 
-export type SilenceOptions = {
+export type DeadHostDetectorOptions = {
   readonly clock: Clock;
-  /** Whether the machine takes connections. */
+  /** Whether the host accepts connections. */
   readonly isThere: () => Promise<boolean>;
   readonly onGone: () => void;
 };
 
-export class Silence {
-  readonly #options: SilenceOptions;
+export class DeadHostDetector {
+  readonly #options: DeadHostDetectorOptions;
   #waiting = 0;
   #heardMs = 0;
   #timer: Timer | undefined;
 
-  constructor(options: SilenceOptions) {
+  constructor(options: DeadHostDetectorOptions) {
     this.#options = options;
   }
 

@@ -1,5 +1,5 @@
-// Proves: who waits for a member whose machine is gone goes on with another one within a second; a machine that is there is
-// waited for, however long its member takes.
+// Tests that calls to an unreachable host fail over within a second, and that a slow member on a reachable host is
+// waited for.
 import { type NetProbe, type RpcChannel, type RpcClient, RpcError, rpcStatus } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { expect, test } from "vitest";
