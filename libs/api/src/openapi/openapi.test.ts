@@ -104,7 +104,7 @@ describe("OpenAPI", () => {
     const { "io.k8s.api.core.v1.PodSpec": spec, "io.k8s.api.core.v1.RBDVolumeSource": rbd } = described("");
     const page = "https://kubernetes.io/docs/reference/generated/kubernetes-api/v1.37/#";
     expect(spec?.description).toContain(`What a pod runs, and where and how. More: ${page}podspec-v1-core`);
-    expect(spec?.properties?.["hostNetwork"]?.description).toContain("the network of the node");
+    expect(spec?.properties?.["hostNetwork"]?.description).toContain("the node's network namespace");
     expect(rbd?.properties?.["keyring"]?.description).toBe(`See ${page}rbdvolumesource-v1-core`);
     const ingress = described("networking.k8s.io")["io.k8s.api.networking.v1.Ingress"];
     expect(ingress?.description).toContain(`${page}ingress-v1-networking-k8s-io`);
