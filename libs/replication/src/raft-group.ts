@@ -6,6 +6,7 @@ import { Raft } from "@keelson/raft";
 import { MembershipGuard } from "./membership-guard.ts";
 import { Compaction } from "./compaction.ts";
 import type { ProposalWaiter, RaftGroup, RaftGroupOptions, RaftStatus } from "./contract.ts";
+import { restoreAlone } from "./force-new-cluster.ts";
 import type { Member, MemberChange, MemberId } from "./member.ts";
 import { announceRetryMs, catchUpTicksMax, diskStallMs, transferTimeoutMs, idleFractionMax, tickMs } from "./limits.ts";
 import { encodeMemberChange } from "./membership.ts";
@@ -45,17 +46,10 @@ export async function createRaftGroup(options: RaftGroupOptions): Promise<RaftGr
     incarnation: identity.getBigUint64(16) | 1n,
     keptIncarnation: peerRecords.own,
   };
-  try {
-    if (config.alone === true)
-      await config.beforeDroppingMembers?.(restoreMember(recovered, stateMachine.appliedIndex, first).members);
-  } catch (error) {
-    await wal.close();
-    throw error;
-  }
-  const restored = restoreMember(recovered, stateMachine.appliedIndex, {
-    ...first,
-    alone: config.alone === true ? { id: config.memberId, ...config.self, isLearner: false } : undefined,
-  });
+  const restored =
+    config.alone === true
+      ? await restoreAlone(options, { recovered, wal }, first)
+      : restoreMember(recovered, stateMachine.appliedIndex, first);
   if (restored.firstRecords.length > 0)
     await new Promise<void>((resolve) => wal.append(restored.firstRecords, resolve));
   await peerRecords.saveOwn(restored.incarnation);

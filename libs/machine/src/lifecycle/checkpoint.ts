@@ -22,7 +22,7 @@ export function checkpointFolder({ layout }: MachineFiles, name: string): string
 }
 
 export function stagedStore({ layout }: MachineFiles): string {
-  return layout.data("store.staged");
+  return layout.data("staged-store");
 }
 
 function kubernetesFolder({ manifests }: MachineFiles): string {

@@ -28,7 +28,7 @@ const startLimitMs = 60_000;
 /** As long as a new member is alive it may take its time: it copies the whole store. */
 const catchUpLimitMs = 15 * 60_000;
 
-/** As the quorum knows them, else as any member does; none when no member answers. */
+/** As the quorum knows them, else as one member does; none when no member answers. */
 export async function listMembers(access: StoreAccess): Promise<readonly Member[]> {
   const members = (await attempt(() => withQuorum(access, currentMembers))) ?? (await lastKnownMembers(access));
   return Promise.all(
