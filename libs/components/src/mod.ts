@@ -1,9 +1,23 @@
-// How each component of a cluster is started, given its paths and addresses.
+// One specification per component: how it is started, given its paths and addresses.
+export { apiserverSpec } from "./apiserver.ts";
+export { containerdSpec } from "./containerd/containerd.ts";
 export { containerdConfig, mirrorConfig } from "./containerd/containerd-config.ts";
 export { cniFolder, nodePrograms, whyNoContainers } from "./containerd/containers-possible.ts";
 export { mayProtectFromOom } from "./containerd/oom-score.ts";
+export { controllerManagerSpec } from "./controller-manager.ts";
+export { dnsSpec } from "./dns.ts";
+export { ingressSpec } from "./ingress.ts";
+export type { EventLogAccess, Instance } from "./instance.ts";
+export { kubeletSpec } from "./kubelet.ts";
 export { natsConfig, natsEnvironment, type NatsTlsFiles } from "./nats/config.ts";
 export { findNatsServer } from "./nats/find-server.ts";
+export { natsSpec } from "./nats/nats.ts";
 export { type NatsUserClass, natsUserClasses } from "./nats/permissions.ts";
-export { reloadNatsServers, tellNatsServers } from "./nats/tell-servers.ts";
+export { reloadNatsServers, tellNatsServers } from "./nats/reload.ts";
 export { environment, ownProcess, type ProcessHome, render } from "./own-process.ts";
+export { podNetworkSpec } from "./pod-network.ts";
+export { proxySpec } from "./proxy.ts";
+export { type Restartable, restartServers } from "./rolling-restart.ts";
+export { schedulerSpec } from "./scheduler.ts";
+export { simulatedFleetSpec, simulatedRuntimeSpec } from "./simulated-runtime.ts";
+export { storeSpec } from "./store.ts";

@@ -68,6 +68,12 @@ export function environment(input: Pick<ProcessHome, "layout">): Record<string, 
   };
 }
 
-export function render(flags: Readonly<Record<string, string>>): string[] {
-  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+/** By flag name. A list is joined with commas; a flag that is undefined or an empty list is left out. */
+export type Flags = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
+
+export function render(flags: Flags): string[] {
+  return Object.entries(flags).flatMap(([name, value]) => {
+    if (typeof value === "object") return value.length === 0 ? [] : [`--${name}=${value.join(",")}`];
+    return value === undefined ? [] : [`--${name}=${value}`];
+  });
 }

@@ -8,12 +8,22 @@ export function nodeNames(options: ClusterOptions): string[] {
   return Array.from({ length: hasKubelets(options) ? options.nodes : 0 }, (_, i) => `node-${i + 1}`);
 }
 
+export const localDnsDomain = "cluster.local";
+
+export function storeClientUrl(options: ClusterOptions, member: number): string {
+  return storeUrl(options, ports.storeClient(options, member));
+}
+
+export function storePeerUrl(options: ClusterOptions, member: number): string {
+  return storeUrl(options, ports.storePeer(options, member));
+}
+
 export function storeClientUrls(options: ClusterOptions): string[] {
-  const scheme = options.insecureStore ? "http" : "https";
-  return Array.from(
-    { length: options.storeMembers },
-    (_, i) => `${scheme}://127.0.0.1:${ports.storeClient(options, i + 1)}`,
-  );
+  return Array.from({ length: options.storeMembers }, (_, i) => storeClientUrl(options, i + 1));
+}
+
+function storeUrl({ insecureStore }: ClusterOptions, port: number): string {
+  return `${insecureStore ? "http" : "https"}://127.0.0.1:${port}`;
 }
 
 export function apiserverUrls(options: ClusterOptions, host = "127.0.0.1"): string[] {

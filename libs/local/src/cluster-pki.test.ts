@@ -1,4 +1,4 @@
-// Proves that certificates chain to the right authority and to no other, name their user and groups, and are kept
+// Proves that certificates chain to the right CA and to no other, name their user and groups, and are kept
 // across starts.
 import "reflect-metadata"; // x509 needs it first
 import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { X509CertificateGenerator } from "@peculiar/x509";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { ensureClusterPki } from "./cluster-pki.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "keelson-pki-"));
@@ -17,7 +17,7 @@ const certificate = (name: string): X509Certificate => new X509Certificate(readF
 beforeAll(() => ensureClusterPki(path, ["node-1"]));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-test("a leaf verifies against its own authority only", () => {
+test("a leaf verifies against its own CA only", () => {
   const storeClient = certificate("store-client");
   expect(storeClient.checkIssued(certificate("store-ca"))).toBe(true);
   expect(storeClient.verify(certificate("store-ca").publicKey)).toBe(true);
@@ -35,14 +35,14 @@ test("keys are in the form that client libraries of other languages read", () =>
   expect(readFileSync(path("admin.key"), "utf8")).toMatch(/^-----BEGIN EC PRIVATE KEY-----\n/);
 });
 
-test("an authority of an earlier release, with another form of key, goes on signing", async () => {
-  const { certificate: ca, key } = await createAuthority("old");
+test("a CA of an earlier release, with another form of key, goes on signing", async () => {
+  const { certificate: ca, key } = await createCa("old");
   const older = createPrivateKey(key).export({ type: "pkcs8", format: "pem" }).toString();
   const leaf = await issueCertificate({ certificate: ca, key: older }, { commonName: "a", usage: ["client"] });
   expect(new X509Certificate(leaf.certificate).verify(new X509Certificate(ca).publicKey)).toBe(true);
 });
 
-test("an authority as kubeadm makes it, with an RSA key, signs, too", async () => {
+test("a CA as kubeadm makes it, with an RSA key, signs, too", async () => {
   const algorithm = { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256" };
   const made = { ...algorithm, modulusLength: 2048, publicExponent: new Uint8Array([1, 0, 1]) };
   const keys = await webcrypto.subtle.generateKey(made, true, ["sign", "verify"]);
@@ -65,4 +65,11 @@ test("keys are for the owner only, and a second start changes nothing", async ()
   await ensureClusterPki(path, ["node-1", "node-2"]);
   expect(readFileSync(path("admin.crt"), "utf8")).toBe(before);
   expect(certificate("node-node-2").subject).toContain("system:node:node-2");
+});
+
+test.each([7, 9, 30])("a start with the clock %i years ahead does not advance a CA rotation", async (years) => {
+  const before = readFileSync(path("cluster-ca.crt"), "utf8");
+  await ensureClusterPki(path, ["node-1"], undefined, Date.now() + years * 365 * 86_400_000);
+  expect(readFileSync(path("cluster-ca.crt"), "utf8")).toBe(before);
+  expect(Date.parse(certificate("apiserver").validFrom)).toBeLessThan(Date.now());
 });

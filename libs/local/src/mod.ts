@@ -15,4 +15,5 @@ export {
 export { type MemberToRestore, restoreCluster } from "./restore.ts";
 export { localCertificates } from "./certificates.ts";
 export { ensureClusterPki } from "./cluster-pki.ts";
+export { rotateLocalCas } from "./rotate-cas.ts";
 export * from "./deprecated.ts";

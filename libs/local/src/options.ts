@@ -6,8 +6,6 @@ import { kubeletsMax } from "./node-processes.ts";
 
 /** Of clusters that were made before there was a choice, too. */
 export const historyDefaultMs = 86_400_000;
-/** Each member's disk for history, however long it is asked for. A day of a hundred idle nodes takes less. */
-export const historyBytesMax = 1 << 30;
 
 export const upFlags = {
   detach: { kind: "bool", default: false, help: "return when every component is ready" },

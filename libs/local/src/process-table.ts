@@ -1,41 +1,26 @@
-// The processes of a cluster in the order people expect to read them. How each part runs is said in components/.
+// The processes of a local cluster, in the order in which `keelson status` lists them.
 import type { ProcessSpec } from "@keelson/supervisor";
-import { addOns } from "./components/add-ons.ts";
-import { apiserver } from "./components/apiserver.ts";
-import type { ComponentInput } from "./components/contract.ts";
-import { controlLoop } from "./components/control-loops.ts";
-import { eventLogServer } from "./components/event-log.ts";
-import { realNode } from "./components/real-nodes.ts";
-import { simulatedNodes } from "./components/simulated-nodes.ts";
-import { storeMember } from "./components/store.ts";
-import { ports } from "./layout.ts";
+import { apiserver, controllerManager, natsServers, scheduler, storeMember } from "./profile/control-plane.ts";
+import { numbered, type ProfileInput } from "./profile/input.ts";
+import { addOns, realNodes } from "./profile/real-nodes.ts";
+import { simulatedNodes } from "./profile/simulated-nodes.ts";
 
-export function processTable(input: ComponentInput): readonly ProcessSpec[] {
+export function processTable(input: ProfileInput): readonly ProcessSpec[] {
   const { options } = input.identity;
-  const list = (count: number, make: (index: number) => ProcessSpec): ProcessSpec[] =>
-    Array.from({ length: count }, (_, i) => make(i + 1));
-  const storeOnly = list(options.storeMembers, (i) => storeMember(input, i));
-  if (options.storeOnly) return storeOnly;
+  const store = numbered(options.storeMembers, (i) => storeMember(input, i));
+  if (options.storeOnly) return store;
   return [
-    ...(input.natsServer === undefined ? [] : list(options.natsServers, (i) => eventLogServer(input, i))),
-    ...storeOnly,
-    ...list(options.apiservers, (i) => apiserver(input, i)),
-    ...list(options.schedulers, (i) => controlLoop(input, "scheduler", i, ports.schedulerHealth(options, i))),
-    ...list(options.controllerManagers, (i) =>
-      controlLoop(input, "controller-manager", i, ports.controllerManagerHealth(options, i)),
-    ),
+    ...natsServers(input),
+    ...store,
+    ...numbered(options.apiservers, (i) => apiserver(input, i)),
+    ...numbered(options.schedulers, (i) => scheduler(input, i)),
+    ...numbered(options.controllerManagers, (i) => controllerManager(input, i)),
     ...nodes(input),
   ];
 }
 
-function nodes(input: ComponentInput): readonly ProcessSpec[] {
-  const { nodes: count } = input.identity.options;
-  if (count === 0) return [];
-  const { realNodes } = input;
-  if (realNodes !== undefined)
-    return [
-      ...addOns(input, realNodes.network),
-      ...realNodes.machines.flatMap((_, i) => realNode(input, realNodes, i + 1)),
-    ];
-  return simulatedNodes(input);
+function nodes(input: ProfileInput): readonly ProcessSpec[] {
+  if (input.identity.options.nodes === 0) return [];
+  if (input.realNodes === undefined) return simulatedNodes(input);
+  return [...addOns(input, input.realNodes), ...realNodes(input, input.realNodes)];
 }

@@ -4,7 +4,7 @@ import { existsSync, renameSync, rmSync } from "node:fs";
 import { AppError } from "@keelson/base";
 import { layoutOf } from "@keelson/supervisor";
 import { type ClusterIdentity, loadIdentity, newToken, saveIdentity } from "./cluster-file.ts";
-import { storePeerUrl } from "./components/store.ts";
+import { storePeerUrl } from "./cluster-addresses.ts";
 
 /** One member that is to be made from the backup, in the words of `keelson store snapshot restore`. */
 export type MemberToRestore = {

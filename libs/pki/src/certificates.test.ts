@@ -1,10 +1,10 @@
-// Proves that certificates are renewed in time and not before, that those which people brought themselves are left alone, and that
-// people learn what they have to do.
+// Proves that certificates are renewed in time and not before, whatever the clock says, that external ones are left alone, and
+// that the administrator is warned.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { createAuthority, issueCertificate } from "./authority.ts";
+import { createCa, issueCertificate } from "./x509.ts";
 import { type Certificates, renewDue } from "./certificates.ts";
 import { clusterCertificates, ensureClusterPki } from "../../local/src/cluster-pki.ts";
 import { certificateWarnings, expirationsOf } from "./expirations.ts";
@@ -31,7 +31,7 @@ test("certificates are renewed when two thirds of their life are over", async ()
   expect(certificateWarnings(certificates, startMs + 244 * dayMs)).toEqual([]);
 });
 
-test("a certificate without its own key, or of another name, is made anew", async () => {
+test("a certificate without its own key, or of another name, is reissued", async () => {
   for (const ending of ["crt", "key"]) writeFileSync(path(`ingress.${ending}`), readFileSync(path(`dns.${ending}`)));
   writeFileSync(path("admin.key"), readFileSync(path("scheduler.key")));
   writeFileSync(path("proxy.crt"), "no certificate");
@@ -39,23 +39,23 @@ test("a certificate without its own key, or of another name, is made anew", asyn
   expect(await renewDue(certificates, startMs)).toEqual(["admin", "proxy", "dns", "ingress"]);
 });
 
-test("certificates of people who sign elsewhere are left alone, and they learn when these end", async () => {
+test("external certificates are left alone, with a warning about their expiry", async () => {
   const subject = { commonName: "api", usage: ["server"], validMs: 20 * dayMs } as const;
-  const own = await issueCertificate(await createAuthority("own", startMs), subject, startMs);
+  const own = await issueCertificate(await createCa("own", startMs), subject, startMs);
   writeFileSync(path("apiserver.crt"), own.certificate);
   writeFileSync(path("apiserver.key"), own.key);
   rmSync(path("front-proxy-ca.key"));
   expect(await renewDue(certificates, startMs + 15 * dayMs)).toEqual([]);
   expect(certificateWarnings(certificates, startMs + 15 * dayMs)).toEqual([
-    "3 certificates are yours to renew (keelson certs check-expiration); apiserver, the first, ends on 2030-01-21",
+    "3 certificates are externally managed (keelson certs check-expiration); apiserver, the first, expires on 2030-01-21",
   ]);
   rmSync(path("front-proxy-client.crt"));
-  await expect(renewDue(certificates, startMs)).rejects.toThrow("front-proxy-client is signed elsewhere");
+  await expect(renewDue(certificates, startMs)).rejects.toThrow("front-proxy-client has an external CA");
 });
 
-test("what was not renewed is told of, with the reason", () => {
+test("a failed renewal is reported with its reason", () => {
   const warnings = certificateWarnings(certificates, startMs + 340 * dayMs, new Error("no space left"));
   expect(warnings[0]).toBe("certificates cannot be renewed: no space left");
-  expect(warnings).toContain("certificate admin ends on 2031-01-01, and was not renewed");
+  expect(warnings).toContain("certificate admin expires on 2031-01-01, and was not renewed");
   expect(warnings).toHaveLength(1 + certificates.held.length);
 });

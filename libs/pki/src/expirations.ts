@@ -1,15 +1,15 @@
-// When the certificates of a cluster end, and what people should know of that.
+// When the certificates of a cluster expire, and the warnings about that.
 import { AppError, messageOf } from "@keelson/base";
-import { certificatesIn, lifeOf } from "./authority.ts";
-import { type AuthorityFiles, type Certificates, isForeign, signerOf, textOf } from "./certificates.ts";
+import { certificatesIn, validityOf } from "./x509.ts";
+import { type CaFiles, type Certificates, dayOf, isExternal, signerOf, textOf } from "./certificates.ts";
 
 export type Expiration = {
   readonly name: string;
   /** Undefined: it is missing. */
   readonly endsMs: number | undefined;
-  /** Who signs it; undefined for an authority. */
+  /** Who signs it; undefined for a CA. */
   readonly authority: string | undefined;
-  /** People renew it themselves. */
+  /** The administrator renews it. */
   readonly isExternal: boolean;
 };
 
@@ -21,15 +21,15 @@ export function expirationsOf({ held, authorities }: Certificates): Expirations 
     certificates: held
       .map((one) => ({
         name: one.name,
-        endsMs: lifeOf(one.read() ?? "")?.toMs,
+        endsMs: validityOf(one.read() ?? "")?.toMs,
         authority: one.authority?.name ?? "ca",
-        isExternal: isForeign(one),
+        isExternal: isExternal(one),
       }))
       .toSorted(byName),
     authorities: authorities
       .map((one) => ({
         name: one.name,
-        endsMs: endOf(one),
+        endsMs: expiryOf(one),
         authority: undefined,
         isExternal: signerOf(one) === undefined,
       }))
@@ -37,21 +37,22 @@ export function expirationsOf({ held, authorities }: Certificates): Expirations 
   };
 }
 
-/** Of the certificate that signs; where people sign elsewhere, of the one that lasts. */
-function endOf(authority: AuthorityFiles): number | undefined {
+/** Of the certificate that signs; for an external CA, of the one that lasts longest. */
+function expiryOf(authority: CaFiles): number | undefined {
   const signer = signerOf(authority);
   const all = signer === undefined ? certificatesIn(textOf(authority.certificateFile) ?? "") : [signer.certificate];
-  const ends = all.flatMap((certificate) => lifeOf(certificate)?.toMs ?? []);
-  return ends.length === 0 ? undefined : Math.max(...ends);
+  const expiries = all.flatMap((certificate) => validityOf(certificate)?.toMs ?? []);
+  return expiries.length === 0 ? undefined : Math.max(...expiries);
 }
 
-/** What is renewed by itself never comes so close to its end. */
+/** Automatic renewal never lets a certificate get this close to its expiry. */
 const warningMs = 30 * 24 * 60 * 60 * 1_000;
 
-/** One line for each thing that people should know. `trouble`: why the last renewal failed. */
+/** Lines for `keelson status`. `trouble`: why the last renewal failed. */
 export function certificateWarnings(certificates: Certificates, nowMs: number, trouble?: unknown): readonly string[] {
   const all = expirationsOf(certificates);
-  const ends = ({ endsMs = 0 }: Expiration): string => `${endsMs < nowMs ? "ended" : "ends"} on ${dayOf(endsMs)}`;
+  const expiry = ({ endsMs = 0 }: Expiration): string =>
+    `${endsMs < nowMs ? "expired" : "expires"} on ${dayOf(endsMs)}`;
   const known = [...all.certificates, ...all.authorities].filter(({ endsMs }) => endsMs !== undefined);
   const external = known
     .filter(({ isExternal }) => isExternal)
@@ -60,19 +61,15 @@ export function certificateWarnings(certificates: Certificates, nowMs: number, t
   const [first] = external;
   return [
     ...(trouble === undefined ? [] : [`certificates cannot be renewed: ${describe(trouble)}`]),
-    ...late.map((one) => `certificate ${one.name} ${ends(one)}, and was not renewed`),
+    ...late.map((one) => `certificate ${one.name} ${expiry(one)}, and was not renewed`),
     ...(first === undefined
       ? []
       : [
-          `${external.length} certificates are yours to renew (keelson certs check-expiration); ${first.name}, the first, ${ends(first)}`,
+          `${external.length} certificates are externally managed (keelson certs check-expiration); ${first.name}, the first, ${expiry(first)}`,
         ]),
   ];
 }
 
 function describe(trouble: unknown): string {
   return trouble instanceof AppError ? `${trouble.message} (${trouble.code})` : messageOf(trouble);
-}
-
-function dayOf(ms: number): string {
-  return new Date(ms).toISOString().slice(0, 10);
 }

@@ -1,32 +1,33 @@
 // Renews a cluster's certificates for as long as it runs.
 
-const lookMs = 60 * 60 * 1_000;
+/** Short, so that a corrected clock or a changed name takes effect soon. */
+const checkEveryMs = 60 * 1_000;
 const retryMs = 15 * 1_000;
 
 export type KeptRenewed = {
-  /** Why the last renewal failed; undefined when it did not. */
+  /** Why the last renewal failed; undefined when it succeeded. */
   readonly trouble: () => unknown;
   readonly stop: () => void;
 };
 
-/** `renew` is called soon, and each hour; after a failure sooner, long before anything ends. */
+/** Calls `renew` shortly after the start and then every minute; sooner after a failure. */
 export function keepRenewed(renew: () => Promise<unknown>): KeptRenewed {
   let trouble: unknown;
   let timer: NodeJS.Timeout | undefined;
   let isStopped = false;
-  const again = (ms: number): void => {
-    if (!isStopped) timer = setTimeout(() => void look(), ms).unref();
+  const schedule = (ms: number): void => {
+    if (!isStopped) timer = setTimeout(() => void check(), ms).unref();
   };
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     try {
       await renew();
       trouble = undefined;
     } catch (error) {
       trouble = error;
     }
-    again(trouble === undefined ? lookMs : retryMs);
+    schedule(trouble === undefined ? checkEveryMs : retryMs);
   };
-  again(retryMs);
+  schedule(retryMs);
   return {
     trouble: () => trouble,
     stop: () => {

@@ -1,21 +1,19 @@
 // CAs, certificates and kubeconfig files: issued, renewed and rotated.
-export { advanceAuthorities, ensureAuthorities, type FindHeir, makeHeir } from "./authorities.ts";
 export {
-  certificatesIn,
-  createAuthority,
-  createSigningKey,
-  issueCertificate,
-  type KeyPair,
-  type LeafSubject,
-  type Life,
-  lifeOf,
-} from "./authority.ts";
+  advanceCaRotations,
+  createNextCa,
+  ensureCas,
+  ensureServiceAccountKey,
+  type FindNextCa,
+  rotateOnSchedule,
+} from "./ca-files.ts";
 export {
-  type AuthorityFiles,
+  type CaFiles,
+  certificateInFiles,
   type Certificates,
-  type Held,
-  heldInFiles,
-  isForeign,
+  isExternal,
+  type ManagedCertificate,
+  reissue,
   renew,
   renewDue,
   signerOf,
@@ -24,5 +22,46 @@ export {
 export { certificateWarnings, type Expiration, type Expirations, expirationsOf } from "./expirations.ts";
 export { keepRenewed } from "./keep-renewed.ts";
 export { renderKubeconfig } from "./kubeconfig.ts";
+export { dataDirLayout, kubeadmLayout, type PkiFiles, pkiFiles } from "./layouts.ts";
+export { type CaRole, frontProxyCommonName, kubeletClientCommonName, splitSans } from "./leaves.ts";
 export { purposeOf } from "./purposes.ts";
+export { createEnvelopeKeys, decryptWith, encryptTo, envelopeKeyId, type EnvelopeKeys } from "./rotation/envelope.ts";
+export {
+  type MachineReport,
+  nextMachinePhase,
+  phaseDescriptions,
+  planRotation,
+  type RotationAction,
+  type RotationMachine,
+  type RotationOptions,
+  type RotationPhase,
+  rotationPhases,
+  type RotationProgress,
+  tokenGraceNotice,
+  whyNotSkip,
+} from "./rotation/plan.ts";
+export {
+  applyRotationPhase,
+  createNextKeys,
+  nextCa,
+  type NextKeys,
+  requireRotatable,
+  settleMs,
+} from "./rotation/steps.ts";
+export { type Names, namesOf } from "./subject.ts";
 export { componentUsers, nodeUser } from "./users.ts";
+export {
+  bundleOf,
+  certificatesIn,
+  createCa,
+  createSigningKey,
+  fingerprintOf,
+  isPair,
+  isSignedBy,
+  issueCertificate,
+  type KeyPair,
+  type LeafSubject,
+  type Validity,
+  validityOf,
+} from "./x509.ts";
+export * from "./deprecated.ts";

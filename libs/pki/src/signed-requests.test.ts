@@ -1,10 +1,10 @@
 // Proves that requests as OpenSSL writes them are read, that certificates hold what was asked for and no more, and that a bad
-// request or a key of another authority signs nothing.
+// request or a key of another CA signs nothing.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createCertificateAuthority, createOwnCertificates } from "@keelson/adapters";
 import type { CertificateAuthority, CertificateOrder } from "@keelson/ports";
 import { expect, test } from "vitest";
-import { createAuthority, type KeyPair } from "./authority.ts";
+import { createCa, type KeyPair } from "./x509.ts";
 
 /** openssl req -new -subj "/O=system:nodes/CN=system:node:n1" -addext "subjectAltName=DNS:n1.example,IP:10.0.0.7,…" */
 const ecRequest = `-----BEGIN CERTIFICATE REQUEST-----
@@ -47,7 +47,7 @@ function order(request: string, usages: readonly string[], hours = 24): Certific
 }
 
 test("requests are read with all their names", async () => {
-  const signer = signerWith(await createAuthority("ca"));
+  const signer = signerWith(await createCa("ca"));
   expect(signer.read(ecRequest)).toEqual({
     commonName: "system:node:n1",
     organizations: ["system:nodes"],
@@ -60,8 +60,8 @@ test("requests are read with all their names", async () => {
   expect(signer.read(rsaRequest)).toMatchObject(jane);
 });
 
-test("a certificate has the names of its request, the usages that were granted, and is no authority", async () => {
-  const pair = await createAuthority("ca");
+test("a certificate has the names of its request, the usages that were granted, and is no CA", async () => {
+  const pair = await createCa("ca");
   const signer = signerWith(pair);
   const issuer = new X509Certificate(pair.certificate);
   for (const request of [ecRequest, rsaRequest]) {
@@ -90,7 +90,7 @@ test("a request of our own is read with its names, and so is the certificate", a
     dnsNames: ["n1"],
     addresses: ["10.0.0.7", "::1"],
   };
-  const signer = signerWith(await createAuthority("ca"));
+  const signer = signerWith(await createCa("ca"));
   const request = await own.request(names, key);
   expect(signer.read(request)).toEqual({ ...names, emails: [], uris: [] });
   const certificate = signer.issue(order(request, ["digital signature", "server auth"]));
@@ -101,22 +101,22 @@ test("a request of our own is read with its names, and so is the certificate", a
   expect([own.keyId("half a key"), own.read("nothing")]).toEqual([undefined, undefined]);
 });
 
-test("no certificate outlives its authority", async () => {
-  const pair = await createAuthority("ca");
+test("no certificate outlives its CA", async () => {
+  const pair = await createCa("ca");
   const certificate = new X509Certificate(signerWith(pair).issue(order(rsaRequest, ["client auth"], 24 * 365 * 20)));
   expect(certificate.validTo).toBe(new X509Certificate(pair.certificate).validTo);
 });
 
 test("what is no request, or was changed after it was signed, is refused", async () => {
-  const signer = signerWith(await createAuthority("ca"));
+  const signer = signerWith(await createCa("ca"));
   expect(() => signer.read("hello")).toThrow("PEM block type must be CERTIFICATE REQUEST");
   expect(() => signer.read(ecRequest.replace("MIIBLjCB1QIBADAw", "MIIBLjCB1QIBADAx"))).toThrow("it cannot be read");
   // Another letter in the organization.
   expect(() => signer.read(ecRequest.replace("DAxzeXN0ZW06", "DAxzeXN0ZW07"))).toThrow("not signed with its own key");
 });
 
-test("a key that is not the authority's signs nothing", async () => {
-  const [one, other] = [await createAuthority("one"), await createAuthority("other")];
+test("a key that is not the CA's signs nothing", async () => {
+  const [one, other] = [await createCa("one"), await createCa("other")];
   const signer = signerWith({ certificate: one.certificate, key: other.key });
   expect(() => signer.issue(order(ecRequest, []))).toThrow("the key is not that of the certificate");
 });

@@ -1,23 +1,44 @@
-// Signs the certificates of authority.ts.
+// Builds and signs the certificates of x509.ts, which documents these functions.
 import "reflect-metadata"; // x509 builds its parts by decorators and needs the polyfill first
 import { createPrivateKey, type KeyObject, webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
-import { algorithm, exportKey, type KeyPair, leafDays, type LeafSubject, ownerOf } from "./authority.ts";
+import {
+  algorithm,
+  dayMs,
+  exportKey,
+  type KeyPair,
+  leafDays,
+  type LeafSubject,
+  ownerOf,
+  type Validity,
+} from "./x509.ts";
 
 // The library names the DOM's types for what node:crypto provides; the objects are the same, hence `as never`.
 x509.cryptoProvider.set(webcrypto as never);
 
-const dayMs = 24 * 60 * 60 * 1000;
-const authorityDays = 3650;
+const caDays = 3650;
+/** A new certificate is valid since this long ago, because clocks differ. */
+const backdateMs = dayMs;
+/** A machine whose clock is further ahead finds the certificates of all others expired, so it cannot start a rotation. */
+const replacementBackdateMs = leafDays * dayMs;
 
-/** A self-signed CA certificate with its key. */
-export async function createAuthority(commonName: string, nowMs: number): Promise<KeyPair> {
+export function createCa(commonName: string, nowMs: number): Promise<KeyPair> {
+  return selfSign(new x509.Name([{ CN: [commonName] }]), nowMs - backdateMs, nowMs);
+}
+
+export function createReplacementCa(current: string, nowMs: number): Promise<KeyPair> {
+  const { subjectName, notBefore } = new x509.X509Certificate(current);
+  // Of two CAs, the one that starts later counts as the newer.
+  return selfSign(subjectName, Math.max(notBefore.getTime() + 1_000, nowMs - replacementBackdateMs), nowMs);
+}
+
+async function selfSign(name: x509.Name, fromMs: number, nowMs: number): Promise<KeyPair> {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    name: [{ CN: [commonName] }],
+    name,
     serialNumber: serialNumber(),
-    notBefore: new Date(nowMs - dayMs),
-    notAfter: new Date(nowMs + authorityDays * dayMs),
+    notBefore: new Date(fromMs),
+    notAfter: new Date(nowMs + caDays * dayMs),
     signingAlgorithm: algorithm,
     keys: keys as never,
     extensions: [
@@ -32,17 +53,7 @@ export async function createAuthority(commonName: string, nowMs: number): Promis
   return { certificate: certificate.toString("pem"), key: exportKey(keys.privateKey) };
 }
 
-/**
- * A leaf certificate signed by `authority`, which it does not outlive. Of several certificates there the one counts that the
- * key belongs to.
- */
-export async function issueCertificate(authority: KeyPair, subject: LeafSubject, nowMs: number): Promise<KeyPair> {
-  const issuer = new x509.X509Certificate(ownerOf(authority.key, authority.certificate) ?? authority.certificate);
-  const endsMs = Math.min(nowMs + (subject.validMs ?? leafDays * dayMs), issuer.notAfter.getTime());
-  const authorityKey = createPrivateKey(authority.key);
-  const signingAlgorithm = signingAlgorithmOf(authorityKey);
-  const der = authorityKey.export({ type: "pkcs8", format: "der" });
-  const signingKey = await webcrypto.subtle.importKey("pkcs8", der, signingAlgorithm, true, ["sign"]);
+export async function issueCertificate(ca: KeyPair, subject: LeafSubject, nowMs: number): Promise<KeyPair> {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const usages = subject.usage.map((usage) =>
     usage === "server" ? x509.ExtendedKeyUsage.serverAuth : x509.ExtendedKeyUsage.clientAuth,
@@ -51,27 +62,61 @@ export async function issueCertificate(authority: KeyPair, subject: LeafSubject,
     ...(subject.dnsNames ?? []).map((value) => ({ type: "dns" as const, value })),
     ...(subject.addresses ?? []).map((value) => ({ type: "ip" as const, value })),
   ];
-  const certificate = await x509.X509CertificateGenerator.create({
-    subject: [{ CN: [subject.commonName] }, ...(subject.organizations ?? []).map((name) => ({ O: [name] }))],
-    issuer: issuer.subjectName,
-    serialNumber: serialNumber(),
-    notBefore: new Date(nowMs - dayMs),
-    notAfter: new Date(endsMs),
-    signingAlgorithm,
-    publicKey: keys.publicKey as never,
-    signingKey: signingKey as never,
+  const groups = (subject.organizations ?? []).map((name) => ({ O: [name] }));
+  const certificate = await sign(ca, {
+    subject: new x509.Name([{ CN: [subject.commonName] }, ...groups]),
+    validity: subject.validity ?? { fromMs: nowMs - backdateMs, toMs: nowMs + (subject.validMs ?? leafDays * dayMs) },
+    publicKey: await x509.PublicKey.create(keys.publicKey as never),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension(usages),
       ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
-      await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
     ],
   });
-  return { certificate: certificate.toString("pem"), key: exportKey(keys.privateKey) };
+  return { certificate, key: exportKey(keys.privateKey) };
 }
 
-/** People bring authorities of other kinds: kubeadm's have RSA keys. */
+export function crossSign(old: KeyPair, next: string): Promise<string> {
+  const { subjectName, notBefore, notAfter, publicKey, extensions } = new x509.X509Certificate(next);
+  const validity = { fromMs: notBefore.getTime(), toMs: notAfter.getTime() };
+  return sign(old, { subject: subjectName, validity, publicKey, extensions });
+}
+
+type Template = {
+  readonly subject: x509.Name;
+  readonly validity: Validity;
+  readonly publicKey: x509.PublicKey;
+  readonly extensions: readonly x509.Extension[];
+};
+
+async function sign(ca: KeyPair, { subject, validity, publicKey, extensions }: Template): Promise<string> {
+  const issuer = new x509.X509Certificate(ownerOf(ca.key, ca.certificate) ?? ca.certificate);
+  const caKey = createPrivateKey(ca.key);
+  const signingAlgorithm = signingAlgorithmOf(caKey);
+  const der = caKey.export({ type: "pkcs8", format: "der" });
+  const signingKey = await webcrypto.subtle.importKey("pkcs8", der, signingAlgorithm, true, ["sign"]);
+  // Other tools derive a CA's key identifier in other ways, and a chain is built by comparing it.
+  const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  const issuerKeyId =
+    keyId === undefined
+      ? await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey)
+      : new x509.AuthorityKeyIdentifierExtension(keyId);
+  const certificate = await x509.X509CertificateGenerator.create({
+    subject,
+    issuer: issuer.subjectName,
+    serialNumber: serialNumber(),
+    notBefore: new Date(validity.fromMs),
+    notAfter: new Date(Math.min(validity.toMs, issuer.notAfter.getTime())),
+    signingAlgorithm,
+    publicKey,
+    signingKey: signingKey as never,
+    extensions: [...extensions, issuerKeyId],
+  });
+  return certificate.toString("pem");
+}
+
+/** A CA that was provided may be of another kind: kubeadm's have RSA keys. */
 function signingAlgorithmOf({
   asymmetricKeyType,
   asymmetricKeyDetails,

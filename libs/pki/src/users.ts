@@ -1,6 +1,6 @@
 // The Kubernetes users that components authenticate as.
 
-/** Names of the users the control plane's parts act as. */
+/** By component. `admin` is that of a local cluster; on machines it has a group that can be revoked. */
 export const componentUsers = {
   admin: { commonName: "kubernetes-admin", organizations: ["system:masters"] },
   scheduler: { commonName: "system:kube-scheduler" },

@@ -63,6 +63,10 @@ async function route(method: string, url: string, handlers: ControlHandlers): Pr
     await handlers.supervisor.act(action, name);
     return {};
   }
+  if (method === "POST" && name !== undefined && action === "restart") {
+    await handlers.supervisor.restart(name);
+    return {};
+  }
   const nodeAction = nodeActions.find((known) => `node-${known}` === wholeNode?.[1]);
   if (method === "POST" && nodeAction !== undefined) {
     await handlers.nodes.act(nodeAction, wholeNode?.[2] ?? "");

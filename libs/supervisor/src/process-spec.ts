@@ -35,8 +35,8 @@ export type ProcessSpec = {
   readonly metricsPort: number | undefined;
   /** Address that its ports are on; default: loopback. */
   readonly host?: string;
-  /** Run in order after each start, once it answers; only then it is ready. */
-  readonly furnish?: readonly CommandLine[];
+  /** Post-start commands: run in order after each start, once the probe passes. The process is ready when they have succeeded. */
+  readonly postStart?: readonly CommandLine[];
   /** Name of the node that it is a part of. */
   readonly node?: string;
   /** Processes that must be ready before it starts at all. */

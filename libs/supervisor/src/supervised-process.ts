@@ -29,6 +29,7 @@ export class SupervisedProcess {
   #wanted = false;
   #paused = false;
   #restarts = 0;
+  #stops = 0;
   #quickFailures = 0;
   #lastExit: string | undefined;
   #restartTimer: NodeJS.Timeout | undefined;
@@ -77,6 +78,7 @@ export class SupervisedProcess {
   /** SIGTERM, then SIGKILL after a grace period; stays down until `start`. */
   async stop(): Promise<void> {
     this.#wanted = false;
+    this.#stops++;
     clearTimeout(this.#restartTimer);
     if (this.#paused) this.resume();
     const child = this.#child;
@@ -85,6 +87,14 @@ export class SupervisedProcess {
     const late = setTimeout(() => child.kill("SIGKILL"), stopGraceMs);
     await this.#exited;
     clearTimeout(late);
+  }
+
+  /** Like `stop` and `start`, but another `stop` in between wins. */
+  async restart(): Promise<void> {
+    const stopping = this.stop();
+    const stops = this.#stops;
+    await stopping;
+    if (this.#stops === stops) this.start();
   }
 
   /** SIGKILL; the supervisor restarts it like any crash. */
@@ -149,9 +159,9 @@ export class SupervisedProcess {
     else this.#restartTimer = setTimeout(() => this.#spawnInTurn(deadline), readyPollMs);
   }
 
-  /** False when a command failed: it is tried again with the next look. */
-  async #furnish(): Promise<boolean> {
-    for (const command of this.spec.furnish ?? []) {
+  /** False when a command failed: it is retried after the next probe. */
+  async #runPostStart(): Promise<boolean> {
+    for (const command of this.spec.postStart ?? []) {
       const child = spawnLogged(this.spec, command);
       const code = await new Promise((resolve) => child.once("error", resolve).once("exit", resolve));
       if (code !== 0) return false;
@@ -160,13 +170,13 @@ export class SupervisedProcess {
   }
 
   async #watch(child: ChildProcess): Promise<void> {
-    let furnished = false;
+    let hasRunPostStart = false;
     let waitMs = readyPollMs;
     while (this.#child === child) {
       let ready = this.#paused ? false : await probe(this.spec.probe);
-      if (ready && !furnished) {
-        furnished = await this.#furnish();
-        ready = furnished;
+      if (ready && !hasRunPostStart) {
+        hasRunPostStart = await this.#runPostStart();
+        ready = hasRunPostStart;
       }
       if (this.#child !== child) return;
       if (ready !== this.#ready) {

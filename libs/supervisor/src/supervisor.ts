@@ -19,6 +19,8 @@ export type Supervisor = {
   allReady(timeoutMs: number): Promise<void>;
   /** One process by name; rejects with AppError `local.unknown-process`. */
   act(action: ProcessAction, name: string): Promise<void>;
+  /** Stops a process in order and starts it again, unless it is stopped meanwhile. Does not wait until it is ready. */
+  restart(name: string): Promise<void>;
   /** Changes how a process is started from its next start on: another binary, other flags. */
   respec(name: string, change: (spec: ProcessSpec) => ProcessSpec): void;
   stop(): Promise<void>;
@@ -106,6 +108,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
       if (action === "stop") await process.stop();
       else process[action]();
     },
+    restart: async (name) => find(name).restart(),
     respec: (name, change) => {
       const process = find(name);
       process.respec(change(process.spec));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { createNatsEventBus } from "@keelson/adapters";
 import { connect, createInbox, nkeyAuthenticator, type NatsConnection } from "nats";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { findNatsServer } from "./find-server.ts";
 import type { NatsUserClass } from "./permissions.ts";
 import { startNatsServers, type NatsFixture } from "../../../../test/event-log/servers.ts";
@@ -18,7 +18,7 @@ let ca = "";
 
 beforeAll(async () => {
   if (binary === "") return;
-  const authority = await createAuthority("test-nats-ca");
+  const authority = await createCa("test-nats-ca");
   const usage = ["server", "client"] as const;
   const leaf = await issueCertificate(authority, {
     commonName: "nats",

@@ -1,5 +1,5 @@
-// The cluster's API as `keelson init` and `keelson join` use it: as an administrator, or as who holds a join token.
-import { readFileSync } from "node:fs";
+// The cluster's API as `keelson init` and `keelson join` use it: as an administrator, or with a join token.
+import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { createNodeClock, productVersion } from "@keelson/adapters/node";
@@ -16,8 +16,19 @@ export function apiOf(kubeconfig: string): ApiClient {
   return clientFor(parseKubeconfig(readFile(kubeconfig), readFile));
 }
 
+/**
+ * The installer's own credential: super-admin.conf, or the admin.conf of an earlier release, which is in system:masters.
+ * Throws AppError `machine.not-control-plane` where there is neither.
+ */
+export function installerKubeconfig(files: MachineFiles): string {
+  const path = ["super-admin", "admin"].map(files.kubeconfig).find(existsSync);
+  if (path !== undefined) return path;
+  const text = `${files.kubeconfig("super-admin")} is missing: run this as root on a control-plane machine`;
+  throw new AppError("machine.not-control-plane", text);
+}
+
 export async function withAdmin<T>(files: MachineFiles, use: (client: ApiClient) => Promise<T>): Promise<T> {
-  const client = apiOf(files.kubeconfig("admin"));
+  const client = apiOf(installerKubeconfig(files));
   try {
     return await use(client);
   } finally {
@@ -25,7 +36,7 @@ export async function withAdmin<T>(files: MachineFiles, use: (client: ApiClient)
   }
 }
 
-/** As who holds `token`, or as anybody. */
+/** With a bearer token, or anonymously. */
 export function apiWithToken(server: string, ca: string, token: string | undefined): ApiClient {
   return clientFor({ servers: [server], ca, token, certificate: undefined, key: undefined, namespace: undefined });
 }
@@ -42,7 +53,7 @@ function clientFor(config: ClientConfig): ApiClient {
 /** On a machine that is just starting, and busy with it, an answer may take longer than a client waits. */
 const putLimitMs = 60_000;
 
-/** Makes the object, or what is there like it. Throws AppError `machine.refused`. */
+/** Creates the object, or merges it into the existing one. Throws AppError `machine.refused`. */
 export async function put<T extends ObjectLike>(client: ApiClient, type: ResourceType<T>, object: T): Promise<void> {
   const name = `${type.resource}/${object.metadata?.name}`;
   const refusal = await eventually(`answer about ${name}`, putLimitMs, async () => {
@@ -59,7 +70,7 @@ export function refused(what: string, { message }: ApiFailure): AppError {
   return new AppError("machine.refused", `the API server refused ${what}: ${message}`);
 }
 
-/** Tries `attempt` until it gives something; throws AppError `machine.not-ready` with what was waited for. */
+/** Tries `attempt` until it returns a value; throws AppError `machine.not-ready` with what was waited for. */
 export async function eventually<T>(what: string, limitMs: number, attempt: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + limitMs;
   let last = "";

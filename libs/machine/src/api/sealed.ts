@@ -1,11 +1,11 @@
-// Texts in Secrets that only who has a key can read or write.
+// Authenticated encryption of values in Secrets.
 import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 import { AppError } from "@keelson/base";
 
 const nonceBytes = 12;
 const tagBytes = 16;
 
-/** AES-256-GCM: nonce, text, tag; in base64. */
+/** AES-256-GCM: nonce, ciphertext and tag, in base64. */
 export function seal(text: Buffer, key: Buffer): string {
   const nonce = randomBytes(nonceBytes);
   const cipher = createCipheriv("aes-256-gcm", key, nonce);

@@ -1,11 +1,11 @@
-// All certificates that a machine holds, in the form in which `@keelson/local` renews and lists them.
-import { readFileSync } from "node:fs";
-import { advanceAuthorities, type Certificates, type Held, nodeUser, renewDue } from "@keelson/pki";
+// All certificates of a machine, and their periodic renewal.
+import { existsSync, readFileSync } from "node:fs";
+import { type Certificates, type ManagedCertificate, nodeUser, renewDue, rotateOnSchedule } from "@keelson/pki";
 import { withAdmin } from "../api/api-access.ts";
-import { heirInCluster, removeOldHeirs } from "../api/cluster-heir.ts";
+import { nextCaInCluster, removeObsoleteNextCas } from "../api/next-ca.ts";
 import type { MachineFiles } from "../files.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { authorityFiles, authorityNames } from "./authorities.ts";
+import { machinePki } from "./authorities.ts";
 import { certificatesInKubeconfigs, readKubeconfig } from "./kubeconfigs.ts";
 import { certificatesInFiles } from "./machine-certificates.ts";
 import { followTrust, publishTrust } from "./trust.ts";
@@ -13,13 +13,13 @@ import { followTrust, publishTrust } from "./trust.ts";
 export function machineCertificates(files: MachineFiles, settings: MachineSettings): Certificates {
   if (settings.role === "worker") return { authorities: [], held: [workerCertificate(files, settings)] };
   return {
-    authorities: authorityNames.map((name) => authorityFiles(files, name)),
+    authorities: machinePki(files).cas,
     held: [...certificatesInFiles(files, settings), ...certificatesInKubeconfigs(files, settings)],
   };
 }
 
-/** The kubelet has the cluster sign it. */
-function workerCertificate(files: MachineFiles, { name }: MachineSettings): Held {
+/** The kubelet requests and renews it. */
+function workerCertificate(files: MachineFiles, { name }: MachineSettings): ManagedCertificate {
   const user = "kubelet";
   return {
     name: `${user}.conf`,
@@ -31,24 +31,26 @@ function workerCertificate(files: MachineFiles, { name }: MachineSettings): Held
   };
 }
 
-/** Makes what is missing or due, as far as this machine can without the others. */
+/** Issues what is missing or due, without the API. */
 export async function renewAlone(files: MachineFiles, settings: MachineSettings, nowMs: number): Promise<void> {
   const certificates = machineCertificates(files, settings);
-  await advanceAuthorities(certificates.authorities, nowMs);
+  if (settings.role === "control-plane")
+    await rotateOnSchedule(certificates, { pki: machinePki(files), wallMs: nowMs });
   await renewDue(certificates, nowMs);
 }
 
-/** The same, and what needs the cluster: the heirs of authorities, and whom to trust. */
+/** The same, and then what needs the API: the next CAs and the published trust bundle. */
 export async function renewMachine(files: MachineFiles, settings: MachineSettings, nowMs: number): Promise<void> {
+  const pki = machinePki(files);
+  await renewAlone(files, settings, nowMs);
+  // A rotation on demand distributes the trust bundle itself.
+  if (existsSync(pki.rotationFile)) return;
   if (settings.role === "worker") return followTrust(files, settings);
-  const { authorities } = machineCertificates(files, settings);
-  try {
-    await withAdmin(files, async (client) => {
-      await advanceAuthorities(authorities, nowMs, heirInCluster(client, nowMs));
-      await publishTrust(client, readFileSync(files.pki("ca.crt"), "utf8"));
-      await removeOldHeirs(client, authorities);
-    });
-  } finally {
-    await renewAlone(files, settings, nowMs);
-  }
+  await withAdmin(files, async (client) => {
+    const findNextCa = (steadyMs: number) => nextCaInCluster(client, steadyMs);
+    await rotateOnSchedule(machineCertificates(files, settings), { pki, wallMs: nowMs, findNextCa });
+    await publishTrust(client, readFileSync(pki.ca("cluster").certificateFile, "utf8"));
+    await removeObsoleteNextCas(client, pki.cas);
+  });
+  await renewAlone(files, settings, nowMs);
 }

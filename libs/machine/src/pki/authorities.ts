@@ -1,22 +1,22 @@
-// The authorities of a cluster and what else all its control-plane machines hold in common, by the names that kubeadm gives
-// them. `keelson init` makes them; a control-plane machine that joins gets them from the Secret kube-system/kubeadm-certs.
+// The CAs and the other keys that all control-plane machines share, under kubeadm's file names. `keelson init` creates them; a
+// control-plane machine that joins gets them from the Secret kube-system/kubeadm-certs.
 import { existsSync } from "node:fs";
-import { AppError } from "@keelson/base";
-import { type AuthorityFiles, createSigningKey, ensureAuthorities, type KeyPair, signerOf } from "@keelson/pki";
 import { createNatsUserKey } from "@keelson/adapters/nkey";
-import { natsUserClasses } from "@keelson/components";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { AppError } from "@keelson/base";
+import { natsUserClasses } from "@keelson/components";
+import {
+  type CaFiles,
+  type CaRole,
+  ensureCas,
+  ensureServiceAccountKey,
+  type KeyPair,
+  kubeadmLayout,
+  type PkiFiles,
+  pkiFiles,
+  signerOf,
+} from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
-
-/** By what they vouch for. A certificate of one port opens no other. */
-export const authorities = {
-  cluster: { file: "ca", commonName: "kubernetes" },
-  store: { file: "etcd/ca", commonName: "etcd-ca" },
-  "front-proxy": { file: "front-proxy-ca", commonName: "front-proxy-ca" },
-  nats: { file: "nats/ca", commonName: "nats-ca" },
-} as const;
-
-export type AuthorityName = keyof typeof authorities;
 
 export const natsUsers = ["system", ...natsUserClasses] as const;
 
@@ -24,47 +24,37 @@ export function natsSeedFile(user: (typeof natsUsers)[number]): string {
   return `nats/${user}.seed`;
 }
 
-/** Every file that all control-plane machines need alike. */
+const relative = pkiFiles(kubeadmLayout, (name) => name);
+
+/** Every file that is the same on all control-plane machines, relative to the PKI directory. */
 export const sharedFiles: readonly string[] = [
-  ...Object.values(authorities).flatMap(({ file }) => [`${file}.crt`, `${file}.key`]),
-  "sa.pub",
-  "sa.key",
+  ...relative.cas.flatMap(({ certificateFile, keyFile }) => [certificateFile, keyFile]),
+  relative.serviceAccount.publicFile,
+  relative.serviceAccount.keyFile,
   ...natsUsers.map(natsSeedFile),
 ];
 
-export const authorityNames = Object.keys(authorities) as readonly AuthorityName[];
-
-/** By the names of kubeadm: `etcd-ca`. */
-export function authorityFiles({ pki }: MachineFiles, name: AuthorityName): AuthorityFiles {
-  const { file, commonName } = authorities[name];
-  return {
-    name: file.replace("/", "-"),
-    commonName,
-    certificateFile: pki(`${file}.crt`),
-    keyFile: pki(`${file}.key`),
-  };
+export function machinePki({ pki }: MachineFiles): PkiFiles {
+  return pkiFiles(kubeadmLayout, pki);
 }
 
-/** Makes what is missing. Returns the names of new authorities. */
+export function caFiles(files: MachineFiles, role: CaRole): CaFiles {
+  return machinePki(files).ca(role);
+}
+
+/** Creates the shared files that are missing. Returns the names of new CAs, and `sa` for a new service-account key. */
 export async function ensureShared(files: MachineFiles, nowMs = Date.now()): Promise<readonly string[]> {
-  const { pki } = files;
-  const all = authorityNames.map((name) => authorityFiles(files, name));
-  const made = [...(await ensureAuthorities(all, nowMs))];
-  if (!existsSync(pki("sa.key"))) {
-    const { privateKey, publicKey } = await createSigningKey();
-    writeWhole(pki("sa.key"), privateKey);
-    writeWhole(pki("sa.pub"), publicKey);
-    made.push("sa");
-  }
-  for (const user of natsUsers)
-    if (!existsSync(pki(natsSeedFile(user)))) writeWhole(pki(natsSeedFile(user)), `${createNatsUserKey().seed}\n`);
-  return made;
+  const pki = machinePki(files);
+  const created = [...(await ensureCas(pki.cas, nowMs)), ...((await ensureServiceAccountKey(pki)) ? ["sa"] : [])];
+  for (const file of natsUsers.map((user) => files.pki(natsSeedFile(user))))
+    if (!existsSync(file)) writeWhole(file, `${createNatsUserKey().seed}\n`);
+  return created;
 }
 
-/** Throws AppError `certificate.no-authority` where people sign elsewhere. */
-export function readAuthority(files: MachineFiles, name: AuthorityName): KeyPair {
-  const known = authorityFiles(files, name);
-  const signer = signerOf(known);
+/** The CA that signs now. Throws AppError `certificate.no-authority` for an external CA. */
+export function readAuthority(files: MachineFiles, role: CaRole): KeyPair {
+  const ca = caFiles(files, role);
+  const signer = signerOf(ca);
   if (signer !== undefined) return signer;
-  throw new AppError("certificate.no-authority", `${known.keyFile}, the key of authority ${known.name}, is not here`);
+  throw new AppError("certificate.no-authority", `${ca.keyFile}, the key of the CA ${ca.name}, is missing`);
 }

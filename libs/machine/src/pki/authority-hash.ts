@@ -1,4 +1,4 @@
-// How people compare authorities: the SHA-256 of the public key, in the form that kubeadm prints.
+// The pin of a CA in a join command: the SHA-256 of the public key, in the form that kubeadm prints.
 import { createHash, X509Certificate } from "node:crypto";
 
 /** Of the first certificate in `certificate` (PEM). */

@@ -1,56 +1,105 @@
-// The kubeconfig of each user that acts from a control-plane machine, with a certificate of its own inside. All but the
-// administrator's lead to whichever API server answers, through this machine's own front.
+// The kubeconfig of each user that acts from a control-plane machine, with its certificate embedded. All of them reach the API
+// through this machine's own load balancer.
 import { existsSync, readFileSync } from "node:fs";
-import { type ClientConfig, parseKubeconfig } from "@keelson/control";
-import { componentUsers, type Held, nodeUser, renderKubeconfig, renewDue } from "@keelson/pki";
 import { writeWhole } from "@keelson/adapters/whole-file";
+import { type ClientConfig, parseKubeconfig } from "@keelson/control";
+import {
+  componentUsers,
+  type ManagedCertificate,
+  namesOf,
+  nodeUser,
+  renderKubeconfig,
+  renewDue,
+  validityOf,
+} from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { authorityFiles } from "./authorities.ts";
+import { newAdminGroup, ungrantedGroupFile } from "./admin-group.ts";
+import { caFiles } from "./authorities.ts";
 
-type User = { readonly commonName: string; readonly organizations?: readonly string[] };
+export type User = { readonly commonName: string; readonly organizations?: readonly string[] };
 
-/** By the name of their file: `scheduler.conf`. */
-function usersOf({ name }: MachineSettings): Readonly<Record<string, User>> {
-  const { proxy, ...others } = componentUsers;
-  return { ...others, "kube-proxy": proxy, kubelet: nodeUser(name) };
-}
+/** As in kubeadm: it bypasses RBAC, so only a CA rotation revokes it. */
+const superAdmin: User = { commonName: "kubernetes-super-admin", organizations: ["system:masters"] };
 
-/** The way to the API for what runs on this machine. */
+/** The URL of the API for what runs on this machine. */
 export function frontUrl({ address }: Pick<MachineSettings, "address">): string {
   return `https://${ownAddress(address)}:${machinePorts.front}`;
 }
 
-/** By the names of kubeadm: `admin.conf`. */
-export function certificatesInKubeconfigs(files: MachineFiles, settings: MachineSettings): readonly Held[] {
-  const authority = authorityFiles(files, "cluster");
-  const servers = [frontUrl(settings)];
-  const ca = (): string => readFileSync(authority.certificateFile, "utf8");
-  return Object.entries(usersOf(settings)).map(([name, user]) => {
-    const path = files.kubeconfig(name);
-    return {
-      name: `${name}.conf`,
-      subject: { ...user, usage: ["client"] },
-      authority,
-      read: () => readKubeconfig(path)?.certificate,
-      write: (pair) => writeWhole(path, renderKubeconfig({ user: user.commonName, servers, ca: ca(), ...pair })),
-      isWhole: () => {
-        const known = readKubeconfig(path);
-        return known?.servers[0] === servers[0] && known?.ca === ca();
-      },
-    };
-  });
+/** Named as in kubeadm: `admin.conf`. */
+export function certificatesInKubeconfigs(
+  files: MachineFiles,
+  settings: MachineSettings,
+): readonly ManagedCertificate[] {
+  const { admin: _, proxy, ...others } = componentUsers;
+  // With an external CA it exists only if the administrator has provided it.
+  const hasSuperAdmin = [caFiles(files, "cluster").keyFile, files.kubeconfig("super-admin")].some(existsSync);
+  const users = {
+    ...(hasSuperAdmin ? { "super-admin": superAdmin } : {}),
+    ...others,
+    "kube-proxy": proxy,
+    kubelet: nodeUser(settings.name),
+  };
+  const server = frontUrl(settings);
+  return [
+    adminCertificate(files, server),
+    ...Object.entries(users).map(([name, user]) => kubeconfigCertificate(files, { name, user, server })),
+  ];
 }
 
-/** Makes what is missing or due. Returns the names of what is new. */
+/** Renewal keeps its groups: only `grantAdmins` changes them, once the new ones have access. */
+function adminCertificate(files: MachineFiles, server: string): ManagedCertificate {
+  const known = adminGroups(files);
+  const group = newAdminGroup();
+  const user = { commonName: componentUsers.admin.commonName, organizations: known ?? [group] };
+  const certificate = kubeconfigCertificate(files, { name: "admin", user, server });
+  if (known !== undefined) return certificate;
+  return {
+    ...certificate,
+    write: (pair) => {
+      writeWhole(ungrantedGroupFile(files), group);
+      certificate.write(pair);
+    },
+  };
+}
+
+/** Undefined when admin.conf is missing or has no certificate. */
+export function adminGroups(files: MachineFiles): readonly string[] | undefined {
+  const certificate = readKubeconfig(files.kubeconfig("admin"))?.certificate ?? "";
+  return validityOf(certificate) === undefined ? undefined : namesOf(certificate).organizations;
+}
+
+export function kubeconfigCertificate(
+  files: MachineFiles,
+  { name, user, server }: { readonly name: string; readonly user: User; readonly server: string },
+): ManagedCertificate {
+  const authority = caFiles(files, "cluster");
+  const path = files.kubeconfig(name);
+  const ca = (): string => readFileSync(authority.certificateFile, "utf8");
+  return {
+    name: `${name}.conf`,
+    subject: { ...user, usage: ["client"] },
+    authority,
+    read: () => readKubeconfig(path)?.certificate,
+    write: (pair) =>
+      writeWhole(path, renderKubeconfig({ user: user.commonName, servers: [server], ca: ca(), ...pair })),
+    isWhole: () => {
+      const known = readKubeconfig(path);
+      return known?.servers[0] === server && known.ca === ca();
+    },
+  };
+}
+
+/** Writes the kubeconfigs that are missing, due or outdated. Returns their names. */
 export async function ensureKubeconfigs(
   files: MachineFiles,
   settings: MachineSettings,
   nowMs = Date.now(),
 ): Promise<readonly string[]> {
-  const made = await renewDue({ authorities: [], held: certificatesInKubeconfigs(files, settings) }, nowMs);
-  return made.map((name) => name.replace(/\.conf$/, ""));
+  const issued = await renewDue({ authorities: [], held: certificatesInKubeconfigs(files, settings) }, nowMs);
+  return issued.map((name) => name.replace(/\.conf$/, ""));
 }
 
 export function readKubeconfig(path: string): ClientConfig | undefined {

@@ -1,20 +1,34 @@
-// Renews a machine's certificates while it runs, and has its NATS server reload them.
+// The agent's certificate work: renewal, reloading NATS, the access of admin.conf, and its part in a CA rotation.
 import { tellNatsServers } from "@keelson/components";
 import { certificateWarnings, keepRenewed } from "@keelson/pki";
 import type { AgentContext, RunningTask } from "../agent/task.ts";
+import { keepAdminGranted } from "../credentials/admin-task.ts";
+import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { machineCertificates, renewMachine } from "./all-certificates.ts";
+import { machinePki } from "./authorities.ts";
+import { followCaRotation } from "./rotation/rotation-task.ts";
+import { revertFutureCertificates } from "./worker-certificates.ts";
 
-export function keepCertificatesRenewed({ files, settings, supervisor }: AgentContext): RunningTask {
-  const renewal = keepRenewed(() => renewMachine(files, settings, Date.now()));
-  const stopReloading = tellNatsServers(
-    supervisor,
-    ["server.crt", "server.key", "ca.crt"].map((name) => files.pki(`nats/${name}`)),
-  );
+export function keepCertificatesRenewed(context: AgentContext): RunningTask {
+  const { files, supervisor } = context;
+  // The API server's names may be changed while the agent runs. Its own address changes only at a start.
+  const settings = (): MachineSettings => ({ ...context.settings, cluster: loadSettings(files.settings).cluster });
+  const renewal = keepRenewed(async () => {
+    // The kubelet has scheduled its next renewal by the certificate that was replaced.
+    if (revertFutureCertificates(files, Date.now())) await supervisor.restart("kubelet");
+    await renewMachine(files, settings(), Date.now());
+  });
+  const stopReloading = tellNatsServers(supervisor, Object.values(machinePki(files).tls("nats-server")));
+  const tasks = [keepAdminGranted(context) ?? [], followCaRotation({ files, supervisor, settings })].flat();
   return {
-    warnings: () => certificateWarnings(machineCertificates(files, settings), Date.now(), renewal.trouble()),
-    stop: () => {
+    warnings: () => [
+      ...certificateWarnings(machineCertificates(files, context.settings), Date.now(), renewal.trouble()),
+      ...tasks.flatMap((task) => task.warnings?.() ?? []),
+    ],
+    stop: async () => {
       renewal.stop();
       stopReloading();
+      await Promise.all(tasks.map(async (task) => task.stop()));
     },
   };
 }

@@ -1,9 +1,9 @@
-// Whom strangers and workers trust: the ConfigMap kube-public/cluster-info says it, with all authorities that are good now.
-// Control-plane machines keep it up to date, workers take it from there.
+// The cluster CA's trust bundle is published in the ConfigMap kube-public/cluster-info. Control-plane machines keep it up to
+// date, and workers follow it.
 import { existsSync, readFileSync } from "node:fs";
+import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
-import { writeWhole } from "@keelson/adapters/whole-file";
 import { parse, stringify } from "yaml";
 import { apiWithToken, refused } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
@@ -11,49 +11,56 @@ import type { MachineSettings } from "../settings/machine-settings.ts";
 import { frontUrl } from "./kubeconfigs.ts";
 
 const clusterInfo = "kube-public/cluster-info";
+/** The users of a worker that have a kubeconfig. */
+const workerUsers = ["kubelet", "bootstrap-kubelet", "pod-network", "kube-proxy"];
 
 export async function publishTrust(client: ApiClient, ca: string): Promise<void> {
   const known = await client.get(resources.configmaps, clusterInfo);
   if (!known.ok) {
-    if (known.status.code === 404) return; // nobody is to join
+    if (known.status.code === 404) return; // joining is not set up
     throw refused(clusterInfo, known.status);
   }
   const text = known.object.data?.["kubeconfig"] ?? "";
-  const kubeconfig = withAuthority(text, ca);
+  const kubeconfig = withCa(text, ca);
   if (kubeconfig === text) return;
   const updated = await client.patch(resources.configmaps, clusterInfo, { data: { kubeconfig } }, { type: "merge" });
   if (!updated.ok) throw refused(clusterInfo, updated.status);
 }
 
-/** Everybody may read it, and who answers is known by the authorities that were trusted before. */
+/** Anyone may read the ConfigMap. The server is verified with the current trust bundle. */
 export async function followTrust(files: MachineFiles, settings: MachineSettings): Promise<void> {
-  const known = readFileSync(files.pki("ca.crt"), "utf8");
-  const client = apiWithToken(frontUrl(settings), known, undefined);
+  const client = apiWithToken(frontUrl(settings), readFileSync(files.pki("ca.crt"), "utf8"), undefined);
   try {
     const found = await client.get(resources.configmaps, clusterInfo);
     if (!found.ok) throw refused(clusterInfo, found.status);
-    const ca = authorityIn(found.object.data?.["kubeconfig"] ?? "");
-    if (ca === undefined) return;
-    writeWhole(files.pki("ca.crt"), ca);
-    for (const path of ["kubelet", "bootstrap-kubelet"].map(files.kubeconfig))
-      if (existsSync(path)) writeWhole(path, withAuthority(readFileSync(path, "utf8"), ca));
+    const ca = caIn(found.object.data?.["kubeconfig"] ?? "");
+    if (ca !== undefined) writeWorkerTrust(files, ca);
   } finally {
     client.close();
   }
+}
+
+export function writeWorkerTrust(files: MachineFiles, ca: string): void {
+  writeWhole(files.pki("ca.crt"), ca);
+  for (const path of workerKubeconfigs(files)) writeWhole(path, withCa(readFileSync(path, "utf8"), ca));
+}
+
+export function workerKubeconfigs(files: MachineFiles): readonly string[] {
+  return workerUsers.map(files.kubeconfig).filter(existsSync);
 }
 
 type Kubeconfig = { readonly clusters?: readonly { readonly cluster: Record<string, unknown> }[] };
 
 const field = "certificate-authority-data";
 
-export function authorityIn(kubeconfig: string): string | undefined {
+export function caIn(kubeconfig: string): string | undefined {
   const value = (parse(kubeconfig) as Kubeconfig | null)?.clusters?.[0]?.cluster[field];
   return typeof value === "string" ? Buffer.from(value, "base64").toString("utf8") : undefined;
 }
 
-/** The same text when nothing changes; one that names a file has nothing to change. */
-export function withAuthority(kubeconfig: string, ca: string): string {
-  const known = authorityIn(kubeconfig);
+/** Returns the same text when it has this bundle already, or names a file instead of embedding one. */
+export function withCa(kubeconfig: string, ca: string): string {
+  const known = caIn(kubeconfig);
   if (known === undefined || known === ca) return kubeconfig;
   const config = parse(kubeconfig) as Kubeconfig;
   const data = Buffer.from(ca).toString("base64");

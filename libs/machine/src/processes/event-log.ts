@@ -1,24 +1,24 @@
-// This machine's server of the event log. Servers find each other: each needs to know some that are there.
+// This machine's NATS server. It needs the address of one running server to find all the others.
 import { readFileSync } from "node:fs";
-import { natsConfig, natsEnvironment } from "@keelson/components";
 import { natsUserKeyOf } from "@keelson/adapters/nkey";
-import type { ProcessSpec } from "@keelson/supervisor";
 import { writeWhole } from "@keelson/adapters/whole-file";
-import { natsSeedFile, natsUsers } from "../pki/authorities.ts";
+import { natsConfig, natsSpec } from "@keelson/components";
+import type { ProcessSpec } from "@keelson/supervisor";
+import type { MachineFiles } from "../files.ts";
+import { machinePki, natsSeedFile, natsUsers } from "../pki/authorities.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
-import type { MachineInput } from "./home.ts";
+import { instanceOf, type MachineInput } from "./home.ts";
 
-function configFile({ files }: MachineInput): string {
-  return files.layout.run("nats.conf");
+export function natsConfigFile({ layout }: MachineFiles): string {
+  return layout.run("nats.conf");
 }
 
-/** `others`: addresses of further control-plane machines. */
-export function writeNatsConfig(input: MachineInput, others: readonly string[]): void {
-  const { files, settings } = input;
+/** `others`: addresses of the other control-plane machines. */
+export function writeNatsConfig({ files, settings }: MachineInput, others: readonly string[]): void {
   const { address, name } = settings;
-  const { pki } = files;
+  const { certFile, keyFile, caFile } = machinePki(files).tls("nats-server");
   const keyOf = (user: (typeof natsUsers)[number]): string =>
-    natsUserKeyOf(readFileSync(pki(natsSeedFile(user)), "utf8")).publicKey;
+    natsUserKeyOf(readFileSync(files.pki(natsSeedFile(user)), "utf8")).publicKey;
   const text = natsConfig({
     serverName: name,
     host: ownAddress(address),
@@ -30,24 +30,16 @@ export function writeNatsConfig(input: MachineInput, others: readonly string[]):
     users: Object.fromEntries(natsUsers.map((user) => [user, keyOf(user)])) as Parameters<
       typeof natsConfig
     >[0]["users"],
-    tls: { certificateFile: pki("nats/server.crt"), keyFile: pki("nats/server.key"), caFile: pki("nats/ca.crt") },
+    tls: { certificateFile: certFile, keyFile, caFile },
   });
-  writeWhole(configFile(input), text);
+  writeWhole(natsConfigFile(files), text);
 }
 
-export function eventLogServer(input: MachineInput, natsServer: string): ProcessSpec {
-  const { files, settings } = input;
-  const host = ownAddress(settings.address);
-  return {
-    name: "nats",
-    kind: "nats",
-    stage: 0,
-    command: natsServer,
-    args: ["-c", configFile(input)],
-    env: { KEELSON_DATA_DIR: files.layout.dataDir, ...natsEnvironment },
-    address: `${host}:${machinePorts.natsClient}`,
-    logFile: files.layout.log("nats"),
-    probe: { kind: "http", host, port: machinePorts.natsMonitor, path: "/healthz" },
-    metricsPort: undefined,
-  };
+export function eventLogServer(input: MachineInput, binary: string): ProcessSpec {
+  return natsSpec(instanceOf(input, "nats", machinePorts.natsMonitor), {
+    binary,
+    configFile: natsConfigFile(input.files),
+    address: `${ownAddress(input.settings.address)}:${machinePorts.natsClient}`,
+    hasJetStream: false,
+  });
 }

@@ -1,16 +1,16 @@
-// What the processes of a machine have in common.
-import type { NatsUserClass, ProcessHome } from "@keelson/components";
+// What the profile of a machine is computed from, and what its processes have in common.
+import type { EventLogAccess, Instance, NatsUserClass, ProcessHome } from "@keelson/components";
 import type { MachineFiles } from "../files.ts";
-import { natsSeedFile } from "../pki/authorities.ts";
+import { caFiles, natsSeedFile } from "../pki/authorities.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
 export type MachineInput = {
   readonly files: MachineFiles;
   readonly settings: MachineSettings;
-  /** `nats-server`; undefined where it is not installed: then parts follow changes through the API. */
+  /** Path of `nats-server`. Undefined where it is not installed: components then watch the API. */
   readonly natsServer: string | undefined;
-  /** Images that the machine's own runtime has from the start. */
+  /** Images that are imported into the machine's own runtime. */
   readonly images: readonly { readonly reference: string; readonly archive: string }[];
 };
 
@@ -18,13 +18,18 @@ export function homeOf({ files }: MachineInput): ProcessHome {
   return { layout: files.layout, otlpEndpoint: process.env["OTEL_EXPORTER_OTLP_ENDPOINT"] };
 }
 
-/** The event log, by the server on this machine: the servers carry what each is told to all others. */
-export function eventLogFlags(input: MachineInput, user: NatsUserClass): Readonly<Record<string, string>> {
+/** Health and metrics are served to this machine only. */
+export function instanceOf(input: MachineInput, name: string, healthPort: number): Instance {
+  return { home: homeOf(input), name, health: { host: ownAddress(input.settings.address), port: healthPort } };
+}
+
+/** Components connect to the NATS server of their own machine, which routes to the others. */
+export function eventLogAccess(input: MachineInput, user: NatsUserClass): EventLogAccess | undefined {
   const { files, settings, natsServer } = input;
-  if (natsServer === undefined) return {};
+  if (natsServer === undefined) return undefined;
   return {
-    "event-log-servers": `nats://${ownAddress(settings.address)}:${machinePorts.natsClient}`,
-    "event-log-ca-file": files.pki("nats/ca.crt"),
-    "event-log-nkey-seed-file": files.pki(natsSeedFile(user)),
+    servers: [`nats://${ownAddress(settings.address)}:${machinePorts.natsClient}`],
+    caFile: caFiles(files, "nats").certificateFile,
+    seedFile: files.pki(natsSeedFile(user)),
   };
 }

@@ -1,27 +1,32 @@
-// What makes a machine a node: a container runtime, the kubelet, the network of its pods, the proxy of Services. All act as
-// the node itself, with its one kubeconfig.
-import { join } from "node:path";
-import { environment as environmentOf, ownProcess, render } from "@keelson/components";
+// What makes a machine a node: a container runtime, the pod network, the Service proxy and the kubelet.
+import {
+  containerdSpec,
+  type Instance,
+  kubeletSpec,
+  podNetworkSpec,
+  proxySpec,
+  simulatedRuntimeSpec,
+} from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
-import type { MachineFiles } from "../files.ts";
-import { machinePorts, ownAddress } from "../ports.ts";
-import { dnsAddress } from "../settings/subnets.ts";
 import { ownRuntimeOf } from "../agent/own-runtime.ts";
+import { machinePki } from "../pki/authorities.ts";
+import { kubeletCertDir } from "../pki/worker-certificates.ts";
+import { machinePorts } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { homeOf, type MachineInput } from "./home.ts";
+import { dnsAddress } from "../settings/subnets.ts";
+import { homeOf, instanceOf, type MachineInput } from "./home.ts";
 
 export function nodeProcesses(input: MachineInput): readonly ProcessSpec[] {
-  const isSimulated = input.settings.runtime === "hollow";
-  // They need the kubelet's credentials, not its readiness: it is only ready once the pod network is.
-  const requiredFiles = [input.files.kubeconfig("kubelet")];
-  return [
-    ...(isSimulated ? [simulatedRuntime(input)] : hasOwnRuntime(input.settings) ? [containerd(input)] : []),
-    ...(isSimulated ? [] : [podNetwork(input), proxy(input)].map((spec) => ({ ...spec, requiredFiles }))),
-    kubelet(input),
-  ];
+  const { files, settings } = input;
+  const runtime = runtimeProcesses(input);
+  const network =
+    settings.runtime === "hollow"
+      ? []
+      : [podNetwork(input, files.kubeconfig("kubelet")), proxy(input, files.kubeconfig("kubelet"))];
+  return [...runtime, ...network, kubelet(input, runtime)];
 }
 
-/** False where the host's own runtime is to be used. */
+/** False where the host's own runtime is used. */
 export function hasOwnRuntime({ runtime, criSocket }: MachineSettings): boolean {
   return runtime === "containerd" && criSocket === undefined;
 }
@@ -32,120 +37,59 @@ export function runtimeSocket({ files, settings }: Pick<MachineInput, "files" | 
   return settings.criSocket?.replace(/^unix:\/\//, "") ?? ownRuntimeOf(files).socket;
 }
 
-function simulatedRuntime(input: MachineInput): ProcessSpec {
+function runtimeProcesses(input: MachineInput): readonly ProcessSpec[] {
   const socket = runtimeSocket(input);
-  const host = ownAddress(input.settings.address);
-  return ownProcess(homeOf(input), {
-    name: "runtime",
-    kind: "runtime",
-    stage: 0,
-    service: "hollow",
-    flags: render({ listen: `unix://${socket}` }),
-    address: socket,
-    host,
-    healthPort: machinePorts.runtimeHealth,
-  });
-}
-
-function containerd(input: MachineInput): ProcessSpec {
-  const socket = runtimeSocket(input);
-  const { layout } = input.files;
-  // Not marked as the machine's own: what it starts would be, too, and containers outlive it.
-  const { KEELSON_DATA_DIR: _, ...env } = environmentOf(homeOf(input));
-  return {
-    name: "containerd",
-    kind: "runtime",
-    stage: 0,
-    command: "containerd",
-    args: ["--config", ownRuntimeOf(input.files).configFile],
-    env,
-    address: socket,
-    logFile: layout.log("containerd"),
-    probe: { kind: "socket", path: socket },
-    metricsPort: undefined,
-    furnish: input.images.map(({ archive }) => ({
-      command: "ctr",
-      args: ["--address", socket, "-n", "k8s.io", "images", "import", archive],
-    })),
+  if (input.settings.runtime === "hollow") {
+    const instance = instanceOf(input, "runtime", machinePorts.runtimeHealth);
+    return [simulatedRuntimeSpec(instance, { sockets: [socket], address: socket })];
+  }
+  if (!hasOwnRuntime(input.settings)) return [];
+  const options = {
+    configFile: ownRuntimeOf(input.files).configFile,
+    socket,
+    imageArchives: input.images.map(({ archive }) => archive),
+    containersOutliveSupervisor: true,
   };
+  return [containerdSpec({ home: homeOf(input), name: "containerd" }, options)];
 }
 
-function podNetwork(input: MachineInput): ProcessSpec {
+/** It waits for its kubeconfig, not for the kubelet: the kubelet is ready only once the pod network is. */
+function podNetwork(input: MachineInput, kubeconfig: string): ProcessSpec {
+  const { name, address, cluster } = input.settings;
+  const instance = { ...onNode(input, "pod-network", machinePorts.podNetworkHealth), requiredFiles: [kubeconfig] };
+  return podNetworkSpec(instance, { kubeconfig, nodeName: name, nodeIp: address, clusterCidr: cluster.podSubnet });
+}
+
+function proxy(input: MachineInput, kubeconfig: string): ProcessSpec {
+  const { name, cluster } = input.settings;
+  const instance = { ...onNode(input, "kube-proxy", machinePorts.proxyHealth), requiredFiles: [kubeconfig] };
+  return proxySpec(instance, { kubeconfig, nodeName: name, clusterCidr: cluster.podSubnet });
+}
+
+function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessSpec {
   const { files, settings } = input;
-  return nodeProcess(input, "network", "pod-network", machinePorts.podNetworkHealth, {
+  const { role, cluster } = settings;
+  const { caFile, ...serving } = machinePki(files).tls("kubelet-serving");
+  const bootstrap = { kubeconfig: files.kubeconfig("bootstrap-kubelet"), certDir: kubeletCertDir(files) };
+  const instance = { ...onNode(input, "kubelet", machinePorts.kubeletHealth), after: runtime.map(({ name }) => name) };
+  return kubeletSpec(instance, {
     kubeconfig: files.kubeconfig("kubelet"),
-    "node-name": settings.name,
-    "node-ip": settings.address,
-    "cluster-cidr": settings.cluster.podSubnet,
+    nodeName: settings.name,
+    nodeIp: settings.address,
+    runtimeSocket: runtimeSocket(input),
+    port: machinePorts.kubelet,
+    rootDir: files.kubelet,
+    podLogsDir: files.podLogs,
+    staticPodsDir: files.manifests,
+    dns: { address: dnsAddress(cluster.serviceSubnet), domain: cluster.dnsDomain },
+    clientCaFile: caFile,
+    // A control-plane machine has the CA's key and signs its own certificates.
+    ...(role === "control-plane" ? { serving } : { bootstrap }),
+    labels: settings.labels,
+    taints: settings.taints,
   });
 }
 
-function proxy(input: MachineInput): ProcessSpec {
-  const { files, settings } = input;
-  return nodeProcess(input, "proxy", "kube-proxy", machinePorts.proxyHealth, {
-    kubeconfig: files.kubeconfig("kubelet"),
-    "hostname-override": settings.name,
-    "cluster-cidr": settings.cluster.podSubnet,
-  });
-}
-
-function kubelet(input: MachineInput): ProcessSpec {
-  const { files, settings } = input;
-  const { name, role, address, cluster, labels, taints, runtime } = settings;
-  const spec = nodeProcess(input, "node", "kubelet", machinePorts.kubeletHealth, {
-    kubeconfig: files.kubeconfig("kubelet"),
-    "hostname-override": name,
-    "node-ip": address,
-    "container-runtime-endpoint": `unix://${runtimeSocket(input)}`,
-    port: String(machinePorts.kubelet),
-    "healthz-port": "0",
-    "root-dir": files.kubelet,
-    "pod-logs-dir": files.podLogs,
-    "cluster-dns": dnsAddress(cluster.serviceSubnet),
-    "cluster-domain": cluster.dnsDomain,
-    "pod-manifest-path": files.manifests,
-    "client-ca-file": files.pki("ca.crt"),
-    ...(role === "control-plane" ? ownCertificate(files) : askedCertificates(files)),
-    ...(labels.length === 0 ? {} : { "node-labels": labels.join(",") }),
-    ...(taints.length === 0 ? {} : { "register-with-taints": taints.join(",") }),
-  });
-  const ours = runtime === "hollow" ? "runtime" : hasOwnRuntime(settings) ? "containerd" : undefined;
-  return { ...spec, name: "kubelet", ...(ours === undefined ? {} : { after: [ours] }) };
-}
-
-/** Control-plane machines sign for themselves. */
-function ownCertificate({ pki }: MachineFiles): Readonly<Record<string, string>> {
-  const file = "kubelet";
-  return { "tls-cert-file": pki(`${file}.crt`), "tls-private-key-file": pki(`${file}.key`) };
-}
-
-/** A worker asks the cluster, at first with its join token. */
-function askedCertificates(files: MachineFiles): Readonly<Record<string, string>> {
-  return {
-    "bootstrap-kubeconfig": files.kubeconfig("bootstrap-kubelet"),
-    "cert-dir": join(files.kubelet, "pki"),
-    "rotate-certificates": "true",
-    "rotate-server-certificates": "true",
-  };
-}
-
-function nodeProcess(
-  input: MachineInput,
-  kind: "network" | "proxy" | "node",
-  service: string,
-  healthPort: number,
-  flags: Readonly<Record<string, string>>,
-): ProcessSpec {
-  const host = ownAddress(input.settings.address);
-  return ownProcess(homeOf(input), {
-    name: service,
-    kind,
-    stage: 3,
-    service,
-    flags: render(flags),
-    address: `${host}:${healthPort}`,
-    host,
-    healthPort,
-    node: input.settings.name,
-  });
+function onNode(input: MachineInput, name: string, healthPort: number): Instance {
+  return { ...instanceOf(input, name, healthPort), node: input.settings.name };
 }

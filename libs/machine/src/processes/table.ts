@@ -1,4 +1,4 @@
-// Every process of a machine, in the order people expect to read them.
+// Every process of a machine, in the order in which `keelson status` lists them. Extra arguments come last, so they override.
 import type { ProcessSpec } from "@keelson/supervisor";
 import { render } from "@keelson/components";
 import { addOns, apiserver, controlLoops } from "./control-plane.ts";
@@ -10,14 +10,14 @@ import { storeMember } from "./store.ts";
 /** `storeAddresses`: where members of the store are, this machine's first. */
 export function machineProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
   const { extraArgs, cluster } = input.settings;
-  const further = { ...cluster.extraArgs, ...extraArgs };
-  return usualProcesses(input, storeAddresses).map((spec) => {
-    const flags = render(further[spec.name] ?? {});
+  const extra = { ...cluster.extraArgs, ...extraArgs };
+  return defaultProcesses(input, storeAddresses).map((spec) => {
+    const flags = render(extra[spec.name] ?? {});
     return flags.length === 0 ? spec : { ...spec, args: [...spec.args, ...flags] };
   });
 }
 
-function usualProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
+function defaultProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
   const { settings, natsServer } = input;
   if (settings.role === "worker") return nodeProcesses(input);
   return [

@@ -1,45 +1,30 @@
-// `keelson certs`: when certificates end, and new ones before their time. Words and columns are kubeadm's.
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+// `keelson certs`: when certificates expire, and early renewal. Words and columns are kubeadm's.
 import { AppError } from "@keelson/base";
-import { type Certificates, type Expiration, expirationsOf, isForeign, purposeOf, renew } from "@keelson/pki";
-import { layoutOf, usualDataDir } from "@keelson/supervisor";
+import { type Certificates, type Expiration, expirationsOf, isExternal, purposeOf, renew } from "@keelson/pki";
 import { localCertificates } from "@keelson/local";
-import { loadSettings, machineCertificates, machineFiles, newCertificateKey } from "@keelson/machine";
-import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { loadSettings, machineCertificates, newCertificateKey } from "@keelson/machine";
+import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";
 import { table } from "../render.ts";
-
-const placeFlags = {
-  "data-dir": { kind: "string", default: undefined, help: "data directory of a cluster that keelson up made" },
-  root: {
-    kind: "string",
-    default: undefined,
-    help: "folder below which the files of a machine lie (keelson init, join)",
-  },
-} as const satisfies FlagSpec;
+import { placeFlags, placeOf } from "./certs-place.ts";
 
 const checkFlags = {
   ...placeFlags,
   output: { kind: "string", default: "text", oneOf: ["text", "json"], help: "text or json" },
 } as const satisfies FlagSpec;
 
-type Place = { readonly "data-dir": string | undefined; readonly root: string | undefined };
-
-/** Of the place that is named, else of the cluster that is here. Throws AppError `machine.none` where there is none. */
-function certificatesAt({ "data-dir": dataDir, root }: Place): Certificates {
-  if (dataDir !== undefined) return localCertificates(resolve(dataDir));
-  const here = resolve(usualDataDir);
-  if (root === undefined && existsSync(layoutOf(here).clusterFile)) return localCertificates(here);
-  const files = machineFiles(root);
-  return machineCertificates(files, loadSettings(files.settings));
+/** Throws AppError `machine.none` where there is no cluster. */
+function certificatesAt(values: FlagValues<typeof placeFlags>): Certificates {
+  const place = placeOf(values);
+  if ("dataDir" in place) return localCertificates(place.dataDir);
+  return machineCertificates(place.files, loadSettings(place.files.settings));
 }
 
 export const certsCheckCommand: Command = {
   name: "certs check-expiration",
-  summary: "list certificates and when they end",
-  help: `keelson certs check-expiration: every certificate of the cluster on this machine. They are renewed by themselves; those that
-are EXTERNALLY MANAGED are yours to renew.\n\n${flagsHelp(checkFlags)}`,
+  summary: "list certificates and when they expire",
+  help: `keelson certs check-expiration: every certificate of the cluster on this machine. They are renewed automatically, except
+those that are EXTERNALLY MANAGED.\n\n${flagsHelp(checkFlags)}`,
   flags: checkFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(checkFlags, { argv });
@@ -58,9 +43,9 @@ are EXTERNALLY MANAGED are yours to renew.\n\n${flagsHelp(checkFlags)}`,
     }
     const head = ["EXPIRES", "RESIDUAL TIME"];
     const ofLeaves = certificates.map((one) => [...cells(one, nowMs), one.authority ?? "", external(one)]);
-    const ofAuthorities = authorities.map((one) => [...cells(one, nowMs), external(one)]);
+    const ofCas = authorities.map((one) => [...cells(one, nowMs), external(one)]);
     const leaves = table([["CERTIFICATE", ...head, "CERTIFICATE AUTHORITY", "EXTERNALLY MANAGED"], ...ofLeaves], 3);
-    const signers = table([["CERTIFICATE AUTHORITY", ...head, "EXTERNALLY MANAGED"], ...ofAuthorities], 3);
+    const signers = table([["CERTIFICATE AUTHORITY", ...head, "EXTERNALLY MANAGED"], ...ofCas], 3);
     context.out(authorities.length === 0 ? `${leaves}\n` : `${leaves}\n\n${signers}\n`);
     return 0;
   },
@@ -109,8 +94,8 @@ export function residualTime(ms: number): string {
 
 export const certsRenewCommand: Command = {
   name: "certs renew",
-  summary: "make certificates anew before their time",
-  help: `keelson certs renew NAME|all: new certificates at once, by the names of keelson certs check-expiration. Programs take them
+  summary: "renew certificates now",
+  help: `keelson certs renew NAME|all: renew certificates now, by the names of keelson certs check-expiration. Programs reload them
 within seconds, without a restart.\n\n${flagsHelp(placeFlags)}`,
   flags: placeFlags,
   run: async (argv, context) => {
@@ -129,7 +114,7 @@ async function renewNamed(certificates: Certificates, name: string, { out }: Com
   if (chosen.length === 0)
     throw new AppError("cli.usage", `no certificate ${name}; there are ${held.map((one) => one.name).join(", ")}`);
   for (const one of chosen) {
-    if (one.authority === undefined || isForeign(one)) {
+    if (one.authority === undefined || isExternal(one)) {
       const why = `Detected external ca, ${purposeOf(one.name)} can't be renewed`;
       if (name !== "all") throw new AppError("certificate.no-authority", why);
       out(`${why}\n`);

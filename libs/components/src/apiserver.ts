@@ -1,0 +1,54 @@
+// An API server.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
+
+export type ApiserverOptions = {
+  readonly bindAddress: string;
+  readonly extraBindAddresses?: readonly string[];
+  readonly advertiseAddress: string | undefined;
+  readonly port: number;
+  /** What `keelson status` shows. */
+  readonly url: string;
+  readonly serviceCidr: string;
+  readonly dnsDomain: string;
+  readonly storeUrls: readonly string[];
+  readonly storeTls: TlsFiles | undefined;
+  readonly servingTls: TlsFiles;
+  readonly kubeletTls: TlsFiles;
+  readonly frontProxyTls: TlsFiles & { readonly commonName: string };
+  readonly serviceAccountKeys: { readonly publicFile: string; readonly keyFile: string };
+  readonly eventLog: EventLogAccess | undefined;
+};
+
+export function apiserverSpec(instance: Instance, options: ApiserverOptions): ProcessSpec {
+  const { storeTls, servingTls, kubeletTls, frontProxyTls, serviceAccountKeys } = options;
+  const flags = {
+    "etcd-servers": options.storeUrls,
+    "etcd-cafile": storeTls?.caFile,
+    "etcd-certfile": storeTls?.certFile,
+    "etcd-keyfile": storeTls?.keyFile,
+    "etcd-compaction-interval": 0, // the store compacts by its own retention
+    "bind-address": options.bindAddress,
+    "extra-bind-addresses": options.extraBindAddresses,
+    "advertise-address": options.advertiseAddress,
+    "secure-port": options.port,
+    "tls-cert-file": servingTls.certFile,
+    "tls-private-key-file": servingTls.keyFile,
+    "client-ca-file": servingTls.caFile,
+    "enable-bootstrap-token-auth": true,
+    "service-account-issuer": `https://kubernetes.default.svc.${options.dnsDomain}`,
+    "service-account-key-file": serviceAccountKeys.publicFile,
+    "service-account-signing-key-file": serviceAccountKeys.keyFile,
+    "service-cluster-ip-range": options.serviceCidr,
+    "kubelet-certificate-authority": kubeletTls.caFile,
+    "kubelet-client-certificate": kubeletTls.certFile,
+    "kubelet-client-key": kubeletTls.keyFile,
+    "proxy-client-cert-file": frontProxyTls.certFile,
+    "proxy-client-key-file": frontProxyTls.keyFile,
+    "requestheader-client-ca-file": frontProxyTls.caFile,
+    "requestheader-allowed-names": frontProxyTls.commonName,
+    "authorization-mode": "Node,RBAC",
+    ...eventLogFlags(options.eventLog),
+  };
+  return serviceProcess(instance, { service: "apiserver", kind: "apiserver", stage: 1, flags, address: options.url });
+}

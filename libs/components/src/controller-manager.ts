@@ -1,0 +1,31 @@
+// A controller manager. A cluster runs several, and they elect a leader.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { type EventLogAccess, eventLogFlags, type Instance, type KeyPairFiles, serviceProcess } from "./instance.ts";
+
+export type ControllerManagerOptions = {
+  readonly kubeconfig: string;
+  /** The CA that pods trust, and that signs CertificateSigningRequests. */
+  readonly ca: KeyPairFiles;
+  /** For a cluster that nodes join: they get a pod CIDR and a serving certificate. */
+  readonly joiningNodes?: { readonly podCidr: string; readonly serviceCidr: string };
+  readonly eventLog: EventLogAccess | undefined;
+};
+
+export function controllerManagerSpec(instance: Instance, options: ControllerManagerOptions): ProcessSpec {
+  const { kubeconfig, ca, joiningNodes } = options;
+  const flags = {
+    kubeconfig,
+    "leader-elect": true,
+    "root-ca-file": ca.certFile,
+    "cluster-signing-cert-file": ca.certFile,
+    "cluster-signing-key-file": ca.keyFile,
+    ...(joiningNodes && {
+      controllers: "*,kubelet-serving-certificate-approving",
+      "allocate-node-cidrs": true,
+      "cluster-cidr": joiningNodes.podCidr,
+      "service-cluster-ip-range": joiningNodes.serviceCidr,
+    }),
+    ...eventLogFlags(options.eventLog),
+  };
+  return serviceProcess(instance, { service: "controller-manager", kind: "controller-manager", stage: 2, flags });
+}

@@ -1,0 +1,26 @@
+// A cluster DNS server. It runs on the host and publishes itself as an endpoint of its Service.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { type Instance, serviceProcess } from "./instance.ts";
+
+export type DnsOptions = {
+  readonly kubeconfig: string;
+  /** Where it listens, and what it advertises. */
+  readonly address: string;
+  readonly port: number;
+  /** The ClusterIP of its Service. */
+  readonly serviceAddress: string;
+  readonly domain: string;
+};
+
+export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
+  const { kubeconfig, address, port } = options;
+  const flags = {
+    kubeconfig,
+    "listen-address": address,
+    port,
+    "advertise-address": address,
+    "cluster-dns": options.serviceAddress,
+    "cluster-domain": options.domain,
+  };
+  return serviceProcess(instance, { service: "dns", kind: "dns", stage: 3, flags, address: `${address}:${port}` });
+}

@@ -1,0 +1,27 @@
+// An ingress controller. It runs on the host and publishes itself as an endpoint of its Service.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { type Instance, serviceProcess } from "./instance.ts";
+
+export type IngressOptions = {
+  readonly kubeconfig: string;
+  /** Where it listens, and what it advertises. */
+  readonly address: string;
+  readonly httpPort: number;
+  readonly httpsPort: number;
+  /** Addresses whose ports 80 and 443 lead to it. */
+  readonly externalIps: readonly string[];
+};
+
+export function ingressSpec(instance: Instance, options: IngressOptions): ProcessSpec {
+  const { kubeconfig, address, httpPort } = options;
+  const flags = {
+    kubeconfig,
+    "listen-address": address,
+    "http-port": httpPort,
+    "https-port": options.httpsPort,
+    "advertise-address": address,
+    "external-ips": options.externalIps,
+  };
+  const url = `http://${address}:${httpPort}`;
+  return serviceProcess(instance, { service: "ingress", kind: "ingress", stage: 3, flags, address: url });
+}

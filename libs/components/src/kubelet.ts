@@ -1,0 +1,56 @@
+// A kubelet. An option that is left out has the kubelet's own default.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { type Instance, type KeyPairFiles, serviceProcess } from "./instance.ts";
+
+export type KubeletOptions = {
+  readonly kubeconfig: string;
+  readonly nodeName: string;
+  readonly nodeIp: string;
+  readonly runtimeSocket: string;
+  /** Left out where the controller manager allocates it. */
+  readonly podCidr?: string;
+  readonly port?: number;
+  readonly rootDir?: string;
+  readonly podLogsDir?: string;
+  readonly staticPodsDir?: string;
+  readonly cgroupRoot?: string;
+  readonly dns?: { readonly address: string; readonly domain: string };
+  readonly clientCaFile?: string;
+  /** Without this and `bootstrap`, it serves with the certificate of its kubeconfig. */
+  readonly serving?: KeyPairFiles;
+  /** TLS bootstrapping: it requests and renews its client and serving certificates. */
+  readonly bootstrap?: { readonly kubeconfig: string; readonly certDir: string };
+  readonly labels?: readonly string[];
+  readonly taints?: readonly string[];
+};
+
+export function kubeletSpec(instance: Instance, options: KubeletOptions): ProcessSpec {
+  const { dns, serving, bootstrap } = options;
+  const flags = {
+    kubeconfig: options.kubeconfig,
+    "hostname-override": options.nodeName,
+    "node-ip": options.nodeIp,
+    "pod-cidr": options.podCidr,
+    "container-runtime-endpoint": `unix://${options.runtimeSocket}`,
+    port: options.port,
+    "healthz-port": 0, // it has a health address, and several kubelets may share one loopback interface
+    "root-dir": options.rootDir,
+    "pod-logs-dir": options.podLogsDir,
+    "pod-manifest-path": options.staticPodsDir,
+    "cgroup-root": options.cgroupRoot,
+    "cluster-dns": dns?.address,
+    "cluster-domain": dns?.domain,
+    "client-ca-file": options.clientCaFile,
+    "tls-cert-file": serving?.certFile,
+    "tls-private-key-file": serving?.keyFile,
+    ...(bootstrap && {
+      "bootstrap-kubeconfig": bootstrap.kubeconfig,
+      "cert-dir": bootstrap.certDir,
+      "rotate-certificates": true,
+      "rotate-server-certificates": true,
+    }),
+    "node-labels": options.labels,
+    "register-with-taints": options.taints,
+  };
+  return serviceProcess(instance, { service: "kubelet", kind: "node", stage: 3, flags });
+}

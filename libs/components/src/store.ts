@@ -1,0 +1,77 @@
+// A member of the store.
+import type { ProcessSpec } from "@keelson/supervisor";
+import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
+
+/** The most disk space that a member uses for history, whatever the retention. A day of a hundred idle nodes takes less. */
+const historyBytesMax = 1 << 30;
+
+/** A young generation that fits what a busy store allocates per batch: fewer collections, fewer promotions. */
+const heapFlag = "--max-semi-space-size=32";
+
+export type StoreOptions = {
+  readonly memberName: string;
+  readonly dataDir: string;
+  /** The advertised client URL. */
+  readonly clientUrl: string;
+  readonly listenClientUrls: readonly string[];
+  readonly peerUrl: string;
+  readonly initialCluster: { readonly members: string; readonly state: "new" | "existing"; readonly token: string };
+  /** How long history is kept. Undefined: clients compact, as they do with etcd. */
+  readonly historyMs: number | undefined;
+  readonly clientTls: TlsFiles | undefined;
+  /** `allowedCommonName` tells peers from clients where one CA signs both. */
+  readonly peerTls: (TlsFiles & { readonly allowedCommonName?: string }) | undefined;
+  readonly eventLog: EventLogAccess | undefined;
+  /** For a cluster whose members join, leave and change their addresses. */
+  readonly dynamicMembership?: { readonly peerAddressesFile: string };
+};
+
+export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpec {
+  const { initialCluster, historyMs, clientTls, peerTls, dynamicMembership } = options;
+  const flags = {
+    name: options.memberName,
+    "data-dir": options.dataDir,
+    "listen-client-urls": options.listenClientUrls,
+    "advertise-client-urls": options.clientUrl,
+    "listen-peer-urls": options.peerUrl,
+    "initial-advertise-peer-urls": options.peerUrl,
+    "initial-cluster": initialCluster.members,
+    "initial-cluster-state": initialCluster.state,
+    "initial-cluster-token": initialCluster.token,
+    "listen-metrics-urls": `http://${instance.health.host}:${instance.health.port}`,
+    ...(historyMs !== undefined && {
+      "auto-compaction-retention": `${historyMs}ms`,
+      "auto-compaction-bytes": historyBytesMax,
+    }),
+    ...(clientTls && {
+      "cert-file": clientTls.certFile,
+      "key-file": clientTls.keyFile,
+      "trusted-ca-file": clientTls.caFile,
+      "client-cert-auth": true,
+    }),
+    ...(peerTls && {
+      "peer-cert-file": peerTls.certFile,
+      "peer-key-file": peerTls.keyFile,
+      "peer-trusted-ca-file": peerTls.caFile,
+      "peer-client-cert-auth": true,
+      "peer-cert-allowed-cn": peerTls.allowedCommonName,
+    }),
+    ...eventLogFlags(options.eventLog),
+    ...(dynamicMembership && {
+      // A new member is a learner until it has caught up, so a join never weakens the quorum.
+      "auto-promote": true,
+      // JetStream would be a second quorum to maintain. Followers read what they missed from the store.
+      "event-log-capture": false,
+      "peer-addresses-file": dynamicMembership.peerAddressesFile,
+    }),
+  };
+  return serviceProcess(instance, {
+    service: "store",
+    kind: "store",
+    stage: 0,
+    flags,
+    address: options.clientUrl,
+    nodeFlags: [heapFlag],
+    ownHealth: true,
+  });
+}

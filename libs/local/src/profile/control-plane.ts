@@ -1,0 +1,82 @@
+// The control plane of a local cluster: several processes of each component, on loopback ports.
+import { apiserverSpec, controllerManagerSpec, natsSpec, schedulerSpec, storeSpec } from "@keelson/components";
+import { dataDirLayout, frontProxyCommonName, pkiFiles } from "@keelson/pki";
+import type { ProcessSpec } from "@keelson/supervisor";
+import { localDnsDomain, storeClientUrl, storeClientUrls, storePeerUrl } from "../cluster-addresses.ts";
+import { ports } from "../layout.ts";
+import { historyDefaultMs } from "../options.ts";
+import { eventLogAccess, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
+
+export function natsServers(input: ProfileInput): readonly ProcessSpec[] {
+  const { natsServer } = input;
+  const { options } = input.identity;
+  if (natsServer === undefined) return [];
+  return numbered(options.natsServers, (index) =>
+    natsSpec(onLoopback(input, `nats-${index}`, ports.natsMonitor(options, index)), {
+      binary: natsServer.binary,
+      configFile: natsServer.configFile(index),
+      address: `${loopback}:${ports.natsClient(options, index)}`,
+      hasJetStream: true,
+    }),
+  );
+}
+
+export function storeMember(input: ProfileInput, index: number): ProcessSpec {
+  const { options, token } = input.identity;
+  const pki = pkiFiles(dataDirLayout, input.layout.pki);
+  const name = `store-${index}`;
+  const members = numbered(options.storeMembers, (i) => `store-${i}=${storePeerUrl(options, i)}`).join(",");
+  return storeSpec(onLoopback(input, name, ports.storeMetrics(options, index)), {
+    memberName: name,
+    dataDir: input.layout.data(name),
+    clientUrl: storeClientUrl(options, index),
+    listenClientUrls: [storeClientUrl(options, index)],
+    peerUrl: storePeerUrl(options, index),
+    initialCluster: { members, state: "new", token },
+    historyMs: options.storeOnly ? undefined : (options.historyMs ?? historyDefaultMs),
+    clientTls: options.insecureStore ? undefined : pki.tls("store-server"),
+    peerTls: options.insecureStore ? undefined : pki.tls("store-peer"),
+    eventLog: eventLogAccess(input, "store"),
+  });
+}
+
+export function apiserver(input: ProfileInput, index: number): ProcessSpec {
+  const { options } = input.identity;
+  const pki = pkiFiles(dataDirLayout, input.layout.pki);
+  const network = input.realNodes?.network;
+  const port = ports.apiserver(options, index);
+  return apiserverSpec(onLoopback(input, `apiserver-${index}`, ports.apiserverHealth(options, index)), {
+    bindAddress: loopback,
+    extraBindAddresses: network === undefined ? [] : [network.gateway],
+    advertiseAddress: network?.gateway,
+    port,
+    url: `https://${loopback}:${port}`,
+    serviceCidr: network?.serviceCidr ?? "10.96.0.0/16",
+    dnsDomain: localDnsDomain,
+    storeUrls: storeClientUrls(options),
+    storeTls: options.insecureStore ? undefined : pki.tls("store-client"),
+    servingTls: pki.tls("apiserver"),
+    kubeletTls: pki.tls("kubelet-client"),
+    frontProxyTls: { ...pki.tls("front-proxy-client"), commonName: frontProxyCommonName },
+    serviceAccountKeys: pki.serviceAccount,
+    eventLog: eventLogAccess(input, "apiserver"),
+  });
+}
+
+export function scheduler(input: ProfileInput, index: number): ProcessSpec {
+  const healthPort = ports.schedulerHealth(input.identity.options, index);
+  return schedulerSpec(onLoopback(input, `scheduler-${index}`, healthPort), {
+    kubeconfig: input.layout.run("scheduler.kubeconfig"),
+    eventLog: eventLogAccess(input, "scheduler"),
+  });
+}
+
+export function controllerManager(input: ProfileInput, index: number): ProcessSpec {
+  const healthPort = ports.controllerManagerHealth(input.identity.options, index);
+  const { certificateFile, keyFile } = pkiFiles(dataDirLayout, input.layout.pki).ca("cluster");
+  return controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
+    kubeconfig: input.layout.run("controller-manager.kubeconfig"),
+    ca: { certFile: certificateFile, keyFile },
+    eventLog: eventLogAccess(input, "controller-manager"),
+  });
+}

@@ -1,0 +1,33 @@
+// Compares the names in a certificate with those that it should have.
+import { X509Certificate } from "node:crypto";
+import { isIPv6, SocketAddress } from "node:net";
+import type { LeafSubject } from "./x509.ts";
+
+export type Names = Required<Pick<LeafSubject, "commonName" | "organizations" | "dnsNames" | "addresses">>;
+
+export function namesOf(certificate: string): Names {
+  const { subject, subjectAltName = "" } = new X509Certificate(certificate);
+  const valuesOf = (parts: readonly string[], prefix: string): readonly string[] =>
+    parts.filter((part) => part.startsWith(prefix)).map((part) => part.slice(prefix.length));
+  const [attributes, alternatives] = [subject.split("\n"), subjectAltName.split(", ")];
+  return {
+    commonName: valuesOf(attributes, "CN=").at(-1) ?? "",
+    organizations: valuesOf(attributes, "O="),
+    dnsNames: valuesOf(alternatives, "DNS:"),
+    addresses: valuesOf(alternatives, "IP Address:"),
+  };
+}
+
+/** True when no name is missing and none is extra. Order, letter case of DNS names and spelling of addresses do not count. */
+export function matchesSubject(certificate: string, wanted: LeafSubject): boolean {
+  return canonical(namesOf(certificate)) === canonical(wanted);
+}
+
+function canonical({ commonName, organizations = [], dnsNames = [], addresses = [] }: Partial<Names>): string {
+  const lists = [organizations, dnsNames.map((name) => name.toLowerCase()), addresses.map(canonicalAddress)];
+  return JSON.stringify([commonName, ...lists.map((list) => [...new Set(list)].toSorted())]);
+}
+
+function canonicalAddress(address: string): string {
+  return isIPv6(address) ? new SocketAddress({ address, family: "ipv6" }).address : address;
+}
