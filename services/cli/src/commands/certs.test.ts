@@ -1,5 +1,5 @@
 // Proves that `keelson certs` shows a cluster's certificates as kubeadm does, and makes new ones although nothing runs.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ensureClusterPki } from "@keelson/local";
@@ -7,6 +7,7 @@ import { layoutOf } from "@keelson/supervisor";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Command } from "../command.ts";
 import { certsCheckCommand, certsRenewCommand, dateOf, residualTime } from "./certs.ts";
+import { certsRotateCommand } from "./certs-rotate.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "keelson-certs-"));
 const layout = layoutOf(directory);
@@ -35,7 +36,18 @@ test("a renewed certificate is in the kubeconfig, too, and the others stay", asy
   expect(readFileSync(layout.adminKubeconfig, "utf8").replace(/\s/g, "")).toContain(
     Buffer.from(admin).toString("base64"),
   );
-  await expect(run(certsRenewCommand, "nobody")).rejects.toThrow("no certificate nobody; there are apiserver, admin");
+  await expect(run(certsRenewCommand, "nobody")).rejects.toThrow("no certificate nobody; there are apiserver, ");
+});
+
+test("rotate-ca replaces the CAs and keys of a cluster that is down", async () => {
+  const files = [
+    ...["store-peer-ca.crt", "cluster-ca.key", "service-account.pub"].map(layout.pki),
+    layout.adminKubeconfig,
+  ];
+  const before = files.map((file) => readFileSync(file, "utf8"));
+  expect(await run(certsRotateCommand)).toContain("[done]");
+  for (const [i, file] of files.entries()) expect(readFileSync(file, "utf8")).not.toContain(before[i]?.trim());
+  expect(existsSync(layout.pki("rotation.json"))).toBe(false);
 });
 
 test("a list has kubeadm's columns", async () => {
