@@ -8,6 +8,7 @@ import { machineFiles } from "@keelson/machine";
 import { certificatesIn, componentUsers, isSignedBy, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readAuthority, sharedFiles } from "../../libs/machine/src/pki/authorities.ts";
+import { readKubeletPair } from "../../libs/machine/src/pki/worker-certificates.ts";
 import { type LabMachine, MachineLab } from "../machines/machine-lab.ts";
 import { SteadyWriter } from "../machines/steady-writer.ts";
 import { eventually, keelson, type Ran, runCommand } from "./local-cluster.ts";
@@ -83,7 +84,6 @@ describe("credentials of a cluster on several machines", () => {
     await eventually("a new admin.conf", () => Promise.resolve(read(m3.kubeconfig) !== old));
     const { out } = await kubectl(m3.kubeconfig, "auth", "can-i", "*", "*");
     expect(out.trim()).toBe("yes");
-    await eventually("super-admin.conf", () => Promise.resolve(read(files.kubeconfig("super-admin"))), 90_000);
   });
 
   test("all CAs and keys are rotated while a client writes", async () => {
@@ -92,6 +92,7 @@ describe("credentials of a cluster on several machines", () => {
     const oldAdmin = join(m1.root, "old-super-admin.conf");
     copyFileSync(machineFiles(m1.root).kubeconfig("super-admin"), oldAdmin);
     const oldToken = save("old-token.conf", await create("before"));
+    const hadServingCertificate = readKubeletPair(machineFiles(worker.root), "kubelet-server") !== undefined;
     const first = new SteadyWriter(m2.kubeconfig);
     lab.powerCut(lost);
 
@@ -102,16 +103,17 @@ describe("credentials of a cluster on several machines", () => {
     const rotating = keelson("certs", "rotate-ca", "--root", m2.root, "--skip=w5", "--token-grace=0");
     // The writer changes to the new admin.conf while both CAs are trusted, as a program that reloads its kubeconfig does.
     const isReissued = (): boolean => !isSignedBy(configOf(m2.kubeconfig).certificate ?? "", read(oldCa));
-    await eventually("a certificate of the new CA", () => Promise.resolve(isReissued()), 180_000);
+    const reissued = eventually("a certificate of the new CA", () => Promise.resolve(isReissued()), 180_000);
+    expect(await Promise.race([reissued, rotating])).toBe(true);
     const second = new SteadyWriter(m2.kubeconfig);
     const state = await kubectl(m2.kubeconfig, "get", "configmaps,secrets,nodes", "-n", "kube-system", "-o", "json");
     expect(state.out).toContain("envelopes");
     expect(state.out).not.toContain("PRIVATE KEY");
-    expect(await first.stop()).toMatchObject({ lost: [], errors: [] });
+    expect.soft(await first.stop()).toMatchObject({ lost: [], errors: [] });
     const rotated = await rotating;
     expect(rotated, rotated.out).toMatchObject({ code: 0, err: "" });
     expect(rotated.out).toContain("continuing the unfinished rotation");
-    expect(await second.stop()).toMatchObject({ lost: [], errors: [] });
+    expect.soft(await second.stop()).toMatchObject({ lost: [], errors: [] });
 
     for (const [i, name] of sharedFiles.entries()) {
       expect(pki(m1, name), name).not.toContain(before[i]?.trim());
@@ -120,6 +122,8 @@ describe("credentials of a cluster on several machines", () => {
     const newCa = pki(worker, "ca.crt");
     expect(certificatesIn(newCa)).toEqual([pki(m1, "ca.crt")]);
     expect(isSignedBy(configOf(machineFiles(worker.root).kubeconfig("kubelet")).certificate ?? "", newCa)).toBe(true);
+    const serving = readKubeletPair(machineFiles(worker.root), "kubelet-server");
+    expect(serving !== undefined && isSignedBy(serving, newCa)).toBe(hadServingCertificate);
     // These two know only the old CA. They can still verify the server, which rejects them.
     expect(await errorOf(oldAdmin)).toMatch(/Unauthorized|logged in|Forbidden.*anonymous/);
     expect(await errorOf(oldToken)).toMatch(/Unauthorized|logged in/);
