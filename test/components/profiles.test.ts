@@ -73,7 +73,9 @@ function machine(more: Partial<MachineSettings>): readonly ProcessSpec[] {
 function parse({ args }: ProcessSpec): { readonly ok: boolean } | undefined {
   const main = args.findIndex((arg) => /\/services\/[^/]+\/src\/main\.[jt]s$/.test(arg));
   if (main < 0) return undefined;
-  return parsers[args[main]?.split("/").at(-3) ?? ""]?.(args.slice(main + 1), {}) ?? { ok: false };
+  // Every service's `runMain` takes these two before its parser runs.
+  const own = args.slice(main + 1).filter((arg) => !/^--(instance-name|health-address)=/.test(arg));
+  return parsers[args[main]?.split("/").at(-3) ?? ""]?.(own, {}) ?? { ok: false };
 }
 
 test.each([

@@ -12,7 +12,7 @@ import {
 
 const servicesDirectory = fileURLToPath(new URL("../../../services", import.meta.url));
 
-/** Whose process it is, and where its log goes. */
+/** The data directory that owns the process, and where its log goes. */
 export type ProcessHome = {
   readonly layout: Pick<Layout, "dataDir" | "log">;
   readonly otlpEndpoint: string | undefined;
@@ -24,7 +24,7 @@ export type OwnProcess = Omit<ProcessSpec, "command" | "args" | "env" | "logFile
   readonly flags: readonly string[];
   /** Serves /readyz and /metrics. */
   readonly healthPort: number;
-  /** Words before the command, where it runs elsewhere than on this machine's network. */
+  /** A command that runs it in the namespaces of a node. */
   readonly prefix?: readonly string[];
   /** For V8. */
   readonly nodeFlags?: readonly string[];

@@ -1,4 +1,4 @@
-// The certificates of the cluster in a data directory, with the kubeconfig files that are made of them.
+// The certificates of the cluster in a data directory, with the kubeconfig files that embed them.
 import { type Layout, layoutOf } from "@keelson/supervisor";
 import type { Certificates } from "@keelson/pki";
 import { nodeNames } from "./cluster-addresses.ts";
@@ -13,7 +13,7 @@ export function certificatesOf(identity: ClusterIdentity, layout: Layout): Certi
   return options.storeOnly ? all : { ...all, publish: () => writeKubeconfigs(identity, layout) };
 }
 
-/** Throws AppError `control.not-running` where no cluster was ever made. */
+/** Throws AppError `control.not-running` where no cluster was ever created. */
 export function localCertificates(dataDir: string): Certificates {
   const layout = layoutOf(dataDir);
   return certificatesOf(loadIdentity(layout.clusterFile), layout);

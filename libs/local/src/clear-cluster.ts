@@ -4,7 +4,7 @@ import { layoutOf, stopLeftovers } from "@keelson/supervisor";
 import { loadIdentity } from "./cluster-file.ts";
 import { clearNodes } from "./machines/real-nodes.ts";
 
-/** Ends everything of a data directory that has no supervisor any more; returns the names of what was found. */
+/** Stops every process of a data directory that has no supervisor any more; returns the names of what was found. */
 export async function clearCluster(dataDir: string): Promise<string[]> {
   const layout = layoutOf(dataDir);
   const left = await stopLeftovers(layout.processesFile, dataDir);

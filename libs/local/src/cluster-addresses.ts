@@ -1,4 +1,4 @@
-// Names and addresses of a local cluster's parts, as its parts and people are told them.
+// The names and URLs of a local cluster's components.
 import { ports } from "./layout.ts";
 import { hasKubelets } from "./node-processes.ts";
 import type { ClusterOptions } from "./options.ts";

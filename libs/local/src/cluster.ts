@@ -1,5 +1,5 @@
 // Brings a local cluster up from its data directory and keeps it: identity, certificates, configuration files,
-// the supervised processes, the balanced front and the control socket. `keelson up` is a thin shell around it.
+// the supervised processes, the load balancer and the control socket. `keelson up` is a thin shell around it.
 import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
 import { dirname } from "node:path";
@@ -43,7 +43,7 @@ export type RunningCluster = {
 };
 
 export type StartHooks = {
-  /** One line per step, for people. */
+  /** One line of progress per step. */
   readonly onStep: (step: string) => void;
   /** Called when `POST /down` arrived and everything has stopped. */
   readonly onDown: () => void;

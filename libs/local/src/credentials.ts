@@ -9,7 +9,7 @@ import { apiserverUrls, nodeNames } from "./cluster-addresses.ts";
 import { hasKubelets } from "./node-processes.ts";
 import { writeWhole } from "@keelson/adapters/whole-file";
 
-/** Writes one kubeconfig per user of the cluster. People get the balanced front, components every API server. */
+/** Writes one kubeconfig per user of the cluster. The admin's names the load balancer, a component's every API server. */
 export function writeKubeconfigs(identity: ClusterIdentity, layout: Layout): void {
   const { options } = identity;
   const direct = apiserverUrls(options);
@@ -35,7 +35,7 @@ export function writeKubeconfigs(identity: ClusterIdentity, layout: Layout): voi
   for (const name of nodeNames(options)) {
     write(layout.run(`${name}.kubeconfig`), nodeUser(name).commonName, `node-${name}`, fromNodes);
   }
-  // One process writes for thousands of nodes, as whom no certificate of a node could.
+  // One process acts for thousands of nodes, which no node's certificate allows.
   if (!hasKubelets(options)) write(layout.run("nodes.kubeconfig"), componentUsers.admin.commonName, "admin", direct);
   if (options.network === undefined) return;
   for (const component of ["proxy", "pod-network"] as const)

@@ -7,7 +7,7 @@ export const addOnCopies = 2;
 
 /** Offsets from the port base. Each block leaves room for the largest count its option allows. */
 export const ports = {
-  /** Balanced front of all API servers: what kubeconfigs point at. */
+  /** The load balancer of the API servers: what kubeconfigs point at. */
   front: (options: ClusterOptions): number => options.portBase,
   storeClient: (options: ClusterOptions, member: number): number => options.portBase + 3 * member - 2,
   storePeer: (options: ClusterOptions, member: number): number => options.portBase + 3 * member - 1,
@@ -29,7 +29,7 @@ export const ports = {
   nodeServing: (options: ClusterOptions, index: number): number => options.portBase + 150 + index,
 };
 
-/** Every port the cluster will listen on, with the name of who uses it. */
+/** Every port the cluster will listen on, with the name of its process. */
 export function portsInUse(options: ClusterOptions): readonly { readonly port: number; readonly user: string }[] {
   const used: { port: number; user: string }[] = [];
   const each = (count: number, name: string, ...of: ((options: ClusterOptions, index: number) => number)[]): void => {

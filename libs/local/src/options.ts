@@ -4,7 +4,7 @@ import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
 import { kubeletsMax } from "./node-processes.ts";
 
-/** Of clusters that were made before there was a choice, too. */
+/** Also for data directories that have no stored value. */
 export const historyDefaultMs = 86_400_000;
 
 export const upFlags = {

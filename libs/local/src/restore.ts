@@ -6,7 +6,7 @@ import { layoutOf } from "@keelson/supervisor";
 import { type ClusterIdentity, loadIdentity, newToken, saveIdentity } from "./cluster-file.ts";
 import { storePeerUrl } from "./cluster-addresses.ts";
 
-/** One member that is to be made from the backup, in the words of `keelson store snapshot restore`. */
+/** One member to restore, with the options of `keelson store snapshot restore`. */
 export type MemberToRestore = {
   readonly name: string;
   readonly dataDir: string;
@@ -26,7 +26,7 @@ export async function restoreCluster(
   const layout = layoutOf(dataDir);
   if (!existsSync(layout.clusterFile))
     throw new AppError("local.bad-data-dir", `${dataDir} holds no cluster: start one there first`);
-  // A token of its own: nobody takes the new store for the old one.
+  // A new token, so that the restored store has another cluster ID.
   const identity: ClusterIdentity = { ...loadIdentity(layout.clusterFile), token: newToken() };
   const { options, token } = identity;
   const initialCluster = Array.from({ length: options.storeMembers }, (_, i) => ({

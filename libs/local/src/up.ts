@@ -1,4 +1,4 @@
-// What the commands of every day need of a cluster: its options, where its files are, and the way to its supervisor. Whoever
+// What everyday commands need of a cluster: its options, its files and the client of its control socket. Only the process that
 // becomes the supervisor loads cluster.ts.
 export {
   askControl,

@@ -1,5 +1,5 @@
-// Proves with real files that a cluster lives through eleven years: on every day that is looked at, each certificate is good, and
-// signed by somebody whom those trust who read the files then; also that a power cut between two files is mended.
+// Proves with real files that a cluster lives through eleven years: at every check each certificate is valid and
+// trusted, also by a program that has not reloaded the bundle yet; and that a power cut between two files is repaired.
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, connect, type TLSSocket } from "node:tls";
@@ -42,7 +42,7 @@ async function tick(nowMs: number): Promise<void> {
   await renewDue(certificates, nowMs);
 }
 
-/** As those see it who trust `authorities`. */
+/** For a program that trusts `authorities`. */
 function isGood(certificate: string, authorities: readonly string[], nowMs: number): boolean {
   const leaf = new X509Certificate(certificate);
   const lives = (one: X509Certificate): boolean =>
@@ -95,7 +95,7 @@ test("servers and clients accept each other, whichever of two CAs signed", async
   expect(() => signer.issue({ request: "", usages: [], notBeforeMs: 0, notAfterMs: 1 })).toThrow("PEM block");
 });
 
-test("a power cut between two files is mended", async () => {
+test("a power cut between two files is repaired", async () => {
   await bothTrusted();
   const nextKey = authority.keyFile.replace(".key", "-next.key");
   const bundle = readFileSync(authority.certificateFile, "utf8");

@@ -108,7 +108,7 @@ export async function reissue(one: ManagedCertificate, nowMs: number, atLeastUnt
   const signer = requireSigner(one);
   const validity = validityOfReplacement(renewalInput(one, signer, nowMs), atLeastUntilMs);
   const { certificate, key } = await issueCertificate(signer, { ...one.subject, validity }, nowMs);
-  one.write({ certificate: bundleOf([certificate, ...intermediates(one, signer)]), key });
+  one.write({ certificate: bundleOf([certificate, ...intermediates(one, signer, nowMs)]), key });
 }
 
 function requireSigner({ name, authority }: ManagedCertificate): KeyPair {
@@ -122,10 +122,10 @@ function renewalInput({ subject }: ManagedCertificate, signer: KeyPair, nowMs: n
 }
 
 /** A server sends the cross-signed CA along, so that clients that know only the previous CA can still verify it. */
-function intermediates({ authority, subject }: ManagedCertificate, signer: KeyPair): readonly string[] {
+function intermediates({ authority, subject }: ManagedCertificate, signer: KeyPair, nowMs: number): readonly string[] {
   if (authority === undefined || subject.usage.includes("client")) return [];
   const crossSigned = ownerOf(signer.key, textOf(crossSignedFile(authority)) ?? "");
-  return crossSigned === undefined ? [] : [crossSigned];
+  return crossSigned !== undefined && nowMs < (validityOf(crossSigned)?.toMs ?? 0) ? [crossSigned] : [];
 }
 
 export function crossSignedFile({ certificateFile }: CaFiles): string {

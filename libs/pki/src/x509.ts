@@ -36,8 +36,8 @@ export async function createCa(commonName: string, nowMs = Date.now()): Promise<
 }
 
 /**
- * A leaf certificate signed by `authority`, which it does not outlive. Of several certificates there the one counts that the
- * key belongs to.
+ * A leaf certificate signed by `authority`, which it does not outlive. If `authority` holds a bundle, the issuer is the
+ * certificate that belongs to the key.
  */
 export async function issueCertificate(authority: KeyPair, subject: LeafSubject, nowMs = Date.now()): Promise<KeyPair> {
   return (await import("./signing.ts")).issueCertificate(authority, subject, nowMs);

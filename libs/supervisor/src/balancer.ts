@@ -1,10 +1,10 @@
-// The front of all API servers: a TCP relay that hands each new connection to an API server that is ready. TLS
+// The load balancer of the API servers: a TCP proxy that hands each new connection to an API server that is ready. TLS
 // passes through untouched. Kubeconfigs point here, so that a client which knows one address survives the loss
 // of any API server.
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { AppError, messageOf } from "@keelson/base";
 
-/** In a first round; who answers none of them in time is asked again with more patience. */
+/** For the first round over all backends. If none connects in time, a second round uses the longer timeout. */
 const quickConnectMs = 300;
 const connectTimeoutMs = 2_000;
 
@@ -15,15 +15,15 @@ export type Backend = {
   readonly healthy: () => boolean;
   /** Gets every connection while it is healthy. */
   readonly isFirst?: boolean;
-  /** Told of each connection that it gets. */
+  /** Called for each connection that it gets. */
   readonly onConnection?: (connection: Relayed) => void;
-  /** Told when it did not take a connection. */
+  /** Called when it refused a connection or timed out. */
   readonly onRefusal?: () => void;
 };
 
 export type Relayed = { readonly client: Socket; readonly upstream: Socket; readonly cut: () => void };
 
-/** `backends` is asked for each connection. */
+/** `backends` is called for each connection. */
 export async function serveFront(
   port: number,
   backends: readonly Backend[] | (() => readonly Backend[]),
@@ -63,7 +63,7 @@ function relay(client: Socket, [attempt, ...rest]: readonly Attempt[]): void {
   const { backend, limitMs } = attempt;
   const upstream = connect({ host: backend.host ?? "127.0.0.1", port: backend.port, noDelay: true });
   const refused = (): void => {
-    clearTimeout(timer); // or it would come again, and join a second server to the client
+    clearTimeout(timer); // otherwise it would fire and connect the client to a second server
     upstream.destroy();
     backend.onRefusal?.();
     relay(client, rest);

@@ -1,5 +1,5 @@
 // The supervisor's control socket: HTTP over a unix socket in the data directory, mode 0700, so that only the
-// user who started a cluster can steer it. `keelson status`, `stop`, `kill` … are its clients.
+// user who started a cluster can control it. `keelson status`, `stop`, `kill` … are its clients.
 import { rmSync } from "node:fs";
 import type { Server } from "node:http";
 import { createServer, request } from "@keelson/adapters/node-http";
@@ -23,7 +23,7 @@ export type ControlHandlers = {
   readonly describe: () => Promise<unknown>;
   /** Called by `POST /down`; the answer is sent when it resolves. */
   readonly down: () => Promise<void>;
-  /** Called after the answer to `POST /down` has left. */
+  /** Called after the answer to `POST /down` has been sent. */
   readonly exit: () => void;
 };
 
@@ -38,7 +38,7 @@ export async function serveControl(socketPath: string, handlers: ControlHandlers
       .catch((error: unknown) => reply(error instanceof AppError ? 404 : 500, { error: messageOf(error) }))
       .finally(() => {
         if (incoming.method !== "POST" || incoming.url !== "/down") return;
-        // Who asked may have gone, with Ctrl-C: then no answer leaves any more.
+        // The client may have disconnected, after Ctrl-C: then the response never closes.
         if (outgoing.destroyed) handlers.exit();
         else outgoing.once("close", handlers.exit);
       });
@@ -79,15 +79,21 @@ function isAction(text: string | undefined): text is ProcessAction {
   return processActions.some((action) => action === text);
 }
 
-/** Time for an answer: a description takes no time, a stop that of the slowest process. */
+/** A report is quick; a stop takes as long as the slowest process. */
 const answerLimitMs = { GET: 10_000, POST: 60_000 } as const;
 
-/** No socket, or nobody behind it. */
-const nobody: ReadonlySet<string | undefined> = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "ENOTSOCK", "EPIPE"]);
+/** The socket is missing, or nothing listens on it. */
+const notListening: ReadonlySet<string | undefined> = new Set([
+  "ENOENT",
+  "ECONNREFUSED",
+  "ECONNRESET",
+  "ENOTSOCK",
+  "EPIPE",
+]);
 
 /**
  * Asks a running supervisor; rejects with AppError `control.not-running` when there is none, `control.silent` when it
- * stands still, `control.unreachable` when it is another user's.
+ * does not answer, `control.unreachable` when it is another user's.
  */
 export function askControl(socketPath: string, method: "GET" | "POST", url: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
@@ -107,7 +113,7 @@ export function askControl(socketPath: string, method: "GET" | "POST", url: stri
     });
     call.on("error", (error: NodeJS.ErrnoException) => {
       if (error instanceof AppError) reject(error);
-      else if (nobody.has(error.code))
+      else if (notListening.has(error.code))
         reject(new AppError("control.not-running", "no cluster is running on this data directory", { cause: error }));
       else reject(new AppError("control.unreachable", `cannot ask the cluster: ${messageOf(error)}`, { cause: error }));
     });

@@ -6,16 +6,16 @@ import { isInstalled, root, sourceEnding } from "./own-modules/bundles.ts";
 
 export { sourceEnding };
 
-/** For Node, before the main module of one of our processes: its modules are found sooner. */
+/** For Node, before the main module of one of our processes: it speeds up module loading. */
 export const ownModulesFlag = `--import=${join(import.meta.dirname, "own-modules", `main${sourceEnding}`)}`;
 
 const checkoutDataDir = ".keelson";
-/** Of a machine that is a part of a cluster on several (libs/machine). */
+/** Exists on a machine after `keelson init` or `keelson join`. */
 const machineSettings = "/etc/keelson/machine.json";
 const machineDataDir = "/var/lib/keelson";
 
 /**
- * Where a cluster lives unless told otherwise. An installed command is run from anywhere, and finds its cluster again:
+ * The default data directory. An installed command may be run from anywhere, so it looks for its cluster
  * in the current folder if there is one, in that of the machine, or in the user's state folder.
  */
 export const usualDataDir = findDataDir();
@@ -32,7 +32,7 @@ export const compileCache = isInstalled
   : join(root, "node_modules/.cache/node");
 
 /** One of the user's own folders, as the XDG Base Directory Specification names them. */
-function folderOf(variable: string, usual: string): string {
+function folderOf(variable: string, fallback: string): string {
   const given = process.env[variable] ?? "";
-  return given === "" ? join(homedir(), usual) : given;
+  return given === "" ? join(homedir(), fallback) : given;
 }

@@ -13,7 +13,7 @@ const supervisorLimitMs = 20_000;
 
 /**
  * Stops what is left of an earlier run; returns the names of what was found. `isHere`: false for processes of other machines that
- * this one plays, which have the same directory.
+ * this host simulates, which have the same directory.
  */
 export async function stopLeftovers(
   processesFile: string,
@@ -24,20 +24,20 @@ export async function stopLeftovers(
   const left = readdirSync("/proc")
     .map(Number)
     .filter((pid) => pid > 0 && isOurs(pid, dataDir) && isHere(pid));
-  // One that lives would start again what is stopped behind its back.
-  await end([...new Set(left.map(parentOf))].filter(isSupervisor), isSupervisor, supervisorLimitMs);
-  await end(left, (pid) => isOurs(pid, dataDir), stopLimitMs);
+  // A supervisor that is still running would restart them.
+  await terminate([...new Set(left.map(parentOf))].filter(isSupervisor), isSupervisor, supervisorLimitMs);
+  await terminate(left, (pid) => isOurs(pid, dataDir), stopLimitMs);
   return left.map((pid) => names.get(pid) ?? `process ${pid}`);
 }
 
-async function end(pids: readonly number[], lives: (pid: number) => boolean, limitMs: number): Promise<void> {
+async function terminate(pids: readonly number[], isRunning: (pid: number) => boolean, limitMs: number): Promise<void> {
   const signal = (name: NodeJS.Signals): void => {
-    for (const pid of pids) if (lives(pid)) process.kill(pid, name);
+    for (const pid of pids) if (isRunning(pid)) process.kill(pid, name);
   };
   signal("SIGCONT");
   signal("SIGTERM");
   const deadline = Date.now() + limitMs;
-  while (pids.some(lives)) {
+  while (pids.some(isRunning)) {
     if (Date.now() > deadline) signal("SIGKILL");
     await sleep(50);
   }
@@ -51,7 +51,7 @@ function recordedNames(processesFile: string): ReadonlyMap<number, string> {
     };
     return new Map(processes.flatMap(({ name, pid }) => (pid === undefined ? [] : [[pid, name]])));
   } catch {
-    return new Map(); // the names are for people only
+    return new Map(); // the names are only for messages
   }
 }
 

@@ -34,7 +34,7 @@ export function httpGet(port: number, path: string, host = loopback): Promise<st
   });
 }
 
-/** Whether somebody takes connections there; never rejects. */
+/** Whether a connection is accepted; never rejects. */
 export function accepts(
   target: { readonly host: string; readonly port: number } | { readonly path: string },
 ): Promise<boolean> {

@@ -1,4 +1,4 @@
-// One process of a local cluster as data: how it is started and how one sees that it is ready.
+// One supervised process as data: how it is started, and its readiness probe.
 
 export type ProcessKind =
   | "nats"
@@ -27,7 +27,7 @@ export type ProcessSpec = {
   readonly command: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
-  /** Where it serves, for people: host:port or a URL. */
+  /** Where it serves, for display: host:port or a URL. */
   readonly address: string;
   readonly logFile: string;
   readonly probe: Probe;
@@ -37,7 +37,7 @@ export type ProcessSpec = {
   readonly host?: string;
   /** Post-start commands: run in order after each start, once the probe passes. The process is ready when they have succeeded. */
   readonly postStart?: readonly CommandLine[];
-  /** Name of the node that it is a part of. */
+  /** Name of the node that it belongs to. */
   readonly node?: string;
   /** Processes that must be ready before it starts at all. */
   readonly after?: readonly string[];

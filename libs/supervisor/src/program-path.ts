@@ -2,12 +2,12 @@
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 
-/** Where Debian puts servers, and where ordinary users do not look. */
-const furtherDirectories = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
+/** Debian installs servers here, outside an ordinary user's PATH. */
+const extraDirectories = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 
-/** Its path, on PATH or beside it; undefined when there is none. */
+/** Its path, on PATH or in those directories; undefined when there is none. */
 export function findProgram(name: string): string | undefined {
-  for (const directory of [...(process.env["PATH"] ?? "").split(delimiter), ...furtherDirectories]) {
+  for (const directory of [...(process.env["PATH"] ?? "").split(delimiter), ...extraDirectories]) {
     const candidate = join(directory === "" ? "." : directory, name);
     try {
       accessSync(candidate, constants.X_OK);

@@ -39,7 +39,7 @@ export type NodeReport = {
   readonly ready: boolean;
   /** As other nodes know it; simulated ones share loopback. */
   readonly address: string | undefined;
-  /** Words before a command that is to run on the node; none for a simulated one. */
+  /** The prefix that runs a command on the node; empty for a simulated one. */
   readonly enter: readonly string[];
 };
 
@@ -51,7 +51,7 @@ export type MemberReport = {
   readonly dataDir: string;
 };
 
-/** What a process says of itself, beside what is seen of it. */
+/** A process's state, with the role and revision from its metrics. */
 export async function reportOf(state: ProcessState, spec: ProcessSpec | undefined): Promise<ProcessReport> {
   const metrics =
     !state.alive || state.paused || spec?.metricsPort === undefined

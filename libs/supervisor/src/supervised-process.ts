@@ -1,7 +1,7 @@
 // One child process: started, watched, restarted with back-off when it dies by itself, left alone when it was
 // stopped on purpose.
 import type { ChildProcess } from "node:child_process";
-import { journalTagOf, lastWords, spawnLogged } from "./logs/process-output.ts";
+import { journalTagOf, fatalMessage, spawnLogged } from "./logs/process-output.ts";
 import { probe } from "./probes.ts";
 import type { ProcessSpec, ProcessState } from "./process-spec.ts";
 
@@ -9,12 +9,12 @@ const restartDelaysMs = [250, 500, 1_000, 2_000, 5_000] as const;
 /** A run at least this long counts as healthy: the next restart is quick again. */
 const healthyRunMs = 10_000;
 const readyPollMs = 50;
-/** Who takes longer to start is asked less often: on a busy machine every question takes from the answer. */
+/** A slow starter is probed less often: on a busy machine each probe slows it further. */
 const readyPollGrowth = 1.1;
 const readyPollMsMax = 200;
-/** Longest wait for what a process stands on; then it starts all the same. */
-const turnLimitMs = 5_000;
-/** The end of a process tells itself. Connections are spread over API servers by what was seen of them last. */
+/** The longest wait for a dependency; then the process starts anyway. */
+const dependencyWaitMsMax = 5_000;
+/** An exit needs no probe. API servers are probed more often, because the load balancer goes by the result. */
 const steadyPollMs = 5_000;
 const balancedPollMs = 1_000;
 const stopGraceMs = 6_000;
@@ -33,9 +33,9 @@ export class SupervisedProcess {
   #quickFailures = 0;
   #lastExit: string | undefined;
   #restartTimer: NodeJS.Timeout | undefined;
-  #lookNow: () => void = () => undefined;
+  #probeNow: () => void = () => undefined;
 
-  /** `mustWait`: nothing of what it stands on is ready yet; `"must"` where it cannot even start without. */
+  /** `mustWait`: no instance of its dependency is ready yet; `"must"` when it cannot start without it. */
   constructor(spec: ProcessSpec, onChange: () => void, mustWait: () => boolean | "must" = () => false) {
     this.#spec = spec;
     this.#onChange = onChange;
@@ -46,7 +46,7 @@ export class SupervisedProcess {
     return this.#spec;
   }
 
-  /** Counts from the next start on. */
+  /** Takes effect at the next start. */
   respec(spec: ProcessSpec): void {
     this.#spec = spec;
   }
@@ -72,7 +72,7 @@ export class SupervisedProcess {
   start(): void {
     this.#wanted = true;
     clearTimeout(this.#restartTimer);
-    if (this.#child === undefined) this.#spawnInTurn(performance.now() + turnLimitMs);
+    if (this.#child === undefined) this.#spawnAfterDependencies(performance.now() + dependencyWaitMsMax);
   }
 
   /** SIGTERM, then SIGKILL after a grace period; stays down until `start`. */
@@ -89,8 +89,9 @@ export class SupervisedProcess {
     clearTimeout(late);
   }
 
-  /** Like `stop` and `start`, but another `stop` in between wins. */
+  /** Like `stop` and `start`, but a `stop` before it or in between wins. */
   async restart(): Promise<void> {
+    if (!this.#wanted) return;
     const stopping = this.stop();
     const stops = this.#stops;
     await stopping;
@@ -105,14 +106,14 @@ export class SupervisedProcess {
 
   pause(): void {
     this.#paused = this.#child?.kill("SIGSTOP") ?? false;
-    this.#lookNow();
+    this.#probeNow();
     this.#onChange();
   }
 
   resume(): void {
     this.#child?.kill("SIGCONT");
     this.#paused = false;
-    this.#lookNow();
+    this.#probeNow();
     this.#onChange();
   }
 
@@ -135,7 +136,7 @@ export class SupervisedProcess {
       };
       child.once("error", (error) => ended(`could not start: ${error.message}`));
       child.once("exit", async (code, signal) => {
-        const reason = code === 0 || code === null ? "" : await lastWords(this.spec, child.pid);
+        const reason = code === 0 || code === null ? "" : await fatalMessage(this.spec, child.pid);
         ended(signal === null ? `exit code ${code}${reason}` : `signal ${signal}`);
       });
     });
@@ -148,15 +149,15 @@ export class SupervisedProcess {
     const delay = restartDelaysMs[Math.min(this.#quickFailures, restartDelaysMs.length - 1)];
     this.#restartTimer = setTimeout(() => {
       this.#restarts++;
-      this.#spawnInTurn(performance.now() + turnLimitMs);
+      this.#spawnAfterDependencies(performance.now() + dependencyWaitMsMax);
     }, delay);
   }
 
-  /** Where everything starts at once, the processors belong to what the others stand on. */
-  #spawnInTurn(deadline: number): void {
+  /** When everything starts at once, dependencies get the CPU first. */
+  #spawnAfterDependencies(deadline: number): void {
     const wait = this.#mustWait();
     if (wait === false || (wait === true && performance.now() > deadline)) this.#spawn();
-    else this.#restartTimer = setTimeout(() => this.#spawnInTurn(deadline), readyPollMs);
+    else this.#restartTimer = setTimeout(() => this.#spawnAfterDependencies(deadline), readyPollMs);
   }
 
   /** False when a command failed: it is retried after the next probe. */
@@ -185,14 +186,14 @@ export class SupervisedProcess {
       }
       waitMs = ready ? readyPollMs : Math.min(waitMs * readyPollGrowth, readyPollMsMax);
       const steadyMs = this.#spec.kind === "apiserver" ? balancedPollMs : steadyPollMs;
-      await this.#rest(ready ? steadyMs : waitMs);
+      await this.#pauseProbing(ready ? steadyMs : waitMs);
     }
   }
 
-  #rest(ms: number): Promise<void> {
+  #pauseProbing(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, ms).unref();
-      this.#lookNow = () => {
+      this.#probeNow = () => {
         clearTimeout(timer);
         resolve();
       };

@@ -1,5 +1,5 @@
-// The processes of one local cluster: started in the order of their stages, watched, stopped in reverse. Whoever runs a
-// supervisor owns every process it started; `processes.json` holds their names for when the supervisor itself died.
+// The processes of a machine or a local cluster: started in the order of their stages, watched, and stopped in reverse.
+// `processes.json` records their names in case the supervisor itself is killed.
 import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
@@ -10,7 +10,7 @@ import { SupervisedProcess } from "./supervised-process.ts";
 
 export type Supervisor = {
   readonly states: () => readonly ProcessState[];
-  /** Starts everything, lower stages first. Whatever waits for another does so for moments: services retry what they need. */
+  /** Starts everything, lower stages first. A process waits only briefly for its dependency, because services retry. */
   start(): void;
   /**
    * Resolves when all wanted processes are ready. Rejects with AppError `local.not-ready` when for `timeoutMs` none more
@@ -30,8 +30,8 @@ export type Supervisor = {
 export const processActions = ["start", "stop", "kill", "pause", "resume"] as const;
 export type ProcessAction = (typeof processActions)[number];
 
-/** What a process can do nothing without. */
-const standsOn: Partial<Record<ProcessKind, ProcessKind>> = {
+/** The kind of process that each kind needs. */
+const dependencyOf: Partial<Record<ProcessKind, ProcessKind>> = {
   apiserver: "store",
   scheduler: "apiserver",
   "controller-manager": "apiserver",
@@ -51,7 +51,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
     for (const listener of listeners) listener();
   };
   const mustWait = ({ kind, after = [], requiredFiles = [] }: ProcessSpec) => {
-    const needed = standsOn[kind];
+    const needed = dependencyOf[kind];
     return () => {
       if (after.some((name) => processes.get(name)?.state.ready !== true)) return "must";
       if (!requiredFiles.every((file) => existsSync(file))) return "must";
@@ -68,7 +68,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
       `no process named ${name}; there are ${[...processes.keys()].join(", ")}`,
     );
   };
-  const letLogsGrow = keepLogsSmall(specs.map(({ logFile }) => dirname(logFile)));
+  const stopLogRotation = keepLogsSmall(specs.map(({ logFile }) => dirname(logFile)));
   return {
     states,
     onChange: (listener) => void listeners.push(listener),
@@ -115,7 +115,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
     },
     stop: async () => {
       const all = [...processes.values()];
-      // Clients of the API server first and together, then the API servers, then what these stand on.
+      // Clients of the API server first and together, then the API servers, then the store and the runtimes.
       for (const group of [
         all.filter(({ spec }) => spec.stage >= 2),
         all.filter(({ spec }) => spec.stage === 1),
@@ -123,18 +123,18 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
       ]) {
         await Promise.all(group.map((process) => process.stop()));
       }
-      letLogsGrow();
+      stopLogRotation();
     },
   };
 }
 
-/** What no further start changes; a lock may still be that of a process that is just ending. */
-const hopeless =
+/** Errors that a restart does not fix. It is retried a few times, since a lock may belong to a process that is exiting. */
+const permanentFailure =
   /\((store\.(newer-data|foreign-data|other-format)|storage\.damaged|raft\.state-mismatch|dir\.(locked|unusable)|disk\.full)\)$/;
 const startsBeforeGivingUp = 3;
 
 function refusesData({ lastExit = "", restarts }: ProcessState): boolean {
-  return restarts + 1 >= startsBeforeGivingUp && hopeless.test(lastExit);
+  return restarts + 1 >= startsBeforeGivingUp && permanentFailure.test(lastExit);
 }
 
 function describe(state: ProcessState): string {
@@ -142,7 +142,7 @@ function describe(state: ProcessState): string {
   return `${state.name} (${why}; ${logPlace(state)})`;
 }
 
-/** For whoever comes later and wants to name what it finds: a full disk is no reason to stop. */
+/** The file only gives names to leftover processes, so a full disk is no reason to stop. */
 function recordProcesses(file: string, states: readonly ProcessState[]): void {
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });

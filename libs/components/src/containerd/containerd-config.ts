@@ -6,18 +6,18 @@ export type ContainerdOptions = {
   readonly runc: string;
   /** The machine may not lower a process' chance to be killed when memory is short. */
   readonly restrictOomScore: boolean;
-  /** Default: the host's usual ones. */
+  /** Default: containerd's own defaults. */
   readonly folders?: { readonly root: string; readonly state: string; readonly socket: string };
 };
 
-const usualFolders = {
+const defaultFolders = {
   root: "/var/lib/containerd",
   state: "/run/containerd",
   socket: "/run/containerd/containerd.sock",
 } as const;
 
 export function containerdConfig(options: ContainerdOptions): string {
-  const { sandboxImage, cniFolder, runc, restrictOomScore, folders = usualFolders } = options;
+  const { sandboxImage, cniFolder, runc, restrictOomScore, folders = defaultFolders } = options;
   const cri = `plugins."io.containerd.grpc.v1.cri"`;
   return `version = 2
 root = "${folders.root}"

@@ -1,6 +1,7 @@
 // The configuration file of one nats-server, in a form that 2.9.10 and later accept. Pure: the caller writes files
 // and starts processes. Live delivery, JetStream and routes listen on one private address; leaf nodes,
-// websockets and MQTT stay off; monitoring only on loopback, where asked for. Every user stands inside an account, so nobody gets in anonymously.
+// websockets and MQTT stay off; monitoring only on loopback, where asked for. Every user belongs to an account,
+// so there is no anonymous access.
 import type { NatsUserClass, SubjectPermissions } from "./permissions.ts";
 import { natsUserClasses, permissionsOf } from "./permissions.ts";
 
@@ -27,7 +28,7 @@ export interface NatsConfigOptions {
   /** Public NKEYs (`U…`); `system` is the account of the servers themselves. */
   readonly users: Readonly<Record<NatsUserClass | "system", string>>;
   readonly tls: NatsTlsFiles | undefined;
-  /** Upper end of the file store; at least what the store asks for its capture stream (4 GiB). */
+  /** The size limit of the file store; at least what the store asks for its capture stream (4 GiB). */
   readonly storeBytesMax?: number;
 }
 
@@ -41,7 +42,7 @@ export type NatsRoutes = {
   readonly others?: readonly string[];
 };
 
-/** Upper end of one message: etcd's request limit of 1.5 MiB with room for keys and headers. */
+/** The size limit of a message: etcd's request limit of 1.5 MiB with room for keys and headers. */
 export const natsPayloadBytesMax = 4 * 1024 * 1024;
 
 /** A server's heap is so small that by default it is collected all the time: a third of its work, to save ten megabytes. */
@@ -88,7 +89,7 @@ function clusterBlock({ cluster, host: clientHost, tls }: NatsConfigOptions): st
     "cluster {",
     "  name: keelson",
     `  listen: ${quoted(`${host}:${routePort}`)}`,
-    // Clients know all servers; addresses learned by gossip would only be a second truth.
+    // Clients know all servers; addresses learned by gossip could only contradict that list.
     "  no_advertise: true",
     ...(tls === undefined ? [] : [`  ${tlsBlock(tls)}`]),
     "  routes: [",
@@ -98,12 +99,12 @@ function clusterBlock({ cluster, host: clientHost, tls }: NatsConfigOptions): st
   ];
 }
 
-function accountsBlock(users: NatsConfigOptions["users"], keeps: boolean): string[] {
+function accountsBlock(users: NatsConfigOptions["users"], hasJetStream: boolean): string[] {
   return [
     "accounts {",
     `  SYS { users: [ { nkey: ${users.system} } ] }`,
     "  CP {",
-    ...(keeps ? ["    jetstream: enabled"] : []),
+    ...(hasJetStream ? ["    jetstream: enabled"] : []),
     "    users: [",
     ...natsUserClasses.map((user) => `      { nkey: ${users[user]}${permissionsBlock(permissionsOf(user))} }`),
     "    ]",

@@ -1,4 +1,4 @@
-// Who may do what on the event log. Followers trust what arrives on the log's subjects because only the store may
+// Authorization on the event log. Followers trust what arrives on the log's subjects because only the store may
 // publish there; whoever may create push consumers could name another service's inbox, so only API servers may.
 // Subjects per resource make "never secrets" a server-side rule.
 import { builtinKinds, isStored } from "@keelson/api";
@@ -26,7 +26,7 @@ const controllerResources = [...new Set(builtinKinds.all.filter(isStored).map(({
   .map((prefix) => prefix.slice("/registry/".length))
   .filter((resource) => resource !== "secrets");
 
-/** Undefined: everything (people with tools; no service uses it). */
+/** Undefined: everything (for administrators' tools; no service uses it). */
 export function permissionsOf(user: NatsUserClass): SubjectPermissions | undefined {
   switch (user) {
     case "store":

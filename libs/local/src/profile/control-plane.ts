@@ -5,7 +5,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import { localDnsDomain, storeClientUrl, storeClientUrls, storePeerUrl } from "../cluster-addresses.ts";
 import { ports } from "../layout.ts";
 import { historyDefaultMs } from "../options.ts";
-import { eventLogAccess, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
+import { eventLogAccess, kubeconfigOf, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
 
 export function natsServers(input: ProfileInput): readonly ProcessSpec[] {
   const { natsServer } = input;
@@ -66,7 +66,7 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
 export function scheduler(input: ProfileInput, index: number): ProcessSpec {
   const healthPort = ports.schedulerHealth(input.identity.options, index);
   return schedulerSpec(onLoopback(input, `scheduler-${index}`, healthPort), {
-    kubeconfig: input.layout.run("scheduler.kubeconfig"),
+    kubeconfig: kubeconfigOf(input, "scheduler"),
     eventLog: eventLogAccess(input, "scheduler"),
   });
 }
@@ -75,7 +75,7 @@ export function controllerManager(input: ProfileInput, index: number): ProcessSp
   const healthPort = ports.controllerManagerHealth(input.identity.options, index);
   const { certificateFile, keyFile } = pkiFiles(dataDirLayout, input.layout.pki).ca("cluster");
   return controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
-    kubeconfig: input.layout.run("controller-manager.kubeconfig"),
+    kubeconfig: kubeconfigOf(input, "controller-manager"),
     ca: { certFile: certificateFile, keyFile },
     eventLog: eventLogAccess(input, "controller-manager"),
   });

@@ -31,6 +31,10 @@ export function eventLogAccess(input: ProfileInput, user: NatsUserClass): EventL
   };
 }
 
+export function kubeconfigOf({ layout }: ProfileInput, user: string): string {
+  return layout.run(`${user}.kubeconfig`);
+}
+
 /** `make(1)` … `make(count)`. */
 export function numbered<T>(count: number, make: (index: number) => T): T[] {
   return Array.from({ length: count }, (_, i) => make(i + 1));

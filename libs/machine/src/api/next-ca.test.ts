@@ -1,5 +1,5 @@
-// Proves that machines agree on the next CA of a CA whoever is first, that one which comes back after a month takes it, too,
-// and that nobody without the old CA's key can put in a next CA of his own.
+// Proves that machines agree on the next CA, also one that was off for a month, and that a next CA which was not
+// encrypted with the old CA's key is rejected.
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +16,7 @@ import { seal } from "./sealed.ts";
 
 const dayMs = 86_400_000;
 const startMs = Date.UTC(2030, 0, 1);
-const folder = mkdtempSync(join(tmpdir(), "keelson-heirs-"));
+const folder = mkdtempSync(join(tmpdir(), "keelson-next-ca-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** As much of the API as is asked here. */

@@ -1,4 +1,4 @@
-// Proves that clusters outlive their CAs: whoever holds a good certificate is trusted by whom it talks to, on every day of
+// Proves that clusters outlive their CAs: every valid certificate is trusted by every peer, on every day of
 // many years, on one machine and on three, whenever one of them is off for a month.
 import { describe, expect, test } from "vitest";
 import { afterStep, type CaView, dueMs, type KnownCa, nextStep, overlapMs } from "./schedule.ts";
@@ -9,7 +9,7 @@ const caDays = 10 * yearDays;
 
 type Leaf = { readonly issuer: string; readonly fromMs: number; readonly toMs: number };
 
-/** Who has a certificate, and whom it trusts. */
+/** A certificate, and the CAs that its owner trusts. */
 type Party = { readonly leaf: Leaf; readonly trusted: readonly string[] };
 
 class Machine {
@@ -36,7 +36,7 @@ class Machine {
 
 class Years {
   readonly machines: readonly Machine[];
-  /** Kubeconfig files that somebody took away each week, and never renews. */
+  /** Kubeconfig files that are copied each week and never renewed. */
   #copies: readonly Party[] = [];
   /** What the machines of a cluster agree on: the next CA of each CA. */
   readonly #nextCas = new Map<string, KnownCa>();
@@ -68,7 +68,7 @@ class Years {
     machine.renew(nowMs);
   }
 
-  /** Lives through `days`, during which the last machine may be off for a month; returns who did not trust whom. */
+  /** Lives through `days`, during which the last machine may be off for a month; returns each failure of trust. */
   run(days: number, offFrom = Number.POSITIVE_INFINITY): readonly string[] {
     const problems: string[] = [];
     for (let day = 0; day < days; day++) {
@@ -120,7 +120,7 @@ test("a CA that lives for a year only is followed in time", () => {
   expect([nextStep(view, 364 * dayMs), nextStep(view, 365 * dayMs)]).toEqual(["none", "drop-old"]);
 });
 
-test("who signs elsewhere is left alone", () => {
+test("an external CA is left alone", () => {
   const own = { id: "a", fromMs: 0, toMs: 1 };
   expect(nextStep({ trusted: [own], signer: undefined, next: undefined }, overlapMs)).toBe("none");
 });

@@ -1,5 +1,5 @@
-// Keeps files of logs from growing without end. Processes hold theirs open and know nothing of this, so a file that is full is
-// copied and emptied: each writes at the end, which is then the beginning.
+// Log rotation. Processes keep their log files open in append mode, so a full file is copied and truncated, as with
+// logrotate's copytruncate.
 import {
   appendFileSync,
   closeSync,
@@ -18,13 +18,13 @@ import { join } from "node:path";
 /** Of one file; a process that logs has up to `1 + olderFiles` of them. */
 export const logBytesMax = 10 * 1024 * 1024;
 export const olderFiles = 3;
-const lookMs = 10_000;
+const checkEveryMs = 10_000;
 
-/** Looks after every `*.log` in these folders until the returned function is called. */
+/** Rotates every `*.log` in these folders until the returned function is called. */
 export function keepLogsSmall(folders: readonly string[]): () => void {
   const timer = setInterval(() => {
     for (const folder of new Set(folders)) rotateFull(folder);
-  }, lookMs).unref();
+  }, checkEveryMs).unref();
   return () => clearInterval(timer);
 }
 
@@ -43,12 +43,12 @@ function rotate(file: string): void {
     copyFileSync(file, older(1));
     empty(file, older(1));
   } catch {
-    // A full disk needs the room more than anybody the past. With the next look it is tried again.
+    // The disk is probably full: old logs are deleted, and the next check tries again.
     for (let n = 1; n <= olderFiles; n++) rmSync(older(n), { force: true });
   }
 }
 
-/** Takes over what was written while the file was copied; only a line of this very moment may be lost. */
+/** Also copies what was written during the copy. Only a line written just before the truncation can be lost. */
 function empty(file: string, copy: string): void {
   const log = openSync(file, "r+");
   try {

@@ -9,10 +9,10 @@ import type { CommandLine, ProcessSpec, ProcessState } from "../process-spec.ts"
 import { findProgram } from "../program-path.ts";
 
 const run = promisify(execFile);
-const lastWordsBytesMax = 4_096;
+const logTailBytesMax = 4_096;
 const journalLimitMs = 2_000;
 
-/** Connects a program to the journal and becomes it. */
+/** Connects a program's output to the journal, then executes it. */
 const journalWriter =
   stderrIsJournal(process.env) && existsSync("/run/systemd/journal/stdout") ? findProgram("systemd-cat") : undefined;
 
@@ -21,7 +21,7 @@ export function journalTagOf({ name }: Pick<ProcessSpec, "name">): string | unde
   return journalWriter === undefined ? undefined : `keelson-${name}`;
 }
 
-/** For people who want to know more of a process. */
+/** Where its log is, for messages. */
 export function logPlace({ logFile, journalTag }: Pick<ProcessState, "logFile" | "journalTag">): string {
   return journalTag === undefined ? `log ${logFile}` : `journalctl -t ${journalTag}`;
 }
@@ -45,16 +45,16 @@ export function spawnLogged(spec: ProcessSpec, { command, args }: CommandLine, d
   }
 }
 
-/** The line with which one of our programs refused to go on, where that was the last thing it said. */
-export async function lastWords({ logFile }: ProcessSpec, pid: number | undefined): Promise<string> {
-  const text = journalWriter === undefined ? endOf(logFile) : await lastInJournal(pid);
+/** The fatal error of one of our programs, if that is the last line of its log. */
+export async function fatalMessage({ logFile }: ProcessSpec, pid: number | undefined): Promise<string> {
+  const text = journalWriter === undefined ? tailOf(logFile) : await lastInJournal(pid);
   return /^keelson-[a-z-]+(: .*)$/.exec(text.trimEnd().split("\n").at(-1) ?? "")?.[1] ?? "";
 }
 
-function endOf(logFile: string): string {
+function tailOf(logFile: string): string {
   const file = openSync(logFile, "r");
   const { size } = fstatSync(file);
-  const end = Buffer.alloc(Math.min(size, lastWordsBytesMax));
+  const end = Buffer.alloc(Math.min(size, logTailBytesMax));
   readSync(file, end, 0, end.length, size - end.length);
   closeSync(file);
   return end.toString("utf8");
@@ -62,11 +62,11 @@ function endOf(logFile: string): string {
 
 async function lastInJournal(pid: number | undefined): Promise<string> {
   try {
-    // What it said may still be on its way.
+    // Its output may not have been written yet.
     await run("journalctl", ["--sync"], { timeout: journalLimitMs });
     const words = ["--quiet", "--output=cat", "--lines=1", `_PID=${pid}`];
     return (await run("journalctl", words, { timeout: journalLimitMs })).stdout;
   } catch {
-    return ""; // people find it in the journal
+    return ""; // the message points to the journal anyway
   }
 }
