@@ -55,7 +55,7 @@ test("killed: restarted; stopped: stays down; paused: can be stopped", async () 
   expect(sample.state).toMatchObject({ alive: false, stopped: true, ready: false });
 });
 
-test("a process waits until something of what it stands on is there, but not for ever", async () => {
+test("a process waits until its dependency is ready, but not for ever", async () => {
   const script = "setInterval(() => {}, 1000)";
   let mustWait = true;
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
@@ -99,4 +99,15 @@ test("a process that refuses to start is quoted", async () => {
   const state = await until(({ lastExit }) => lastExit !== undefined);
   expect(state.lastExit).toBe("exit code 1: no room (disk.full)");
   await sample.stop();
+});
+
+test("a restart gives a new process, unless a stop comes before it or in between", async () => {
+  const sample = new SupervisedProcess(spec("setInterval(() => {}, 1000)", 28994), () => undefined);
+  sample.start();
+  const { pid } = sample.state;
+  await sample.restart();
+  expect([sample.state.alive, sample.state.pid === pid]).toEqual([true, false]);
+  await Promise.all([sample.restart(), sample.stop()]);
+  await sample.restart();
+  expect(sample.state).toMatchObject({ alive: false, stopped: true });
 });
