@@ -35,19 +35,25 @@ describe("credentials of a cluster on several machines", () => {
   };
   const errorOf = async (kubeconfig: string): Promise<string> => (await kubectl(kubeconfig, "get", "namespaces")).err;
 
+  const firstErrors: string[] = [];
+
   beforeAll(async () => {
     const lines = await lab.init(m1);
-    expect(await errorOf(m1.kubeconfig)).toBe("");
+    firstErrors.push(await errorOf(m1.kubeconfig));
     await Promise.all([
       ...[m2, m3].map(async (machine) => {
         await lab.join(machine, lines.controlPlane);
-        expect(await errorOf(machine.kubeconfig)).toBe("");
+        firstErrors.push(await errorOf(machine.kubeconfig));
       }),
       ...[worker, lost].map((machine) => lab.join(machine, lines.worker)),
     ]);
   }, 300_000);
 
   afterAll(() => lab.close([m1, m2, m3, worker, lost]));
+
+  test("admin.conf works as soon as init or join has returned", () => {
+    expect(firstErrors).toEqual(["", "", ""]);
+  });
 
   test("a revoked kubeconfig stays useless when its name is issued again", async () => {
     const first = save("ada-1", await create("ada", "--role=view", "--ttl=1h"));
@@ -109,11 +115,11 @@ describe("credentials of a cluster on several machines", () => {
     const state = await kubectl(m2.kubeconfig, "get", "configmaps,secrets,nodes", "-n", "kube-system", "-o", "json");
     expect(state.out).toContain("envelopes");
     expect(state.out).not.toContain("PRIVATE KEY");
-    expect.soft(await first.stop()).toMatchObject({ lost: [], errors: [] });
+    expect(await first.stop()).toMatchObject({ lost: [], errors: [] });
     const rotated = await rotating;
     expect(rotated, rotated.out).toMatchObject({ code: 0, err: "" });
     expect(rotated.out).toContain("continuing the unfinished rotation");
-    expect.soft(await second.stop()).toMatchObject({ lost: [], errors: [] });
+    expect(await second.stop()).toMatchObject({ lost: [], errors: [] });
 
     for (const [i, name] of sharedFiles.entries()) {
       expect(pki(m1, name), name).not.toContain(before[i]?.trim());
