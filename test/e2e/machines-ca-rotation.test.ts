@@ -99,6 +99,8 @@ describe("credentials of a cluster on several machines", () => {
     copyFileSync(machineFiles(m1.root).kubeconfig("super-admin"), oldAdmin);
     const oldToken = save("old-token.conf", await create("before"));
     const hadServingCertificate = readKubeletPair(machineFiles(worker.root), "kubelet-server") !== undefined;
+    const backups = ["backup", "schedule", "--root", m3.root];
+    expect(await keelson(...backups, "--every=24h", "--to", join(m3.root, "backups"))).toMatchObject({ code: 0 });
     const first = new SteadyWriter(m2.kubeconfig);
     lab.powerCut(lost);
 
@@ -125,6 +127,7 @@ describe("credentials of a cluster on several machines", () => {
       expect(pki(m1, name), name).not.toContain(before[i]?.trim());
       expect([pki(m2, name), pki(m3, name)], name).toEqual([pki(m1, name), pki(m1, name)]);
     }
+    expect(await keelson(...backups, "--run-now")).toMatchObject({ code: 0 });
     const newCa = pki(worker, "ca.crt");
     expect(certificatesIn(newCa)).toEqual([pki(m1, "ca.crt")]);
     expect(isSignedBy(configOf(machineFiles(worker.root).kubeconfig("kubelet")).certificate ?? "", newCa)).toBe(true);

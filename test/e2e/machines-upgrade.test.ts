@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
 import { Lab, outputOf } from "../machines/lab.ts";
 import type { Written } from "../machines/steady-writer.ts";
+import { plainEnvironment } from "../suite/bundled-programs.ts";
 import { eventually } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
@@ -23,7 +24,9 @@ function checkOutOldRelease(folder: string): string {
   mkdirSync(folder);
   const archive = execFileSync("git", ["archive", oldCommit], { cwd: repository, maxBuffer: 1 << 30 });
   execFileSync("tar", ["-x", "-C", folder], { input: archive });
-  execFileSync(process.execPath, [join(folder, "deploy/bootstrap/keelson.cjs"), "--version"]); // installs dependencies
+  execFileSync(process.execPath, [join(folder, "deploy/bootstrap/keelson.cjs"), "--version"], {
+    env: { ...process.env, ...plainEnvironment },
+  }); // installs dependencies
   return folder;
 }
 
@@ -32,12 +35,13 @@ describe.skipIf(whyNoMachine() !== undefined)(`a cluster installed by ${oldCommi
   beforeAll(async () => {
     lab = new Lab();
     lab.env["KEELSON_RELEASE"] = process.env["KEELSON_OLD_RELEASE"] ?? checkOutOldRelease(join(lab.folder, "old"));
+    Object.assign(lab.env, plainEnvironment);
     await lab.act("up", "3", "2");
     // In that release a worker's pod network only starts after a restart.
     for (const name of workers) for (const action of ["cut", "boot"]) await lab.act(action, name);
     await eventually("five Ready nodes", async () => (await lab.readyNodes("cp-1")).length === 5, 240_000);
     await deployApplication(lab, "cp-1");
-    delete lab.env["KEELSON_RELEASE"];
+    for (const name of ["KEELSON_RELEASE", ...Object.keys(plainEnvironment)]) delete lab.env[name];
   }, 900_000);
   afterAll(() => lab.close());
 

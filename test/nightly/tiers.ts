@@ -75,10 +75,10 @@ export const nightlyTiers: readonly NightlyTier[] = [
   },
   {
     name: "simulation",
-    summary: "fresh seeds of the store and of the whole cluster",
+    summary: "fresh seeds of the store, of the whole cluster and of the lifecycle commands",
     runsSources: true,
-    commands: ({ seed, minutes }) =>
-      ["store", "cluster"].map((world) => [
+    commands: ({ seed, minutes }) => [
+      ...["store", "cluster"].map((world) => [
         "test/sim/main.ts",
         `--world=${world}`,
         `--seed=${seed}`,
@@ -86,5 +86,7 @@ export const nightlyTiers: readonly NightlyTier[] = [
         "--workers=2",
         "--quiet",
       ]),
+      ["test/sim/lifecycle/main.ts", `--seed=${seed}`, `--seeds=${Math.ceil(minutes * 2_000)}`],
+    ],
   },
 ];

@@ -17,10 +17,15 @@ const code: readonly Step[] = [
 
 const compat: Step = { name: "compat: what earlier releases offered is there", args: ["test/compat/main.ts"] };
 
+const lifecycleBugs: Step = {
+  name: "simulation: every bug planted into the lifecycle plans is found",
+  args: ["test/sim/planted/main.ts", "--world=lifecycle", "--workers=2"],
+};
+
 /** `quick` is the default, `all` is CI, and `npm run nightly` runs the other two. */
 export const selections = {
   quick: { passes: [...code, endToEnd("quick")], programs: [compat, simulation(20)] },
-  all: { passes: [...code, endToEnd("quick", "ci")], programs: [compat, simulation(60)] },
+  all: { passes: [...code, endToEnd("quick", "ci")], programs: [compat, simulation(60), lifecycleBugs] },
   slow: { passes: [endToEnd("slow")], programs: [] },
   nodes: { passes: [endToEnd("nodes")], programs: [] },
 } as const satisfies Readonly<Record<string, Selection>>;

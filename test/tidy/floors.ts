@@ -84,7 +84,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   "libs/pki": {
     floor: 4,
     sameFloor: ["@keelson/adapters/whole-file"],
-    libraries: [/^node:/, "yaml", "@peculiar/x509", "reflect-metadata"],
+    libraries: [/^node:/, "yaml", "jose", "@peculiar/x509", "reflect-metadata"],
   },
   "libs/backup": { floor: 4, libraries: [/^node:/, "aws4fetch"] },
   "libs/components": { floor: 4, sameFloor: ["@keelson/supervisor", "@keelson/pki"], libraries: [/^node:/] },

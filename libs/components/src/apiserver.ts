@@ -12,6 +12,8 @@ export type ApiserverOptions = {
   readonly serviceCidr: string;
   readonly dnsDomain: string;
   readonly storeUrls: readonly string[];
+  /** Members come and go, so it follows their list. */
+  readonly followsStoreMembers?: boolean;
   readonly storeTls: TlsFiles | undefined;
   readonly servingTls: TlsFiles;
   readonly kubeletTls: TlsFiles;
@@ -24,6 +26,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
   const { storeTls, servingTls, kubeletTls, frontProxyTls, serviceAccountKeys } = options;
   const flags = {
     "etcd-servers": options.storeUrls,
+    "etcd-auto-sync-interval": options.followsStoreMembers === true ? "5s" : undefined,
     "etcd-cafile": storeTls?.caFile,
     "etcd-certfile": storeTls?.certFile,
     "etcd-keyfile": storeTls?.keyFile,

@@ -2,9 +2,21 @@
 import type { ProcessSpec } from "@keelson/supervisor";
 import { type Instance, serviceProcess } from "./instance.ts";
 
-export type ProxyOptions = { readonly kubeconfig: string; readonly nodeName: string; readonly clusterCidr: string };
+export type ProxyOptions = {
+  readonly kubeconfig: string;
+  readonly nodeName: string;
+  readonly clusterCidr: string;
+  /** Ports of the machines that no Service may take over. */
+  readonly reservedPorts?: readonly number[];
+};
 
-export function proxySpec(instance: Instance, { kubeconfig, nodeName, clusterCidr }: ProxyOptions): ProcessSpec {
-  const flags = { kubeconfig, "hostname-override": nodeName, "cluster-cidr": clusterCidr };
+export function proxySpec(instance: Instance, options: ProxyOptions): ProcessSpec {
+  const { kubeconfig, nodeName, clusterCidr, reservedPorts } = options;
+  const flags = {
+    kubeconfig,
+    "hostname-override": nodeName,
+    "cluster-cidr": clusterCidr,
+    "reserved-ports": reservedPorts?.join(","),
+  };
   return serviceProcess(instance, { service: "kube-proxy", kind: "proxy", stage: 3, flags });
 }

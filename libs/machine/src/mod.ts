@@ -13,6 +13,10 @@ export { initCluster, type InitRequest, initPhases, initRequest, joinLines, type
 export { joinCluster, joinRequest } from "./join/join-cluster.ts";
 export { leaveCluster, resetMachine } from "./leave/leave-cluster.ts";
 export { ensureShared } from "./pki/authorities.ts";
+export { adminConfName } from "./credentials/bindings.ts";
+export { grantAdmins } from "./credentials/grant-admins.ts";
+export { createKubeconfig, listCredentials, revokeCredential } from "./credentials/user-kubeconfigs.ts";
+export { rotateMachineCas } from "./pki/rotation/coordinator.ts";
 export { machineCertificates } from "./pki/all-certificates.ts";
 export { type BackupOrigin, goOnAlone, type Restored, restoreMachine } from "./restore/restore-machine.ts";
 export { reconfigureMachine, upgradeMachine } from "./upgrade/upgrade-machine.ts";

@@ -10,6 +10,7 @@ import { createNamedClient } from "@keelson/feeds";
 import { watchCertificates } from "@keelson/process";
 import { parseTokenFile } from "./auth/authenticate.ts";
 import { apiserverHelp, parseApiserverConfig } from "./config.ts";
+import { liveTokenKeys } from "./live-token-keys.ts";
 import { createApiserverService } from "./service.ts";
 import { kubeletTls, liveTls, tlsOf } from "./tls.ts";
 
@@ -23,17 +24,18 @@ await runMain({
     const storeClient = liveTls(config.store.tls, read);
     const kubeletClient = liveTls(config.kubeletTlsFiles, read);
     const frontProxy = liveTls(config.aggregation.identityFiles, read);
+    const tokenKeys = liveTokenKeys(config, { read, parse: createJwtKeys });
     watchCertificates({
       ...world,
       secrets: createNodeSecrets(),
       certificates: [
+        { port: "service accounts", tls: tokenKeys },
         ...(serving === undefined ? [] : [{ port: "serving", tls: serving }]),
         ...(storeClient === undefined ? [] : [{ port: "store", tls: storeClient }]),
         ...(kubeletClient === undefined ? [] : [{ port: "kubelet", tls: kubeletClient }]),
         ...(frontProxy === undefined ? [] : [{ port: "aggregated APIs", tls: frontProxy }]),
       ],
     });
-    const signing = config.signingKeyFile === undefined ? undefined : read(config.signingKeyFile);
     // Only an encryption configuration can name a KMS plug-in.
     const external = config.encryption.configFile === undefined ? undefined : await import("@keelson/adapters/grpc-js");
     return createApiserverService(
@@ -45,7 +47,7 @@ await runMain({
         httpServer: createNodeHttpServer(),
         httpClient: createNodeHttpClient(),
         eventBus: openEventBus(world, config.eventLog, "apiserver"),
-        tokenKeys: createJwtKeys(signing, config.issuerKeyFiles.map(read)),
+        tokenKeys,
         compress: compressGzip,
         compressPieces: compressGzipPieces,
         verifyJwt,

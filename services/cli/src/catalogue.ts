@@ -5,8 +5,10 @@ import { backupExtractCommand, backupListCommand } from "./commands/backup-read.
 import { backupScheduleCommand } from "./commands/backup-schedule.ts";
 import { backupCommand } from "./commands/backup.ts";
 import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./commands/certs.ts";
+import { certsRotateCommand } from "./commands/certs-rotate.ts";
 import { chaosCommand } from "./commands/chaos.ts";
 import { completionCommand } from "./commands/completion.ts";
+import { kubeconfigCommands } from "./commands/kubeconfig.ts";
 import { initCommand } from "./commands/machine/init.ts";
 import { joinCommand } from "./commands/machine/join.ts";
 import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machine/machine.ts";
@@ -40,7 +42,9 @@ export const commands: readonly Command[] = [
   restoreCommand,
   certsCheckCommand,
   certsRenewCommand,
+  certsRotateCommand,
   certificateKeyCommand,
+  ...kubeconfigCommands,
   initCommand,
   joinCommand,
   leaveCommand,

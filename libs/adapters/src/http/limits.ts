@@ -37,3 +37,6 @@ export const responseBytesMax = 128 * 1024;
 export const earlyResponseLingerMs = 250;
 /** Between two looks at HTTP/1.1 requests that take too long. */
 export const slowRequestsEveryMs = 5_000;
+
+/** How long a server that stops leaves idle HTTP/1.1 connections open. */
+export const idleCloseDelayMs = 500;

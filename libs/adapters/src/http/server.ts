@@ -8,6 +8,7 @@ import {
   handshakeTimeoutMs,
   headerBytesMax,
   headersTimeoutMs,
+  idleCloseDelayMs,
   keepAliveTimeoutMs,
   requestTimeoutMs,
   slowRequestsEveryMs,
@@ -98,7 +99,9 @@ async function listenSecurely(
   });
   const listener = await listenOn(server, address, () => {
     http2.drain();
-    http1.closeIdleConnections();
+    // Closing an idle connection loses a request that is just being sent. Active clients are first told with a response.
+    http1.prependListener("request", (_request, response) => void (response.shouldKeepAlive = false));
+    setTimeout(() => http1.closeIdleConnections(), idleCloseDelayMs).unref();
   });
   http1.emit("listening"); // starts that watch
   return listener;

@@ -119,11 +119,11 @@ function planControlPlane(facts: JoinFacts): Plan | Rejection {
 /** How the store gets a member for a machine that has no data of one. */
 function memberChanges({ wanted: { name, address }, store }: JoinFacts): readonly Step[] | Rejection {
   if (!store.hasQuorum) return noQuorum(store);
-  const namesake = store.members.find((member) => member.name === name);
-  if (namesake?.isUp === true) return nameTaken(`the control plane ${name} is running at ${namesake.address}`);
+  const sameName = store.members.find((member) => member.name === name);
+  if (sameName?.isUp === true) return nameTaken(`the control plane ${name} is running at ${sameName.address}`);
   const voters = store.members.filter(({ isLearner }) => !isLearner);
   const replaced =
-    voters.find((member) => member === namesake) ??
+    voters.find((member) => member === sameName) ??
     voters.find((member) => member.address === address && member.name === "");
   const [down] = votersDown(store.members).filter((member) => member !== replaced);
   if (down !== undefined)

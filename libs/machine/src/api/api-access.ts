@@ -6,7 +6,6 @@ import { createNodeClock, productVersion } from "@keelson/adapters/node";
 import { keyOf, type ObjectLike, type ResourceType } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { type ApiClient, type ApiFailure, type ClientConfig, createApiClient, parseKubeconfig } from "@keelson/control";
-import type { KeyPair } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
 
 const readFile = (path: string): string => readFileSync(path, "utf8");
@@ -36,13 +35,17 @@ export async function withAdmin<T>(files: MachineFiles, use: (client: ApiClient)
   }
 }
 
-/** With a bearer token, or anonymously. */
-export function apiWithToken(server: string, ca: string, token: string | undefined): ApiClient {
-  return clientFor({ servers: [server], ca, token, certificate: undefined, key: undefined, namespace: undefined });
-}
+/** Without a token or certificate, requests are anonymous. */
+export type ApiCredentials = {
+  readonly ca: string;
+  readonly token?: string | undefined;
+  readonly certificate?: string | undefined;
+  readonly key?: string | undefined;
+};
 
-export function apiWithCertificate(server: string, ca: string, { certificate, key }: KeyPair): ApiClient {
-  return clientFor({ servers: [server], ca, token: undefined, certificate, key, namespace: undefined });
+/** A client that fails over between `servers`. */
+export function apiAt(servers: readonly string[], { ca, token, certificate, key }: ApiCredentials): ApiClient {
+  return clientFor({ servers, ca, token, certificate, key, namespace: undefined });
 }
 
 function clientFor(config: ClientConfig): ApiClient {

@@ -79,6 +79,16 @@ export class ScheduleStore {
       );
   }
 
+  /** Before the seed is replaced. A schedule that does not open was sealed again by another control plane. */
+  async sealAgain(newSeed: string): Promise<void> {
+    try {
+      const schedule = await this.read();
+      if (schedule !== undefined) await new ScheduleStore(this.#client, sealingKey(newSeed)).write(schedule);
+    } catch (error) {
+      if (!(error instanceof AppError && error.code === "backup.schedule-unreadable")) throw error;
+    }
+  }
+
   async readRun(scope: string): Promise<StoredRun> {
     const { entry } = await this.#client.get(runsPrefix + scope);
     return { record: entry === undefined ? undefined : recordOf(entry), revision: entry?.modRevision ?? 0 };
@@ -107,6 +117,11 @@ function recordOf({ value }: StoreEntry): RunRecord {
   return JSON.parse(Buffer.from(value).toString()) as RunRecord;
 }
 
+/** From the seed of the NATS system user: only control planes have it, and an encrypted backup carries it. */
+function sealingKey(seed: string): Buffer {
+  return Buffer.from(hkdfSync("sha256", seed.trim(), "", "keelson backup schedule", 32));
+}
+
 const silent: Logger = { log: () => undefined, with: () => silent };
 
 /** Through this machine's member of the store, with the certificates as they are now. */
@@ -122,8 +137,7 @@ export async function withScheduleStore<T>(
       throw fileError(`read ${files.pki(name)}`, error);
     }
   };
-  // Only control planes have this seed, an encrypted backup carries it, and rotating the CAs or sa.key leaves it as it is.
-  const key = Buffer.from(hkdfSync("sha256", read(natsSeedFile("system")).trim(), "", "keelson backup schedule", 32));
+  const key = sealingKey(read(natsSeedFile("system")));
   const client = createEtcdClient({
     rpcClient: createGrpcClient(),
     endpoints: [clientUrl(address)],

@@ -13,7 +13,7 @@ import {
   textOf,
   validityOf,
 } from "@keelson/pki";
-import { apiOf, apiWithCertificate, eventually, refused } from "../api/api-access.ts";
+import { apiAt, apiOf, eventually, refused } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import { adminGroupPrefix, newAdminGroup, ungrantedGroupFile } from "../pki/admin-group.ts";
 import { adminGroups, frontUrl, kubeconfigCertificate } from "../pki/kubeconfigs.ts";
@@ -67,7 +67,7 @@ export async function grantAdmins(client: ApiClient, files: MachineFiles): Promi
   await reissue({ ...replacement, write: (pair) => void pairs.push(pair) }, Date.now(), expiresMs);
   const pair = must(pairs[0], "a certificate was issued");
   await bind(newGroup);
-  await untilAccepted(() => apiWithCertificate(server, readFileSync(files.pki("ca.crt"), "utf8"), pair));
+  await untilAccepted(() => apiAt([server], { ca: readFileSync(files.pki("ca.crt"), "utf8"), ...pair }));
   replacement.write(pair);
 }
 

@@ -14,6 +14,7 @@ import {
 } from "../api/join-token.ts";
 import { sharedEndpointOf } from "../api/server-addresses.ts";
 import { newCertificateKey, uploadCerts } from "../api/shared-secrets.ts";
+import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
 import { labelControlPlane } from "../lifecycle/api-steps.ts";
 import { lifecyclePorts, newStoreToken } from "../lifecycle/lifecycle-ports.ts";
@@ -123,6 +124,7 @@ export const initPhases: readonly Phase<InitRequest>[] = [
       await perform({ kind: "save-settings", settings: request.settings });
       await perform({ kind: "start" });
       await perform({ kind: "await-api" });
+      await withAdmin(request.files, (client) => grantAdmins(client, request.files));
     },
   },
   {

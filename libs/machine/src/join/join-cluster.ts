@@ -9,19 +9,13 @@ import { join } from "@keelson/lifecycle";
 import { certificatesIn, renderKubeconfig } from "@keelson/pki";
 import type { FlagValues } from "@keelson/process";
 import { removeBootstrapKubeconfig } from "../access/bootstrap-kubeconfig.ts";
-import { eventually, refused } from "../api/api-access.ts";
+import { apiAt, eventually, refused } from "../api/api-access.ts";
 import { configMapName } from "../api/join-objects.ts";
 import { type JoinToken, parseJoinToken, textOfToken } from "../api/join-token.ts";
 import { serversIn } from "../api/server-addresses.ts";
 import { readSharedSecret, sharedSecretName } from "../api/shared-secrets.ts";
 import type { MachineFiles } from "../files.ts";
-import {
-  apiAt,
-  type Credentials,
-  credentialsFromKeys,
-  credentialsOnDisk,
-  installKeys,
-} from "../lifecycle/credentials.ts";
+import { type Credentials, credentialsFromKeys, credentialsOnDisk, installKeys } from "../lifecycle/credentials.ts";
 import { type LifecycleInputs, lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import { machineFacts } from "../lifecycle/machine-facts.ts";
 import { authorityHash } from "../pki/authority-hash.ts";

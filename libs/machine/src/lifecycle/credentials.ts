@@ -1,43 +1,28 @@
 // How a lifecycle command authenticates: with the files on this machine, or, before it has written any, with
 // certificates that it issues in memory from the cluster's keys.
-import { existsSync, readFileSync } from "node:fs";
-import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeClock, productVersion } from "@keelson/adapters/node";
+import { readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { AppError } from "@keelson/base";
-import { type ApiClient, createApiClient } from "@keelson/control";
 import type { MachineSettings } from "@keelson/lifecycle";
 import { issueCertificate, type KeyPair } from "@keelson/pki";
 import type { TlsMaterial } from "@keelson/ports";
+import { type ApiCredentials, installerKubeconfig } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import { ensureKubeconfigs, readKubeconfig } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
+import { findSettings } from "../settings/machine-settings.ts";
 import { storeAccess } from "../store/store-access.ts";
-
-export type ApiCredentials = {
-  readonly ca: string;
-  readonly token?: string | undefined;
-  readonly certificate?: string | undefined;
-  readonly key?: string | undefined;
-};
 
 export type Credentials = { readonly api: () => ApiCredentials; readonly store: () => TlsMaterial };
 
 /** The content of files below /etc/kubernetes/pki, by their names. */
 export type ClusterKeys = Readonly<Record<string, string>>;
 
-/** A client that fails over between `servers`. */
-export function apiAt(servers: readonly string[], { ca, token, certificate, key }: ApiCredentials): ApiClient {
-  const config = { servers, ca, token, certificate, key, namespace: undefined };
-  const userAgent = `keelson/${productVersion}`;
-  return createApiClient({ http: createNodeHttpClient(), clock: createNodeClock(), config, userAgent });
-}
-
 export function credentialsOnDisk(files: MachineFiles): Credentials {
   return {
     api: () => {
-      const path = ["super-admin", "admin", "kubelet"].map(files.kubeconfig).find((file) => existsSync(file));
-      const config = path === undefined ? undefined : readKubeconfig(path);
+      const isControlPlane = findSettings(files.settings)?.role !== "worker";
+      const config = readKubeconfig(isControlPlane ? installerKubeconfig(files) : files.kubeconfig("kubelet"));
       if (config === undefined) throw new AppError("machine.not-ready", "this machine has no certificate yet");
       return { ca: readFileSync(files.pki("ca.crt"), "utf8"), certificate: config.certificate, key: config.key };
     },

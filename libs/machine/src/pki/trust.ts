@@ -5,7 +5,7 @@ import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
 import { parse, stringify } from "yaml";
-import { apiWithToken, refused } from "../api/api-access.ts";
+import { apiAt, refused } from "../api/api-access.ts";
 import type { MachineFiles } from "../files.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { frontUrl } from "./kubeconfigs.ts";
@@ -29,7 +29,7 @@ export async function publishTrust(client: ApiClient, ca: string): Promise<void>
 
 /** Anyone may read the ConfigMap. The server is verified with the current trust bundle. */
 export async function followTrust(files: MachineFiles, settings: MachineSettings): Promise<void> {
-  const client = apiWithToken(frontUrl(settings), readFileSync(files.pki("ca.crt"), "utf8"), undefined);
+  const client = apiAt([frontUrl(settings)], { ca: readFileSync(files.pki("ca.crt"), "utf8") });
   try {
     const found = await client.get(resources.configmaps, clusterInfo);
     if (!found.ok) throw refused(clusterInfo, found.status);

@@ -20,6 +20,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     serviceCidr: cluster.serviceSubnet,
     dnsDomain: cluster.dnsDomain,
     storeUrls: storeAddresses.map(clientUrl),
+    followsStoreMembers: true,
     storeTls: pki.tls("store-client"),
     servingTls: pki.tls("apiserver"),
     kubeletTls: pki.tls("kubelet-client"),

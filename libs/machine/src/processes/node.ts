@@ -22,7 +22,7 @@ export function nodeProcesses(input: MachineInput): readonly ProcessSpec[] {
   const network =
     settings.runtime === "hollow"
       ? []
-      : [podNetwork(input, files.kubeconfig("kubelet")), proxy(input, files.kubeconfig("kubelet"))];
+      : [podNetwork(input, files.kubeconfig("pod-network")), proxy(input, files.kubeconfig("kube-proxy"))];
   return [...runtime, ...network, kubelet(input, runtime)];
 }
 
@@ -63,7 +63,10 @@ function podNetwork(input: MachineInput, kubeconfig: string): ProcessSpec {
 function proxy(input: MachineInput, kubeconfig: string): ProcessSpec {
   const { name, cluster } = input.settings;
   const instance = { ...onNode(input, "kube-proxy", machinePorts.proxyHealth), requiredFiles: [kubeconfig] };
-  return proxySpec(instance, { kubeconfig, nodeName: name, clusterCidr: cluster.podSubnet });
+  const reservedPorts = [...new Set([...Object.values(machinePorts), input.settings.apiPort])];
+  const spec = proxySpec(instance, { kubeconfig, nodeName: name, clusterCidr: cluster.podSubnet, reservedPorts });
+  // It stops last, so that its rules drop this machine's own endpoints.
+  return { ...spec, stage: 0 };
 }
 
 function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessSpec {

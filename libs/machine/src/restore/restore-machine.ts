@@ -21,7 +21,7 @@ import { checkpointFolder } from "../lifecycle/checkpoint.ts";
 import { type ClusterKeys, credentialsFromKeys, credentialsOnDisk, installKeys } from "../lifecycle/credentials.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
 import type { ClusterTrust } from "../lifecycle/survey.ts";
-import { authorityIn } from "../pki/trust.ts";
+import { caIn } from "../pki/trust.ts";
 import { peerUrl } from "../processes/store.ts";
 import { findSettings, loadSettings } from "../settings/machine-settings.ts";
 
@@ -105,7 +105,7 @@ async function run(files: MachineFiles, source: RestoreSource, inputs: Inputs): 
       warnings.push(...installFiles(files, origin?.files ?? {}));
     },
     publishJoinObjects: async (settings) => {
-      if (!(await trustsThisCa(files)))
+      if (origin === undefined && !(await trustsThisCa(files)))
         warnings.push(
           "the backup has no keys and is of a cluster with another CA: its workers, kubeconfig files and " +
             "service-account tokens do not work with this one. Join the workers again, or restore a backup that was " +
@@ -155,7 +155,7 @@ function installFiles({ root }: MachineFiles, texts: Readonly<Record<string, str
 /** Whether the restored cluster had published a CA that this machine has too. */
 async function trustsThisCa(files: MachineFiles): Promise<boolean> {
   const info = await withAdmin(files, (client) => client.get(resources.configmaps, "kube-public/cluster-info"));
-  const published = info.ok ? (authorityIn(info.object.data?.["kubeconfig"] ?? "") ?? "") : "";
+  const published = info.ok ? (caIn(info.object.data?.["kubeconfig"] ?? "") ?? "") : "";
   const own = readFileSync(files.pki("ca.crt"), "utf8");
   return certificatesIn(published).some((certificate) => own.includes(certificate.trim()));
 }

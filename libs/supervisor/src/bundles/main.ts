@@ -56,7 +56,10 @@ const { output } = await bundle.generate({
 await bundle.close();
 
 const chunks = new Map(output.filter((file) => file.type === "chunk").map((chunk) => [chunk.fileName, chunk]));
-for (const chunk of chunks.values()) rejectLocationDependent(chunk);
+for (const chunk of chunks.values()) {
+  rejectLocationDependent(chunk);
+  if (chunk.isEntry) rejectImportOfProgram(chunk);
+}
 mkdirSync(set, { recursive: true });
 for (const chunk of chunks.values()) {
   writeFileSync(join(set, chunk.fileName), chunk.code);
@@ -77,6 +80,23 @@ function rejectLocationDependent({ modules }: OutputChunk): void {
   }
 }
 
+/** The bundler may put a shared module into a program's entry. Another program that imports it would run that one's main. */
+function rejectImportOfProgram(entry: OutputChunk): void {
+  const other = [...chunksOf(entry)].find((name) => name !== entry.fileName && chunks.get(name)?.isEntry === true);
+  if (other !== undefined)
+    throw new Error(`${entry.fileName} would load ${other}: import the shared module statically`);
+}
+
+/** Names of all chunks that `entry` may load. */
+function chunksOf(entry: OutputChunk): ReadonlySet<string> {
+  const needed = new Set([entry.fileName]);
+  for (const name of needed) {
+    const { imports = [], dynamicImports = [] } = chunks.get(name) ?? {};
+    for (const other of [...imports, ...dynamicImports]) if (chunks.has(other)) needed.add(other);
+  }
+  return needed;
+}
+
 function linesOf({ code, map }: OutputChunk): SourceLines {
   if (map === null) return { sources: [], lines: [] };
   const origins = new SourceMap({ ...map, file: "", sourceRoot: "", sourcesContent: [] });
@@ -91,12 +111,7 @@ function linesOf({ code, map }: OutputChunk): SourceLines {
 
 /** With the manifests of the packages, which say where an import leads to, and the versions of modules from elsewhere. */
 function recordOf(entry: OutputChunk): BundleRecord {
-  const needed = new Set([entry.fileName]);
-  for (const name of needed) {
-    const { imports = [], dynamicImports = [] } = chunks.get(name) ?? {};
-    for (const other of [...imports, ...dynamicImports]) if (chunks.has(other)) needed.add(other);
-  }
-  const modules = [...needed].flatMap((name) => chunks.get(name)?.moduleIds ?? []).filter(isAbsolute);
+  const modules = [...chunksOf(entry)].flatMap((name) => chunks.get(name)?.moduleIds ?? []).filter(isAbsolute);
   const paths = new Set(modules.map((path) => relative(root, path)).filter((path) => !path.includes("node_modules/")));
   const manifests = new Set([...paths].map((path) => join(...path.split("/").slice(0, 2), "package.json")));
   return {

@@ -16,6 +16,7 @@ import {
   settleMs,
   textOf,
 } from "@keelson/pki";
+import { withScheduleStore } from "../../backup/schedule-store.ts";
 import type { MachineFiles } from "../../files.ts";
 import { natsConfigFile } from "../../processes/event-log.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
@@ -46,6 +47,8 @@ export async function runControlPlanePhase(phase: RotationPhase, input: PhaseInp
   if (phase === "prepare") return requireRotatable(target);
   const keys = await openNextKeys(rotation, settings().name, own);
   if (phase === "restart") {
+    const seed = must(keys.natsSeeds["system"], "a rotation has a new seed for each NATS user");
+    await withScheduleStore(files, settings().address, (store) => store.sealAgain(seed));
     replaceNatsSeeds(files, keys);
     return restartServers(machine.supervisor, signal);
   }
