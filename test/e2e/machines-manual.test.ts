@@ -1,5 +1,5 @@
-// Proves that docs/machines.md works as it is written: four machines, and on each what the page says is typed there, while somebody
-// writes on one that is left alone.
+// Proves that docs/machines.md and docs/backups.md work as written: their commands are typed on four machines, while a
+// client writes on one that is left alone.
 import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,22 +31,23 @@ test.skipIf(missing !== undefined)(
         (_, key?: string, more = "") => `${key === undefined ? lines.worker : lines.controlPlane}${more}`,
       );
     const type = async (name: string, text: string): Promise<void> => {
-      const script = `set -e\nexport PATH=${home}/bin:$PATH\ncd /root\n${typed(text)}`;
+      const script = `set -e\nexport PATH=${home}/bin:$PATH\ncd ${home}\n${typed(text)}`;
       const ran = await lab("run", name, "bash", "-c", script);
       expect(ran.code, `${name}: ${text}\n${ran.out}${ran.err}`).toBe(0);
       for (const [line] of ran.out.matchAll(/keelson join \S+:\d+ --token.*/g))
         lines[line.includes("--certificate-key") ? "controlPlane" : "worker"] = line;
     };
     try {
-      const pages = shellBlocks().filter(
-        ({ place, machines }) => place.startsWith("docs/machines.md") && machines.length > 0,
+      const pages = ["docs/machines.md", "docs/backups.md"].flatMap((page) =>
+        shellBlocks().filter(({ place, machines }) => place.startsWith(page) && machines.length > 0),
       );
-      for (const name of new Set(pages.flatMap(({ machines }) => machines))) if (name !== "anew") await lab("on", name);
+      for (const name of new Set(pages.flatMap(({ machines }) => machines)))
+        if (name !== "replaced") await lab("on", name);
       let writing: ReturnType<typeof spawn> | undefined;
       let written = "";
       for (const { machines, text } of pages) {
-        const names = machines.filter((name) => name !== "anew");
-        if (machines.includes("anew")) {
+        const names = machines.filter((name) => name !== "replaced");
+        if (machines.includes("replaced")) {
           // Until now everything was made; from here on machines go.
           writing ??= spawn(process.execPath, [program, "run", "cp-3", process.execPath, writer], {
             env: { ...process.env, ...env },
