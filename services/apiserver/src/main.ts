@@ -36,7 +36,7 @@ await runMain({
         ...(frontProxy === undefined ? [] : [{ port: "aggregated APIs", tls: frontProxy }]),
       ],
     });
-    // Only an encryption configuration can name a KMS plug-in.
+    // Only an encryption configuration can name a KMS plugin.
     const external = config.encryption.configFile === undefined ? undefined : await import("@keelson/adapters/grpc-js");
     return createApiserverService(
       {
