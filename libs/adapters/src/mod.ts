@@ -1,4 +1,5 @@
-// Everything that connects Keelson to Node. Processes import the entries of the folders instead (see node/mod.ts).
+// All Node.js adapters. Processes import the entry of each folder instead (see node/mod.ts).
+//
 // The Node process: clock, entropy, disk, telemetry and the entry point of binaries.
 export { createNodeCiphers } from "./node/ciphers.ts";
 export { createNodeClock } from "./node/clock.ts";
@@ -30,12 +31,12 @@ export { createNodeTelemetry } from "./telemetry/telemetry.ts";
 export { createNodeHttpClient } from "./http/client.ts";
 export { compressGzip, compressGzipPieces } from "./http/compress.ts";
 export { createNodeHttpServer } from "./http/server.ts";
-// HTTP for who stands between clients and servers
+// HTTP reverse proxy
 export { createNodeHttpRelay } from "./relay/relay.ts";
 // gRPC: server and client ports over @keelson/http2.
 export { createGrpcClient } from "./grpc/rpc-client.ts";
 export { createGrpcServer } from "./grpc/rpc-server.ts";
-// identity: keys of service-account tokens, certificates for requests of others
+// identity: service account token keys, and signing of certificate requests
 export type { AuthorityFiles } from "./identity/certificate-authority.ts";
 export { createCertificateAuthority } from "./identity/certificate-authority.ts";
 export { createOwnCertificates } from "./identity/own-certificates.ts";

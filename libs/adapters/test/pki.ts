@@ -1,9 +1,9 @@
-// Certificates for tests of TLS: one authority with a server and a client, and a stranger.
+// Certificates for TLS tests: a CA with a server and a client, and an untrusted client.
 import "reflect-metadata";
 import { BasicConstraintsExtension, SubjectAlternativeNameExtension, X509CertificateGenerator } from "@peculiar/x509";
 import type { TlsMaterial } from "@keelson/ports";
 
-/** A server and a client of one authority, and a client of another that nobody trusts. */
+/** A server and a client signed by one CA, and a client signed by an untrusted CA. */
 export async function makePki(): Promise<{ server: TlsMaterial; client: TlsMaterial; stranger: TlsMaterial }> {
   const own = await makeAuthority();
   const other = await makeAuthority();

@@ -1,7 +1,6 @@
 // One listening socket for gRPC and plain HTTP: HTTP/2 goes to the gRPC server, HTTP/1 (health probes, metrics,
-// version) to an HTTP handler. With TLS the protocol is what ALPN agreed on, else what the first bytes say; these also tell
-// who speaks TLS where a port takes both.
-// Owning the socket also gives exact errors for a busy port. Called by rpc-server.ts only.
+// version) to an HTTP handler. With TLS, ALPN selects the protocol; otherwise the first bytes do, and they also detect
+// TLS on a port that accepts both. Owning the socket gives exact errors for a port in use. Used only by rpc-server.ts.
 import { once } from "node:events";
 import { unlinkSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
@@ -16,9 +15,9 @@ export interface Acceptor {
   readonly address: string;
   /** No new connections; existing ones stay. */
   stop(): void;
-  /** Of all sockets, those that are closed included. */
+  /** The total over all sockets, including closed ones. */
   traffic(): RpcTraffic;
-  /** Cuts every connection. */
+  /** Destroys every connection. */
   destroy(): void;
 }
 
@@ -85,7 +84,7 @@ function plainServer(options: AcceptorOptions, track: (socket: Socket) => void):
 const tlsHandshake = 22;
 
 function mixedServer(options: AcceptorOptions, tls: ServerTls, track: (socket: Socket) => void): Server {
-  // Has no socket of its own. What passes under TLS is counted where it arrives.
+  // This server has no socket of its own. TLS traffic is counted on the outer socket.
   const secured = tlsServer(options, tls, (socket) => void socket.on("error", () => socket.destroy()));
   const server = createServer((socket) => {
     track(socket);
@@ -97,7 +96,7 @@ function mixedServer(options: AcceptorOptions, tls: ServerTls, track: (socket: S
   return server.once("close", () => secured.emit("close"));
 }
 
-/** Hands the connection over by its first bytes. */
+/** Dispatches the connection by its first bytes. */
 function route(socket: Socket, options: AcceptorOptions): void {
   onFirstBytes(socket, (head) => handOver(socket, head, options));
 }
@@ -108,7 +107,7 @@ function handOver(socket: Socket, head: Buffer, options: AcceptorOptions): void 
   else options.onHttp1(socket);
 }
 
-/** Shows what came first, which stays to be read. Who says nothing is cut off. */
+/** Peeks at the first bytes without consuming them. A client that sends nothing in time is disconnected. */
 function onFirstBytes(socket: Socket, next: (head: Buffer) => void): void {
   const timer = setTimeout(() => socket.destroy(), prefaceTimeoutMs);
   socket.once("close", () => clearTimeout(timer));
@@ -130,7 +129,7 @@ function tlsServer(options: AcceptorOptions, tls: ServerTls, track: (socket: Soc
       requestCert: tls.ca !== undefined,
       rejectUnauthorized: tls.requireClientCertificate,
       handshakeTimeout: prefaceTimeoutMs,
-      // gRPC clients offer h2 only. Who also offers HTTP/1.1 is a browser, a probe or curl, and wants plain HTTP.
+      // gRPC clients offer only h2. One that also offers HTTP/1.1 is a browser, a probe or curl, and wants plain HTTP.
       ALPNCallback: ({ protocols }) => ["http/1.1", "h2"].find((name) => protocols.includes(name)),
     },
     (socket) => {
@@ -141,7 +140,7 @@ function tlsServer(options: AcceptorOptions, tls: ServerTls, track: (socket: Soc
       else route(socket, options);
     },
   ).on("tlsClientError", (_error, socket) => socket.destroy());
-  // New connections get the new material, and with it new session tickets; those that exist live on.
+  // New connections get the new certificates and new session ticket keys; existing ones are unaffected.
   const off = tls.onChange?.(() => server.setSecureContext(secureContext(tls)));
   if (off !== undefined) server.once("close", off);
   return server;
@@ -158,7 +157,7 @@ function secureContext(tls: ServerTls): SecureContextOptions {
   };
 }
 
-/** Whether a verified certificate is not revoked, and has the name that is asked for. */
+/** Whether a verified certificate is not revoked and has the required name. */
 function isAllowed(socket: TLSSocket, tls: ServerTls): boolean {
   if (tls.revoked !== undefined && hasRevoked(socket, tls.revoked)) return false;
   if (tls.allowedCommonName === undefined && tls.allowedHostname === undefined) return true;
@@ -169,7 +168,7 @@ function isAllowed(socket: TLSSocket, tls: ServerTls): boolean {
   return tls.allowedHostname === undefined || certificate.checkHost(tls.allowedHostname) !== undefined;
 }
 
-/** Those that signed the client's certificate count, too. */
+/** Checks the whole chain, not only the client's certificate. */
 function hasRevoked(socket: TLSSocket, revoked: ReadonlySet<string>): boolean {
   let certificate = socket.getPeerX509Certificate();
   for (let depth = 0; certificate !== undefined && depth < chainLengthMax; depth++) {
@@ -210,7 +209,7 @@ async function isStale(path: string): Promise<boolean> {
     await once(probe, "connect");
     return false;
   } catch {
-    return true; // refused: nobody listens behind the file
+    return true; // refused: nothing listens on it
   } finally {
     probe.destroy();
   }

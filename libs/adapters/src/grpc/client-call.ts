@@ -1,6 +1,6 @@
-// One gRPC call on an HTTP/2 stream, client side: request messages out, response messages and one status in. It may
-// have to wait for a connection; what is sent until then is kept. A call that the server surely has not looked at
-// (REFUSED_STREAM, or above the last stream of a GOAWAY) is made once more. Made by rpc-client.ts.
+// The client side of one gRPC call on an HTTP/2 stream: sends request messages, receives response messages and one
+// status. Messages are buffered while it waits for a connection. A call that the server provably did not process
+// (REFUSED_STREAM, or above the last stream id of a GOAWAY) is retried once. Created by rpc-client.ts.
 import type { Init } from "@keelson/base";
 import { errorCode, type HeaderList, type MessageHead, type Stream } from "@keelson/http2";
 import { RpcError, rpcStatus, type RpcMethod, type RpcStatusCode, type RpcStream } from "@keelson/ports";
@@ -10,20 +10,20 @@ import { receiveBytesMax, streamBufferBytesMax, timerMsMax } from "./limits.ts";
 import { MessageReader, messageHeadBytes, writeMessageHead } from "./message-reader.ts";
 import { decodeStatusText } from "./status.ts";
 
-/** Who makes the call. */
+/** The channel that makes the call. */
 export interface CallOwner {
-  /** Asks for a stream: `begin` or `refuse` of the call comes now or later. */
+  /** Requests a stream; the call's `begin` or `refuse` follows, now or later. */
   submit(call: ClientCall): void;
-  /** The call needs nothing any more. */
+  /** Releases a finished call. */
   forget(call: ClientCall): void;
 }
 
 export type CallOptions = {
   readonly head: HeaderList;
   readonly timeoutMs: number | undefined;
-  /** Of a response message; what it throws ends the call with INTERNAL. */
+  /** Takes a response message. If it throws, the call ends with INTERNAL. */
   readonly onMessage: (message: Uint8Array) => void;
-  /** The call is over; undefined: with OK. */
+  /** The call has ended; undefined means OK. */
   readonly onStatus: (error: RpcError | undefined) => void;
 };
 
@@ -35,7 +35,7 @@ export class ClientCall implements LinkCall {
   readonly #owner: CallOwner;
   #link: CallLink | undefined;
   #stream: Stream | undefined;
-  /** Requests that are kept: until there is a stream, and a lone one until an answer comes. */
+  /** Buffered requests: all until there is a stream, and a single one until a response arrives, for a retry. */
   #kept: Uint8Array[] = [];
   #keptBytes = 0;
   #sent = 0;
@@ -60,7 +60,7 @@ export class ClientCall implements LinkCall {
     return this.#over;
   }
 
-  // What the user does.
+  // Called by the user.
 
   /** False when the caller should wait for `drained`. */
   send(message: Uint8Array): boolean {
@@ -96,7 +96,7 @@ export class ClientCall implements LinkCall {
     this.#finish(new RpcError(status, text));
   }
 
-  /** No more credit for the server until `resume`. */
+  /** Withholds flow-control credit from the server until `resume`. */
   pause(): void {
     this.#paused = true;
     this.#stream?.pause();
@@ -107,9 +107,9 @@ export class ClientCall implements LinkCall {
     this.#stream?.resume();
   }
 
-  // What the link does.
+  // Called by the connection.
 
-  /** Sends what was kept on a stream of its own. */
+  /** Sends the buffered requests on the stream. */
   begin(stream: Stream, link: CallLink): void {
     this.#stream = stream;
     this.#link = link;
@@ -122,7 +122,7 @@ export class ClientCall implements LinkCall {
     else this.#room();
   }
 
-  /** There is no connection for it. */
+  /** Fails the call because there is no connection. */
   refuse(error: RpcError): void {
     this.#finish(error);
   }
@@ -180,7 +180,7 @@ export class ClientCall implements LinkCall {
     this.#link?.next();
   }
 
-  /** Nothing of it can have had an effect, and all of its requests are still here. */
+  /** Whether the call can be retried: it had no effect, and all of its requests are still buffered. */
   get #repeatable(): boolean {
     return !this.#answered && this.#requestsEnded && this.#sent === this.#kept.length && this.#sent <= 1;
   }
@@ -200,7 +200,7 @@ export class ClientCall implements LinkCall {
     this.#over = true;
     clearTimeout(this.#timer);
     this.#kept = [];
-    // A server may answer before it was told everything.
+    // A server may finish the call before the client has sent all requests.
     if (this.#stream?.closed === false && !this.#stream.localEnded) this.#stream.reset(errorCode.noError);
     this.#owner.forget(this);
     this.#options.onStatus(error);
@@ -237,7 +237,7 @@ export function openStream<Request, Response>(
   };
 }
 
-/** How gRPC reads the error codes of HTTP/2. */
+/** gRPC's mapping of HTTP/2 error codes to status codes. */
 function resetStatus(code: number): RpcStatusCode {
   switch (code) {
     case errorCode.refusedStream:
@@ -253,7 +253,7 @@ function resetStatus(code: number): RpcStatusCode {
   }
 }
 
-/** How gRPC reads HTTP statuses of servers that do not speak it. */
+/** gRPC's mapping of HTTP statuses to status codes, for servers that do not speak gRPC. */
 function httpStatus(status: number): RpcStatusCode {
   switch (status) {
     case 400:

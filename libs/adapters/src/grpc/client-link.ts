@@ -1,6 +1,6 @@
-// One connection of a client: dials, speaks HTTP/2, keeps itself alive, and gives streams to calls as the server
-// allows. It is used once: when it is lost or the server says GOAWAY, its owner makes another. Made by rpc-client.ts for
-// gRPC and by http/http2-origin.ts for requests.
+// One client connection: dials, speaks HTTP/2, sends keepalive pings, and assigns streams to calls within the server's
+// limit. It is not reused: after a loss or GOAWAY its owner creates another. Used by rpc-client.ts for gRPC and by
+// http/http2-origin.ts for HTTP.
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { Deque } from "@keelson/base";
@@ -9,10 +9,10 @@ import type { ClientTls } from "@keelson/ports";
 import { ConnectionPump } from "./connection-pump.ts";
 import { clientKeepaliveMs, clientKeepaliveTimeoutMs, connectTimeoutMs } from "./limits.ts";
 
-/** What a link carries: one request, with what comes back. */
+/** One request and its response on a connection. */
 export interface LinkCall extends StreamReceiver {
   readonly head: HeaderList;
-  /** Nobody waits for it any more. */
+  /** The call has ended or was cancelled. */
   readonly over: boolean;
   /** Sends the rest of the request. */
   begin(stream: Stream, link: CallLink): void;
@@ -20,27 +20,27 @@ export interface LinkCall extends StreamReceiver {
 
 /** The connection that a call's stream is on. */
 export interface CallLink {
-  /** The transport has ended: what happened to a call is not known. */
+  /** The transport has closed, so the outcome of the call is unknown. */
   readonly lost: boolean;
-  /** A stream has closed: another call may have its turn. */
+  /** A stream has closed, so a queued call can start. */
   next(): void;
 }
 
 export type LinkTarget = {
   readonly address: string;
   readonly tls: ClientTls | undefined;
-  /** What the certificate has to be for; undefined: the host of the address. */
+  /** The name to verify the certificate against; undefined means the host of the address. */
   readonly serverName: string | undefined;
-  /** Offers HTTP/1.1 beside HTTP/2: a server that prefers it loses the connection, and `speaksHttp1` says so. */
+  /** Also offer HTTP/1.1 in ALPN. If the server picks it, the connection is closed and `speaksHttp1` is set. */
   readonly offersHttp1?: boolean;
 };
 
 export type LinkEvents = {
   /** The server has shown that it speaks HTTP/2. */
   readonly onReady: () => void;
-  /** No further calls: the server drains. Those under way go on. */
+  /** The server is draining: no new calls, but those in flight continue. */
   readonly onGoaway: () => void;
-  /** The connection is gone, or never came about; calls that had a stream have been told. */
+  /** The connection closed or was never established; calls that had a stream have been notified. */
   readonly onLost: (problem: string) => void;
 };
 
@@ -48,7 +48,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
   readonly #events: LinkEvents;
   readonly #pump: ConnectionPump;
   readonly #socket: Socket;
-  /** Calls beyond what the server takes at once. */
+  /** Calls queued beyond the server's limit of concurrent streams. */
   readonly #waiting = new Deque<Call>();
   #ready = false;
   #closing = false;
@@ -64,7 +64,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     this.#isLocal = target.address.startsWith("unix:");
     this.#socket = dial(target);
     this.#socket.setNoDelay(true);
-    this.#deadline = setTimeout(() => this.#giveUp("connecting took too long"), connectTimeoutMs);
+    this.#deadline = setTimeout(() => this.#giveUp("timed out connecting"), connectTimeoutMs);
     this.#socket.on("error", (error) => (this.#problem = error.message));
     if (target.offersHttp1 === true) this.#socket.once("secureConnect", () => this.#requireHttp2());
     this.#pump = new ConnectionPump(this.#socket, "client", {
@@ -76,7 +76,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     });
   }
 
-  /** The connection is over, also while its calls are being told so. */
+  /** Whether the connection has closed; already true while its calls are being notified. */
   get lost(): boolean {
     return this.#pump.connection.over;
   }
@@ -86,22 +86,22 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     return this.#ready;
   }
 
-  /** Whether calls may be given to it; they may have to wait for their turn. */
+  /** Whether it accepts calls, which may be queued. */
   get usable(): boolean {
     return this.#ready && !this.lost && !this.#closing && !this.#pump.connection.goneAway;
   }
 
-  /** Whether a call would have its turn at once. */
+  /** Whether a call would start at once. */
   get hasRoom(): boolean {
     return this.#pump.connection.canOpen;
   }
 
-  /** Known after the handshake; only of a server that was offered it. */
+  /** Whether the server picked HTTP/1.1 in ALPN; known after the handshake. */
   get speaksHttp1(): boolean {
     return this.#speaksHttp1;
   }
 
-  /** Everything that the server has sent so far. */
+  /** Bytes received so far. */
   get receivedBytes(): number {
     return this.#socket.bytesRead;
   }
@@ -112,7 +112,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     else this.#waiting.pushBack(call);
   }
 
-  /** A stream has closed: a call that waits has its turn. */
+  /** A stream has closed, so a queued call can start. */
   next(): void {
     const { connection } = this.#pump;
     while (connection.canOpen) {
@@ -123,14 +123,14 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     if (this.#closing) this.#closeWhenIdle();
   }
 
-  /** Ends the connection as soon as no call is under way on it. */
+  /** Closes the connection as soon as no call is in flight. */
   retire(): void {
     this.#closing = true;
     if (this.#ready) this.#closeWhenIdle();
     else this.#socket.destroy();
   }
 
-  /** Calls that wait for their turn, to be given elsewhere. */
+  /** Removes the queued calls, so that they can use another connection. */
   takeWaiting(): Call[] {
     const calls: Call[] = [];
     for (let call = this.#waiting.popFront(); call !== undefined; call = this.#waiting.popFront()) calls.push(call);
@@ -145,7 +145,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
   #begin(call: Call): void {
     const { connection } = this.#pump;
     call.begin(connection.open(call.head, call), this);
-    // The last stream id: as if the server had said GOAWAY, further calls need another connection.
+    // Stream ids are exhausted. As after a GOAWAY, further calls need another connection.
     if (connection.goneAway && !this.lost && !this.#closing) this.#goaway(0, "");
   }
 
@@ -153,13 +153,13 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     this.#ready = true;
     clearTimeout(this.#deadline);
     this.#deadline = undefined;
-    // On one machine the kernel tells at once when the other side is gone, and servers built on grpc-go end connections
+    // No keepalive on local connections: the kernel reports a dead peer at once, and grpc-go servers close connections
     // that ping more often than every five minutes.
     if (!this.#isLocal) this.#keepalive = setInterval(() => this.#beat(), clientKeepaliveMs).unref();
     this.#events.onReady();
   }
 
-  /** Pings while calls are under way and nothing was heard since the last time. */
+  /** Pings if calls are in flight and nothing was received since the last check. */
   #beat(): void {
     const heard = this.#socket.bytesRead !== this.#receivedBytes;
     this.#receivedBytes = this.#socket.bytesRead;
@@ -177,7 +177,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
   }
 
   #goaway(code: number, text: string): void {
-    if (code !== 0) this.#problem = `the server closes the connection: ${text === "" ? `code ${code}` : text}`;
+    if (code !== 0) this.#problem = `the server closed the connection: ${text === "" ? `code ${code}` : text}`;
     this.#events.onGoaway();
     this.retire();
   }

@@ -1,5 +1,5 @@
-// Proves what a caller is told when the connection goes away under its call: UNAVAILABLE, as gRPC reads a lost transport,
-// and never the code that only a peer's RST_STREAM stands for.
+// Proves that a call whose connection is lost fails with UNAVAILABLE, as gRPC specifies, and never with a code that
+// stands for a peer's RST_STREAM.
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { expect, it } from "vitest";

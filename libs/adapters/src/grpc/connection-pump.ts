@@ -1,6 +1,6 @@
-// Moves bytes between a socket and an HTTP/2 connection. Output is written once per turn: when the event that caused
-// it and all its promises have run, so that a batch of answers is one system call. A socket that takes no more holds
-// back the data of streams, and, when even the rest piles up, the reading of further input.
+// Moves bytes between a socket and an HTTP/2 connection. Output is written once per event loop turn, after all
+// microtasks, so a batch of responses costs one system call. When the socket is full, stream data is held back; if
+// control frames pile up as well, reading pauses too.
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { Deque } from "@keelson/base";
@@ -16,15 +16,15 @@ import type { Intake, Taken } from "./intake.ts";
 import { lingerMs, prefaceTimeoutMs } from "./limits.ts";
 import { asBytes } from "./raw-bytes.ts";
 
-/** What a pump's owner hears. */
+/** Events for the pump's owner. */
 export type PumpEvents = Pick<ConnectionHost, "onRequest" | "onGoaway" | "onPong"> & {
-  /** The peer's settings have come. */
+  /** The peer's SETTINGS have arrived. */
   readonly onSettled?: () => void;
-  /** The socket has closed; streams have been told before. */
+  /** The socket has closed; its streams have already been notified. */
   readonly onClosed: (end: ConnectionEnd | undefined) => void;
 };
 
-/** Of the server's side of a connection. */
+/** Options for the server side of a connection. */
 export type Serving = {
   /** Shared by all connections of a server. */
   readonly intake: Intake;
@@ -40,7 +40,7 @@ export class ConnectionPump {
   #writable = true;
   /** What the socket has not written yet, in order. */
   readonly #unwritten = new Deque<Uint8Array>();
-  /** Nothing is read while output piles up, nor while the connection waits for the next round of its server. */
+  /** Reading is paused while output piles up, and while the connection waits for the next intake round. */
   #held = false;
   #awaitsRound = false;
   readonly #intake: Intake | undefined;
@@ -49,7 +49,7 @@ export class ConnectionPump {
   #timer: NodeJS.Timeout | undefined;
   readonly #flushLater = (): void => process.nextTick(this.#flush);
   readonly #flush = (): void => this.flush();
-  /** TLS tells of every write a turn later; only then is its memory free. */
+  /** TLS completes each write a turn later; only then can its buffer be reused. */
   readonly #written: (() => void) | undefined;
 
   constructor(socket: Socket, role: Role, events: PumpEvents, serving?: Serving) {
@@ -58,7 +58,7 @@ export class ConnectionPump {
     this.#events = events;
     this.#written = socket instanceof TLSSocket ? () => this.#recycle() : undefined;
     const host: ConnectionHost = {
-      // Behind the promises that are due: a tick that is asked for by the last of them comes after all of them.
+      // A tick scheduled from a microtask runs after all pending microtasks.
       onOutput: () => queueMicrotask(this.#flushLater),
       onRequest: (stream, head, ended) => {
         events.onRequest(stream, head, ended);
@@ -77,7 +77,7 @@ export class ConnectionPump {
     this.connection.start();
   }
 
-  /** Writes what there is. */
+  /** Writes the pending output. */
   flush(): void {
     const { connection, socket } = this;
     while (this.#writable && connection.outputBytes > 0) {
@@ -95,7 +95,7 @@ export class ConnectionPump {
     if (this.#end !== undefined && connection.outputBytes === 0 && !socket.writableEnded) socket.end();
   }
 
-  /** Says good-bye and closes. */
+  /** Sends GOAWAY and closes. */
   end(): void {
     this.connection.end(errorCode.noError, "");
   }
@@ -151,7 +151,7 @@ export class ConnectionPump {
     this.flush();
   }
 
-  /** Lets the last output out, then closes; a peer that does not close its side in time is cut off. */
+  /** Flushes the last output, then closes. A peer that does not close its side in time is disconnected. */
   #close(end: ConnectionEnd): void {
     this.#end = end;
     clearTimeout(this.#timer);

@@ -1,5 +1,5 @@
-// Proves that clients which break rules or bounds cost the server no more than their own connection: floods end with
-// GOAWAY, oversized metadata with a status, those who do not read are held back, and others are served meanwhile.
+// Proves that a client that violates the protocol or its limits affects only its own connection: floods end with
+// GOAWAY, oversized metadata gets a status, slow readers get back-pressure, and other clients are still served.
 import { connect, type ClientHttp2Session } from "node:http2";
 import { connect as connectSocket, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";

@@ -32,8 +32,8 @@ export class Inbox<Message> implements AsyncIterable<Message> {
   }
 
   /**
-   * Drops what is queued and fails the reader at once, even after a `finish` it has not seen yet: some callers end
-   * their requests in the moment in which they reset the call.
+   * Drops what is queued and fails the reader at once, even after a `finish` that it has not seen yet, because some
+   * clients half-close at the moment they reset the call.
    */
   abort(error: Error): void {
     this.#queue.clear();

@@ -1,5 +1,5 @@
-// Proves that a server begins a burst of calls a round at a time, so that its timers and its other clients come in between, and
-// that it answers all of them.
+// Proves that a server starts a burst of calls in rounds, so that timers and other clients run in between, and that it
+// answers all of them.
 import { expect, it } from "vitest";
 import { unary } from "@keelson/ports";
 import { textMethod } from "../../test/text-method.ts";

@@ -1,10 +1,10 @@
-// How many requests one server begins before everything else has its turn. Sockets can hold tens of thousands, and a process that
-// began them all at once would hear no peer, fire no timer and see no other client for seconds. So the connections that bring
-// many share a round; one that has had its share waits for the next, and its client with it. A quiet client never waits.
-// The head of a request is one step and the end of its body another: clients may send thousands of heads before any body.
+// Limits how many requests a server starts per event loop turn. Sockets can hold tens of thousands, and starting them
+// all at once would starve peers, timers and other clients for seconds. Busy connections therefore share a budget per
+// round; one that has used its share is not read until the next round. A quiet client never waits. A request's headers
+// and the end of its body each count as a step, since a client may send thousands of headers before any body.
 import { roundShareMin } from "./limits.ts";
 
-/** What one connection has taken of which round. */
+/** The steps that one connection has used in a round. */
 export type Taken = { round: number; steps: number };
 
 export class Intake {
@@ -18,14 +18,14 @@ export class Intake {
     this.#stepsPerRound = stepsPerRound;
   }
 
-  /** Counts a step. False: the connection has had its share, and is to `wait`. */
+  /** Counts a step. False if the connection has used its share and must `wait`. */
   step(taken: Taken): boolean {
     if (taken.round !== this.#round) Object.assign(taken, { round: this.#round, steps: 0 });
     const share = this.#stepsPerRound / Math.max(this.#crowd, this.#waiting.length + 1);
     return ++taken.steps < Math.max(roundShareMin, share);
   }
 
-  /** `goOn` is called in the next round, which begins when every socket has been looked at. */
+  /** Calls `goOn` in the next round, which starts after every socket has been polled. */
   wait(goOn: () => void): void {
     if (this.#waiting.push(goOn) === 1) setImmediate(() => this.#nextRound());
   }

@@ -1,13 +1,13 @@
-// gRPC's message framing, reading side: one flag byte, a length of four bytes, the message. Takes DATA payloads as
-// they come and gives whole messages in memory of their own, since the payloads are gone after the call. A message
-// that fits its frame, as nearly all do, costs one copy and no state.
+// Parses gRPC message framing: a flag byte, a four-byte length, the message. Takes DATA payloads as they arrive and
+// returns whole messages as copies, since a payload is valid only during the call. A message within one frame, as
+// nearly all are, costs one copy and no state.
 import { gunzipSync, inflateSync } from "node:zlib";
 import { allocateBytes, messageOf } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { asBytes } from "./raw-bytes.ts";
 
 export const messageHeadBytes = 5;
-/** Memory for a message grows with what has come, so that a length alone reserves nothing. */
+/** A message's buffer grows with the data received, so a declared length alone allocates little. */
 const firstPartBytes = 64 * 1024;
 const growth = 8;
 
@@ -15,7 +15,7 @@ export type MessageReaderOptions = {
   readonly maxBytes: number;
   /** `grpc-encoding` of the call. */
   readonly encoding: string | undefined;
-  /** Small messages may share memory: right for those that are done with soon, together with their neighbours. */
+  /** Small messages may share a pooled buffer. Suitable for short-lived messages. */
   readonly shared: boolean;
 };
 
@@ -23,7 +23,7 @@ export type MessageReaderOptions = {
 export class MessageReader {
   readonly #options: MessageReaderOptions;
   readonly #onMessage: (message: Uint8Array) => void;
-  /** Head and body of the message that is under way. */
+  /** Header and body of the partial message. */
   #part: Uint8Array = new Uint8Array(0);
   #have = 0;
 
@@ -52,7 +52,7 @@ export class MessageReader {
     }
   }
 
-  /** Takes what belongs to the message under way. Returns where the rest begins. */
+  /** Consumes the bytes of the partial message, and returns the offset of the rest. */
   #collect(bytes: Uint8Array, start: number, end: number): number {
     let at = start;
     if (this.#have < messageHeadBytes) at = this.#take(bytes, at, Math.min(end, at + messageHeadBytes - this.#have));
@@ -114,7 +114,7 @@ export function wholeMessage(
   return message;
 }
 
-/** Up to this a loop is faster than a call into the engine. */
+/** Up to this length, a loop is faster than a call into V8's runtime. */
 const shortBytes = 48;
 
 function lengthAt(bytes: Uint8Array, at: number, maxBytes: number): number {

@@ -1,5 +1,5 @@
-// Plain HTTP beside gRPC on the same port: health probes, metrics, version, JSON. By HTTP/1 through Node's server; by
-// HTTP/2 on a stream of the connection that gRPC uses, for small answers only.
+// Plain HTTP on the gRPC port: health probes, metrics, version and the JSON gateway. HTTP/1 goes through Node's server;
+// HTTP/2 uses a stream of the gRPC connection and supports only small responses.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { HeaderList, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpHandler, Logger, PlainHttpAnswer, RpcListenOptions } from "@keelson/ports";
@@ -45,9 +45,9 @@ function serveHandler(handler: HttpHandler, logger: Logger) {
   };
 }
 
-/** Probes and browsers that speak HTTP/2 get what HTTP/1 gets; 415 where there is nothing but gRPC. */
+/** Serves a non-gRPC HTTP/2 request like an HTTP/1 one; 415 if the port serves only gRPC. */
 export function answerPlainly(stream: Stream, head: MessageHead, server: PlainHttp): void {
-  // As in HTTP/1, the answer comes behind the request; a body is not looked at.
+  // As in HTTP/1, respond after the request has ended; the body is ignored.
   const answer = (): void => respondPlainly(stream, head, server);
   stream.receiver = {
     onData: (_bytes, _start, _end, ended) => {

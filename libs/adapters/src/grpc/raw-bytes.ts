@@ -1,5 +1,5 @@
-// Views, not copies, between Node's Buffer and plain Uint8Array. What enters the product must be plain: `slice`
-// of a Buffer is a view where that of a Uint8Array is a copy.
+// Zero-copy conversions between Node's Buffer and a plain Uint8Array. Only plain arrays may leave the adapters, because
+// `slice` returns a view on a Buffer but a copy on a Uint8Array.
 
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -89,7 +89,7 @@ class GrpcChannel implements RpcChannel, CallOwner {
     return call;
   }
 
-  /** The header list of a request: one per method, plus what is particular to the call. */
+  /** The request headers: cached per method, plus those specific to the call. */
   #head(path: string, { metadata, timeoutMs }: RpcCallOptions): HeaderList {
     let head = this.#heads.get(path);
     if (head === undefined) {
@@ -128,7 +128,7 @@ class GrpcChannel implements RpcChannel, CallOwner {
     this.#calls.delete(call);
   }
 
-  /** Sees to it that the pending calls get a connection, or are refused. */
+  /** Connects for the pending calls, or fails them. */
   #connect(): void {
     if (this.#link !== undefined) return;
     if (this.#closed || performance.now() < this.#retryAtMs) {
@@ -152,7 +152,7 @@ class GrpcChannel implements RpcChannel, CallOwner {
     this.#link = link;
   }
 
-  /** This connection takes no more calls: what waits for it goes to another. */
+  /** Moves the queued calls of a connection that accepts no more to a new one. */
   #replace(link: ClientLink<ClientCall>): void {
     if (this.#link === link) this.#link = undefined;
     this.#pending.push(...link.takeWaiting());

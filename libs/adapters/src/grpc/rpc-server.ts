@@ -36,11 +36,11 @@ import { readTimeout, statusOnly } from "./status.ts";
 
 type Method = RpcMethod<unknown, unknown>;
 type Serve = Pick<Route, "onMessage" | "onEnd"> & {
-  /** Of a stream: runs the handler at once, before its first message. */
+  /** For streaming calls: starts the handler before the first message. */
   readonly onStart?: (call: ServerCall) => void;
 };
 
-/** What becomes of a request, by its head. */
+/** How a request is handled, as decided from its headers. */
 type Reception =
   | { readonly kind: "refuse"; readonly refuse: (stream: Stream) => void }
   | { readonly kind: "plain" }
@@ -86,7 +86,7 @@ class GrpcServer implements RpcListener {
       onHttp2: (socket) => this.#connect(socket),
       onHttp1: (socket) => void this.#http1.emit("connection", socket),
     });
-    this.#http1.emit("listening"); // it has no socket of its own: this starts Node's watch over slow requests
+    this.#http1.emit("listening"); // it has no socket of its own; this starts Node's request timeout checks
   }
 
   get address(): string {
@@ -108,7 +108,7 @@ class GrpcServer implements RpcListener {
       connection.end(errorCode.noError, "");
     }
     await this.#until(() => this.#pumps.size === 0, flushGraceMs);
-    this.#http1.close(); // ends that watch
+    this.#http1.close(); // stops those checks
     this.#http1.closeAllConnections();
     this.#acceptor?.destroy();
   }
@@ -186,11 +186,11 @@ class GrpcServer implements RpcListener {
   }
 }
 
-/** Time for last statuses to reach the sockets before these are cut. */
+/** Time for the last statuses to be written before the sockets are destroyed. */
 const flushGraceMs = 100;
 const pollMs = 2;
 
-/** Who is on the other end of a connection, and whether he is still there. */
+/** One client connection on the server: the peer's identity, and keepalive. */
 class ServerConnection implements CallHost {
   readonly logger: Logger;
   readonly #socket: Socket;
@@ -319,7 +319,8 @@ async function runStream(
   call.host.running++;
   try {
     const sink = {
-      // What is sent after the caller has gone is dropped; saying "go on" lets the handler notice through its context.
+      // Messages sent after the client has gone are dropped. Returning true keeps the handler from waiting, so it sees
+      // the cancellation in its context.
       send: (message: unknown) => call.send(encode(message)),
       drained: () => call.drained(),
       flushHeaders: () => call.sendHead(),
@@ -337,7 +338,7 @@ function decode(method: Method, bytes: Uint8Array): unknown {
   try {
     return method.decodeRequest(bytes);
   } catch (error) {
-    // The words of Go's library, which has others for streams.
+    // grpc-go's messages, which differ for streaming calls.
     const streams = method.requestStream || method.responseStream;
     const what = streams ? "failed to unmarshal the received message" : "error unmarshalling request";
     throw new RpcError(rpcStatus.internal, `grpc: ${what}: ${messageOf(error)}`);

@@ -1,5 +1,5 @@
-// One gRPC call on an HTTP/2 stream, server side: messages in, answer, status, deadline, cancellation. A call ends
-// once, with a status in its trailers (or in its head when nothing was answered before). Made by rpc-server.ts.
+// The server side of one gRPC call on an HTTP/2 stream: requests, responses, status, deadline and cancellation. A call
+// ends once, with a status in its trailers, or in its headers if nothing was sent before. Created by rpc-server.ts.
 import { messageOf } from "@keelson/base";
 import type { HeaderList, MessageHead, Stream, StreamReceiver } from "@keelson/http2";
 import {
@@ -26,11 +26,11 @@ export interface CallHost {
   readonly logger: Logger;
   readonly peer: string;
   readonly peerCommonName: string | undefined;
-  /** Handlers that have not ended, whether or not somebody still waits for them. */
+  /** Running handlers, including those of cancelled calls. */
   running: number;
 }
 
-/** How a request head is to be served: worked out once per head, which many calls share. */
+/** How a request is served. Computed once per header block, which many calls share. */
 export interface Route {
   readonly path: string;
   readonly metadata: RpcMetadata;
@@ -38,7 +38,7 @@ export interface Route {
   readonly reading: MessageReaderOptions;
   /** Takes each request message. */
   readonly onMessage: (call: ServerCall, message: Uint8Array) => void;
-  /** The caller sends no more. */
+  /** The client has half-closed. */
   readonly onEnd: (call: ServerCall) => void;
 }
 
@@ -48,9 +48,9 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
   readonly stream: Stream;
   readonly route: Route;
   readonly host: CallHost;
-  /** Of a unary call: the handler has its request. */
+  /** For a unary call: the handler has been started. */
   started = false;
-  /** Of a call with streams: its requests. */
+  /** For a streaming call: its requests. */
   inbox: Inbox<unknown> | undefined = undefined;
   #ended = false;
   #headSent = false;
@@ -104,7 +104,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
       this.#read(bytes, start, end);
     } catch (error) {
       this.fail(error);
-      this.#cancel(); // nobody reads what the handler may still say
+      this.#cancel(); // further output of the handler is dropped
       return;
     }
     if (ended) this.route.onEnd(this);
@@ -134,9 +134,9 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
     for (const callback of callbacks) callback();
   }
 
-  // What the server does with it.
+  // Called by the server.
 
-  /** Status sent, or the caller has gone: nothing more can be answered. */
+  /** The status was sent or the client has gone, so nothing more can be sent. */
   get ended(): boolean {
     return this.#ended;
   }
@@ -156,21 +156,21 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
     return stream.queuedBytes < streamBufferBytesMax;
   }
 
-  /** Resolves when there is room for another message, or the call has ended. */
+  /** Resolves when another message can be queued, or the call has ended. */
   drained(): Promise<void> {
     if (this.#ended || this.stream.queuedBytes < streamBufferBytesMax) return Promise.resolve();
     this.stream.wantsDrain = true;
     return new Promise((resolve) => (this.#onRoom ??= []).push(resolve));
   }
 
-  /** The one answer of a unary call. */
+  /** Sends the response of a unary call. */
   answer(message: Uint8Array): void {
     if (this.#ended) return;
     this.send(message);
     this.end();
   }
 
-  /** The one answer of a unary call, pulled as fast as the caller takes it. */
+  /** Sends the response of a unary call in chunks, as fast as the client reads them. */
   async answerInPieces({ byteLength, pieces }: RpcPieces): Promise<void> {
     if (this.#ended) return;
     this.sendHead();
@@ -183,7 +183,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
       await this.drained();
     }
     if (left === 0) this.end();
-    else this.fail(new RpcError(rpcStatus.internal, "the answer has another size than was said"));
+    else this.fail(new RpcError(rpcStatus.internal, "the response does not have its declared size"));
   }
 
   /** Ends the call with a status; undefined: OK. */
@@ -246,7 +246,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
   }
 }
 
-/** A call that cannot even begin: its head broke the bounds. */
+/** Rejects a call whose headers exceed the limits. */
 export function refuseOversized(stream: Stream): void {
   stream.end(statusOnly({ code: rpcStatus.resourceExhausted, details: "received metadata size exceeds limit" }));
 }

@@ -1,4 +1,4 @@
-// gRPC's words on HTTP/2: response head, trailers, status text, timeouts (the gRPC over HTTP/2 protocol document).
+// gRPC's use of HTTP/2 headers: response headers, trailers, status messages and timeouts, as in "gRPC over HTTP2".
 import { HeaderList } from "@keelson/http2";
 import type { RpcStatusCode } from "@keelson/ports";
 import { timerMsMax } from "./limits.ts";
@@ -12,14 +12,14 @@ const head = [
 
 /** Before the first message. */
 export const responseHead = new HeaderList(head);
-/** After the last one of a call that went well. */
+/** The trailers of a successful call. */
 export const okTrailers = new HeaderList([["grpc-status", "0"]]);
 
 export function statusTrailers(status: CallStatus): HeaderList {
   return new HeaderList([], statusFields(status));
 }
 
-/** Head and trailers in one, for a call that has no message. */
+/** A Trailers-Only response, for a call without messages. */
 export function statusOnly(status: CallStatus | undefined): HeaderList {
   return new HeaderList(head, status === undefined ? [["grpc-status", "0"]] : statusFields(status));
 }
@@ -32,8 +32,8 @@ function statusFields({ code, details }: CallStatus): [name: string, value: stri
 }
 
 /**
- * Percent-encoding of `grpc-message`: printable ASCII stays, but for the percent sign itself, and for blanks at the
- * ends, which no header value may have.
+ * Percent-encodes `grpc-message`. Printable ASCII is kept, except for `%` and for leading and trailing spaces, which a
+ * header value must not have.
  */
 function encodeStatusText(text: string): string {
   return encodeURIComponent(text.toWellFormed())
@@ -43,12 +43,12 @@ function encodeStatusText(text: string): string {
     .replace(/^ | $/g, "%20");
 }
 
-/** The text of `grpc-message`; what is no percent-encoding stays as it is. */
+/** Decodes `grpc-message`; invalid percent-encoding is left as it is. */
 export function decodeStatusText(encoded: string): string {
   try {
     return decodeURIComponent(encoded);
   } catch {
-    return encoded; // the protocol asks never to fail on this
+    return encoded; // the protocol forbids failing here
   }
 }
 

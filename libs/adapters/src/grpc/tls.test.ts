@@ -77,7 +77,7 @@ describe.each(Object.entries(clients))("TLS with a client on %s", (_name, create
     expect(await nameSeen({ ...client, ca: undefined, isUnverified: true })).toBe("alice");
   });
 
-  it("refuses clients without a certificate, without TLS, and servers of another authority", async () => {
+  it("refuses clients without a certificate, without TLS, and servers of another CA", async () => {
     const stranger = await (await createAuthority()).issue("alice");
     for (const tls of [{ ca: server.ca }, undefined, { ca: stranger.ca }, { ...stranger, ca: server.ca }]) {
       const error = await nameSeen(tls, 2_000).catch((thrown: unknown) => thrown);

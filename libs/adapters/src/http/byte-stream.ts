@@ -1,4 +1,4 @@
-// The ByteStream port over a socket that has left HTTP.
+// The ByteStream port over a socket.
 import type { Duplex, Writable } from "node:stream";
 import { AppError, messageOf } from "@keelson/base";
 import type { ByteStream } from "@keelson/ports";
@@ -6,7 +6,7 @@ import type { ByteStream } from "@keelson/ports";
 /** `head`: bytes that arrived together with the last HTTP message and belong to the stream. */
 export function byteStreamOf(socket: Duplex, head: Uint8Array): ByteStream {
   if (head.length > 0) socket.unshift(head);
-  socket.on("error", () => undefined); // the reader hears of it; a writer only needs the close
+  socket.on("error", () => undefined); // the reader gets the error; a writer only needs the close
   outliveFailedWrites(socket);
   return {
     incoming: {
@@ -37,8 +37,8 @@ export function byteStreamOf(socket: Duplex, head: Uint8Array): ByteStream {
 }
 
 /**
- * A program that ends before it has read its input: its runtime says how it ended and closes, while we still write. Node
- * would destroy the socket for the failed write, and with it the answer that has arrived and was not read yet.
+ * Keeps a socket readable after a failed write. If a container exits before reading its input, the runtime sends the
+ * exit status and closes while we are still writing. Node would destroy the socket, and lose the unread status.
  */
 function outliveFailedWrites(socket: Writable): void {
   const { _write: write, _writev: writev } = socket;

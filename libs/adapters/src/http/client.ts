@@ -1,6 +1,6 @@
-// The HttpClient port over node's HTTP/1.1 client: one pool of kept-alive connections per origin; or over HTTP/2, for who
-// asks one server much (http2-origin.ts). Redirects are never followed. A request that failed on a reused connection before any byte of an answer is not repeated
-// here: only the caller knows whether repeating is safe.
+// The HttpClient port over Node's HTTP/1.1 client, with one keep-alive pool per origin, or over HTTP/2 for heavy users
+// of one server (http2-origin.ts). Redirects are never followed. A request that fails on a reused connection is not
+// retried here, since only the caller knows whether that is safe.
 import type { IncomingMessage, RequestOptions } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { Readable } from "node:stream";
@@ -21,7 +21,7 @@ import { Agent as HttpAgent, request as httpRequest } from "./node-http.ts";
 import { flattenHeaders } from "./request.ts";
 
 export type NodeHttpClientOptions = {
-  /** Servers with TLS that speak it are asked by HTTP/2. Its connections stay until `close`. */
+  /** Use HTTP/2 with TLS servers that support it. Those connections stay open until `close`. */
   readonly http2?: boolean;
 };
 
@@ -30,7 +30,7 @@ export function createNodeHttpClient({ http2 = false }: NodeHttpClientOptions = 
     origin: (address, tls) => {
       const url = new URL(address);
       const http1 = http1Origin(url, tls);
-      // Probes take whatever certificate there is, and ask once.
+      // Probes skip verification and send a single request, so they stay on HTTP/1.1.
       const takesHttp2 = http2 && url.protocol === "https:" && tls?.isUnverified !== true;
       return takesHttp2 ? new Http2Origin(url, tls, http1) : http1;
     },
@@ -46,7 +46,7 @@ function http1Origin(url: URL, tls: ClientTls | undefined): HttpOrigin {
     port: url.port === "" ? (secure ? 443 : 80) : url.port,
     agent,
   };
-  // The pool keeps connections apart by what they show: after a change nothing is sent over the old ones.
+  // The pool is keyed by TLS credentials, so old connections are not used after these change.
   const sendTo = (request: HttpClientRequest): Promise<HttpUpgrade> =>
     secure ? send(httpsRequest, { ...base, ...tlsOptions(tls) }, request) : send(httpRequest, base, request);
   return {
@@ -54,7 +54,7 @@ function http1Origin(url: URL, tls: ClientTls | undefined): HttpOrigin {
       const answer = await sendTo(request);
       if (!answer.switched) return answer.response;
       answer.stream.cut();
-      throw new AppError("net.disconnected", "the server left HTTP without being asked", { retryable: true });
+      throw new AppError("net.disconnected", "the server switched protocols without being asked", { retryable: true });
     },
     upgrade: (request) => sendTo({ ...request, headers: { ...request.headers, connection: "Upgrade" } }),
     close: () => agent.destroy(),
@@ -84,7 +84,7 @@ function send(start: typeof httpRequest, base: RequestOptions, request: HttpClie
     try {
       outgoing = start({ ...base, method: request.method, path: request.target, headers });
     } catch (error) {
-      // A key that is not that of its certificate, or a path that is none: nothing was sent.
+      // A key that does not match its certificate, or an invalid path: nothing was sent.
       reject(new AppError("net.unreachable", messageOf(error), { retryable: true, cause: error }));
       return;
     }
@@ -110,7 +110,7 @@ function send(start: typeof httpRequest, base: RequestOptions, request: HttpClie
     });
     outgoing.on("socket", (socket) => socket.setTimeout(0));
     if (pieces === undefined) outgoing.end(body);
-    // Who sends it learns from the answer, or from the lack of one, that it was cut.
+    // The caller learns of a failure from the response, or from its absence.
     else pipeline(Readable.from(pieces, { objectMode: false }), outgoing).catch(() => undefined);
   });
 }

@@ -1,4 +1,4 @@
-// Proves that a body is compressed while it is made, and that nobody goes on making what nobody reads.
+// Proves that a body is compressed as it is produced, and that production stops when the reader does.
 import { gunzipSync } from "node:zlib";
 import { concatBytes, text, utf8 } from "@keelson/base";
 import { expect, it } from "vitest";

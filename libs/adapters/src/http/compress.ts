@@ -10,7 +10,7 @@ export async function compressGzip(bytes: Uint8Array): Promise<Uint8Array> {
   return deflate(bytes, { level: 1 });
 }
 
-/** The pieces in gzip form, as they come. Whoever stops reading stops them, too. */
+/** Compresses a stream of chunks. Cancelling the reader also stops the source. */
 export function compressGzipPieces(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   // A failure reaches the reader through the last stream.
   return pipeline(Readable.from(pieces), createGzip({ level: 1 }), () => undefined);

@@ -282,7 +282,7 @@ describe("a request that asks to leave HTTP", () => {
     });
     const origin = createNodeHttpClient().origin(url, pki.client);
     const answer = await origin.upgrade(ask);
-    if (answer.switched) throw new Error("the server left HTTP");
+    if (answer.switched) throw new Error("the server switched protocols");
     expect([answer.response.status, await bodyOf(answer.response.body)]).toEqual([403, "no"]);
     origin.close();
   });

@@ -1,5 +1,5 @@
-// The HTTP/2 connections of one listener, on our own core: Node's costs more than what most requests ask for. Each has
-// bounds for its streams and for the handlers that run for it, those of requests that were given up included.
+// The HTTP/2 connections of one listener, on @keelson/http2, because Node's implementation costs more than most
+// requests do. Each connection has limits on its streams and running handlers, including those of cancelled requests.
 import type { TLSSocket } from "node:tls";
 import { errorCode, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpHandler } from "@keelson/ports";
@@ -66,7 +66,7 @@ export class Http2Connections {
     try {
       await this.#handler(exchange, exchange);
     } catch {
-      // The handler answers its own failures; one that escapes must not leave the client waiting.
+      // The handler reports its own failures; one that escapes must not leave the client waiting.
       exchange.head(500, {});
       exchange.end();
     }

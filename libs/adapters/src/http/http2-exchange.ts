@@ -1,11 +1,11 @@
-// One request and its answer on a stream of our own HTTP/2 core: the ports HttpRequest and HttpResponse without Node's
-// stream objects and events between them and the connection.
+// One request and its response on a stream of @keelson/http2. Implements the HttpRequest and HttpResponse ports
+// directly, without Node's stream objects.
 import { AppError, concatBytes } from "@keelson/base";
 import { HeaderList, type MessageHead, type Stream, type StreamReceiver } from "@keelson/http2";
 import type { HttpHeaders, HttpRequest, HttpResponse } from "@keelson/ports";
 import { earlyResponseLingerMs, headerBytesMax, responseBytesMax } from "./limits.ts";
 
-/** Who sends the requests of one connection. */
+/** The client of one connection. */
 export type Client = Pick<HttpRequest, "remoteAddress" | "clientCertificate">;
 
 type RequestHead = Pick<HttpRequest, "method" | "path" | "query" | "headers"> & { readonly isTooLarge: boolean };
@@ -28,7 +28,7 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
   #isDropped = false;
   #reader: BodyReader | undefined;
   #wake: (() => void) | undefined;
-  // The answer.
+  // The response.
   #answerHead: HeaderList | undefined;
   #hasHead = false;
   #ended = false;
@@ -41,11 +41,11 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
   constructor(stream: Stream, head: MessageHead, client: Client) {
     this.#stream = stream;
     this.#client = client;
-    // The same head comes with many streams.
+    // Many streams share the same header block, so parse it once.
     this.#head = (head.memo ??= readHead(head)) as RequestHead;
     this.#promisedBytes = head.contentLength ?? 0;
     this.#isWhole = stream.remoteEnded;
-    // Until somebody reads the body, its sender has the credit of one window.
+    // Until the handler reads the body, the client can send only one flow-control window.
     if (!this.#isWhole) stream.pause();
   }
 
@@ -96,14 +96,14 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
       if (this.#isWhole) return;
       if (this.#closed) throw disconnected();
       const more = new Promise<void>((resolve) => (this.#wake = resolve));
-      // Credit for what was taken, and no more.
+      // Grant credit only for the bytes that were consumed.
       this.#stream.resume();
       this.#stream.pause();
       await more;
     }
   }
 
-  /** Settles who waits for the body, if that is possible now. */
+  /** Resolves or rejects the pending read of the body, if possible. */
   #read(): void {
     const reader = this.#reader;
     if (reader === undefined) return;
@@ -249,7 +249,7 @@ function disconnected(): AppError {
   return new AppError("net.disconnected", "the client went away while sending its request");
 }
 
-/** Names of which a request has one value: a second one counts for nothing. */
+/** Single-valued request headers: later values are ignored. */
 const single: ReadonlySet<string> = new Set(["authorization", "content-length", "content-type", "host", "user-agent"]);
 
 function readHead({ pseudo, headers, repeated, oversized }: MessageHead): RequestHead {
@@ -273,7 +273,7 @@ function readHead({ pseudo, headers, repeated, oversized }: MessageHead): Reques
   };
 }
 
-/** The same in answer after answer: worth a place in the table of both ends. */
+/** Headers that repeat across responses and are worth an entry in the HPACK table. */
 const lasting: ReadonlySet<string> = new Set([
   "cache-control",
   "content-encoding",
@@ -283,7 +283,7 @@ const lasting: ReadonlySet<string> = new Set([
   "x-kubernetes-pf-prioritylevel-uid",
 ]);
 
-/** Headers of HTTP/1.1 connections, which HTTP/2 does not have. */
+/** Connection-specific HTTP/1.1 headers, which HTTP/2 forbids. */
 const ofConnections: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 type Field = [name: string, value: string];
@@ -298,7 +298,7 @@ function answerHead(status: number, headers: HttpHeaders): HeaderList {
   return new HeaderList(often, once);
 }
 
-/** A character for each octet: texts for people are UTF-8. */
+/** Encodes the value as UTF-8, one character per octet. */
 function octetsOf(value: string): string {
   // oxlint-disable-next-line no-control-regex -- what is not ASCII
   return /^[\0-\x7f]*$/.test(value) ? value : Buffer.from(value, "utf8").toString("latin1");

@@ -1,12 +1,12 @@
-// Requests to one server over HTTP/2, on our own core: many at once on a connection, where HTTP/1.1 holds a connection for
-// each and costs both ends several times the CPU. A server that speaks only HTTP/1.1 gets it. Nothing is repeated here.
+// Requests to one server over @keelson/http2. They are multiplexed on a connection, where HTTP/1.1 needs one connection
+// each and several times the CPU on both ends. Falls back to HTTP/1.1 if the server needs it. Nothing is retried here.
 import { AppError } from "@keelson/base";
 import type { ClientTls, HttpClientRequest, HttpClientResponse, HttpOrigin } from "@keelson/ports";
 import { ClientLink } from "../grpc/client-link.ts";
 import { Http2Request, type RequestOwner } from "./http2-request.ts";
 import { connectionsPerOriginMax, openingPatienceMs } from "./limits.ts";
 
-/** What a connection has shown; values may change behind the `ClientTls` that they come from. */
+/** The TLS credentials that a connection was opened with; those of the `ClientTls` may change. */
 type Identity = Pick<ClientTls, "ca" | "certificate" | "key">;
 
 type Connection = {
@@ -19,7 +19,7 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
   readonly #authority: string;
   readonly #address: string;
   readonly #tls: ClientTls | undefined;
-  /** For servers that do not speak HTTP/2, and for what leaves HTTP. */
+  /** For servers without HTTP/2, and for protocol upgrades. */
   readonly #http1: HttpOrigin;
   /** Those that take requests, and at most one that is being opened. */
   readonly #connections: Connection[] = [];
@@ -35,7 +35,7 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
   }
 
   async request(request: HttpClientRequest): Promise<HttpClientResponse> {
-    // Bodies of unknown length and lists of headers are for those who pass on what others ask.
+    // Streamed bodies and repeated headers, which only proxies need, use HTTP/1.1.
     if (this.#speaksHttp1 || request.pieces !== undefined || request.repeated !== undefined)
       return await this.#http1.request(request);
     const answer = await new Promise<HttpClientResponse | "HTTP/1.1">((resolve, reject) => {
@@ -74,7 +74,7 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
     }
   }
 
-  /** After a change nothing is sent over the old connections; what is under way on them goes on. */
+  /** After the credentials change, old connections take no new requests; those in flight continue. */
   #dropOldIdentity(): void {
     const { ca, certificate, key } = this.#tls ?? {};
     const isOld = ({ identity }: Connection): boolean =>
@@ -82,7 +82,7 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
     if (this.#connections.some(isOld)) for (const old of this.#connections.filter(isOld)) this.#retire(old);
   }
 
-  /** It finishes what is under way; further requests go over others. */
+  /** Lets the connection finish its requests; new ones use other connections. */
   #retire(connection: Connection): void {
     connection.link.retire();
     this.#remove(connection);

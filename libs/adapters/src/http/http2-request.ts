@@ -1,14 +1,17 @@
-// One request and its answer on a stream of an HTTP/2 connection, client side. The body of the answer is read piece by
-// piece; who reads slowly holds back the server. Made by http2-origin.ts.
+// The client side of one request on an HTTP/2 stream. The response body is streamed, with back-pressure on the server.
+// Created by http2-origin.ts.
 import { AppError } from "@keelson/base";
 import { errorCode, HeaderList, type MessageHead, type Stream } from "@keelson/http2";
 import type { HttpClientRequest, HttpClientResponse, HttpHeaders } from "@keelson/ports";
 import type { CallLink, LinkCall } from "../grpc/client-link.ts";
 import { clientTimeoutMs, unreadBytesMax } from "./limits.ts";
 
-/** Who made the request. */
+/** The origin that made the request. */
 export interface RequestOwner {
-  /** A request got no answer in time, and its connection has said nothing meanwhile; undefined: it never had one. */
+  /**
+   * A request timed out and its connection received nothing meanwhile. `link` is undefined if it never had a
+   * connection.
+   */
   distrust(link: unknown): void;
 }
 
@@ -30,7 +33,7 @@ export class Http2Request implements LinkCall, HttpClientResponse {
   #link: Link | undefined;
   #heardBytes = 0;
   #stream: Stream | undefined;
-  /** Answered or failed; the body may still come. */
+  /** The response headers arrived, or the request failed; the body may still be arriving. */
   over = false;
   status = 0;
   headers: HttpHeaders = {};
@@ -50,7 +53,7 @@ export class Http2Request implements LinkCall, HttpClientResponse {
     this.#deadline = setTimeout(() => this.#expire(), this.#timeoutMs);
   }
 
-  /** The server wants it in HTTP/1.1; nothing was sent. */
+  /** The server speaks only HTTP/1.1; nothing was sent. */
   passOn(): void {
     if (this.over) return;
     this.#settled();
@@ -114,7 +117,7 @@ export class Http2Request implements LinkCall, HttpClientResponse {
     if (this.#isWhole) return; // the server did not want the rest of the request
     const isRefused = code === errorCode.refusedStream;
     const text = this.#link?.lost === true ? "the connection was lost" : `the stream was reset with code ${code}`;
-    // REFUSED_STREAM, also of a GOAWAY: the server has not looked at it.
+    // REFUSED_STREAM, also after a GOAWAY, means that the server did not process the request.
     const failure = new AppError(isRefused ? "net.unreachable" : "net.disconnected", text, { retryable: true });
     this.#failure = failure;
     this.fail(failure);
@@ -165,7 +168,7 @@ export class Http2Request implements LinkCall, HttpClientResponse {
   }
 }
 
-/** The same with many requests of one client: worth a place in the table of both ends. */
+/** Headers that repeat across requests and are worth an entry in the HPACK table. */
 const lasting: ReadonlySet<string> = new Set([
   "accept",
   "authorization",
@@ -174,7 +177,7 @@ const lasting: ReadonlySet<string> = new Set([
   "user-agent",
 ]);
 
-/** Headers of HTTP/1.1 connections, and what goes as a pseudo-header. */
+/** Connection-specific HTTP/1.1 headers, and those that are sent as pseudo-headers. */
 const left: ReadonlySet<string> = new Set(["connection", "host", "keep-alive", "transfer-encoding", "upgrade"]);
 
 function requestHead({ method, target, headers = {}, body }: HttpClientRequest, authority: string): HeaderList {

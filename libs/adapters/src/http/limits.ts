@@ -1,5 +1,5 @@
-// Bounds of the HTTP edge. What happens at each: headers and slow clients are cut off by Node with 431 or 408,
-// further streams are refused by HTTP/2 flow control, further sockets of a client wait in its agent.
+// Limits of the HTTP servers and clients. Node rejects oversized headers with 431 and slow clients with 408, HTTP/2
+// refuses excess streams, and a client's excess requests queue in its agent.
 
 /** Request line and headers together (bytes). */
 export const headerBytesMax = 16 * 1024;
@@ -13,27 +13,29 @@ export const requestTimeoutMs = 60_000;
 export const keepAliveTimeoutMs = 90_000;
 /** Concurrent requests on one HTTP/2 connection. */
 export const streamsPerSessionMax = 250;
-/** Steps, two for a write, that a server's busy connections take together before timers and other clients have their turn. */
+/**
+ * Steps (two per write request) that a server's busy connections share per round, before timers and other clients run.
+ */
 export const requestStepsPerRound = 256;
 /** Connections of one client to one origin; each HTTP/1.1 watch holds one. */
 export const clientSocketsMax = 512;
 /** HTTP/2 connections of one client to one origin, each with as many requests as the server allows; more wait. */
 export const connectionsPerOriginMax = 32;
-/** Bytes of an answer that wait for their reader before the server is held back. */
+/** Unread response bytes that are buffered before back-pressure is applied to the server. */
 export const unreadBytesMax = 1024 * 1024;
-/** A connection that takes longer to open, while a request has given up waiting for it, is tried anew. */
+/** If a request times out on a connection that has been opening for longer than this, the connection is replaced. */
 export const openingPatienceMs = 2_000;
-/** Until the head of a response has arrived, unless the request says otherwise. */
+/** Default timeout until the response headers arrive. */
 export const clientTimeoutMs = 60_000;
 /** Idle client connections are closed before any server of ours would do it. */
 export const clientIdleMs = 30_000;
-/** A connection that left HTTP and is silent for so long is asked by TCP whether the other side still lives. */
+/** Idle time before TCP keepalive probes start on a long-lived connection. */
 export const streamKeepAliveMs = 30_000;
-/** Handlers that run for one HTTP/2 connection, even for requests that the client has given up; further ones are refused. */
+/** Running handlers per HTTP/2 connection, including those of cancelled requests; further requests are refused. */
 export const handlersPerSessionMax = 1_000;
 /** Bytes of a response that wait for its client before its handler is told to wait. */
 export const responseBytesMax = 128 * 1024;
 /** How long an HTTP/2 stream with a complete response waits for the end of its request. Then it is reset with NO_ERROR. */
 export const earlyResponseLingerMs = 250;
-/** Between two looks at HTTP/1.1 requests that take too long. */
+/** Interval of the check for HTTP/1.1 requests that exceed their timeouts. */
 export const slowRequestsEveryMs = 5_000;

@@ -1,16 +1,17 @@
-// A listening HTTP server and its end: it stops accepting, lets what is under way finish, then cuts the rest.
+// Listening and graceful shutdown of an HTTP server: it stops accepting, lets requests in flight finish, then destroys
+// the rest.
 import type { Http2Session } from "node:http2";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { AppError, messageOf } from "@keelson/base";
 import type { HttpListener } from "@keelson/ports";
 import { splitAddress } from "../node/health-server.ts";
 
-/** Rejects with AppError `net.address-in-use` when the port is taken. `drain` is called when it is to end. */
+/** Rejects with AppError `net.address-in-use` if the port is taken. `drain` is called at shutdown. */
 export async function listenOn(server: Server, address: string, drain?: () => void): Promise<HttpListener> {
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => {
     socket.setNoDelay(true);
-    socket.on("error", () => undefined); // a reset connection is the peer's business
+    socket.on("error", () => undefined); // a reset by the peer is not our error
     sockets.add(socket);
     socket.once("close", () => sockets.delete(socket));
   });

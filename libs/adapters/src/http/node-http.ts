@@ -1,3 +1,3 @@
-// Node's own http. An import by name would also load what it holds for WebSocket clients (undici), which takes ten times as long
-// as all the rest, in every process and before anything else.
+// Loads node:http without its lazy exports. A named import would also load undici for WebSocket clients, which takes
+// ten times as long as the rest, at the start of every process.
 export const { Agent, createServer, get, request, ServerResponse } = process.getBuiltinModule("node:http");

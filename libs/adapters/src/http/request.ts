@@ -48,8 +48,8 @@ function certificateOfConnection(request: NodeRequest): Certificate {
 }
 
 /**
- * Decoding a certificate costs more than most requests, and it is the same for the whole connection. TLS looks at its end only
- * once; a connection may live longer.
+ * Cached per connection, since decoding a certificate costs more than most requests. Expiry is checked for each
+ * request, because TLS checks it only at the handshake.
  */
 export function certificateShown(connection: object, socket: TLSSocket): Certificate {
   let shown = known.get(connection);
@@ -89,7 +89,7 @@ async function* piecesOf(request: NodeRequest): AsyncGenerator<Uint8Array> {
 function readBody(request: NodeRequest, maxBytes: number): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const cut = (): void => reject(new AppError("net.disconnected", "the client went away while sending its request"));
-    // Who left before anybody read has been announced already: no event comes any more.
+    // If the client disconnected before the body is read, the close event has already fired.
     const isGone = "stream" in request ? request.stream.destroyed : request.destroyed;
     if (isGone || request.readableEnded) return cut();
     const chunks: Buffer[] = [];

@@ -18,7 +18,7 @@ interface NodeResponse {
   removeListener(event: string, listener: () => void): unknown;
 }
 
-/** Wraps one response; `http1` decides about connection headers, which HTTP/2 does not have. */
+/** Wraps one response; `http1` enables connection headers, which HTTP/2 forbids. */
 export function wrapResponse(
   raw: ServerResponse | Http2ServerResponse,
   http1: boolean,

@@ -29,7 +29,7 @@ export function createNodeHttpServer(): HttpServer {
   };
 }
 
-/** What a client may ask of one HTTP/2 connection of Node's; those of HTTP/1.1 are served on the same port. */
+/** Limits for Node's own HTTP/2 server, which also serves HTTP/1.1 on the same port. */
 export const http2Bounds = {
   allowHTTP1: true,
   handshakeTimeout: handshakeTimeoutMs,
@@ -48,7 +48,7 @@ function http1Server(handler: HttpHandler): Http1Server {
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     const wrapped = wrapResponse(response, true);
     handler(wrapRequest(request), wrapped).catch(() => {
-      // The handler answers its own failures; one that escapes must not leave the client waiting.
+      // The handler reports its own failures; one that escapes must not leave the client waiting.
       if (!response.headersSent) wrapped.head(500, {});
       wrapped.end();
     });
@@ -65,7 +65,9 @@ function http1Server(handler: HttpHandler): Http1Server {
   return server;
 }
 
-/** HTTP/2 on our own core; a client that speaks HTTP/1.1 is handed to a server without a socket of its own. */
+/**
+ * Serves HTTP/2 with @keelson/http2; HTTP/1.1 connections are handed to a Node server that has no socket of its own.
+ */
 async function listenSecurely(
   address: string,
   tls: NonNullable<HttpListenOptions["tls"]>,
@@ -80,7 +82,7 @@ async function listenSecurely(
       requestCert: tls.ca !== undefined,
       rejectUnauthorized: false, // an unverified certificate is ignored; authentication decides
       handshakeTimeout: handshakeTimeoutMs,
-      // A watcher whose machine is gone says nothing.
+      // TCP keepalive detects watch clients whose machine is gone.
       keepAlive: true,
       keepAliveInitialDelay: streamKeepAliveMs,
     },
@@ -90,23 +92,23 @@ async function listenSecurely(
     },
   );
   server.on("tlsClientError", () => undefined); // scanners and plain-text clients
-  // New connections get the new material; those that exist live on.
+  // New connections get the new certificates; existing ones are unaffected.
   const off = tls.onChange?.(() => server.setSecureContext(secureContext(tls)));
   server.once("close", () => {
     off?.();
-    http1.close(); // ends its watch over slow requests
+    http1.close(); // stops its request timeout checks
   });
   const listener = await listenOn(server, address, () => {
     http2.drain();
     http1.closeIdleConnections();
   });
-  http1.emit("listening"); // starts that watch
+  http1.emit("listening"); // starts those checks
   return listener;
 }
 
 /**
- * OpenSSL still holds what it found wrong with a client's certificate, and would take it for the failure of the first write. It
- * is gone with the next turn.
+ * Waits one turn: OpenSSL's error queue still holds the failed verification of a client certificate, which would be
+ * reported as a failure of the first write.
  */
 function acceptLater(http2: Http2Connections, socket: TLSSocket): void {
   if (socket.authorized) return http2.accept(socket);

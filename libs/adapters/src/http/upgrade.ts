@@ -1,5 +1,5 @@
-// Requests that ask to leave HTTP/1.1. They reach the same handler as all others; only when it switches protocols is the
-// connection taken out of HTTP, else its answer goes out and the connection ends.
+// HTTP/1.1 upgrade requests. They go to the same handler as other requests. The connection is handed over only if the
+// handler switches protocols; otherwise its response is sent and the connection is closed.
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { Server, Socket } from "node:net";
@@ -14,7 +14,7 @@ import { wrapResponse } from "./response.ts";
 /** RFC 6455, section 1.3. */
 const webSocketGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
-/** False for offers of HTTP/2 in clear text, which nobody has to take up, and for requests with a body. */
+/** False for h2c upgrades, which a server may ignore, and for requests with a body. */
 export function asksToLeave({ headers }: IncomingMessage): boolean {
   const hasBody = (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
   return !hasBody && !/^h2c\b/i.test(headers.upgrade ?? "");

@@ -1,5 +1,5 @@
-// Signs certificates for requests of others with a key from a file. The files are read for each certificate: they are
-// few, and a renewed authority counts at once.
+// The CertificateAuthority port, with a CA certificate and key from files. The files are read for each certificate,
+// which is rare, so a rotated CA takes effect at once.
 import { createPrivateKey, createPublicKey, type KeyObject, verify, X509Certificate } from "node:crypto";
 import { AppError, messageOf } from "@keelson/base";
 import type { CertificateAuthority, CertificateOrder, CertificateRequest } from "@keelson/ports";
@@ -31,7 +31,7 @@ import {
 import { extendedUsages, keyUsageBits } from "./certificate-usages.ts";
 import { algorithmOf, serialNumber, signedCertificate } from "./signing.ts";
 
-/** Both return PEM. Of several certificates the one counts that the key belongs to. */
+/** Both return PEM. From a bundle, the certificate that matches the key is used. */
 export type AuthorityFiles = { readonly certificate: () => string; readonly key: () => string };
 
 export function createCertificateAuthority(files: AuthorityFiles): CertificateAuthority {
@@ -62,7 +62,7 @@ function badRequest(why: string): AppError {
   return new AppError("certificate.bad-request", why);
 }
 
-/** By the algorithm's number; null where the algorithm brings its own digest. */
+/** Digests by signature algorithm OID; null if the algorithm has a built-in digest. */
 const digests: Readonly<Record<string, string | null>> = {
   "1.2.840.113549.1.1.11": "sha256",
   "1.2.840.113549.1.1.12": "sha384",
@@ -82,7 +82,7 @@ function isSignedByItsOwner(request: CertificationRequest): boolean {
     const key = createPublicKey({ key: der, format: "der", type: "spki" });
     return verify(digest, Buffer.from(raw), key, Buffer.from(signature));
   } catch {
-    return false; // a kind of key that is not known here
+    return false; // an unsupported key type
   }
 }
 
@@ -105,7 +105,7 @@ function attributes(name: Name, type: string): readonly string[] {
     .map(({ value }) => value.toString());
 }
 
-/** Of the kinds that a certificate for Kubernetes has; others are not passed on. */
+/** Only the SAN types that Kubernetes uses; others are dropped. */
 function alternativeNames(request: CertificationRequest): readonly GeneralName[] {
   const asked = [...(request.certificationRequestInfo.attributes ?? [])].find(
     ({ type }) => type === extensionRequestType,
@@ -150,7 +150,7 @@ function readAuthority({ certificate, key }: AuthorityFiles): {
     const text = certificate();
     const all = (text.match(certificateBlock) ?? [text]).map((one) => new X509Certificate(one));
     const issuer = all.find((one) => one.checkPrivateKey(own)) ?? (all[0] as X509Certificate);
-    if (!issuer.ca) throw new Error("the certificate is not that of an authority");
+    if (!issuer.ca) throw new Error("the certificate is not a CA certificate");
     if (!issuer.checkPrivateKey(own)) throw new Error("the key is not that of the certificate");
     return { issuer, key: own };
   } catch (error) {

@@ -1,4 +1,4 @@
-// The request (PKCS #10) by which an authority is asked to sign for a key.
+// Creates a certificate signing request (PKCS #10) for a key.
 import { createPrivateKey, createPublicKey, sign } from "node:crypto";
 import { isIP } from "node:net";
 import type { OwnNames } from "@keelson/ports";

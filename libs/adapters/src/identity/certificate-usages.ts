@@ -1,4 +1,4 @@
-// What a certificate may be used for: the words of a CertificateSigningRequest as bits and numbers of X.509.
+// Maps the usages of a CertificateSigningRequest to X.509 key usage bits and extended key usage OIDs.
 import { KeyUsageFlags } from "@peculiar/asn1-x509";
 
 const keyUsages: Readonly<Record<string, number>> = {

@@ -10,7 +10,7 @@ export interface JwtKeys {
   sign(claims: Readonly<Record<string, unknown>>): Promise<string>;
   /** The claims of a token that one of the keys signed; undefined when none did. Expiry is not checked here. */
   verify(token: string): Promise<Readonly<Record<string, unknown>> | undefined>;
-  /** Of the keys in use, in JOSE's words. */
+  /** The JOSE algorithm names of the keys in use. */
   readonly algorithms: readonly string[];
   /** JSON Web Key Set of the public keys. */
   jwks(): Promise<{ readonly keys: readonly Readonly<Record<string, unknown>>[] }>;
@@ -100,7 +100,7 @@ function readPublic(pem: string): KeyObject {
   }
 }
 
-/** OpenSSL writes a block of parameters before a key, which says nothing that the key does not. */
+/** Skips the EC PARAMETERS block that OpenSSL writes before a key; the key has the same information. */
 function keyBlocks(text: string): string[] {
   return text.match(/-----BEGIN ([^-]*(?:KEY|CERTIFICATE))-----[\s\S]*?-----END \1-----/g) ?? [text];
 }

@@ -1,4 +1,4 @@
-// Certificates: own ones, those that others ask for, and those that are revoked.
+// Certificates: a process's own, signing of requests, and revocation lists.
 export type { AuthorityFiles } from "./certificate-authority.ts";
 export { createCertificateAuthority } from "./certificate-authority.ts";
 export { createOwnCertificates } from "./own-certificates.ts";

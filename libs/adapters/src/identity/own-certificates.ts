@@ -1,5 +1,5 @@
-// The OwnCertificates port: ECDSA keys on P-256, requests for their certificates, and what a certificate says. What writes
-// requests and certificates is loaded when one is needed.
+// The OwnCertificates port: ECDSA P-256 keys, certificate requests, and certificate parsing. The ASN.1 encoders are
+// loaded lazily.
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import type { CertificateFacts, OwnCertificates } from "@keelson/ports";
 
@@ -11,7 +11,7 @@ export function createOwnCertificates(): OwnCertificates {
       try {
         return createHash("sha256").update(publicKeyOf(key)).digest("hex");
       } catch {
-        return undefined; // half a file, or something else
+        return undefined; // a partial file, or not a key
       }
     },
     request: async (names, key) => (await import("./certificate-request.ts")).requestFor(names, key),

@@ -1,5 +1,5 @@
-// Lists of revoked certificates as people have them: DER, as etcd wants it, or PEM. Only the serial numbers count, as in etcd:
-// a list whose time is over, or whose issuer is unknown, refuses nobody but those it names.
+// Reads certificate revocation lists in DER, as etcd expects, or PEM. As in etcd, only the serial numbers are used: the
+// list's expiry and issuer are not checked.
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { AppError, messageOf } from "@keelson/base";
@@ -15,7 +15,7 @@ export function readRevocationList(path: string): readonly string[] | undefined 
   try {
     bytes = new Uint8Array(readFileSync(path));
   } catch {
-    return undefined; // the caller says so, and asks again
+    return undefined; // the caller logs this and retries
   }
   try {
     const lists = bytes[0] === derSequence ? [bytes] : pemBlocks(new TextDecoder().decode(bytes));
@@ -33,7 +33,7 @@ function pemBlocks(text: string): Uint8Array<ArrayBuffer>[] {
 }
 
 function serialsOf(der: Uint8Array<ArrayBuffer>): string[] {
-  // Loaded only where there is a list: most servers have none, and all want to start quickly.
+  // Loaded lazily to keep startup fast, since most servers have no list.
   const load = createRequire(import.meta.url);
   const { CertificateList } = load("@peculiar/asn1-x509") as typeof import("@peculiar/asn1-x509");
   const { AsnConvert } = load("@peculiar/asn1-schema") as typeof import("@peculiar/asn1-schema");
@@ -41,7 +41,7 @@ function serialsOf(der: Uint8Array<ArrayBuffer>): string[] {
   return revokedCertificates.map(({ userCertificate }) => plainSerial(Buffer.from(userCertificate).toString("hex")));
 }
 
-/** As lists and certificates write the same number. */
+/** Normalizes a serial number, so that those of lists and certificates compare equal. */
 export function plainSerial(hex: string): string {
   return hex.toUpperCase().replace(/^0+(?=.)/, "");
 }

@@ -1,4 +1,4 @@
-// Certificates that vouch for themselves, for traffic that shall be encrypted and whose other end nobody verifies.
+// Self-signed certificates, for encrypted connections whose clients do not verify the server.
 import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import { isIP } from "node:net";
 import type { SelfSignedOrder } from "@keelson/ports";
@@ -28,7 +28,7 @@ const organizationType = "2.5.4.10";
 /** Clocks of other machines may be behind. */
 const backdatedMs = 3_600_000;
 
-/** An ECDSA key on P-256 and a certificate of its own; both PEM. */
+/** An ECDSA P-256 key and a self-signed certificate, both PEM. */
 export function createSelfSigned({ organization, hosts, validMs }: SelfSignedOrder) {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const publicKey = createPublicKey(privateKey).export({ type: "spki", format: "der" });

@@ -1,4 +1,4 @@
-// How a certificate is signed: for requests of others, and by its own key.
+// Signs certificates, for the CA and for self-signed ones.
 import { type KeyObject, randomBytes, sign } from "node:crypto";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import { AlgorithmIdentifier, Certificate, type TBSCertificate } from "@peculiar/asn1-x509";
@@ -23,7 +23,7 @@ export function algorithmOf(key: KeyObject): {
   const named = (algorithm: string, parameters?: null): AlgorithmIdentifier =>
     new AlgorithmIdentifier(parameters === undefined ? { algorithm } : { algorithm, parameters });
   if (key.asymmetricKeyType === "ed25519") return { identifier: named("1.3.101.112"), digest: null };
-  // RSA states that it has no parameters; the others leave them out.
+  // RSA needs an explicit NULL parameter; the other algorithms omit it.
   if (key.asymmetricKeyType === "rsa") return { identifier: named("1.2.840.113549.1.1.11", null), digest: "sha256" };
   return { identifier: named("1.2.840.10045.4.3.2"), digest: "sha256" };
 }
@@ -35,7 +35,7 @@ export function serialNumber(): ArrayBuffer {
   return exactly(bytes);
 }
 
-/** Only these bytes: a Buffer may be a part of a larger one. */
+/** Copies exactly these bytes, since a Buffer may be a view of a larger one. */
 function exactly(bytes: Uint8Array): ArrayBuffer {
   return Uint8Array.from(bytes).buffer;
 }

@@ -1,4 +1,4 @@
-// Keys of service-account tokens, and what tokens say.
+// Signing keys and verification of service account tokens.
 export type { JwtKeys } from "./jwt-keys.ts";
 export { createJwtKeys } from "./jwt-keys.ts";
 export { verifyJwt } from "./jwt-verifier.ts";

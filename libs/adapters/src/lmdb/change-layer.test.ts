@@ -1,5 +1,5 @@
-// Proves that a layer is what an ordered map would be, with thousands of keys that begin alike, writes that are taken back, and
-// ranges that go on while others sort new keys in.
+// Proves that a layer behaves like an ordered map, with thousands of keys that share a prefix, undone writes, and
+// ranges that continue while new keys are sorted in.
 import { createPrng, emptyBytes, OrderedMap, type Prng, text, toHex, utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import { type Change, ChangeLayer, deleted } from "./change-layer.ts";

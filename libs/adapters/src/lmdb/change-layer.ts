@@ -1,5 +1,5 @@
-// Changes of one table between two commits, in memory. The changes of a write count when it ends well (`keep`); until then they
-// can be taken back (`undo`).
+// The in-memory changes of one table between two commits. The changes of a write become permanent when it succeeds
+// (`keep`); until then they can be rolled back (`undo`).
 import { hashOf, KeyNumbers } from "./key-numbers.ts";
 import { KeyOrder } from "./key-order.ts";
 
@@ -9,13 +9,13 @@ export const deleted: Uint8Array = new Uint8Array(0);
 export type Change = readonly [key: Uint8Array, value: Uint8Array];
 
 export class ChangeLayer {
-  /** True when the table was cleared first: nothing below shows through. */
+  /** True if the table was cleared first, which hides all lower layers. */
   readonly cleared: boolean;
   readonly #keys = new KeyNumbers();
   readonly #order = new KeyOrder(this.#keys);
-  /** By the number of the key; undefined where its only change was taken back. */
+  /** By key number; undefined if the key's only change was undone. */
   readonly #values: (Uint8Array | undefined)[] = [];
-  /** How many keys there were before the running write, and what it replaced of theirs. */
+  /** For undo: the number of keys before the current write, and the values that it replaced. */
   #kept = 0;
   readonly #replaced: { readonly number: number; readonly value: Uint8Array | undefined }[] = [];
 
@@ -27,7 +27,7 @@ export class ChangeLayer {
     return this.#values.length === 0 && !this.cleared;
   }
 
-  /** The value or `deleted`; undefined when the layers below have to say. `hash` is that of the key. */
+  /** The value or `deleted`; undefined if this layer has no change for the key. `hash` is the key's hash. */
   get(key: Uint8Array, hash: number): Uint8Array | undefined {
     const number = this.#keys.find(key, hash);
     return (number < 0 ? undefined : this.#values[number]) ?? (this.cleared ? deleted : undefined);

@@ -1,9 +1,9 @@
-// Gives byte keys the numbers 0, 1, 2, … in the order in which they come, and finds them again by a hash. Everything lies in a few
-// arrays of numbers: tens of thousands of keys that live for seconds would, as objects, be what the collector spends its time on.
+// Interns byte keys: numbers them 0, 1, 2, … in insertion order, and finds them by hash. Everything is stored in a few
+// numeric arrays, because tens of thousands of short-lived key objects would dominate garbage collection.
 import { getRandomValues } from "node:crypto";
 import { keyBytesMax } from "./limits.ts";
 
-/** A factor for each place in a key. Drawn by chance, so that nobody can choose keys that collide. */
+/** One factor per key position, chosen at random so that nobody can construct colliding keys. */
 const factors = getRandomValues(new Int32Array(keyBytesMax));
 const firstCapacity = 8;
 
@@ -16,7 +16,7 @@ export function hashOf(key: Uint8Array): number {
 }
 
 export class KeyNumbers {
-  /** The keys back to back; never changed where written, so that views may be handed out. */
+  /** The keys back to back. Append-only, so views of it stay valid. */
   #bytes = new Uint8Array(0);
   #words = new DataView(this.#bytes.buffer);
   /** Key n lies from `starts[n]` to `starts[n + 1]`. */
@@ -33,7 +33,7 @@ export class KeyNumbers {
     return (this.#cells[this.#cellOf(key, hash) + 1] as number) - 1;
   }
 
-  /** The number that the key has, or gets now. */
+  /** Returns the key's number, assigning one if it is new. */
   add(key: Uint8Array, hash: number): number {
     const cell = this.#cellOf(key, hash);
     const known = this.#cells[cell + 1] as number;
@@ -49,7 +49,9 @@ export class KeyNumbers {
     return this.#bytes.subarray(this.#starts[number], this.#starts[number + 1]);
   }
 
-  /** Byte order of the keys of two numbers, like a comparator. Keys begin alike, so four bytes are compared at a time. */
+  /**
+   * Compares two keys, given by number, in byte order. Keys share long prefixes, so four bytes are compared at a time.
+   */
   compare(a: number, b: number): number {
     const starts = this.#starts;
     const words = this.#words;
@@ -67,7 +69,7 @@ export class KeyNumbers {
     return lengthA - lengthB;
   }
 
-  /** The same for the key of a number and any other. */
+  /** Compares a numbered key with any other key. */
   compareWith(number: number, key: Uint8Array): number {
     const bytes = this.#bytes;
     const start = this.#starts[number] as number;
@@ -104,7 +106,7 @@ export class KeyNumbers {
   }
 }
 
-/** The same entries in twice as many cells. */
+/** Rehashes into a table of twice the size. */
 function spread(cells: Int32Array): Int32Array<ArrayBuffer> {
   const larger = new Int32Array(2 * cells.length);
   const mask = larger.length - 2;

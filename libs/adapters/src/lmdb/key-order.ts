@@ -1,5 +1,5 @@
-// The byte order of numbered keys, worked out when somebody asks for a range: a write pays nothing for it, and a range pays for the
-// keys that came since the last one.
+// The byte order of numbered keys, computed lazily: writes pay nothing, and a range sorts in the keys added since the
+// last one.
 import type { KeyNumbers } from "./key-numbers.ts";
 
 export class KeyOrder {
@@ -23,14 +23,14 @@ export class KeyOrder {
       const number = this.#sorted[at] as number;
       yield number;
       if (count === this.#count) continue;
-      // Another range has sorted keys in.
+      // Another range has sorted in new keys, so the positions have moved.
       low = this.#rank(from);
       high = this.#rank(to);
       at = this.#rank(this.#keys.key(number));
     }
   }
 
-  /** How many keys are less; undefined stands behind all. */
+  /** The number of smaller keys; undefined sorts after all keys. */
   #rank(key: Uint8Array | undefined): number {
     if (key === undefined) return this.#count;
     return this.#countBelow(this.#count, (number) => this.#keys.compareWith(number, key));

@@ -4,22 +4,22 @@
 export const keyBytesMax = 1900;
 
 /**
- * How long changes may collect in memory before they are committed. A random key costs a page in each commit, so few large
- * ones cost less than many; what a crash takes is replayed from the log.
+ * How long changes collect in memory before a commit. Each random key dirties a page per commit, so few large commits
+ * cost less than many small ones. Changes lost in a crash are replayed from the Raft log.
  */
 export const commitDelayMs = 3_000;
 
-/** Rows that are committed at once instead: handing over one takes the event loop about 1 µs. */
+/** Rows that trigger an immediate commit; handing one to lmdb takes about 1 µs on the event loop. */
 export const commitRowsMax = 20_000;
-/** Changes, also of the same rows: a restart replays as many. */
+/** Changes, counting repeated ones to a row, that trigger a commit; this bounds the replay after a restart. */
 export const commitChangesMax = 30_000;
-/** After a burst of so many changes they are committed as soon as none has come for a moment: the next start has less to replay. */
+/** After a burst of this many changes, a short pause triggers a commit, so that a restart has less to replay. */
 export const burstChangesMin = 1_000;
 export const calmMs = 200;
-/** Bytes of changes. */
+/** Bytes of changes that trigger a commit. */
 export const commitBytesMax = 40 * 1024 * 1024;
 
-/** Bytes in memory beyond which the storage gives up: the disk cannot follow. */
+/** Uncommitted bytes at which the storage fails, because the disk cannot keep up. */
 export const backlogBytesMax = 512 * 1024 * 1024;
 
 /** Named tables in one environment. */
@@ -28,8 +28,8 @@ export const tablesMax = 96;
 /** Address space first reserved for the map; it grows when needed. */
 export const mapBytesInitial = 4 * 1024 * 1024 * 1024;
 
-/** For lmdb to say why a commit failed. */
+/** How long to wait for lmdb to report the cause of a failed commit. */
 export const reasonLimitMs = 100;
 
-/** Pages at the end that a database may count and never have written, since they were free again before they could be. */
+/** Trailing pages that a database may count but never have written, because they were freed first. */
 export const unwrittenPagesMax = 64;

@@ -1,8 +1,7 @@
-// OrderedStorage on lmdb. A write goes to layers of changes in memory, one per table, and is visible at once; from time
-// to time the layers are sealed and committed as one lmdb transaction on lmdb's own thread, so that the event loop never
-// waits for a page write or an fsync. Right before, the owner of deferred changes puts what it held back. lmdb therefore
-// always holds the state after some whole write, and a crash leaves one of those: the raft log is replayed over it.
-// See README.md for what was measured.
+// OrderedStorage on lmdb. A write goes to in-memory change layers, one per table, and is visible at once. The layers
+// are periodically sealed and committed as one lmdb transaction on lmdb's own thread, so the event loop never waits for
+// a page write or an fsync. Deferred changes are written just before sealing. lmdb therefore always holds the state
+// after some complete write, and after a crash the Raft log is replayed on top of it. README.md has the measurements.
 import { open, type RootDatabase } from "lmdb";
 import { AppError, assert, messageOf } from "@keelson/base";
 import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable } from "@keelson/ports";
@@ -34,8 +33,8 @@ export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
 }
 
 /**
- * After a crash lmdb would trust pages that were never synced as long as the machine has not booted since. A volume that was
- * detached, or a disk snapshot, does not have them. The log is replayed over the tables anyway. lmdb-js' types lack the name.
+ * Without this, after a crash lmdb trusts unsynced pages as long as the machine has not rebooted, but a detached volume
+ * or a disk snapshot does not have them. The Raft log is replayed anyway. The option is missing from lmdb-js's types.
  */
 const safeRestore: object = { safeRestore: true };
 
@@ -135,7 +134,7 @@ class LmdbStorage implements OrderedStorage {
     }
   }
 
-  /** Bytes that are not on their way to the disk yet. */
+  /** Bytes that are not yet part of a commit. */
   get #waiting(): number {
     return this.#open.bytes + (this.#deferred?.bytes ?? 0);
   }
@@ -153,7 +152,7 @@ class LmdbStorage implements OrderedStorage {
     }
   }
 
-  /** Commits soon, or now when much has collected; while a commit runs, its end looks again. */
+  /** Schedules a commit, or starts one now if much has collected. During a commit, this runs again when it ends. */
   #schedule(): void {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined || this.#closed) return;
     if (this.#waiting >= commitBytesMax || this.#open.rows >= commitRowsMax || this.#open.count >= commitChangesMax) {
@@ -177,7 +176,7 @@ class LmdbStorage implements OrderedStorage {
     }, calmMs);
   }
 
-  /** Hands the layers to lmdb, with what was held back. No commit may be running. */
+  /** Hands the layers, with the deferred changes, to lmdb. No commit may be running. */
   #seal(): void {
     if (this.#commit !== undefined || !this.#written || this.#failure !== undefined) return;
     try {
@@ -231,7 +230,7 @@ class LmdbStorage implements OrderedStorage {
   }
 }
 
-/** lmdb's error says only that a commit failed; why it did comes in a promise beside it, a moment later. */
+/** lmdb's error says only that a commit failed; the cause arrives a moment later in an attached promise. */
 async function reasonOf(error: unknown): Promise<string> {
   const { commitError } = error as { readonly commitError?: Promise<never> };
   const fallback = new Promise<string>((resolve) => setTimeout(resolve, reasonLimitMs, messageOf(error)));

@@ -1,6 +1,6 @@
-// One table: lmdb's tree under layers of changes. A read looks at the layer that writes fill, then at the sealed one that is on its
-// way to the disk, then into lmdb. The layer that was committed last stays until the next is sealed, because every write of a key
-// looks at what it had, and clients come back to what they wrote.
+// One table: lmdb's tree under layers of changes. A read checks the open layer, then the sealed layer that is being
+// committed, then lmdb. The last committed layer stays as a cache until the next is sealed, because every write reads
+// the key's previous value and clients tend to revisit their keys.
 import type { Database } from "lmdb";
 import { assert, equalBytes } from "@keelson/base";
 import type { OrderedTable, RangeOptions, TableEntry } from "@keelson/ports";
@@ -11,11 +11,11 @@ import { mergeChanges, presentEntries } from "./merged-range.ts";
 
 type Store = Database<Uint8Array, Uint8Array>;
 
-/** What the open layers of all tables of a storage hold together. */
+/** Totals over the open layers of all tables of a storage. */
 export interface OpenChanges {
-  /** Whether a write runs: tables change at no other time. */
+  /** Whether a write is running; tables change only then. */
   writing: boolean;
-  /** Changes made, also of the same rows. */
+  /** The number of changes, counting repeated ones to a row. */
   count: number;
   rows: number;
   bytes: number;
@@ -31,11 +31,13 @@ export class LmdbTable implements OrderedTable {
   readonly #store: Store;
   readonly #changes: OpenChanges;
   #open = new ChangeLayer({ cleared: false });
-  /** The open layer as the running write found it, once that has changed the table: clearing begins another. */
+  /**
+   * For undo: the open layer at the start of the current write, set at its first change. Clearing starts a new layer.
+   */
   #found: ChangeLayer | undefined;
   #sealed: ChangeLayer | undefined;
   #committed: ChangeLayer | undefined;
-  /** lmdb's last answer inside a write: a transaction compares a key and then puts it. */
+  /** The last value read from lmdb in a write, cached because a transaction compares a key and then puts it. */
   #read: { readonly key: Uint8Array; readonly hash: number; readonly value: Uint8Array | undefined } | undefined;
 
   constructor(store: Store, changes: OpenChanges) {
@@ -83,7 +85,7 @@ export class LmdbTable implements OrderedTable {
     this.#open = new ChangeLayer({ cleared: true });
   }
 
-  /** Keeps what the write has changed, or takes it back. */
+  /** Keeps or rolls back the changes of the write. */
   endWrite(succeeded: boolean): void {
     this.#read = undefined;
     if (this.#found === undefined) return;
@@ -95,7 +97,7 @@ export class LmdbTable implements OrderedTable {
     this.#found = undefined;
   }
 
-  /** What was changed so far is on its way; the next change begins a new layer. */
+  /** Seals the changes so far for a commit; the next change starts a new layer. */
   seal(): void {
     this.#committed = undefined;
     if (this.#open.isEmpty) return;
@@ -134,7 +136,7 @@ export class LmdbTable implements OrderedTable {
   }
 
   *#stored(from: Uint8Array, to: Uint8Array | undefined, options: RangeOptions): Generator<Change, void> {
-    // Always given: what lmdb-js takes for the first key of all depends on how keys are encoded.
+    // Always pass a start key, because lmdb-js's default depends on the key encoding.
     const lower = from.length === 0 ? firstKey : from;
     if (to?.length === 0) return;
     const bounds =
@@ -151,14 +153,14 @@ export class LmdbTable implements OrderedTable {
 }
 
 const empty = new Uint8Array(0);
-/** No key is less. */
+/** The smallest possible key. */
 const firstKey = new Uint8Array([0]);
 
 function given(start: Uint8Array | undefined, end: Uint8Array | undefined): { start?: Uint8Array; end?: Uint8Array } {
   return { ...(start === undefined ? {} : { start }), ...(end === undefined ? {} : { end }) };
 }
 
-/** Whether a change was written is what its whole batch says. */
+/** Ignores a row's promise; failures are reported for the whole batch. */
 function unheard(written: Promise<unknown>): void {
   written.catch(() => {});
 }

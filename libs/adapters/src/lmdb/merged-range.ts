@@ -1,5 +1,5 @@
-// One ordered stream from several: upper layers of changes over a base. Where two have the same key the upper one
-// counts; a deleted entry hides what lies below and is left out.
+// Merges change layers and a base into one ordered stream. For equal keys the upper layer wins; a deletion hides the
+// entries below it and is omitted.
 import { compareBytes } from "@keelson/base";
 import type { TableEntry } from "@keelson/ports";
 import { type Change, deleted } from "./change-layer.ts";
@@ -32,7 +32,7 @@ export function* mergeChanges(
   }
 }
 
-/** What is there, up to `limit`. */
+/** The entries that are not deleted, up to `limit`. */
 export function* presentEntries(changes: Iterable<Change>, limit: number): Generator<TableEntry, void> {
   let left = limit;
   if (left <= 0) return;

@@ -1,6 +1,5 @@
-// Keys and values as plain byte arrays. lmdb-js reads into one buffer that it uses again; left to itself it makes two
-// Buffers with memory of their own for every row of a range, which costs more than finding the row. What is read here is
-// copied into shared slabs instead.
+// Encoders for keys and values as plain byte arrays. lmdb-js reads into one reused buffer and by default allocates two
+// Buffers per row of a range, which costs more than finding the row. These encoders copy into shared slabs instead.
 import { allocateBytes } from "@keelson/base";
 
 /** Values: written as they are, copied when read. */

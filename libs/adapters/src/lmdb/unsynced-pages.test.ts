@@ -1,5 +1,5 @@
-// Proves that a database of which only some pages reached the disk opens at the last state that was synced as a whole. That
-// is what a volume shows that was detached by force, or a snapshot of a disk.
+// Proves that a database of which only some pages reached the disk opens at the last fully synced state. A
+// force-detached volume or a disk snapshot looks like that.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { text, utf8 } from "@keelson/base";
 import { openLmdbStorage } from "./lmdb-storage.ts";
 
 const pageBytes = 4_096;
-/** Where a head says which transaction wrote it. */
+/** The offset of the transaction id in a meta page. */
 const transactionOffset = 152;
 
 test("pages that were never synced are not missed", async () => {
@@ -28,8 +28,8 @@ test("pages that were never synced are not missed", async () => {
   cpSync(live, taken, { recursive: true });
   const after = readFileSync(join(live, "data.mdb"));
   await storage.close();
-  // The heads of the last commit arrived, the pages they lead to did not, nor the word that they were synced, which stands half
-  // a page behind the first head.
+  // The meta pages of the last commit reached the disk, but not the pages they point to, nor the sync marker half a
+  // page after the first meta page.
   const torn = Buffer.from(after);
   before.copy(torn, 2 * pageBytes, 2 * pageBytes);
   before.copy(torn, pageBytes / 2, pageBytes / 2, pageBytes);

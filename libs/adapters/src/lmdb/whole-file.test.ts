@@ -1,4 +1,5 @@
-// Proves that a database file of which only a part is there, or that is none, is refused in words, at every length.
+// Proves that a truncated database file of any length, or a file that is not a database, is rejected with a clear
+// error.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
-// Looks at a database file before lmdb maps it: a page that is missing would end the process without a word. A file begins with
-// a head (MDB_meta in lmdb's mdb.c); half a page behind it is the one that was written after the last flush. What that speaks of
-// has reached the disk, so it must be there: how long the file is, and where its two trees begin.
+// Validates a database file before lmdb maps it, since a missing page would kill the process with SIGBUS. The file
+// starts with a meta record (MDB_meta in lmdb's mdb.c), and half a page later has the one written after the last flush.
+// What that record describes was synced and must be present: the file's length and the roots of its two trees.
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
@@ -9,7 +9,7 @@ import { unwrittenPagesMax } from "./limits.ts";
 const headBytes = 160;
 const magic = 0xbeefc0de;
 const noPage = 0xffff_ffff_ffff_ffffn;
-/** From the start of a head: page size, pages where the two trees begin, last page of all, who wrote it. */
+/** Offsets within a meta record: page size, root pages of the two trees, last page, transaction id. */
 const offsets = {
   magic: 24,
   pageBytes: 48,
@@ -26,7 +26,7 @@ export function requireWholeFile(directory: string): void {
   try {
     file = openSync(path, "r");
   } catch {
-    return; // lmdb makes it, or says why not
+    return; // lmdb creates the file, or reports why it cannot
   }
   try {
     const { size } = fstatSync(file);

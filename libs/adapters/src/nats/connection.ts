@@ -1,6 +1,6 @@
-// One NATS connection that never gives up: the library reconnects for ever, and if it ends all the same (an
-// authentication error, a broken reader) a new client takes its place with the same subscriptions. Handlers never
-// throw into the library, whose reader would end silently.
+// One NATS connection that reconnects forever. If the library's client ends anyway (an authentication error, a failed
+// reader), a new one replaces it with the same subscriptions. Handlers never throw into the library, whose reader would
+// stop silently.
 import { randomInt } from "node:crypto";
 import { messageOf, utf8 } from "@keelson/base";
 import type { BusSubscription, Logger } from "@keelson/ports";
@@ -65,7 +65,7 @@ export class NatsLink {
     return this.#client?.info?.max_payload ?? 0;
   }
 
-  /** Of the present connection. */
+  /** For the current connection. */
   get unconfirmed(): UnconfirmedBytes {
     return this.#unconfirmed;
   }
@@ -89,7 +89,7 @@ export class NatsLink {
   async close(): Promise<void> {
     this.#closed = true;
     const client = this.#client;
-    // A first connection is tried for ever; should it come, `#run` closes it.
+    // The first connection is retried forever; if it succeeds later, `#run` closes it.
     if (client === undefined || client.isClosed()) return;
     const drained = this.#up ? client.drain() : client.close();
     const limit = new Promise<void>((resolve) => setTimeout(resolve, natsLimits.drainTimeoutMs).unref());
@@ -118,7 +118,7 @@ export class NatsLink {
     }
   }
 
-  /** Left behind when its client has ended: the library does not always end the iterator. */
+  /** Not awaited when its client ends, because the library does not always end the iterator. */
   async #watchStatus(client: NatsConnection): Promise<void> {
     for await (const status of client.status()) {
       if (client !== this.#client) return;
@@ -152,7 +152,10 @@ export class NatsLink {
   }
 }
 
-/** An error of a handler ends the process as an uncaught one, instead of ending the library's reader unnoticed. */
+/**
+ * Rethrows a handler's error as an uncaught one, which ends the process instead of silently stopping the library's
+ * reader.
+ */
 function guarded(call: () => void): void {
   try {
     call();

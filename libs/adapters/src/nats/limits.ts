@@ -1,5 +1,5 @@
-// Bounds and timers of the NATS client. The library's defaults notice a half-open link after minutes and give up
-// reconnecting after ten attempts; these do not.
+// Limits and timers of the NATS client. The library's defaults take minutes to detect a half-open connection, and give
+// up reconnecting after ten attempts.
 
 export const natsLimits = {
   connectTimeoutMs: 2_000,

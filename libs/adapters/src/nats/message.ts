@@ -1,4 +1,4 @@
-// Messages as the port wants them, decoded only where somebody looks.
+// NATS messages in the form of the EventBus port, decoded lazily.
 import type { BusMessage, PublishAck, ReplayMessage } from "@keelson/ports";
 import type { Msg } from "nats";
 
@@ -36,7 +36,7 @@ export class NatsMessage implements BusMessage {
   }
 }
 
-/** A captured message, with the places that its reply subject tells. */
+/** A replayed message, with the sequence numbers from its reply subject. */
 export class NatsReplayMessage extends NatsMessage implements ReplayMessage {
   readonly streamSequence: number;
   readonly consumerSequence: number;
@@ -49,8 +49,9 @@ export class NatsReplayMessage extends NatsMessage implements ReplayMessage {
 }
 
 /**
- * Places from `$JS.ACK.<stream>.<consumer>.<delivered>.<stream seq>.<consumer seq>.<time>.<pending>`, or the longer
- * form with domain and account before the stream name. Undefined for anything else.
+ * Parses the sequence numbers from `$JS.ACK.<stream>.<consumer>.<delivered>.<stream seq>.<consumer
+ * seq>.<time>.<pending>`, or the longer form with domain and account before the stream name. Undefined for anything
+ * else.
  */
 export function replayPlaces(
   reply: string | undefined,
@@ -63,7 +64,7 @@ export function replayPlaces(
   return Number.isSafeInteger(stream) && Number.isSafeInteger(consumer) ? { stream, consumer } : undefined;
 }
 
-/** The stream's answer to a publish; a message nobody took counts as refused with 503. */
+/** Parses JetStream's acknowledgement of a publish; "no responders" counts as a rejection with 503. */
 export function parsePublishAck(message: BusMessage): PublishAck {
   const status = message.headers[statusHeader];
   if (status !== undefined) return { kind: "refused", code: Number(status), description: "no responders" };

@@ -1,4 +1,4 @@
-// NKEY users of the event log: one Ed25519 seed per class of service, which the caller keeps in a file of mode 0600.
+// NKEY users of the event log: one Ed25519 seed per kind of component, which the caller keeps in a file of mode 0600.
 import { nkeys } from "nats";
 import { AppError, text, utf8 } from "@keelson/base";
 

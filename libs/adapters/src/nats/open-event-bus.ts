@@ -26,7 +26,10 @@ export function openEventBus(
   });
 }
 
-/** Read again for each connection: authorities change while a service runs. Throws AppError `file.unreadable` now. */
+/**
+ * Read again for each connection, since the CA bundle may change at run time. Throws AppError `file.unreadable` if the
+ * first read fails.
+ */
 function authorityIn(caFile: string, world: Pick<World, "readFile">): { readonly caFile: string } {
   world.readFile(caFile);
   return { caFile };

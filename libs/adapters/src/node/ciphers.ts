@@ -23,7 +23,7 @@ export function createNodeCiphers(): Ciphers {
       try {
         return open(how, sealed);
       } catch {
-        return undefined; // a tag or a padding that does not fit is all that they throw for
+        return undefined; // they throw only for an invalid tag or padding
       }
     },
     hmacSha256: (key, bytes) => createHmac("sha256", key).update(bytes).digest(),

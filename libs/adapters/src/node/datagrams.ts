@@ -5,9 +5,9 @@ import { AppError, messageOf } from "@keelson/base";
 import type { Datagrams } from "@keelson/ports";
 import { splitAddress } from "./health-server.ts";
 
-/** What the kernel keeps while this process is busy; it takes less where the system allows less. */
+/** The socket's receive buffer, which absorbs bursts while the process is busy. The kernel may cap it. */
 const receiveBufferBytes = 4 * 1024 * 1024;
-/** Answers that wait for the kernel; more are dropped, as a full network would. */
+/** Bytes queued for sending; further datagrams are dropped. */
 const unsentBytesMax = 4 * 1024 * 1024;
 
 export function createNodeDatagrams(): Datagrams {

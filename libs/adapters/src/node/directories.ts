@@ -1,5 +1,5 @@
-// Making directories one by one: Node's own recursive form never returns on some file systems (/proc), and a bad
-// --data-dir must end in one line instead.
+// Creates directories one level at a time. Node's recursive mkdir never returns on some filesystems (/proc), and a bad
+// --data-dir must give an error instead.
 import { existsSync, mkdirSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 

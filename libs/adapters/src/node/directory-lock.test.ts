@@ -1,5 +1,5 @@
-// Proves that a data directory has one owner, also where the other process has a network of its own, and that the owner's
-// death frees it.
+// Proves that a data directory has one owner, even across network namespaces, and that the lock is released when the
+// owner dies.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

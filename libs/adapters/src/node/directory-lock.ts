@@ -1,6 +1,7 @@
-// One process per data directory. The system frees both locks when the process ends, however it ends. A listening unix
-// socket is noticed by every process of this network, whatever the disk; its name is derived from the directory's real path,
-// because socket paths are limited to about 100 bytes. The file `lock` is noticed from other containers too.
+// Ensures one process per data directory, with two locks that the kernel releases however the process ends. A listening
+// Unix socket excludes processes in this network namespace, on any filesystem; its name is derived from the directory's
+// real path, because socket paths are limited to about 100 bytes. A flock on the file `lock` also excludes other
+// containers.
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { openSync, realpathSync } from "node:fs";
@@ -38,8 +39,8 @@ export async function lockDirectory(directory: string): Promise<void> {
 }
 
 /**
- * Node has no flock, but a lock belongs to the open file, not to the process that asked for it: the program `flock` takes
- * it on our descriptor and ends. Where there is none (macOS), the socket is all.
+ * Node has no flock(2). The lock belongs to the open file and not to the process, so the `flock` program takes it on
+ * our descriptor and exits. Without that program (macOS), only the socket lock applies.
  */
 function lockFile(directory: string): void {
   const inherited = 3;

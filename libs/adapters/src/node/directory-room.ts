@@ -1,5 +1,5 @@
-// Whether a data directory can be worked in, asked before anything there is touched: a database that finds a full disk in the
-// middle of a start leaves more than a sentence behind.
+// Checks that a data directory is writable and has free space before anything in it is touched, because a disk that
+// fills during startup can leave partial files behind.
 import { accessSync, constants, existsSync, statfsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
@@ -9,7 +9,7 @@ const mebibyte = 1024 ** 2;
 /** Throws AppError `dir.unusable` when nothing can be written, and `disk.full` when fewer than `bytesMin` are free. */
 export function requireRoom(directory: string, bytesMin: number): void {
   let at = resolve(directory);
-  while (!existsSync(at) && dirname(at) !== at) at = dirname(at); // what does not exist is made where its parent is
+  while (!existsSync(at) && dirname(at) !== at) at = dirname(at); // it will be created on its parent's disk
   try {
     accessSync(at, constants.W_OK);
   } catch (error) {

@@ -1,4 +1,4 @@
-// The Disk port over node:fs. Directories are 0700 and files 0600: what is stored here is the cluster's truth.
+// The Disk port over node:fs. Directories are 0700 and files 0600, since they hold the cluster's state.
 import { constants, type Dir, existsSync, write } from "node:fs";
 import { type FileHandle, open, opendir, rename, rm } from "node:fs/promises";
 import { AppError, messageOf } from "@keelson/base";
@@ -81,7 +81,7 @@ class NodeFile implements DiskFile {
   }
 }
 
-/** By callbacks, not by the handle's promises: requests that come one by one cost a write of the log each. */
+/** Uses callbacks, which are cheaper than the handle's promises: sequential requests each cost one WAL write. */
 function writeAll({ fd }: FileHandle, bytes: Uint8Array, offset: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const writeFrom = (done: number): void => {

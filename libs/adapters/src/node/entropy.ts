@@ -1,4 +1,4 @@
-// Randomness of the host's kernel. Most ask for a few bytes, many times a request: it is fetched in larger pieces.
+// Random bytes from the kernel. Callers need a few bytes many times per request, so they are fetched in larger blocks.
 import { randomFillSync } from "node:crypto";
 import type { Entropy } from "@keelson/ports";
 
@@ -15,7 +15,7 @@ export function createNodeEntropy(): Entropy {
         used = 0;
       }
       const bytes = piece.slice(used, used + length);
-      // Nobody finds out later what was given.
+      // Erase the bytes that were handed out.
       piece.fill(0, used, used + length);
       used += length;
       return bytes;

@@ -1,5 +1,5 @@
-// Proves on a real disk that modes are exact, that nothing follows a link it was not told to, and that a path which is
-// held on to cannot be led out of its directory.
+// Proves on a real disk that modes are exact, that symlinks are followed only on request, and that a pinned path cannot
+// be made to escape its directory.
 import {
   existsSync,
   mkdirSync,

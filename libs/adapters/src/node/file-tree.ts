@@ -1,5 +1,5 @@
-// The FileTree port over node:fs. What must not be led astray by links goes through descriptors: `/proc/self/fd/N/name`
-// is the file `name` of the directory that is open as N, as openat() would have it.
+// The FileTree port over node:fs. Operations that must resist symlink attacks go through descriptors:
+// `/proc/self/fd/N/name` is the file `name` in the directory open as N, like openat().
 import { constants, type Stats } from "node:fs";
 import {
   chmod,
@@ -22,7 +22,10 @@ import { posix } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import type { FileFacts, FileKind, FileTree, PinnedFile } from "@keelson/ports";
 
-/** O_PATH: a descriptor that only says which file is meant. Node has no name for it; the same on every Linux machine. */
+/**
+ * O_PATH: a descriptor that only identifies a file. Node has no constant for it; the value is the same on every
+ * supported Linux.
+ */
 const meaningOnly = process.platform === "linux" ? 0o10000000 : 0;
 const noLink = constants.O_NOFOLLOW;
 
@@ -59,7 +62,7 @@ export function createNodeFileTree(): FileTree {
         const now = await lstat(path);
         if (uid !== undefined || gid !== undefined) await lchown(path, uid ?? now.uid, gid ?? now.gid);
         if (mode === undefined || now.isSymbolicLink()) return;
-        // Between the look and this a link may have taken the name: the descriptor refuses it.
+        // The name may have been replaced by a symlink since the lstat; O_NOFOLLOW guards against that.
         await using(open(path, meaningOnly | noLink), (file) => chmod(descriptorPath(file), mode));
       }),
     remove: (path) => failing(() => removeTree(path)),
@@ -112,7 +115,7 @@ async function removeTree(path: string): Promise<void> {
   await removeDirectory(path, facts.dev);
 }
 
-/** Another device inside is a mount that somebody still has: its files are not ours to delete. */
+/** A different device inside is a live mount, whose files must not be deleted. */
 async function removeDirectory(path: string, device: number): Promise<void> {
   for (const entry of await readdir(path, { withFileTypes: true })) {
     const inside = `${path}/${entry.name}`;
@@ -138,7 +141,7 @@ async function lstatIfThere(path: string): Promise<Stats | undefined> {
 }
 
 async function pin(root: string, path: string, makeMode: number | undefined): Promise<PinnedFile> {
-  if (meaningOnly === 0) throw new AppError("files.failed", "paths can be held on to on Linux only");
+  if (meaningOnly === 0) throw new AppError("files.failed", "pinning a path is supported only on Linux");
   const realRoot = await realpath(root);
   const steps = await stepsInside(realRoot, path, makeMode !== undefined);
   let at = await open(realRoot, meaningOnly | noLink);
@@ -151,7 +154,7 @@ async function pin(root: string, path: string, makeMode: number | undefined): Pr
       at = next;
     }
     const facts = factsOf(await at.stat());
-    // Somebody put a link there since the way was looked up.
+    // It was replaced by a symlink after the path was resolved.
     if (facts.kind === "link") throw outside(root, path);
     const held = at;
     return { path: `/proc/${process.pid}/fd/${held.fd}`, facts, release: () => held.close() };
@@ -161,7 +164,7 @@ async function pin(root: string, path: string, makeMode: number | undefined): Pr
   }
 }
 
-/** The names from `root` to where `path` leads when its links are followed; the part that is missing stays as it is. */
+/** The components from `root` to `path` with symlinks resolved; a missing tail is kept as it is. */
 async function stepsInside(root: string, path: string, mayMiss: boolean): Promise<readonly string[]> {
   const missing: string[] = [];
   let present = posix.join(root, path);

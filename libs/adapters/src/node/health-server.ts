@@ -1,14 +1,14 @@
-// `/livez`, `/readyz` and `/metrics` of a process over plain HTTP, for probes and Prometheus; and `/lifeline`, an answer
-// that lasts as long as the process.
+// Serves `/livez`, `/readyz` and `/metrics` over plain HTTP, for probes and Prometheus, and `/lifeline`, a response
+// that stays open as long as the process lives.
 import type { ServerResponse } from "node:http";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
 import { createServer } from "../http/node-http.ts";
 
-/** Where a process can be held on to; with `?beats` it tells more than its boot. */
+/** The lifeline's path. It sends the boot id and, with `?beats`, heartbeats. */
 export const lifelinePath = "/lifeline";
 
-/** Those who hold on to this process and want its beats. */
+/** The lifeline clients that asked for heartbeats. */
 export class LifelineFollowers {
   readonly #open = new Set<ServerResponse>();
 
@@ -24,7 +24,10 @@ export class LifelineFollowers {
   }
 }
 
-/** Listens on `address` (host:port). `notReady` gives the reasons why /readyz fails; `boot` is what /lifeline tells. */
+/**
+ * Listens on `address` (host:port). `notReady` gives the reasons why /readyz fails; `boot` is the id that /lifeline
+ * sends.
+ */
 export async function serveHealth(
   address: string,
   telemetry: Telemetry,

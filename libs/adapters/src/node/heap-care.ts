@@ -1,17 +1,17 @@
-// Looks at the heap of this process now and then, and tells the engine what heap-policy.ts makes of it.
+// GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type HeapLook, busyLookMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
 
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
 const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
-  // Four times what is alive is the most that the engine would choose by itself.
+  // Four times the live size is the largest growth that V8 would choose by itself.
   small: ["--heap-growing-percent=300", "--no-memory-reducer-favors-memory", buffersApart],
   medium: ["--heap-growing-percent=0", "--memory-reducer-favors-memory", buffersApart],
   large: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", "--external-memory-accounted-in-global-limit"],
 };
 
-/** For as long as the process lives. To be called after its start: other flags make compiled modules on disk useless. */
+/** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
 export function careForHeap(): void {
   const policy = new HeapPolicy();
   let before = process.cpuUsage();
@@ -42,7 +42,7 @@ function sizes(): Pick<HeapLook, "oldBytes" | "heldBytes"> {
   };
 }
 
-/** Everything, and back to the system. */
+/** A full collection that also returns memory to the OS. */
 function collect(): void {
   setFlagsFromString("--expose-gc");
   const gc = runInNewContext("gc") as (options: { readonly type: "major"; readonly flavor: "last-resort" }) => void;

@@ -1,4 +1,5 @@
-// Proves that memory is given back after the start and after work, never during it, and that a week at rest does not fill the room.
+// Proves that memory is released after startup and after load, never during load, and that garbage does not accumulate
+// over an idle week.
 import { expect, test } from "vitest";
 import { type HeapLook, HeapPolicy } from "./heap-policy.ts";
 
@@ -12,7 +13,7 @@ const rest = (held: number, old = 20): HeapLook => ({
 const work = (held: number): HeapLook => ({ ...rest(held), busyMs: 4_000 });
 const times = (count: number, look: HeapLook): HeapLook[] => Array.from({ length: count }, () => look);
 
-/** At which of the looks memory is given back. */
+/** The samples at which memory is released. */
 function givenBack(looks: readonly HeapLook[]): number[] {
   const policy = new HeapPolicy();
   return looks.flatMap((look, i) => (policy.look(look).giveBack ? [i] : []));
@@ -27,7 +28,7 @@ test("a pause between two bursts is no rest, a minute is, and what stays then is
   expect(givenBack([rest(60), rest(25), ...bursts, ...times(50, rest(200))])).toEqual([0, 14]);
 });
 
-test("a heap that is not small is collected by the engine alone", () => {
+test("a heap that is not small is left to V8", () => {
   expect(new HeapPolicy().look(rest(400, 100))).toMatchObject({ size: "medium", giveBack: false });
   expect(new HeapPolicy().look(rest(400, 300))).toMatchObject({ size: "large", giveBack: false });
 });

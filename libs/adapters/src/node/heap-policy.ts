@@ -1,44 +1,46 @@
-// When a process gets room for its heap, and when it gives memory back. Left to itself the engine takes some seconds of rest for the
-// end of all work: it drops compiled code and leaves the heap a few megabytes to grow, so that the next burst of requests meets several
-// full collections a second. A small heap therefore always has room, and is tidied up here: after the start, and when it has grown and
-// the process has rested for a while. Any other is the engine's, which collects without standing still.
+// Decides how much a heap may grow and when it releases memory. By default V8 treats a few idle seconds as the end of
+// all work: it drops compiled code and leaves only a few megabytes of headroom, so the next burst of requests causes
+// several full collections a second. A small heap therefore always keeps headroom, and is collected explicitly: after
+// startup, and when it has grown and the process has been idle for a while. Larger heaps are left to V8, which collects
+// concurrently.
 //
-// The engine also collects everything for each 64 MB of buffers that pass, so a request would cost more the more objects there are. For
-// a large heap they count as growth of the heap instead; for others that would let many times their size wait to be collected.
+// V8 also runs a full collection for every 64 MB of buffers allocated, so a request would cost more the more objects
+// there are. For a large heap, buffers count as heap growth instead. For smaller heaps that would let garbage grow to
+// many times their size.
 
-/** Between two looks: a heap can fill within seconds. */
+/** The sampling interval under load; a heap can fill within seconds. */
 export const busyLookMs = 2_000;
 const restingLookMs = 10_000;
-/** Of the time between two looks: a busy process is left alone. */
+/** The CPU share between two samples below which the process counts as idle. */
 const restingShare = 0.05;
 const restedMsMin = 60_000;
 const grownBytesMin = 16 * 1024 * 1024;
-/** A collection stands in the way of everything else for about a millisecond per megabyte. */
+/** A full collection pauses the process for about a millisecond per megabyte. */
 const smallBytesMax = 64 * 1024 * 1024;
 const largeBytesMin = 192 * 1024 * 1024;
 
 export type HeapSize = "small" | "medium" | "large";
 
 export interface HeapLook {
-  /** Since the last look, and the processor time of it. */
+  /** Elapsed time and CPU time since the last sample. */
   readonly passedMs: number;
   readonly busyMs: number;
-  /** Of objects in the old generation, dead ones too. */
+  /** The size of the old generation, including garbage. */
   readonly oldBytes: number;
-  /** All that the heap has taken from the system, and the buffers outside it. */
+  /** The memory that the heap has allocated, plus external buffers. */
   readonly heldBytes: number;
 }
 
 export interface HeapVerdict {
   readonly size: HeapSize;
   readonly giveBack: boolean;
-  /** Until the next look. */
+  /** Time until the next sample. */
   readonly nextMs: number;
 }
 
 export class HeapPolicy {
   #restedMs = 0;
-  /** The least that was held since memory was last given back; undefined until the first time. */
+  /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
 
   look({ passedMs, busyMs, oldBytes, heldBytes }: HeapLook): HeapVerdict {

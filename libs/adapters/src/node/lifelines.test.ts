@@ -1,5 +1,5 @@
-// Proves that the end of a process is told once it is certain: refused after it was known, or a successor at its
-// address; and never for an address that was not recognised, which may belong to another machine. And that beats arrive.
+// Proves that a process's exit is reported only when it is certain (its known address refuses connections, or has a new
+// process), never for an unrecognised address, which may belong to another machine; and that heartbeats arrive.
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";

@@ -1,19 +1,20 @@
-// The Lifelines port over the health endpoint: one plain HTTP answer that is never ended by its server. When it breaks,
-// the address is asked again: refused, or another boot, is proof of death; anything else may be the network. Whoever
-// starts where the holder ran needs no answer of his to know him: an address means the same to both.
+// The Lifelines port over the health endpoint: one HTTP response that the server never ends. When it breaks, the
+// follower reconnects. A refused connection or a different boot id proves that the process has exited; anything else
+// may be a network fault. A follower in the same network namespace needs no earlier contact, since the address means
+// the same to both.
 import { readFileSync, readlinkSync } from "node:fs";
 import type { Lifeline, Lifelines, OnBeat } from "@keelson/ports";
 import { get } from "../http/node-http.ts";
 import { type LifelineFollowers, lifelinePath } from "./health-server.ts";
 
-/** For a connection to be accepted and to tell its boot. */
+/** Timeout for connecting and receiving the boot id. */
 const answerLimitMs = 1_000;
-/** Between attempts where nothing is proven. */
+/** Delay between inconclusive attempts. */
 const retryMs = 250;
-/** Of one line: a boot, or a number. */
+/** The longest line: a boot id or a number. */
 const lineBytesMax = 64;
 
-/** `followers`: those of `own`. */
+/** `followers` are the clients of `own`. */
 export function createNodeLifelines(own: Lifeline | undefined, followers?: LifelineFollowers): Lifelines {
   return {
     own,
@@ -26,7 +27,7 @@ export function createNodeLifelines(own: Lifeline | undefined, followers?: Lifel
   };
 }
 
-/** The network of this process, as no other kernel or namespace has it; undefined where the system does not say. */
+/** A unique id of this process's kernel and network namespace; undefined if the system does not provide one. */
 export function networkHere(): string | undefined {
   try {
     const kernel = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
@@ -44,7 +45,7 @@ class Held {
   readonly #ended: () => void;
   readonly #beat: OnBeat;
   #closed = false;
-  /** Whether the address means the process there as it does here. */
+  /** Whether the address is known to refer to the followed process from here. */
   #known: boolean;
   #drop: (() => void) | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -98,13 +99,13 @@ class Held {
     this.#drop = () => request.destroy();
   }
 
-  /** What the end of a connection says that told `sign`. */
+  /** Decides what a closed connection means, given what it had received (`sign`). */
   #judge(sign: Sign): void {
     if (this.#closed) return;
     if ((sign === "refused" || sign === "other") && this.#known) {
       this.close();
       this.#ended();
-    } else if (sign === "same") this.#hold(); // it broke: who is there now?
+    } else if (sign === "same") this.#hold(); // the connection broke: reconnect to see who is there now
     else this.#timer = setTimeout(() => this.#hold(), retryMs).unref();
   }
 }

@@ -1,5 +1,5 @@
-// The Node process: clock, entropy, disk, telemetry and the entry point of binaries. Each folder beside this one has an entry
-// of its own, so that a process loads what it uses: libraries that it does not use take memory and time at its start.
+// The Node process: clock, entropy, disk, telemetry and the entry point of binaries. Each sibling folder has its own
+// entry, so a process spends memory and startup time only on the libraries that it uses.
 export { createNodeClock } from "./clock.ts";
 export { createNodeConnections } from "./connections.ts";
 export { createNodeDatagrams } from "./datagrams.ts";

@@ -1,4 +1,4 @@
-// The NetProbe port over node:net. Only ECONNREFUSED counts as refused: every other failure may be a network.
+// The NetProbe port over node:net. Only ECONNREFUSED counts as refused; any other failure may be a network fault.
 import { connect } from "node:net";
 import type { NetProbe, ProbeAnswer } from "@keelson/ports";
 

@@ -34,7 +34,7 @@ export function createNodePrograms(): Programs {
           clearTimeout(timer);
           resolve({ code: code ?? 128 + (signal === null ? 0 : constants.signals[signal]), ...output });
         });
-        // A program that ends without reading everything is no failure of ours: its exit code tells.
+        // A program may exit without reading all input; its exit code says whether it failed.
         child.stdin.on("error", () => undefined);
         child.stdin.end(input);
       }),

@@ -1,4 +1,4 @@
-// The main.ts of services of which several run and one acts.
+// The entry point of leader-elected services.
 import { hostname } from "node:os";
 import { toHex } from "@keelson/base";
 import { followKubeconfig, type LeaderConfig, type LeaderWorld } from "@keelson/control";
@@ -8,7 +8,7 @@ import { createNodeLifelines } from "./lifelines.ts";
 import { runMain, type BaseWorld, type MainOptions } from "./run-main.ts";
 import { createNodeSecrets } from "./secrets.ts";
 
-/** Runs such a service, with what its flags name, until the process is told to end. */
+/** Runs a leader-elected service, configured by its flags, until the process is told to stop. */
 export async function runLeader<Config extends LeaderConfig>(
   options: Omit<MainOptions<Config>, "create"> & {
     readonly create: (world: BaseWorld & LeaderWorld, config: Config) => ReturnType<MainOptions<Config>["create"]>;

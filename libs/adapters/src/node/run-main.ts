@@ -1,5 +1,5 @@
-// The life of a service process: flags that all binaries share, the Node world, start, health endpoints, signals,
-// exit codes. A bad command line or a failed start is one clear line on stderr and exit code 1.
+// The lifecycle of a service process: shared flags, the Node.js adapters, startup, health endpoints, signals and exit
+// codes. A bad command line or a failed start prints one line on stderr and exits with 1.
 import { flushCompileCache } from "node:module";
 import { AppError, AssertionFailure, messageOf, productVersion as version, toHex } from "@keelson/base";
 import type { Clock, Disk, Entropy, Lifeline, LogLevel, OwnedScope } from "@keelson/ports";
@@ -16,17 +16,17 @@ import { stderrIsJournal, takeServiceManager } from "./service-manager.ts";
 import { careForHeap } from "./heap-care.ts";
 import { readTextFile } from "./text-file.ts";
 
-/** The part of the outside world that every service gets. */
+/** The dependencies that every service gets. */
 export type BaseWorld = {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly disk: Disk;
   readonly scope: OwnedScope;
   readonly telemetry: NodeTelemetry;
-  /** Where others can hold on to this process: its health endpoint. Undefined without one. */
+  /** This process's lifeline, on its health endpoint; undefined without one. */
   readonly lifeline: Lifeline | undefined;
   readonly followers: LifelineFollowers;
-  /** As --instance-name says; undefined without it. */
+  /** The value of --instance-name, if set. */
   readonly instanceName: string | undefined;
   /** False with --gc-tuning=off: the service must not force a garbage collection. */
   readonly tunesGc: boolean;
@@ -119,7 +119,7 @@ async function live<Config>(
   const clock = createNodeClock();
   const crash = (where: string, error: unknown): void => {
     logger.log("error", `${where} failed`, { cause: error });
-    // A broken assertion means nobody knows the state any more: a restart recovers it from disk.
+    // After a failed assertion the state in memory cannot be trusted; a restart recovers it from disk.
     if (error instanceof AssertionFailure || (error instanceof AppError && error.code === "disk.sync")) process.exit(1);
   };
   process.on("uncaughtException", (error) => {
@@ -170,8 +170,8 @@ async function live<Config>(
     };
     process.on("SIGTERM", () => stop("SIGTERM"));
     process.on("SIGINT", () => stop("SIGINT"));
-    // Node writes it at the end of a process, which one that is killed never reaches. Here nobody waits for this one yet; from
-    // the second start on nothing is left to write.
+    // Node writes the compile cache at exit, which a killed process never reaches. Flushing before the service starts
+    // delays no client, and from the second start on there is nothing to write.
     flushCompileCache();
     await service.start();
     started = true;
@@ -179,7 +179,7 @@ async function live<Config>(
     logger.log("info", "started", { version: productVersion, node: process.version });
     systemd?.ready(`${options.name} serves`);
   } catch (error) {
-    // What the world refused is one line for a person; anything else is a defect and needs its stack.
+    // An AppError is an expected failure and gets one line; anything else is a bug and needs its stack.
     if (!(error instanceof AppError)) logger.log("error", "could not start", { cause: error });
     fail(options.name, `${messageOf(error)}${error instanceof AppError ? ` (${error.code})` : ""}`);
   }

@@ -1,17 +1,18 @@
-// Cryptography from node:crypto. Passwords are hashed with bcrypt, so that users can move to an etcd and from one; those that
-// bcrypt would cut off, and those of earlier releases, are kept as `scrypt$N$r$p$salt$key` (base64). Both in libuv's threads.
+// The Secrets port over node:crypto. Passwords are hashed with bcrypt, so that users can be migrated to and from etcd.
+// Passwords too long for bcrypt, and those of earlier releases, are stored as `scrypt$N$r$p$salt$key` (base64). Both
+// run in libuv's thread pool.
 import { createHash, createPrivateKey, randomBytes, scrypt, timingSafeEqual, X509Certificate } from "node:crypto";
 import { bcryptCosts, type Secrets } from "@keelson/ports";
 import { createTokenSigner } from "./token-signer.ts";
 
-/** What bcrypt looks at. */
+/** bcrypt ignores anything beyond this length. */
 const bcryptBytesMax = 72;
 const bcryptForm = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
 
 const cost = { N: 16_384, r: 8, p: 1 } as const;
 const keyBytes = 32;
 const saltBytes = 16;
-/** Parameters beyond these would let a stored hash eat the machine. */
+/** Larger parameters would let a stored hash exhaust the machine's memory or CPU. */
 const costMax = { N: 1 << 20, r: 32, p: 16 } as const;
 
 export function createNodeSecrets(bcryptCost: number = bcryptCosts.usual): Secrets {
@@ -46,7 +47,7 @@ export function createNodeSecrets(bcryptCost: number = bcryptCosts.usual): Secre
       try {
         return Date.parse(new X509Certificate(certificate).validTo);
       } catch {
-        return undefined; // what uses it says what is wrong with it
+        return undefined; // the code that uses the certificate reports the error
       }
     },
     isPair: (certificate, key) => {
@@ -60,7 +61,7 @@ export function createNodeSecrets(bcryptCost: number = bcryptCosts.usual): Secre
   };
 }
 
-/** Only a store with users needs it. */
+/** Loaded lazily, since only a store with users needs it. */
 async function loadBcrypt(): Promise<typeof import("bcrypt")> {
   return (await import("bcrypt")).default;
 }

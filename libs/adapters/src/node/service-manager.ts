@@ -1,10 +1,10 @@
-// What systemd is told about a service: that it is ready, stops, or is still alive (sd_notify).
-// Node has no datagram sockets for that, so systemd's own `systemd-notify` sends the messages.
+// sd_notify: tells systemd that a service is ready, stopping or alive. Node has no Unix datagram sockets, so
+// `systemd-notify` sends the messages.
 import { spawn } from "node:child_process";
 import { fstatSync } from "node:fs";
 
 export type ServiceManager = {
-  /** From now on the watchdog is fed, when there is one. */
+  /** Reports readiness, and starts the watchdog pings if a watchdog is configured. */
   ready(status: string): void;
   stopping(): void;
 };
@@ -12,8 +12,8 @@ export type ServiceManager = {
 const variables = ["NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"] as const;
 
 /**
- * Undefined where nobody waits for messages. Takes the variables out of `env`, so that programs that are started from
- * here (containerd would) do not speak for the whole service. `onFailure` is called once, when a message was not sent.
+ * Undefined if systemd expects no notifications. Removes the variables from `env`, so that child processes such as
+ * containerd do not notify on behalf of the service. `onFailure` is called once, if a message could not be sent.
  */
 export function takeServiceManager(
   env: Record<string, string | undefined>,
@@ -25,7 +25,7 @@ export function takeServiceManager(
   let failed = false;
   const notify = (...words: readonly string[]): void => {
     const fail = (why: string): void => {
-      if (!failed) onFailure(`systemd was not told ${words[0]}: ${why}`);
+      if (!failed) onFailure(`failed to send ${words[0]} to systemd: ${why}`);
       failed = true;
     };
     const child = spawn("systemd-notify", words, {
@@ -33,9 +33,9 @@ export function takeServiceManager(
       stdio: ["ignore", "ignore", "ignore"],
     });
     child.once("error", (error) => fail(error.message));
-    child.once("exit", (code) => (code === 0 ? undefined : fail(`systemd-notify ended with ${code}`)));
+    child.once("exit", (code) => (code === 0 ? undefined : fail(`systemd-notify exited with ${code}`)));
   };
-  // The process that systemd started may be the one that found Node and started this one.
+  // The process that systemd started may be the launcher that started this one.
   const isOurs = watched === undefined || [process.pid, process.ppid].includes(Number(watched));
   const intervalMs = isOurs ? Math.floor(Number(watchdog ?? 0) / 1_000 / 2) : 0;
   return {
@@ -47,10 +47,10 @@ export function takeServiceManager(
   };
 }
 
-/** For programs that `systemd-cat` connects to the journal: before version 253 it does not tell them. */
+/** For programs that `systemd-cat` connects to the journal: before version 253 it does not set JOURNAL_STREAM. */
 export const journalVariable = "KEELSON_JOURNAL";
 
-/** As systemd says in JOURNAL_STREAM, by device and inode; a redirected stderr is another file. */
+/** Compares stderr's device and inode with JOURNAL_STREAM, so a redirected stderr does not match. */
 export function stderrIsJournal(env: Readonly<Record<string, string | undefined>>): boolean {
   const stderr = fstatSync(2);
   return env["JOURNAL_STREAM"] === `${stderr.dev}:${stderr.ino}` || (env[journalVariable] === "1" && stderr.isSocket());

@@ -1,8 +1,8 @@
-// Small text files of people: certificates, kubeconfigs, configuration.
+// Reads small text files that users provide: certificates, kubeconfigs, configuration.
 import { readFileSync } from "node:fs";
 import { AppError, documentText, messageOf, text } from "@keelson/base";
 
-/** Reads the whole file in the encoding that its editor chose; throws AppError `file.unreadable`. */
+/** Reads the whole file, detecting its encoding; throws AppError `file.unreadable`. */
 export function readTextFile(path: string): string {
   try {
     const bytes = readFileSync(path);

@@ -63,7 +63,7 @@ function primitives({ algorithm, privateKey, publicKey }: TokenSignerOptions): P
       verifyBytes: (bytes, signature) => verify(digest, bytes, scheme(known), signature),
     };
   } catch (error) {
-    throw new AppError("jwt.bad-key", `the keys do not fit sign-method ${algorithm}: ${messageOf(error)}`);
+    throw new AppError("jwt.bad-key", `the keys do not match sign-method ${algorithm}: ${messageOf(error)}`);
   }
 }
 

@@ -1,8 +1,11 @@
-// Files that are there whole or as they were before: what a cluster starts from must survive a full disk and a crash.
+// Atomic file writes, so that a cluster's configuration survives a full disk or a crash.
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 
-/** Replaces a file that only its owner may read; makes its directory. Does nothing when it holds that text already. */
+/**
+ * Atomically replaces a file that only its owner may read, creating its directory. Does nothing if the contents are
+ * unchanged.
+ */
 export function writeWhole(path: string, text: string): void {
   if (textOf(path) === text) return;
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });

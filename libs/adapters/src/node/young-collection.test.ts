@@ -7,7 +7,7 @@ it("frees dead buffers", async () => {
   collect();
   const before = process.memoryUsage().arrayBuffers;
   for (let i = 0; i < 16; i++) new Uint8Array(1024 * 1024).fill(i);
-  // What one collection finds dead is freed beside the program, and counted by the next one at the latest.
+  // Dead buffers are freed concurrently, and accounted for by the next collection at the latest.
   for (let i = 0; i < 2; i++) {
     await new Promise(setImmediate);
     collect();

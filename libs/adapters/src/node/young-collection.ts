@@ -1,9 +1,11 @@
-// A collection of the young generation on request. The engine counts memory outside its heap late: some hundred bytes
-// of heap can hold a megabyte of dead buffers, and it looks only when many of those have gathered.
+// Forces a young-generation collection. V8 accounts for external memory late: a few hundred bytes of heap can retain a
+// megabyte of dead buffers, and it collects only after many have accumulated.
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
-/** A function that frees short-lived memory: some milliseconds, less the more of it is dead. */
+/**
+ * Returns a function that frees short-lived memory. A call takes a few milliseconds, less when more of it is garbage.
+ */
 export function createYoungCollection(): () => void {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as (options: { readonly type: "minor" }) => void;

@@ -1,5 +1,4 @@
-// One request on its way through: to a server, and the answer back. Bodies are piped, so that whoever is slower sets the
-// pace for both sides.
+// Proxies one request to a backend and its response back. Bodies are piped, with back-pressure in both directions.
 import {
   type Agent,
   type ClientRequest,
@@ -19,12 +18,12 @@ import { byName, hasBody, passedHeaders } from "./headers.ts";
 export type ClientSide = {
   readonly request: IncomingMessage | Http2ServerRequest;
   readonly response: ServerResponse | Http2ServerResponse;
-  /** Of a request that asks to leave HTTP: its connection, and what arrived behind the request. */
+  /** For an upgrade request: its socket, and the bytes that arrived after the request. */
   readonly upgrade: { readonly socket: Duplex; readonly head: Uint8Array } | undefined;
   readonly pool: Agent;
 };
 
-/** Methods that may be sent again when nobody knows whether they arrived (RFC 9110, section 9.2.2). */
+/** Idempotent methods, which may be retried when it is unknown whether they arrived (RFC 9110, section 9.2.2). */
 const repeatable = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE"]);
 
 export class NodeRelayExchange implements RelayExchange {
@@ -54,7 +53,7 @@ export class NodeRelayExchange implements RelayExchange {
   answer(status: number, text: string, headers: HttpHeaders = {}): void {
     const { request, response } = this.#client;
     if (response.headersSent || response.destroyed) return;
-    // The rest of a body that nobody wants is not waited for.
+    // Do not wait for the rest of an unread body.
     const isOpen = this.#hasBody && !request.complete && !("stream" in request);
     const body = new TextEncoder().encode(text);
     const own = { "content-type": "text/plain; charset=utf-8", "content-length": String(body.length) };
@@ -66,8 +65,8 @@ export class NodeRelayExchange implements RelayExchange {
     const { request, response, upgrade, pool } = this.#client;
     if (response.destroyed) return Promise.resolve({ kind: "done", status: 0 });
     const [host, port] = splitAddress(to.address);
-    // A server closes idle connections when it likes, also while a request is on its way there: what must not be sent
-    // twice gets a connection of its own.
+    // A backend may close an idle connection while a request is in transit, so a request that cannot be retried gets a
+    // new connection.
     const isRepeatable = !this.#hasBody && upgrade === undefined && repeatable.has(this.method);
     const outgoing = startRequest({
       host,
@@ -94,7 +93,7 @@ export class NodeRelayExchange implements RelayExchange {
       });
       outgoing.on("upgrade", (answer, socket, head) => {
         leg.answered();
-        if (upgrade === undefined) return void socket.destroy(); // nobody has asked for it
+        if (upgrade === undefined) return void socket.destroy(); // the client asked for no upgrade
         splice(upgrade, { answer, socket, head }, () => resolve({ kind: "done", status: 101 }));
       });
       outgoing.on("error", (error: NodeJS.ErrnoException) => leg.failed(error, isRepeatable));
@@ -114,7 +113,7 @@ export class NodeRelayExchange implements RelayExchange {
     return lines;
   }
 
-  /** Only once the connection is there: until then another server can still have the body. */
+  /** Starts only once connected; until then the body can still go to another backend. */
   #sendBody(outgoing: ClientRequest, to: RelayTarget, leg: Leg): void {
     const { request } = this.#client;
     if (!this.#hasBody) return void outgoing.end();
@@ -127,7 +126,7 @@ export class NodeRelayExchange implements RelayExchange {
   }
 }
 
-/** The way to the server until its answer begins: deadlines, and what a failure means. */
+/** One attempt on a backend, until its response starts: timeouts, and classification of failures. */
 class Leg {
   readonly #outgoing: ClientRequest;
   readonly #to: RelayTarget;
@@ -154,7 +153,7 @@ class Leg {
     if (!socket.connecting) return connected();
     socket.setNoDelay(true);
     this.#timer = setTimeout(() => {
-      this.#resolve({ kind: "unreached", reason: "no connection in time" });
+      this.#resolve({ kind: "unreached", reason: "timed out connecting" });
       this.#outgoing.destroy();
     }, this.#to.connectTimeoutMs);
     socket.once("connect", connected);
@@ -173,7 +172,7 @@ class Leg {
 
   failed(error: NodeJS.ErrnoException, isRepeatable: boolean): void {
     clearTimeout(this.#timer);
-    if (this.#isAnswered) return; // the pipe to the client tells
+    if (this.#isAnswered) return; // the pipe to the client reports it
     if (this.#isConnected && !isRepeatable) this.#resolve({ kind: "failed", reason: "disconnected" });
     else this.#resolve({ kind: "unreached", reason: error.code ?? error.message });
   }
@@ -194,7 +193,7 @@ function sendAnswer(
 
 type ServerSide = { readonly answer: IncomingMessage; readonly socket: Duplex; readonly head: Uint8Array };
 
-/** Both sides have left HTTP: bytes in both directions until both have ended. */
+/** After an upgrade: copies bytes in both directions until both sides have closed. */
 function splice(client: NonNullable<ClientSide["upgrade"]>, server: ServerSide, done: () => void): void {
   const { answer, socket } = server;
   const lines = [`HTTP/1.1 ${answer.statusCode} ${answer.statusMessage}`];

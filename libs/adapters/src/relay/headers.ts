@@ -1,5 +1,5 @@
-// Which headers pass a relay. What belongs to one connection stays there (RFC 9110, section 7.6.1); the rest passes as it
-// came, in order and letter case, repeated names repeated.
+// The headers that the proxy forwards. Hop-by-hop headers are dropped (RFC 9110, section 7.6.1); the rest keep their
+// order, letter case and repetitions.
 import type { IncomingMessage } from "node:http";
 import type { HttpHeaders } from "@keelson/ports";
 
@@ -13,13 +13,13 @@ const ofConnection = new Set([
   "trailer",
   "transfer-encoding",
   "upgrade",
-  // The server has answered it already.
+  // Node's server has already handled it.
   "expect",
 ]);
 
 type Message = Pick<IncomingMessage, "headers" | "rawHeaders">;
 
-/** Name, value, name, value…; `replaced` stands in place of what the message says under these lower-case names. */
+/** Returns name, value, name, value…; `replaced` overrides the message's headers with these lower-case names. */
 export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHeaders = {}): string[] {
   const named = headers.connection?.toLowerCase().split(/\s*,\s*/) ?? [];
   const passed: string[] = [];

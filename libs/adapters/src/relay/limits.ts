@@ -1,4 +1,4 @@
-// Bounds of the relay's connections to servers.
+// Limits of the proxy's backend connections.
 
 /** Idle connections kept per server; further ones are closed after their request. */
 export const idleServerConnectionsMax = 64;

@@ -1,4 +1,4 @@
-// Proves what a relay tells of a request that went wrong, and that clients meet the certificate of the name they ask for.
+// Proves how the proxy classifies failed requests, and that clients get the certificate for their SNI name.
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
 import { once } from "node:events";

@@ -1,4 +1,4 @@
-// The HttpRelay port over node's HTTP servers and client.
+// The HttpRelay port (a reverse proxy) over Node's HTTP servers and client.
 import { Agent, createServer, type IncomingMessage, ServerResponse } from "node:http";
 import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from "node:http2";
 import type { Server, Socket } from "node:net";
@@ -57,7 +57,7 @@ function build(options: RelayListenOptions, pool: Agent, handler: Handler): Serv
   });
   server.on("sessionError", () => undefined);
   server.on("tlsClientError", () => undefined);
-  // Bodies may take hours; who sends headers does it at once.
+  // Bodies may take hours, but headers must arrive promptly.
   Object.assign(server, { headersTimeout: headersTimeoutMs, requestTimeout: 0, keepAliveTimeout: keepAliveTimeoutMs });
   return server;
 }
@@ -85,7 +85,7 @@ function serverNames(certificateFor: NonNullable<RelayListenOptions["certificate
       try {
         done(null, contextFor(name.toLowerCase()));
       } catch {
-        done(null); // the Secret holds no certificate: the usual one is shown
+        done(null); // invalid certificate in the Secret: serve the default one
       }
     },
   };

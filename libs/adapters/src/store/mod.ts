@@ -1,5 +1,5 @@
-// What a store member needs from the start. It has an entry of its own because a member that was killed is missed until it
-// serves again, and half of that time would go into libraries that it does not use.
+// The adapters that a store member needs at startup. They have their own entry to shorten restarts, half of which would
+// otherwise be spent loading unused libraries.
 export { createGrpcClient } from "../grpc/rpc-client.ts";
 export { createGrpcServer } from "../grpc/rpc-server.ts";
 export { createNodeHttpServer } from "../http/server.ts";

@@ -50,8 +50,11 @@ function registerUsage(metrics: Metrics): void {
 function registerKernelMetrics(metrics: Metrics): void {
   if (!existsSync("/proc/self/fd")) return;
   const limit = Number(/^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1] ?? 0);
-  for (const name of ["process_max_fds", "os_fd_limit"]) metrics.gauge(name, "Most file descriptors.").set(limit);
-  const used = ["process_open_fds", "os_fd_used"].map((name) => metrics.gauge(name, "File descriptors in use."));
+  for (const name of ["process_max_fds", "os_fd_limit"])
+    metrics.gauge(name, "Maximum number of open file descriptors.").set(limit);
+  const used = ["process_open_fds", "os_fd_used"].map((name) =>
+    metrics.gauge(name, "Number of open file descriptors."),
+  );
   const virtual = metrics.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.");
   metrics.onCollect(() => {
     try {

@@ -1,9 +1,12 @@
-// Stacks of a bundled program (libs/supervisor/src/bundles) name the sources. Node would read a source map for this at every start;
-// here only the first error that is written down costs time.
+// Maps stack traces of bundled programs (libs/supervisor/src/bundles) to the sources. Node would load a source map at
+// every start; here only the first logged error pays for it.
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Stands beside a bundle. For each of its lines two numbers: which of the sources it came from, counted from one, and the line there. */
+/**
+ * A file next to each bundle, with two numbers per line of the bundle: the source file, counted from one, and the line
+ * in it.
+ */
 export type SourceLines = {
   /** Paths from the bundle's folder. */
   readonly sources: readonly string[];
@@ -13,7 +16,7 @@ export type SourceLines = {
 const tables = new Map<string, SourceLines | undefined>();
 const place = /(?:file:\/\/)?(\/[^():]+\.mjs):(\d+):\d+/g;
 
-/** A stack with the places in bundles replaced by those in their sources. */
+/** Replaces the bundle locations in a stack trace with source locations. */
 export function namingSources(stack: string | undefined): string | undefined {
   return stack?.replaceAll(place, (bundled, file: string, line: string) => sourceOf(file, Number(line)) ?? bundled);
 }

@@ -21,7 +21,7 @@ export type NodeTelemetry = Telemetry & { shutdown(): Promise<void> };
 
 export async function createNodeTelemetry(options: NodeTelemetryOptions): Promise<NodeTelemetry> {
   const { service, instance, level } = options;
-  // A log that cannot be written (a full disk) must not end the process; Node writes again when there is room.
+  // A log that cannot be written (a full disk) must not end the process; Node resumes writing when there is space.
   process.stderr.on("error", () => undefined);
   const stderr: LoggerOptions = {
     level,

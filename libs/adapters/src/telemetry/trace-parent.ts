@@ -1,4 +1,4 @@
-// The W3C `traceparent` header, and what a source of spans is.
+// The W3C `traceparent` header, and the interface of a tracer.
 import type { Span, SpanOptions, TraceParent } from "@keelson/ports";
 
 export type Tracing = {
