@@ -1,14 +1,16 @@
-// A connection as bytes in both directions: what is left of an HTTP connection once both sides agreed to leave HTTP.
+// A bidirectional byte stream: a TCP connection, or an HTTP connection after a protocol upgrade.
 
 /** One owner; `incoming` has one reader. */
 export interface ByteStream {
-  /** Ends when the other side has sent all; throws AppError `net.disconnected` when the connection is cut. */
+  /** Ends when the peer closes its side; throws AppError `net.disconnected` if the connection breaks. */
   readonly incoming: AsyncIterable<Uint8Array>;
-  /** Queues bytes; they are not changed afterwards. False: wait for `drained`. Dropped once the stream is closed. */
+  /**
+   * Queues bytes, which must not be modified afterwards. False: wait for `drained`. Dropped once the stream is closed.
+   */
   write(bytes: Uint8Array): boolean;
-  /** Resolves when there is room again, or nobody to write to. */
+  /** Resolves when more can be written, or the stream is closed. */
   drained(): Promise<void>;
-  /** Sends what is queued, then tells the other side that this was all. */
+  /** Sends what is queued, then closes the sending side. */
   end(): void;
   /** Ends both directions at once; what is queued may be lost. */
   cut(): void;

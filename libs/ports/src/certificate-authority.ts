@@ -1,7 +1,7 @@
-// Certificates for requests that others made (PKCS #10). What a certificate may say is decided by the caller; this reads
-// requests and signs.
+// Signs certificate requests (PKCS #10). The caller decides what a certificate may contain; this port only parses and
+// signs.
 
-/** What a request says of itself. */
+/** The subject and alternative names in a request. */
 export type CertificateRequest = {
   readonly commonName: string;
   readonly organizations: readonly string[];
@@ -12,18 +12,20 @@ export type CertificateRequest = {
 };
 
 export type CertificateOrder = {
-  /** PEM; name, alternative names and public key are taken from it, nothing else. */
+  /** PEM. Only the subject, alternative names and public key are taken from it. */
   readonly request: string;
   /** As in a CertificateSigningRequest: `digital signature`, `client auth`, …. */
   readonly usages: readonly string[];
   readonly notBeforeMs: number;
-  /** No later than the authority's own end. */
+  /** Capped at the expiry of the CA's certificate. */
   readonly notAfterMs: number;
 };
 
 export interface CertificateAuthority {
-  /** Throws AppError `certificate.bad-request` for what is no request, or was not signed with its own key. */
+  /** Throws AppError `certificate.bad-request` if the request is malformed or its signature is invalid. */
   read(request: string): CertificateRequest;
-  /** A certificate as PEM. Throws AppError `certificate.no-authority` when certificate and key of the authority do not fit. */
+  /**
+   * Returns a PEM certificate. Throws AppError `certificate.no-authority` if the CA's certificate and key do not match.
+   */
   issue(order: CertificateOrder): string;
 }

@@ -1,5 +1,5 @@
-// Time as an argument of the loops. Elections, leases and deadlines use `monoMs` only; `wallMs` is for
-// what people read (creation timestamps, logs, certificates).
+// The clock port. Elections, leases and deadlines use `monoMs` only; `wallMs` is for timestamps (object metadata, logs,
+// certificates).
 
 /** A pending timer. `cancel` is idempotent and safe after it fired. */
 export interface Timer {
@@ -13,6 +13,6 @@ export interface Clock {
   wallMs(): number;
   /** Runs `callback` once, not before `delayMs` has passed on the monotonic clock. */
   after(delayMs: number, callback: () => void): Timer;
-  /** Runs `callback` after the current turn and the I/O that is already due: the yield of long loops. */
+  /** Runs `callback` after the current event loop turn and pending I/O. Long loops use it to yield. */
   soon(callback: () => void): void;
 }

@@ -1,12 +1,12 @@
-// Plain TCP: connections without any protocol.
+// Plain TCP connections.
 import type { ByteStream } from "./byte-stream.ts";
 
 export interface ConnectionListener {
   /** `host:port` that it is bound to. */
   readonly address: string;
-  /** Stops accepting and cuts what is open. */
+  /** Stops accepting and destroys open connections. */
   close(): Promise<void>;
-  /** Stops accepting; what is open goes on. */
+  /** Stops accepting; open connections continue. */
   retire(): void;
 }
 

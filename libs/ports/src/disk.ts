@@ -11,7 +11,7 @@ export interface DiskFile {
   writeDurably(bytes: Uint8Array, offset: number): Promise<void>;
   /** Makes written contents durable (fdatasync). */
   datasync(): Promise<void>;
-  /** Reserves or cuts the file to `length` bytes; new bytes read as zero. */
+  /** Extends or truncates the file to `length` bytes; new bytes read as zero. */
   truncate(length: number): Promise<void>;
   size(): Promise<number>;
   close(): Promise<void>;

@@ -1,5 +1,5 @@
-// Identity and chance from the host. Loops that need reproducible randomness take a Prng seeded from here;
-// pure code takes the drawn values as arguments.
+// The host's source of randomness. Loops that need reproducible randomness use a Prng seeded from here; pure code takes
+// random values as arguments.
 
 export interface Entropy {
   /** `length` cryptographically strong bytes (in a simulation: bytes of the seed's stream). */

@@ -1,11 +1,11 @@
-// What can go wrong behind each port, in codes that the real and the simulated world share: whoever catches an AppError by
-// its code finds the same one in both.
+// The error codes of each port. The Node.js adapters and the simulator use the same ones, so error handling behaves
+// alike in both.
 
 export const portErrorCodes = {
   disk: [
     "disk.not-found",
     "disk.full",
-    /** Ends the process: after a failed sync nobody knows what is durable. */
+    /** Fatal: after a failed sync it is unknown what is durable. */
     "disk.sync",
     "disk.open",
     "disk.read",

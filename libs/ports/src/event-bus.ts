@@ -27,7 +27,7 @@ export interface StreamState {
   readonly description: string;
 }
 
-/** Answer of the capture stream to one published message, as it arrived on the reply inbox. */
+/** JetStream's acknowledgement of one published message, as received on the reply inbox. */
 export type PublishAck =
   | { readonly kind: "stored"; readonly sequence: number }
   | { readonly kind: "refused"; readonly code: number; readonly description: string };
@@ -45,7 +45,7 @@ export interface ReplayMessage extends BusMessage {
 
 export interface EventBus {
   readonly connected: boolean;
-  /** The largest payload the server takes, 0 while never connected. */
+  /** The server's maximum payload size; 0 before the first connection. */
   readonly maxPayloadBytes: number;
   /** Called on every change of `connected`. */
   onStatus(callback: (connected: boolean) => void): void;

@@ -1,12 +1,12 @@
-// Files as a node prepares them for its pods: with modes, owners and links, among them files that a pod's own programs
-// may have changed. No call follows a link at the end of a path unless it says so. Failures are AppErrors: `files.not-found`,
-// `files.exists`, `files.busy` (something is mounted there, or is in use), `files.failed`.
+// File operations for pod volumes, with modes, owners and symlinks. A pod may have tampered with these files, so no
+// call follows a symlink in the last path component unless it says so. Failures are AppErrors: `files.not-found`,
+// `files.exists`, `files.busy` (a mount point, or in use), `files.failed`.
 
 export type FileKind = "file" | "directory" | "link" | "socket" | "character-device" | "block-device" | "other";
 
 export type FileFacts = {
   readonly kind: FileKind;
-  /** Permission bits, with set-user, set-group and sticky: at most 0o7777. */
+  /** Permission bits, including setuid, setgid and sticky: at most 0o7777. */
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
@@ -20,49 +20,49 @@ export type Ownership = {
   readonly mode?: number | undefined;
 };
 
-/** A file or directory held on to: `path` means it, whatever happens to the names that led to it. */
+/** An open file or directory. `path` keeps referring to it even if its original path is renamed or replaced. */
 export type PinnedFile = {
   readonly path: string;
   readonly facts: FileFacts;
   release(): Promise<void>;
 };
 
-/** Of the file system that a path is on. */
+/** Capacity and usage of the filesystem that contains a path. */
 export type FileSpace = {
   readonly capacityBytes: number;
-  /** For programs that are not root. */
+  /** Available to non-root users. */
   readonly availableBytes: number;
   readonly inodes: number;
   readonly inodesFree: number;
 };
 
 export interface FileTree {
-  /** Undefined where there is nothing. */
+  /** lstat, or stat with `follow`. Undefined if the path does not exist. */
   look(path: string, options?: { readonly follow?: boolean }): Promise<FileFacts | undefined>;
   space(path: string): Promise<FileSpace>;
-  /** The path without links: what the system calls it. */
+  /** The real path, with symlinks resolved. */
   resolve(path: string): Promise<string>;
   /** Names (not paths) in a directory, sorted by bytes. */
   list(directory: string): Promise<readonly string[]>;
   /** The whole file; with `lastBytes`, only its end. */
   read(path: string, options?: { readonly lastBytes?: number; readonly follow?: boolean }): Promise<Uint8Array>;
-  /** Makes the file, or replaces what is in it; it has exactly this mode, whatever the process's umask. */
+  /** Creates or overwrites the file with exactly this mode, regardless of the umask. */
   write(path: string, bytes: Uint8Array, mode: number): Promise<void>;
   /** Makes one directory with exactly this mode. */
   makeDirectory(path: string, mode: number): Promise<void>;
   /** Makes a symbolic link. */
   link(path: string, target: string): Promise<void>;
   readLink(path: string): Promise<string>;
-  /** Replaces what `to` was in one step. */
+  /** Atomically replaces `to`. */
   rename(from: string, to: string): Promise<void>;
   change(path: string, ownership: Ownership): Promise<void>;
-  /** A file, a link or a directory with all that is in it; follows no link and leaves other file systems alone. */
+  /** Removes a file, symlink or directory recursively. Follows no symlink and does not cross into other filesystems. */
   remove(path: string): Promise<void>;
-  /** A directory without others in it. Files that the kernel shows there, as in control groups, go with it. */
+  /** Removes a directory without subdirectories. Virtual files in it, as in a cgroup, are removed with it. */
   removeDirectory(path: string): Promise<void>;
   /**
-   * Goes from `root` down to `path` (relative). Links are followed as long as they stay inside `root`; one that leaves
-   * it is refused with `files.outside`. With `makeMode` missing directories are made.
+   * Opens the relative `path` under `root`. Symlinks are followed while they stay inside `root`; one that escapes fails
+   * with `files.outside`. With `makeMode`, missing directories are created.
    */
   pin(root: string, path: string, options?: { readonly makeMode?: number }): Promise<PinnedFile>;
 }

@@ -1,5 +1,5 @@
-// HTTP for who stands between clients and servers: requests are looked at, then passed on whole, with bodies and upgraded
-// connections streaming in both directions. Whom they go to is the caller's business, how they get there is not.
+// The reverse proxy port. The caller inspects a request and chooses its backend; the port forwards it, streaming bodies
+// and upgraded connections in both directions.
 import type { HttpHeaders, HttpListener } from "./http.ts";
 import type { TlsMaterial } from "./rpc.ts";
 
@@ -7,36 +7,36 @@ export interface RelayExchange {
   readonly method: string;
   /** Path and query as sent. */
   readonly target: string;
-  /** For decisions; what is passed on are the headers as they came. */
+  /** For routing. The headers are forwarded as they were received. */
   readonly headers: HttpHeaders;
   readonly remoteAddress: string;
-  /** Passes the request to a server and its answer back. Resolves when both are through, or it is clear why not. */
+  /** Proxies the request to a backend. Resolves when the response is complete or the attempt has failed. */
   pass(to: RelayTarget): Promise<Passed>;
-  /** An answer of one's own, as plain text; nothing of the request is passed on after that. */
+  /** Responds locally with plain text; the request is not forwarded afterwards. */
   answer(status: number, text: string, headers?: HttpHeaders): void;
 }
 
 export type RelayTarget = {
   /** `host:port`, plain HTTP/1.1. */
   readonly address: string;
-  /** In place of the client's headers of these names. */
+  /** Replace the client's headers of the same names. */
   readonly headers: HttpHeaders;
-  /** To open a connection. */
+  /** Timeout for connecting to the backend. */
   readonly connectTimeoutMs: number;
-  /** From the end of the request to the head of the answer. */
+  /** Timeout from the end of the request to the response headers. */
   readonly answerTimeoutMs: number;
-  /** A request body that grows beyond this cuts the request. */
+  /** The request is aborted if its body exceeds this. */
   readonly bodyBytesMax: number;
 };
 
 export type Passed =
-  /** The answer went to the client, or the client went away. */
+  /** The response was sent, or the client disconnected. */
   | { readonly kind: "done"; readonly status: number }
-  /** The server never had the request, or it may safely get it twice: another server can have it. */
+  /** The backend never received the request, or it is safe to repeat: it can be retried on another backend. */
   | { readonly kind: "unreached"; readonly reason: string }
-  /** Nothing went to the client yet. The server may have acted on the request. */
+  /** Nothing was sent to the client yet. The backend may have acted on the request. */
   | { readonly kind: "failed"; readonly reason: "silent" | "disconnected" | "body-too-large" }
-  /** The answer broke off; the client knows by its connection. */
+  /** The response was aborted midway, which the client sees on its connection. */
   | { readonly kind: "cut"; readonly status: number };
 
 export type ServerCertificate = Pick<TlsMaterial, "certificate" | "key">;
@@ -44,7 +44,7 @@ export type ServerCertificate = Pick<TlsMaterial, "certificate" | "key">;
 export type RelayListenOptions = {
   /** `host:port`. */
   readonly address: string;
-  /** Undefined: plain HTTP/1.1. Else HTTP/2 too, and asked at each handshake with the name that the client wants. */
+  /** Undefined for plain HTTP/1.1. Otherwise TLS with HTTP/2 too; called at each handshake with the SNI name. */
   readonly certificateFor: ((serverName: string) => ServerCertificate | undefined) | undefined;
   /** Further connections are closed at once. */
   readonly connectionsMax: number;

@@ -1,6 +1,5 @@
-// HTTP at request level: what the API server serves and what its clients send. Bodies are bounded by the
-// reader. A request that asks to leave HTTP (exec, port-forward) takes the same way as every other one, until its
-// handler switches protocols.
+// HTTP at request level, for the API server and its clients. The reader of a body sets its size limit. An upgrade
+// request (exec, port-forward) is handled like any other until its handler switches protocols.
 
 import type { ByteStream } from "./byte-stream.ts";
 import type { ServerTls, TlsMaterial } from "./rpc.ts";
@@ -21,13 +20,13 @@ export interface HttpRequest {
     | {
         readonly commonName: string;
         readonly organizations: readonly string[];
-        /** SHA-256 of the certificate in hexadecimal digits. */
+        /** The certificate's SHA-256, in hex. */
         readonly fingerprint?: string;
       }
     | undefined;
   /** Reads the whole body; rejects with AppError `http.body-too-large` beyond `maxBytes`. */
   body(maxBytes: number): Promise<Uint8Array>;
-  /** The body as it comes, of any length, in place of `body`; throws AppError `net.disconnected` when it is cut. */
+  /** Streams a body of any length, instead of `body`; throws AppError `net.disconnected` if the connection breaks. */
   pieces(): AsyncIterable<Uint8Array>;
 }
 
@@ -42,8 +41,8 @@ export interface HttpResponse {
   /** Called once when the client went away before `end`; at once if it already has. */
   onClose(callback: () => void): void;
   /**
-   * There only when the client asks to leave HTTP with `Upgrade`: answers 101 in place of a head and hands over the
-   * connection. For a WebSocket, `sec-websocket-accept` is added unless it is given.
+   * Present only for an `Upgrade` request: responds with 101 and hands over the connection. For a WebSocket,
+   * `sec-websocket-accept` is added unless it is given.
    */
   readonly switchProtocols?: (headers: HttpHeaders) => ByteStream;
 }
@@ -53,7 +52,7 @@ export type HttpHandler = (request: HttpRequest, response: HttpResponse) => Prom
 export interface HttpListenOptions {
   /** `host:port`. */
   readonly address: string;
-  /** A client certificate is asked for and verified when sent, not required. */
+  /** A client certificate is requested and verified if sent, but not required. */
   readonly tls: (TlsMaterial & Pick<ServerTls, "onChange">) | undefined;
 }
 
@@ -64,7 +63,7 @@ export interface HttpServer {
 
 export interface HttpListener {
   readonly address: string;
-  /** Stops accepting, lets responses in progress finish for `graceMs`, then cuts them. */
+  /** Stops accepting, lets responses in progress finish for `graceMs`, then aborts them. */
   close(graceMs: number): Promise<void>;
 }
 
@@ -73,12 +72,12 @@ export interface HttpClientRequest {
   /** Path with query, percent-encoded. */
   readonly target: string;
   readonly headers?: HttpHeaders;
-  /** Sent once for each value: for readers that do not split lists. */
+  /** Sent as one header line per value, for servers that do not split lists. */
   readonly repeated?: Readonly<Record<string, readonly string[]>>;
   readonly body?: Uint8Array;
-  /** A body of any length, sent as it comes, in place of `body`. */
+  /** A streamed body of any length, instead of `body`. */
   readonly pieces?: AsyncIterable<Uint8Array>;
-  /** Until the response head has arrived. */
+  /** Timeout until the response headers arrive. */
   readonly timeoutMs?: number;
 }
 
@@ -87,11 +86,11 @@ export interface HttpClientResponse {
   readonly headers: HttpHeaders;
   /** Chunks as they arrive; throws AppError `net.disconnected` when the connection is cut. */
   readonly body: AsyncIterable<Uint8Array>;
-  /** Gives up on the rest of the body. */
+  /** Discards the rest of the body. */
   cancel(): void;
 }
 
-/** What a server said to a request with `Upgrade`: it went along (101), or it answered as if there were none. */
+/** The result of an `Upgrade` request: the server switched protocols (101), or sent an ordinary response. */
 export type HttpUpgrade =
   | { readonly switched: true; readonly headers: HttpHeaders; readonly stream: ByteStream }
   | { readonly switched: false; readonly response: HttpClientResponse };
@@ -105,9 +104,12 @@ export interface HttpOrigin {
   close(): void;
 }
 
-/** Whom a client trusts, and who it is. Values are read for each request: behind them may be files that change. */
+/**
+ * A client's CA bundle, certificate and key. They are read for each request, since they may come from files that
+ * change.
+ */
 export type ClientTls = { readonly [Name in keyof TlsMaterial]?: TlsMaterial[Name] | undefined } & {
-  /** Takes any certificate: for probes, which ask whether something answers and not who. */
+  /** Skips verification of the server's certificate, as probes do. */
   readonly isUnverified?: boolean;
 };
 

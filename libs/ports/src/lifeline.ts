@@ -1,27 +1,31 @@
-// A process's sign of life: a connection that its kernel holds open exactly as long as the process lives. Its end,
-// with nobody or somebody else at the address afterwards, proves death. Its silence proves nothing: a process that
-// stands still, or a network that does, keeps it open. Who leads others sends beats along it; then silence says something.
+// Detects that another process has exited. A lifeline is a connection that the process's kernel keeps open as long as
+// the process lives. If it closes and the address then refuses connections or belongs to another process, the process
+// is dead. Silence proves nothing, since a hung process or a partitioned network keeps it open; a leader therefore also
+// sends heartbeats on it.
 
 export type Lifeline = {
-  /** host:port where the sign is given. */
+  /** The `host:port` that serves the lifeline. */
   readonly address: string;
-  /** Drawn anew at every start, so that a successor at the same address is not taken for its predecessor. */
+  /** A random id per process start, so that a new process at the same address is not mistaken for the old one. */
   readonly boot: string;
-  /** Names the kernel and the network namespace in which the address holds; undefined: nobody knows. */
+  /** Identifies the kernel and network namespace in which the address is valid; undefined if unknown. */
   readonly network?: string | undefined;
 };
 
-/** A silence of `patienceMs` from now on says that the process does not do its work. Undefined: nothing can be heard now. */
+/**
+ * Called for each heartbeat: silence for `patienceMs` from now means that the process has stalled. Undefined:
+ * heartbeats cannot be received at the moment.
+ */
 export type OnBeat = (patienceMs: number | undefined) => void;
 
 export interface Lifelines {
-  /** Where others can hold on to this process; undefined: nowhere. */
+  /** This process's lifeline; undefined if it has none. */
   readonly own: Lifeline | undefined;
   /**
-   * Calls `ended` once, when the process is proven to have ended. For one in another network only after it was reached
-   * and recognised: an address may mean another machine here than there.
+   * Calls `ended` once, when the process has provably exited. A process in another network must first have been reached
+   * and recognised, because its address may belong to another machine here.
    */
   follow(lifeline: Lifeline, ended: () => void, beat?: OnBeat): { close(): void };
-  /** Sends a beat to all who follow this process with an ear for beats; returns how many there are. */
+  /** Sends a heartbeat to the followers that asked for them, and returns their number. */
   beat(patienceMs: number): number;
 }

@@ -1,5 +1,5 @@
-// Interfaces of the outside world. The Node world (libs/adapters) and the simulator implement them; loops and
-// services take them as arguments.
+// The ports: interfaces to the outside world. libs/adapters and the simulator implement them; loops and services take
+// them as arguments.
 export { portErrorCodes } from "./error-codes.ts";
 export type { ByteStream } from "./byte-stream.ts";
 export type { CertificateAuthority, CertificateOrder, CertificateRequest } from "./certificate-authority.ts";

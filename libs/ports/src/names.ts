@@ -1,15 +1,15 @@
-// Names of hosts and services, as the system or its DNS servers know them.
+// Name resolution: host addresses and SRV records.
 
 /** An SRV record. */
 export type ServiceRecord = {
-  /** Without the dot at its end. */
+  /** Without the trailing dot. */
   readonly host: string;
   readonly port: number;
-  /** Lower ones are to be asked first. */
+  /** Lower values are tried first. */
   readonly priority: number;
 };
 
-/** Both reject with AppError `net.unknown-name` when there is nothing of that name, or nobody answers for it. */
+/** Both methods reject with AppError `net.unknown-name` if the name does not exist or the lookup fails. */
 export interface Names {
   /** All addresses of a host. */
   addresses(host: string): Promise<readonly string[]>;

@@ -1,6 +1,6 @@
-// Whether anybody listens at an address. Used where a refused connection is evidence (a peer's process ended).
+// Checks whether an address accepts TCP connections. A refused connection is evidence that a peer's process has exited.
 
-/** `silent`: nothing came back in time, which proves nothing. */
+/** `silent`: no reply in time, which proves nothing. */
 export type ProbeAnswer = "accepted" | "refused" | "silent";
 
 export interface NetProbe {

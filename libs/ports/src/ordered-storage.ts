@@ -1,12 +1,13 @@
-// Synchronous ordered key-value tables under the MVCC core: lmdb in the Node world, an in-memory tree in
-// tests and the simulator. One writer; readers see the writer's uncommitted state only inside `write`.
+// Synchronous ordered key-value tables under the MVCC store: lmdb in production, an in-memory tree in tests and the
+// simulator. There is one writer; its uncommitted state is visible only inside `write`.
 
 export interface OrderedTable {
   /** The value, or undefined. The bytes stay valid after the call and must not be changed, nor may those handed to `put`. */
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * Entries with from <= key < to in key order (`to` undefined: no upper end), or backwards with `reverse`. To be
-   * consumed before the turn ends; changes made while iterating may or may not be seen, entries not changed are.
+   * Entries with from <= key < to in key order (`to` undefined: unbounded), or backwards with `reverse`. Must be
+   * consumed within the current event loop turn. Changes made while iterating may or may not be seen; unchanged entries
+   * always are.
    */
   range(from: Uint8Array, to: Uint8Array | undefined, options?: RangeOptions): Iterable<TableEntry>;
   /** Only inside `write`. */
@@ -25,11 +26,11 @@ export type RangeOptions = {
 };
 export type TableEntry = { readonly key: Uint8Array; readonly value: Uint8Array };
 
-/** Changes that their owner keeps in memory until the storage commits, so that many become few rows. */
+/** Changes that their owner buffers in memory until the next commit, so that many are coalesced into few rows. */
 export interface DeferredChanges {
   /** About how many bytes `settle` will put. */
   readonly bytes: number;
-  /** Puts what was held back; called inside a write right before a commit. Throws when nothing may be committed. */
+  /** Writes the buffered changes; called inside a write just before a commit. Throws to prevent the commit. */
   settle(): void;
 }
 
@@ -44,14 +45,14 @@ export interface OrderedStorage {
    */
   write<T>(body: () => T): T;
   /**
-   * Names the one owner of deferred changes. Commits then happen only after its `settle`, so that what a crash
-   * leaves always includes it. An owner before is settled first, or, if it refuses, its changes since the last commit
-   * are undone.
+   * Registers the single owner of deferred changes. Every commit is then preceded by its `settle`, so the state after a
+   * crash includes them. A previous owner is settled first; if that throws, its changes since the last commit are
+   * undone.
    */
   defer(changes: DeferredChanges): void;
   /**
-   * Resolves when everything written so far survives a crash of the machine. `soon`: with the next commit that is due
-   * anyway, for who has time.
+   * Resolves when everything written so far is durable. `soon` waits for the next scheduled commit instead of forcing
+   * one.
    */
   flush(when?: FlushTime): Promise<void>;
   /** Bytes occupied on disk and bytes of it in use. */

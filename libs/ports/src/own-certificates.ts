@@ -1,8 +1,8 @@
-// Certificates that a process has for itself: a key, the request by which an authority is asked to sign for it, and what the
-// certificate then says.
+// A process's own certificates: generating a key and a certificate request for a CA, and reading the resulting
+// certificate.
 import type { SelfSignedOrder } from "./secrets.ts";
 
-/** Whom the certificate is to name. */
+/** The certificate's subject and alternative names. */
 export type OwnNames = {
   readonly commonName: string;
   readonly organizations: readonly string[];
@@ -21,12 +21,12 @@ export type CertificateFacts = {
 export interface OwnCertificates {
   /** A new private key as PEM. */
   newKey(): string;
-  /** The same for the same key, and tells nothing about it: 64 hexadecimal digits. Undefined for what is no key. */
+  /** A stable, non-secret id of the key: 64 hex digits. Undefined if the text is not a key. */
   keyId(key: string): string | undefined;
   /** A request (PKCS #10, PEM) for the key's certificate. */
   request(names: OwnNames, key: string): Promise<string>;
   /** Of the first certificate in the text (PEM); undefined when there is none. */
   read(certificate: string): CertificateFacts | undefined;
-  /** A certificate that vouches for itself, and its key; both PEM. */
+  /** A self-signed certificate and its key, both PEM. */
   selfSigned(order: SelfSignedOrder): Promise<{ readonly certificate: string; readonly key: string }>;
 }

@@ -1,7 +1,7 @@
-// Programs of the system that a node is set up with: nft, ip, mount. One call runs one program to its end.
+// Runs system programs such as nft, ip and mount. Each call runs one program to completion.
 
 export type ProgramResult = {
-  /** 128 + the signal's number where a signal ended it, as shells have it. */
+  /** The exit code, or 128 + the signal number if a signal killed it, as in a shell. */
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;

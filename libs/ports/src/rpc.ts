@@ -1,10 +1,10 @@
-// Remote procedure calls at message level: gRPC in the Node world, direct delivery in the simulator.
-// Services are described by data (see libs/wire); a handler may answer with bytes that are already in wire form.
+// Remote procedure calls at message level: gRPC in production, direct delivery in the simulator. Services are described
+// by data (see libs/wire); a handler may respond with bytes that are already encoded.
 
 import type { Init } from "@keelson/base";
 import type { HttpHandler } from "./http.ts";
 
-/** How one RPC is named and coded. `path` is gRPC's `/package.Service/Method`. */
+/** The name and codecs of one RPC. `path` is gRPC's `/package.Service/Method`. */
 export interface RpcMethod<Request, Response> {
   readonly path: string;
   readonly requestStream: boolean;
@@ -15,7 +15,7 @@ export interface RpcMethod<Request, Response> {
   decodeResponse(bytes: Uint8Array): Response;
 }
 
-/** Status codes as gRPC numbers them. */
+/** The gRPC status codes. */
 export const rpcStatus = {
   ok: 0,
   canceled: 1,
@@ -64,13 +64,13 @@ export interface RpcCallContext {
   readonly cancelled: boolean;
   /** Called once when the caller goes away or its deadline passes; at once if it already has. */
   onCancel(callback: () => void): void;
-  /** Called once when nothing of the call is held any more: its last byte went to the socket, or it was cut. */
+  /** Called once when the call's buffers are released: its last byte was written to the socket, or it was aborted. */
   onClose(callback: () => void): void;
 }
 
 /**
- * One answer too large to be held: its exact size on the wire, and its bytes in pieces that are pulled at the pace at
- * which the caller takes them. Pieces that end early, late or with an error fail the call.
+ * A response too large to buffer: its exact encoded size, and its bytes in chunks that are pulled as fast as the caller
+ * reads them. Too few or too many bytes, or an error, fail the call.
  */
 export class RpcPieces {
   readonly byteLength: number;
@@ -135,16 +135,16 @@ export interface TlsMaterial {
   readonly key: string;
   /** PEM bundle that peers are verified against. */
   readonly ca: string | undefined;
-  /** A client takes any certificate. */
+  /** A client skips verification of the server's certificate. */
   readonly isUnverified?: boolean;
 }
 
-/** What a listener shows and asks for. Values are read at each use: behind them may be files that change. */
+/** A listener's TLS settings. They are read at each use, since they may come from files that change. */
 export interface ServerTls extends TlsMaterial {
   readonly requireClientCertificate: boolean;
-  /** Certificates that are refused although the CA signed them: serial numbers in upper-case hex without leading zeros. */
+  /** Revoked certificates: serial numbers in upper-case hex without leading zeros. */
   readonly revoked?: ReadonlySet<string> | undefined;
-  /** Clients' certificates must have this common name, or be for this host. */
+  /** Client certificates must have this common name, or be valid for this hostname. */
   readonly allowedCommonName?: string | undefined;
   readonly allowedHostname?: string | undefined;
   /** Cipher suites of TLS 1.2 by OpenSSL's names, joined by colons; absent: the platform's. */
@@ -152,7 +152,10 @@ export interface ServerTls extends TlsMaterial {
   /** Default: TLSv1.2 and TLSv1.3. */
   readonly minVersion?: "TLSv1.2" | "TLSv1.3";
   readonly maxVersion?: "TLSv1.2" | "TLSv1.3";
-  /** Calls back after the material has changed; the callback throws when it is of no use. Returns the way out. */
+  /**
+   * Calls back after the certificates change; the callback throws if they are unusable. Returns an unsubscribe
+   * function.
+   */
   readonly onChange?: (callback: () => void) => () => void;
 }
 
@@ -160,7 +163,7 @@ export interface RpcListenOptions {
   /** `host:port`, or `unix:/path`. */
   readonly address: string;
   readonly tls: ServerTls | undefined;
-  /** Beside TLS the same port takes clients without it. */
+  /** Also accept plaintext clients on the TLS port. */
   readonly alsoPlain?: boolean;
   readonly maxRequestBytes: number;
   /** Serves HTTP/1 requests on the same port, with bodies and streamed answers; absent: `plainHttp` does. */
@@ -183,7 +186,7 @@ export interface RpcServer {
 
 export interface RpcListener {
   readonly address: string;
-  /** Bytes that went over its sockets so far. */
+  /** Bytes received and sent so far. */
   traffic?(): RpcTraffic;
   /** Stops accepting, lets calls in progress finish for `graceMs`, then cancels them with `unavailable`. */
   close(graceMs: number): Promise<void>;

@@ -2,7 +2,7 @@
 
 export interface Scope {
   readonly stopped: boolean;
-  /** Calls `callback` when the scope stops (at once if it has). Returns the way to take it back. */
+  /** Calls `callback` when the scope stops (at once if it has). Returns a function that unregisters it. */
   onStop(callback: () => void): () => void;
   /** Runs `task` as part of this scope: `stop` waits for it; an error it throws is reported to `fail`. */
   run(name: string, task: (scope: Scope) => Promise<void>): void;

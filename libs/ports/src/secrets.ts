@@ -1,12 +1,15 @@
-// Cryptography of the host, as far as loops and services need it. What is expensive on purpose runs off the event loop.
+// Hashing, passwords and tokens. Deliberately slow operations run off the event loop.
 
-/** Of the hash of a password: bcrypt's least, etcd's default, and the highest that a stored one may ask for (four seconds). */
+/**
+ * bcrypt costs: the algorithm's minimum, etcd's default, and the highest accepted in a stored hash (about four
+ * seconds).
+ */
 export const bcryptCosts = { min: 4, usual: 10, max: 16 } as const;
 
 /** SHA-256 over pieces. */
 export interface Sha256 {
   update(bytes: Uint8Array): void;
-  /** The 32 bytes; ends the object's life. */
+  /** Returns the 32-byte digest; the object cannot be used afterwards. */
   digest(): Uint8Array;
 }
 
@@ -28,19 +31,22 @@ export interface TokenSignerOptions {
 
 export interface Secrets {
   sha256(): Sha256;
-  /** Salted, slow; the result names its parameters. */
+  /** A salted, slow hash that includes its parameters. */
   hashPassword(password: string): Promise<Uint8Array>;
   /** False also for a hash of another kind. */
   passwordMatches(password: string, hash: Uint8Array): Promise<boolean>;
-  /** When a certificate (PEM, the first of a chain) ends, in ms since the epoch; undefined for what is none. */
+  /**
+   * The expiry of a PEM certificate (the first of a chain), in ms since the epoch; undefined if it is not a
+   * certificate.
+   */
   certificateEndsMs(certificate: string): number | undefined;
-  /** Whether the private key (PEM) is that of the certificate; false also for what is neither. */
+  /** Whether the PEM private key matches the certificate; false if either is invalid. */
   isPair(certificate: string, key: string): boolean;
   /** Throws AppError `jwt.bad-key` when algorithm and keys do not fit. */
   tokenSigner(options: TokenSignerOptions): TokenSigner;
 }
 
-/** A certificate that nobody has to sign, for servers whose clients do not verify it. */
+/** Parameters of a self-signed certificate, for servers whose clients do not verify it. */
 export interface SelfSignedOrder {
   readonly organization: string;
   /** Names and addresses that it is for. */

@@ -56,7 +56,7 @@ export interface Logger {
 }
 
 export interface Telemetry {
-  /** True when spans are kept and exported: work done only to describe one is worth it. Absent: false. */
+  /** True if spans are exported, so that computing their attributes is worthwhile. Defaults to false. */
   readonly recording?: boolean;
   readonly logger: Logger;
   readonly metrics: Metrics;
