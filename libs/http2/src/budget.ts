@@ -1,6 +1,5 @@
-// What a peer may do often, but not endlessly often: buckets of permissions that refill with time. Legitimate peers
-// never come near them; a flood of cheap frames ends the connection with ENHANCE_YOUR_CALM. Time is an argument of
-// `Connection.receive`, in milliseconds that never go back.
+// Token buckets that rate-limit what a peer can do cheaply. Legitimate peers stay far below them; a flood ends the
+// connection with ENHANCE_YOUR_CALM. Time is an argument of `Connection.receive`, in monotonic milliseconds.
 import { ConnectionError, errorCode } from "./errors.ts";
 import {
   idleFramesBurst,
@@ -36,16 +35,16 @@ export class Budget {
     this.#left--;
   }
 
-  /** Something happened that lets the peer do this so many times more. */
+  /** Adds tokens, for an event that entitles the peer to more. */
   earn(count: number): void {
     this.#left = Math.min(this.#burst, this.#left + count);
   }
 }
 
-/** All that is counted for one peer. */
+/** The budgets of one peer. */
 export class PeerBudgets {
   readonly #resets = new Budget("stream resets", resetsBurst, resetsPerSecond);
-  readonly #idleFrames = new Budget("frames without use", idleFramesBurst, idleFramesPerSecond);
+  readonly #idleFrames = new Budget("frames that make no progress", idleFramesBurst, idleFramesPerSecond);
   readonly #windowUpdates = new Budget("window updates", windowUpdatesBurst, windowUpdatesPerSecond);
   nowMs = 0;
 
@@ -59,7 +58,7 @@ export class PeerBudgets {
     this.#resets.earn(1);
   }
 
-  /** A frame that moved nothing forward. */
+  /** A frame that made no progress. */
   idleFrame(): void {
     this.#idleFrames.spend(this.nowMs);
   }

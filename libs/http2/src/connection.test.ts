@@ -117,7 +117,7 @@ describe("two peers", () => {
     expect(stream.queuedBytes).toBe(0);
   });
 
-  it("tell a sender who waits that there is room again", () => {
+  it("notify a waiting sender when its queue has drained", () => {
     const { client, server, open } = talking();
     const stream = open();
     client.connection.setWritable(false);
@@ -223,10 +223,10 @@ describe("connection errors", () => {
       [headers(1), frame(frameType.rstStream, 0, 1, uint32(8)), headers(1)],
     ],
     ["a broken header block", compressionError, [headers(1, Uint8Array.of(0x80))]],
-    ["CONTINUATION of nothing", protocolError, [frame(frameType.continuation, endHeaders, 1, request)]],
+    ["CONTINUATION without HEADERS", protocolError, [frame(frameType.continuation, endHeaders, 1, request)]],
     ["SETTINGS on a stream", protocolError, [frame(frameType.settings, 0, 1)]],
-    ["SETTINGS of a wrong length", frameSizeError, [frame(frameType.settings, 0, 0, Uint8Array.of(0))]],
-    ["an acknowledgement with settings", frameSizeError, [frame(frameType.settings, ack, 0, new Uint8Array(6))]],
+    ["SETTINGS has the wrong length", frameSizeError, [frame(frameType.settings, 0, 0, Uint8Array.of(0))]],
+    ["SETTINGS acknowledgement with a payload", frameSizeError, [frame(frameType.settings, ack, 0, new Uint8Array(6))]],
     ["ENABLE_PUSH of 2", protocolError, [frame(frameType.settings, 0, 0, Uint8Array.of(0, 2, 0, 0, 0, 2))]],
     [
       "a window setting too large",
@@ -239,16 +239,20 @@ describe("connection errors", () => {
       [frame(frameType.settings, 0, 0, Uint8Array.of(0, 5, 0, 0, 0, 1))],
     ],
     ["PING on a stream", protocolError, [frame(frameType.ping, 0, 1, new Uint8Array(8))]],
-    ["PING of a wrong length", frameSizeError, [frame(frameType.ping, 0, 0, new Uint8Array(7))]],
+    ["PING has the wrong length", frameSizeError, [frame(frameType.ping, 0, 0, new Uint8Array(7))]],
     ["GOAWAY on a stream", protocolError, [frame(frameType.goaway, 0, 1, new Uint8Array(8))]],
     ["GOAWAY too short", frameSizeError, [frame(frameType.goaway, 0, 0, new Uint8Array(7))]],
     ["PUSH_PROMISE", protocolError, [frame(frameType.pushPromise, endHeaders, 1, uint32(2))]],
     ["RST_STREAM of an idle stream", protocolError, [frame(frameType.rstStream, 0, 1, uint32(0))]],
-    ["RST_STREAM of a wrong length", frameSizeError, [headers(1), frame(frameType.rstStream, 0, 1, Uint8Array.of(0))]],
-    ["WINDOW_UPDATE of nothing", protocolError, [frame(frameType.windowUpdate, 0, 0, uint32(0))]],
+    [
+      "RST_STREAM has the wrong length",
+      frameSizeError,
+      [headers(1), frame(frameType.rstStream, 0, 1, Uint8Array.of(0))],
+    ],
+    ["WINDOW_UPDATE with an increment of zero", protocolError, [frame(frameType.windowUpdate, 0, 0, uint32(0))]],
     ["WINDOW_UPDATE of an idle stream", protocolError, [frame(frameType.windowUpdate, 0, 1, uint32(1))]],
     ["a window too large", flowControlError, [frame(frameType.windowUpdate, 0, 0, uint32(0x7fff_ffff))]],
-    ["WINDOW_UPDATE of a wrong length", frameSizeError, [frame(frameType.windowUpdate, 0, 0, Uint8Array.of(0))]],
+    ["WINDOW_UPDATE has the wrong length", frameSizeError, [frame(frameType.windowUpdate, 0, 0, Uint8Array.of(0))]],
   ])("%s", (_what, code, frames) => {
     const server = serverAfter(...frames);
     expect(server.lines.at(-1)).toBe(`end ${code}`);
@@ -300,7 +304,11 @@ describe("stream errors leave the connection alive", () => {
     ],
     ["DATA behind the end", streamClosed, [headers(1, request, endHeaders | endStream), frame(frameType.data, 0, 1)]],
     ["HEADERS behind the end", streamClosed, [headers(1, request, endHeaders | endStream), headers(1)]],
-    ["WINDOW_UPDATE of nothing", protocolError, [headers(1), frame(frameType.windowUpdate, 0, 1, uint32(0))]],
+    [
+      "WINDOW_UPDATE with an increment of zero",
+      protocolError,
+      [headers(1), frame(frameType.windowUpdate, 0, 1, uint32(0))],
+    ],
     ["a window too large", flowControlError, [headers(1), frame(frameType.windowUpdate, 0, 1, uint32(0x7fff_ffff))]],
   ])("%s", (_what, code, frames) => {
     const server = serverAfter(...frames);

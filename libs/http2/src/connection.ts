@@ -1,7 +1,7 @@
-// One HTTP/2 connection, server or client side (RFC 9113): bytes in; events and bytes out. Pure: time is an argument,
-// the host moves the bytes. `receive` never throws for what a peer sent: it ends the connection with GOAWAY and tells
-// the host once by `onEnd`. After `onOutput` the host takes `takeOutput()` whenever it suits, once for many frames.
-// Here are the connection's own frames and its life; streams are stream-frames.ts, stream-table.ts and sender.ts.
+// One HTTP/2 connection, server or client side (RFC 9113): bytes in; events and bytes out. It is pure: time is an
+// argument, and the host does the I/O. `receive` never throws for a peer's input; it ends the connection with GOAWAY
+// and calls `onEnd` once. After `onOutput` the host calls `takeOutput()` when it likes, once for many frames. This file
+// handles connection-level frames and the lifecycle; streams are in stream-frames.ts, stream-table.ts and sender.ts.
 import { PeerBudgets } from "./budget.ts";
 import { ConnectionError, errorCode } from "./errors.ts";
 import { clientPreface, frameFlag, frameType, readUint32 } from "./frame.ts";
@@ -29,17 +29,17 @@ import { Stream, type StreamHost, type StreamReceiver } from "./stream.ts";
 export type ConnectionEnd = { readonly code: number; readonly text: string };
 
 export interface ConnectionHost {
-  /** There is output to take, for the first time since it was taken last. */
+  /** Output is available; called once until it is taken. */
   onOutput(): void;
-  /** A server's peer opened a stream. Sets `stream.receiver`, now. */
+  /** The client opened a stream. The host must set `stream.receiver` during this call. */
   onRequest(stream: Stream, head: MessageHead, ended: boolean): void;
   /** The last data of a stream has been handed to its receiver. */
   onBodyEnd?(): void;
-  /** The peer takes no more streams; those above the last one it took have been reset with REFUSED_STREAM. */
+  /** The peer sent GOAWAY; streams above its last stream id have been reset with REFUSED_STREAM. */
   onGoaway(code: number, text: string): void;
   /** The peer answered `ping()`. */
   onPong(): void;
-  /** Nothing will come any more: the output that is left is to be written and the connection closed. */
+  /** The connection is over: the host must write the remaining output and close it. */
   onEnd(end: ConnectionEnd): void;
 }
 
@@ -104,7 +104,7 @@ export class Connection implements StreamHost {
     this.#sender.announce();
   }
 
-  /** The peer's settings have come: it speaks HTTP/2. */
+  /** The peer's SETTINGS have arrived, so it speaks HTTP/2. */
   get settled(): boolean {
     return this.#settled;
   }
@@ -127,8 +127,8 @@ export class Connection implements StreamHost {
   }
 
   /**
-   * Takes a chunk that the peer sent; it is not kept. `nowMs` never goes back. Returns how many bytes were taken: all, unless the
-   * host has interrupted.
+   * Processes a chunk from the peer without retaining it. `nowMs` is monotonic. Returns the bytes consumed: all, unless
+   * the host called `interrupt`.
    */
   receive(chunk: Uint8Array, nowMs: number): number {
     if (this.#over) return chunk.length;
@@ -145,7 +145,7 @@ export class Connection implements StreamHost {
     }
   }
 
-  /** From inside `receive`: it returns behind the present frame, and the host brings the rest later. */
+  /** Called during `receive`: makes it return after the current frame. The host passes the rest later. */
   interrupt(): void {
     this.#isInterrupted = true;
   }
@@ -159,13 +159,13 @@ export class Connection implements StreamHost {
     this.#sender.out.recycle(output);
   }
 
-  /** Tells whether the host takes more: while it does not, data stays with its streams. */
+  /** Sets whether the host accepts more output; while it does not, data stays queued on its streams. */
   setWritable(writable: boolean): void {
     this.#sender.writable = writable;
     if (writable) this.#sender.pump();
   }
 
-  /** Makes frames of data that had to wait for room in the output. */
+  /** Frames the data that was waiting for space in the output. */
   pump(): void {
     this.#sender.pump();
   }
@@ -175,7 +175,7 @@ export class Connection implements StreamHost {
     return !this.goneAway && this.#table.size < this.#peer.maxConcurrentStreams;
   }
 
-  /** No more streams, ever: this connection only finishes what it has. */
+  /** No new streams are possible; the connection only finishes the open ones. */
   get goneAway(): boolean {
     return this.#goneAway || this.#over || this.#table.exhausted;
   }
@@ -196,7 +196,10 @@ export class Connection implements StreamHost {
     this.#ping(keepalivePing, false);
   }
 
-  /** Begins a graceful end (§6.8): streams under way go on, and once the peer has heard of it no new ones are taken. */
+  /**
+   * Starts a graceful shutdown (§6.8): open streams continue, and new ones are not accepted once the peer has seen the
+   * GOAWAY.
+   */
   drain(): void {
     if (this.#over || this.#lastServed !== undefined) return;
     this.#lastServed = streamIdMax;
@@ -216,7 +219,7 @@ export class Connection implements StreamHost {
     this.#table.abandon(0, errorCode.cancel);
   }
 
-  // What streams ask for.
+  // Called by streams.
 
   sendHeaders(stream: Stream, list: HeaderList): void {
     this.#sender.headers(stream, list, false);
@@ -244,14 +247,14 @@ export class Connection implements StreamHost {
     this.#frames.consumed(stream, unread);
   }
 
-  // What the peer sends.
+  // Input from the peer.
 
   /** Returns where the frames begin. */
   #readPreface(chunk: Uint8Array): number {
     if (this.#role === "client") return 0;
     let at = 0;
     for (; this.#prefaceBytes < clientPreface.length && at < chunk.length; at++, this.#prefaceBytes++) {
-      if (chunk[at] !== clientPreface[this.#prefaceBytes]) throw broken("not the preface of HTTP/2");
+      if (chunk[at] !== clientPreface[this.#prefaceBytes]) throw broken("invalid connection preface");
     }
     return at;
   }
@@ -284,13 +287,13 @@ export class Connection implements StreamHost {
       case frameType.goaway:
         return this.#onGoaway(id, bytes, start, end);
       case frameType.pushPromise:
-        throw broken("nobody may push here");
+        throw broken("server push is disabled");
       default: // §4.1: unknown types are ignored
         this.#budgets.idleFrame();
     }
   }
 
-  /** §8.3.1: takes a request up, or not. */
+  /** §8.3.1: accepts or refuses a request. */
   #onRequest(id: number, head: MessageHead | undefined, ended: boolean): void {
     const table = this.#table;
     table.lastOfPeer = id;
@@ -313,7 +316,7 @@ export class Connection implements StreamHost {
     if (id !== 0) throw broken("SETTINGS on a stream");
     if (this.#settled) this.#budgets.idleFrame();
     if ((flags & frameFlag.ack) !== 0) {
-      if (end !== start) throw new ConnectionError(errorCode.frameSizeError, "an acknowledgement with settings");
+      if (end !== start) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS acknowledgement with a payload");
       if (!this.#settled) throw broken("the first frame is not SETTINGS");
       return;
     }
@@ -332,7 +335,7 @@ export class Connection implements StreamHost {
   /** §6.7 */
   #onPing(flags: number, id: number, data: Uint8Array): void {
     if (id !== 0) throw broken("PING on a stream");
-    if (data.length !== 8) throw new ConnectionError(errorCode.frameSizeError, "PING of a wrong length");
+    if (data.length !== 8) throw new ConnectionError(errorCode.frameSizeError, "PING has the wrong length");
     this.#budgets.idleFrame();
     if ((flags & frameFlag.ack) === 0) this.#ping(data, true);
     else if (data[0] === keepalivePing[0]) this.#host.onPong();
@@ -344,7 +347,7 @@ export class Connection implements StreamHost {
     this.#sender.announce();
   }
 
-  /** The peer has seen that this side drains: what it opened until now is the last. */
+  /** The peer has seen the first GOAWAY, so the streams that it has opened so far are its last. */
   #drained(): void {
     this.#lastServed = this.#table.lastOfPeer;
     writeGoaway(this.#sender.out, this.#lastServed, errorCode.noError, noText);
@@ -363,7 +366,7 @@ export class Connection implements StreamHost {
     this.#host.onGoaway(readUint32(bytes, start + 4), text);
   }
 
-  // Ends.
+  // Shutdown.
 
   #endIfDrained(): void {
     if (this.#over || this.#table.size > 0) return;

@@ -1,6 +1,6 @@
-// HPACK's dynamic table (RFC 7541 §2.3.2, §4): the fields inserted last, newest first, within a byte budget. One per
-// direction; both ends of it insert and evict alike. `epoch` changes with every change, so that what was made from
-// the table can tell whether it is still true.
+// HPACK's dynamic table (RFC 7541 §2.3.2, §4): the most recently inserted fields, newest first, within a size limit.
+// There is one per direction, and both ends insert and evict identically. `epoch` changes with every modification, so
+// that caches derived from the table can be invalidated.
 import { HeaderField } from "./header-field.ts";
 
 export class DynamicTable {
@@ -34,7 +34,7 @@ export class DynamicTable {
     return index < this.count ? this.#fields[this.#fields.length - 1 - index] : undefined;
   }
 
-  /** §4.4: room is made first; what is larger than the whole table empties it and is not kept. */
+  /** §4.4: evicts first. A field larger than the whole table empties it and is not inserted. */
   insert(field: HeaderField): boolean {
     this.epoch++;
     const { size } = field;

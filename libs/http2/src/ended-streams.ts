@@ -1,5 +1,5 @@
-// The streams that ended last, to judge late frames (RFC 9113 §5.1 "closed"): after our RST_STREAM the peer may still
-// have sent some, which are ignored; after its own end there must be none. Looked into only when such a frame comes.
+// Recently closed streams, for classifying late frames (RFC 9113 §5.1 "closed"). Frames that were in flight when we
+// sent RST_STREAM are ignored; frames after the peer's own end are an error. Consulted only when such a frame arrives.
 import { endedStreamsRemembered } from "./limits.ts";
 
 export type EndedBy = "reset here" | "both sides" | "unknown";

@@ -1,5 +1,5 @@
-// How HTTP/2 says what went wrong (RFC 9113 §5.4, §7). A stream error ends one stream with RST_STREAM, where it is
-// found. A connection error ends the connection with GOAWAY: it is thrown, and `connection.ts` alone catches it.
+// HTTP/2 errors (RFC 9113 §5.4, §7). A stream error resets one stream with RST_STREAM where it is detected. A
+// connection error is thrown; only `connection.ts` catches it, and sends GOAWAY.
 
 /** Error codes of RST_STREAM and GOAWAY, RFC 9113 §7. */
 export const errorCode = {
@@ -19,7 +19,7 @@ export const errorCode = {
   http11Required: 0xd,
 } as const;
 
-/** The peer broke the protocol in a way that leaves the connection without a common state (RFC 9113 §5.4.1). */
+/** A protocol violation that makes the whole connection unusable (RFC 9113 §5.4.1). */
 export class ConnectionError extends Error {
   readonly code: number;
 

@@ -2,7 +2,7 @@
 // gives credit back lazily: one WINDOW_UPDATE for half a window.
 import { windowBytesMax } from "./limits.ts";
 
-/** What this side may still send. May be negative after the peer made its initial window smaller (§6.9.2). */
+/** Increases a send window. A window may be negative after the peer reduced its initial window size (§6.9.2). */
 export function grown(window: number, increment: number): number | undefined {
   const sum = window + increment;
   return sum > windowBytesMax ? undefined : sum;

@@ -1,6 +1,6 @@
-// Cuts a byte stream into frames (RFC 9113 §4.1). However the stream is split into chunks, the same frames come out.
-// A payload is a view into the chunk, or into this reader's own memory when a frame came in several chunks: it is
-// good during the call only. Called by connection.ts.
+// Splits a byte stream into frames (RFC 9113 §4.1), independently of chunk boundaries. A payload is a view of the
+// chunk, or of this reader's buffer if the frame spanned chunks, and is valid only during the callback. Used by
+// connection.ts.
 import { ConnectionError, errorCode } from "./errors.ts";
 import { frameHeadBytes, readUint32 } from "./frame.ts";
 
@@ -17,7 +17,7 @@ export type OnFrame = (
 export class FrameReader {
   readonly #frameBytesMax: number;
   readonly #onFrame: OnFrame;
-  /** The begun frame that the last chunk ended in. */
+  /** The partial frame at the end of the last chunk. */
   #held: Uint8Array;
   #heldLength = 0;
 
@@ -28,8 +28,8 @@ export class FrameReader {
   }
 
   /**
-   * Returns where the bytes begin that were not wanted; the chunk's length when all were. Throws ConnectionError FRAME_SIZE_ERROR
-   * for a frame beyond the size that was announced.
+   * Returns the offset of the first unconsumed byte, which is the chunk's length if all were consumed. Throws
+   * ConnectionError FRAME_SIZE_ERROR for a frame above the advertised size.
    */
   read(chunk: Uint8Array, from: number): number {
     const { length } = chunk;
@@ -85,7 +85,7 @@ export class FrameReader {
   #hold(chunk: Uint8Array, from: number, to: number): void {
     const length = this.#heldLength + to - from;
     if (length > this.#held.length) {
-      // Idle connections hold nothing; one that cuts frames gets room for the largest.
+      // Idle connections hold no buffer; one that splits frames gets a buffer for the largest frame.
       const grown = new Uint8Array(frameHeadBytes + (length <= 512 ? 512 : this.#frameBytesMax));
       grown.set(this.#held.subarray(0, this.#heldLength));
       this.#held = grown;

@@ -1,9 +1,9 @@
-// Puts frames into the output buffer (RFC 9113 §6). Knows layouts and sizes, no states: whether a frame may be sent
-// is connection.ts's and sender.ts's business.
+// Serializes frames into the output buffer (RFC 9113 §6). It is stateless; connection.ts and sender.ts decide whether a
+// frame may be sent.
 import { frameFlag, frameHeadBytes, frameType } from "./frame.ts";
 import type { OutputBuffer } from "./output-buffer.ts";
 
-/** Nine bytes of head; `length` is that of the payload which the caller writes next. Returns where it goes. */
+/** Writes the nine-byte frame header for a payload of `length` bytes, and returns the payload's offset. */
 export function beginFrame(out: OutputBuffer, type: number, flags: number, streamId: number, length: number): number {
   const at = out.reserve(frameHeadBytes + length);
   const { bytes } = out;
@@ -49,7 +49,7 @@ export function writeHeaders(
   }
 }
 
-/** A few bytes are faster copied one by one than by a call into the engine. */
+/** For a few bytes, a loop is faster than a call into V8's runtime. */
 function copyShort(from: Uint8Array, to: Uint8Array, at: number): void {
   if (from.length > 32) to.set(from, at);
   else for (let i = 0; i < from.length; i++) to[at + i] = from[i] as number;

@@ -1,4 +1,4 @@
-// From header blocks to message heads: HPACK, then the rules of messages, or neither for a block that was seen before.
+// Turns header blocks into message heads: HPACK decoding, then validation. Both are skipped for a cached block.
 import { HeaderBlockCache } from "./header-block-cache.ts";
 import { HpackDecoder } from "./hpack-decoder.ts";
 import { readHead, type HeadKind, type MessageHead } from "./message-head.ts";
@@ -9,7 +9,7 @@ export class HeadReader {
   readonly #heads = new HeaderBlockCache<MessageHead>();
   readonly #trailers = new HeaderBlockCache<MessageHead>();
 
-  /** Undefined for a malformed message. Throws ConnectionError when the coding is broken. */
+  /** Undefined for a malformed message. Throws ConnectionError for invalid HPACK. */
   read(kind: HeadKind, bytes: Uint8Array, start: number, end: number): MessageHead | undefined {
     const known = kind === "trailers" ? this.#trailers : this.#heads;
     const { table } = this.#decoder;

@@ -1,5 +1,5 @@
-// A header block out of HEADERS and its CONTINUATION frames (RFC 9113 §4.3, §6.10): nothing may come in between, and
-// neither its bytes nor its number of frames are without bound (the CONTINUATION flood of 2024).
+// Assembles a header block from HEADERS and CONTINUATION frames (RFC 9113 §4.3, §6.10). No other frame may come in
+// between, and both its size and its number of frames are limited, against CONTINUATION floods.
 import { ConnectionError, errorCode } from "./errors.ts";
 import { continuationFramesMax, headerBlockBytesMax } from "./limits.ts";
 

@@ -1,5 +1,5 @@
-// Header blocks known by their exact bytes. A gRPC client sends the same few indexed bytes with every call, so what
-// they mean is worked out once: true as long as the dynamic table is the one they were decoded with.
+// Caches decoded header blocks by their exact bytes. A gRPC client sends the same few indexed bytes with every call, so
+// they are decoded once. An entry is valid while the dynamic table is unchanged.
 import { knownBlockBytesMax, knownBlocksMax } from "./limits.ts";
 
 type Known<T> = { readonly block: Uint8Array; readonly meaning: T };
@@ -15,7 +15,7 @@ export class HeaderBlockCache<T> {
     return undefined;
   }
 
-  /** Keeps what a block meant that did not change the table; the oldest gives way. */
+  /** Caches a block that did not change the dynamic table, evicting the oldest entry. */
   keep(epoch: number, bytes: Uint8Array, start: number, end: number, meaning: T): void {
     if (end - start > knownBlockBytesMax) return;
     if (epoch !== this.#epoch) {
@@ -28,7 +28,7 @@ export class HeaderBlockCache<T> {
   }
 }
 
-/** From the end: what differs from call to call is sent behind what does not. */
+/** Compares from the end, since the fields that vary between calls come last. */
 function isSame(block: Uint8Array, bytes: Uint8Array, start: number, end: number): boolean {
   const { length } = block;
   if (length !== end - start) return false;

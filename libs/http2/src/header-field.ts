@@ -1,5 +1,5 @@
-// One header field. Table entries are shared by all header lists that refer to them, so what is found out about a
-// field (its size, whether its octets are allowed) is found out once.
+// One header field. Table entries are shared by all header lists that refer to them, so a field's size and validity are
+// computed once.
 
 /** What HPACK and SETTINGS_MAX_HEADER_LIST_SIZE add to each field (RFC 7541 §4.1). */
 export const fieldOverheadBytes = 32;

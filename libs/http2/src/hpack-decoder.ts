@@ -1,6 +1,6 @@
-// HPACK, reading side (RFC 7541 §3.2, §6): a header block to a list of fields. What breaks the coding is a connection
-// error, since both ends no longer have the same table; a list beyond the limits is decoded to its end without being
-// kept, for the same reason.
+// The HPACK decoder (RFC 7541 §3.2, §6): a header block to a list of fields. Invalid encoding is a connection error,
+// since the two ends' tables no longer agree. For the same reason, an oversized list is decoded to its end, although it
+// is not kept.
 import { DynamicTable } from "./dynamic-table.ts";
 import { ConnectionError, errorCode } from "./errors.ts";
 import { HeaderField } from "./header-field.ts";
@@ -49,7 +49,7 @@ export class HpackDecoder {
     }
     if (byte >= 0x20) {
       const capacity = this.#integer(5);
-      if (!first) throw corrupt("a table size update behind the first field");
+      if (!first) throw corrupt("dynamic table size update after the first field");
       if (capacity > defaultTableBytes) throw corrupt(`a table of ${capacity} bytes, ${defaultTableBytes} allowed`);
       this.table.resize(capacity);
       return undefined;
@@ -75,22 +75,22 @@ export class HpackDecoder {
     if (prefix < mask) return prefix;
     let value = mask;
     for (let shift = 0; shift <= 21; shift += 7) {
-      if (this.#at >= this.#end) throw corrupt("the block ends inside a number");
+      if (this.#at >= this.#end) throw corrupt("truncated integer");
       const byte = this.#bytes[this.#at++] as number;
       value += (byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }
-    throw corrupt("a number is too large");
+    throw corrupt("integer too large");
   }
 
   /** §5.2 */
   #string(): string {
-    if (this.#at >= this.#end) throw corrupt("the block ends before a string");
+    if (this.#at >= this.#end) throw corrupt("missing string");
     const huffman = (this.#bytes[this.#at] as number) >= 0x80;
     const length = this.#integer(7);
     const start = this.#at;
     const end = start + length;
-    if (end > this.#end) throw corrupt("the block ends inside a string");
+    if (end > this.#end) throw corrupt("truncated string");
     this.#at = end;
     return huffman ? decodeHuffman(this.#bytes, start, end) : octets(this.#bytes, start, end);
   }

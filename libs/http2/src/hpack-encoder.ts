@@ -1,6 +1,6 @@
-// HPACK, writing side (RFC 7541 §6). A header list says which of its fields are worth a place in the table; one that
-// has only such fields is encoded once and then found by identity, until the table changes. Strings are sent as they
-// are: a repeated field is one byte anyway, and a Huffman code costs both ends more than it saves on a fast network.
+// The HPACK encoder (RFC 7541 §6). A header list says which of its fields to index. A list with only indexed fields is
+// encoded once and cached by identity until the table changes. Strings are not Huffman-coded: a repeated field takes
+// one byte anyway, and on a fast network the coding costs more than it saves.
 import { DynamicTable } from "./dynamic-table.ts";
 import { HeaderField } from "./header-field.ts";
 import { defaultTableBytes, encodedListsMax } from "./limits.ts";
@@ -8,13 +8,16 @@ import { staticByField, staticByName, staticTable } from "./static-table.ts";
 
 type Pair = readonly [name: string, value: string];
 
-/** An outgoing header list; make one per meaning and use it often. Octets above 255 are not allowed in values. */
+/**
+ * An outgoing header list. Reuse instances, since encodings are cached by identity. Values must not have characters
+ * above 255.
+ */
 export class HeaderList {
-  /** Sent with every such message: remembered by both ends. */
+  /** Fields that repeat across messages; they are added to the dynamic table. */
   readonly lasting: readonly Pair[];
-  /** Different each time: sent as they are. */
+  /** Fields that vary; they are sent as literals. */
   readonly passing: readonly Pair[];
-  /** `:path` of a request, where it is different each time: pseudo-headers go before all others (§8.3). */
+  /** A request's `:path`, if it varies. It is separate because pseudo-headers must come first (§8.3). */
   readonly path: string | undefined;
 
   constructor(lasting: readonly Pair[], passing: readonly Pair[] = [], path?: string) {
@@ -24,7 +27,7 @@ export class HeaderList {
   }
 }
 
-/** Of any length that a string can have. */
+/** Enough for the length of any string. */
 const integerBytesMax = 10;
 
 export class HpackEncoder {
@@ -79,7 +82,7 @@ export class HpackEncoder {
       return;
     }
     const field = new HeaderField(name, value);
-    // What would push out most of the table is not worth it.
+    // Do not index a field that would evict much of the table.
     if (field.size * 4 > this.#table.capacity) {
       this.#literal(0x00, 4, name, value);
       return;

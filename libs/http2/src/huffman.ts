@@ -1,5 +1,5 @@
-// HPACK's Huffman code, reading side (RFC 7541 §5.2, Appendix B). The code is canonical: the lengths of its words
-// define it. Decoding goes four bits at a time through a table of (state, bits) → (state, symbol), made once.
+// The HPACK Huffman decoder (RFC 7541 §5.2, Appendix B). The code is canonical, so its code lengths define it. Decoding
+// takes four bits at a time through a precomputed table of (state, bits) → (state, symbol).
 import { ConnectionError, errorCode } from "./errors.ts";
 
 /** Bits of each symbol's word, and of EOS. */
@@ -86,11 +86,11 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
     const byte = bytes[at] as number;
     for (let shift = 4; shift >= 0; shift -= 4) {
       const step = steps[state * 16 + ((byte >>> shift) & 15)] as number;
-      if (step === failed) throw new ConnectionError(errorCode.compressionError, "end of string inside a string");
+      if (step === failed) throw new ConnectionError(errorCode.compressionError, "EOS symbol inside a Huffman string");
       if (step > 0xffff) text += String.fromCharCode((step >>> 16) - 1);
       state = step & 0xffff;
     }
   }
-  if (mayEnd[state] !== 1) throw new ConnectionError(errorCode.compressionError, "wrong padding of a string");
+  if (mayEnd[state] !== 1) throw new ConnectionError(errorCode.compressionError, "invalid Huffman padding");
   return text;
 }

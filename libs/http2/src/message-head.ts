@@ -11,11 +11,11 @@ export interface MessageHead {
   readonly headers: Headers;
   /** All values of the names that repeat, joined as HTTP allows it; undefined when none does. */
   readonly repeated: Headers | undefined;
-  /** Only the beginning of the list was kept, it went beyond the limits. */
+  /** The list exceeded the limits, and only its beginning was kept. */
   readonly oversized: boolean;
   /** `content-length` as a number; undefined when absent. */
   readonly contentLength: number | undefined;
-  /** For the application to keep what it made of this head; the same head comes with many streams. */
+  /** A slot where the application can cache what it derived from this head, which many streams share. */
   memo: unknown;
 }
 
@@ -59,7 +59,7 @@ const pseudoNames: Readonly<Record<HeadKind, Readonly<Record<string, true>>>> = 
   trailers: {},
 };
 
-/** §8.3.1, §8.3.2. CONNECT is not spoken here. */
+/** §8.3.1, §8.3.2. CONNECT is not supported. */
 function isComplete(pseudo: Headers, kind: HeadKind): boolean {
   switch (kind) {
     case "request":

@@ -1,16 +1,16 @@
-// All that a connection has to write, gathered in one buffer until its host takes it: one write per turn, however
-// many frames. The buffer comes back through `recycle` once the host knows that the bytes have left.
+// Collects a connection's output in one buffer until the host takes it, so that many frames cost one write. The host
+// returns the buffer with `recycle` once it has been written.
 import { outputBufferBytes, outputBufferKeptBytes } from "./limits.ts";
 
 export class OutputBuffer {
-  /** Made when something is written: most connections are silent most of the time. */
+  /** Allocated lazily, since most connections are idle most of the time. */
   bytes: Uint8Array = nothing;
   length = 0;
   #spare: Uint8Array | undefined;
-  /** What was taken of late: a buffer that has to grow to it is copied again and again. */
+  /** The typical recent output size, used as the initial size to avoid repeated growth. */
   #usual = 0;
 
-  /** Makes room for so many bytes behind `length` and returns where they begin. */
+  /** Reserves `size` bytes after `length` and returns their offset. */
   reserve(size: number): number {
     const at = this.length;
     const end = at + size;
@@ -45,7 +45,7 @@ export class OutputBuffer {
     return taken;
   }
 
-  /** Gives back what `take` gave, when nobody reads it any more. */
+  /** Returns a buffer from `take` for reuse, once nothing reads it. */
   recycle(taken: Uint8Array): void {
     const { buffer } = taken;
     if (this.#spare === undefined && buffer.byteLength <= outputBufferKeptBytes) {

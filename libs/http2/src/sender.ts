@@ -1,7 +1,7 @@
-// The sending side of a connection: header lists and data into frames, as far as both windows and the host's appetite
-// allow (RFC 9113 §5.2). What may go at once goes at once. What has to wait stays with its stream, and the streams
-// take turns, one frame each: those with little to send before those with much, but never for ever. So a large range
-// does not hold up a watch or a lease on the same connection.
+// The sending side of a connection: turns header lists and data into frames, within both flow-control windows and the
+// host's back-pressure (RFC 9113 §5.2). Data that cannot be sent at once is queued on its stream. Streams are served
+// round robin, one frame each, with small ones before large ones but without starving those. A large range response
+// therefore does not delay a watch or a lease on the same connection.
 import { Deque } from "@keelson/base";
 import { grown } from "./flow-window.ts";
 import { frameFlag, frameType } from "./frame.ts";
@@ -22,7 +22,7 @@ import type { Stream } from "./stream.ts";
 export type SenderEvents = {
   /** The first output since the last time it was taken. */
   readonly onOutput: () => void;
-  /** DATA frames were made, so many: the peer will answer them with WINDOW_UPDATE. */
+  /** A DATA frame was written, which the peer may answer with WINDOW_UPDATE. */
   readonly onDataFrame: () => void;
   /** The stream's last frame is out. */
   readonly onEnded: (stream: Stream) => void;
@@ -35,7 +35,7 @@ export class Sender {
   readonly #small = new Deque<Stream>();
   readonly #large = new Deque<Stream>();
   #smallInRow = 0;
-  /** What the peer takes on all streams together. */
+  /** The connection's send window. */
   #window = defaultWindowBytes;
   #announced = false;
   frameBytesMax = defaultFrameBytesMax;
@@ -120,7 +120,7 @@ export class Sender {
     return true;
   }
 
-  /** Gives the stream a turn if it has something that it may send. */
+  /** Schedules the stream if it has something that it may send. */
   schedule(stream: Stream): void {
     const { queue } = stream;
     if (stream.scheduled || queue === undefined || queue.bytes === 0 || stream.sendWindow <= 0) return;

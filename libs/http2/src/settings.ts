@@ -1,4 +1,4 @@
-// SETTINGS (RFC 9113 §6.5): what this side says, and what the peer has said, checked.
+// SETTINGS (RFC 9113 §6.5): this side's, and validation of the peer's.
 import { ConnectionError, errorCode } from "./errors.ts";
 import { readUint32, settingId } from "./frame.ts";
 import {
@@ -42,7 +42,7 @@ export function ownSettings(role: Role, streamsMax: number): readonly (readonly 
 
 /** Takes over the payload of a SETTINGS frame. Throws ConnectionError for values that are not allowed (§6.5.2). */
 export function readSettings(bytes: Uint8Array, start: number, end: number, into: PeerSettings): void {
-  if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS of a wrong length");
+  if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, "SETTINGS has the wrong length");
   if ((end - start) / 6 > settingsPerFrameMax)
     throw new ConnectionError(errorCode.enhanceYourCalm, "too many settings");
   for (let at = start; at < end; at += 6) {
@@ -73,6 +73,6 @@ function takeSetting(into: PeerSettings, id: number, value: number): void {
       }
       into.maxFrameSize = value;
       break;
-    default: // unknown ones are ignored, and the size of lists is not ours to exceed
+    default: // unknown settings are ignored, as is the advisory MAX_HEADER_LIST_SIZE
   }
 }

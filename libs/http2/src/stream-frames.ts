@@ -1,6 +1,6 @@
-// The frames that belong to streams, as they arrive: DATA, HEADERS with CONTINUATION, RST_STREAM, WINDOW_UPDATE,
-// PRIORITY (RFC 9113 §6). Finds the stream, checks that its state allows the frame, and tells who takes it. Connection
-// errors are thrown. Called by connection.ts, frame by frame.
+// Handles incoming stream-level frames: DATA, HEADERS with CONTINUATION, RST_STREAM, WINDOW_UPDATE, PRIORITY (RFC 9113
+// §6). Finds the stream, checks that its state allows the frame, and notifies its receiver. Connection errors are
+// thrown. Called by connection.ts for each frame.
 import type { PeerBudgets } from "./budget.ts";
 import { ConnectionError, errorCode } from "./errors.ts";
 import { ReceiveWindow } from "./flow-window.ts";
@@ -72,7 +72,10 @@ export class StreamFrames {
     if (ended) this.#table.receivedAll(stream);
   }
 
-  /** Counts a DATA frame against the stream's state, window and promised length. Returns the error code if it must not be. */
+  /**
+   * Checks a DATA frame against the stream's state, window and content-length. Returns an error code if it is not
+   * allowed.
+   */
   #takes(stream: Stream, size: number, length: number, ended: boolean): number | undefined {
     if (stream.remoteEnded) return errorCode.streamClosed;
     if (!stream.headReceived) return errorCode.protocolError;
@@ -128,7 +131,7 @@ export class StreamFrames {
 
   /** §6.10 */
   continuation(flags: number, id: number, fragment: Uint8Array): void {
-    if (this.#assembly.streamId === 0) throw broken("CONTINUATION of nothing");
+    if (this.#assembly.streamId === 0) throw broken("CONTINUATION without HEADERS");
     this.#assembly.add(fragment);
     if ((flags & frameFlag.endHeaders) === 0) return;
     const { endStream, sound } = this.#assembly;
@@ -137,7 +140,7 @@ export class StreamFrames {
     this.#message(id, endStream, sound ? head : undefined);
   }
 
-  /** What a whole header block says; to be called for every one, to keep the table. */
+  /** Decodes a complete header block. Must be called for every block, to keep the HPACK table in sync. */
   #decode(id: number, bytes: Uint8Array, start: number, end: number): MessageHead | undefined {
     const stream = this.#table.get(id);
     const kind = stream === undefined ? "request" : stream.headReceived ? "trailers" : "response";
@@ -187,8 +190,8 @@ export class StreamFrames {
 
   /** §6.4 */
   rstStream(id: number, bytes: Uint8Array, start: number, end: number): void {
-    if (end - start !== 4) throw new ConnectionError(errorCode.frameSizeError, "RST_STREAM of a wrong length");
-    if (id === 0 || this.#table.isIdle(id)) throw broken("RST_STREAM of no stream");
+    if (end - start !== 4) throw new ConnectionError(errorCode.frameSizeError, "RST_STREAM has the wrong length");
+    if (id === 0 || this.#table.isIdle(id)) throw broken("RST_STREAM on an idle stream");
     this.#budgets.reset();
     const stream = this.#table.get(id);
     if (stream === undefined) return;
@@ -199,18 +202,18 @@ export class StreamFrames {
 
   /** §6.9 */
   windowUpdate(id: number, bytes: Uint8Array, start: number, end: number): void {
-    if (end - start !== 4) throw new ConnectionError(errorCode.frameSizeError, "WINDOW_UPDATE of a wrong length");
+    if (end - start !== 4) throw new ConnectionError(errorCode.frameSizeError, "WINDOW_UPDATE has the wrong length");
     this.#budgets.windowUpdate();
     const increment = readUint32(bytes, start) & windowBytesMax;
     if (id === 0) {
-      if (increment === 0) throw broken("a WINDOW_UPDATE of nothing");
+      if (increment === 0) throw broken("WINDOW_UPDATE with an increment of zero");
       if (this.#sender.grow(increment)) return;
       throw new ConnectionError(errorCode.flowControlError, "the connection's window is too large");
     }
     const stream = this.#table.get(id);
     if (stream === undefined) {
       if (this.#table.isIdle(id)) throw broken("WINDOW_UPDATE of a stream that was never opened");
-      return; // it crossed the stream's end
+      return; // it was in flight when the stream closed
     }
     if (increment === 0) this.#table.fail(stream, errorCode.protocolError);
     else if (stream.sendWindow + increment > windowBytesMax) this.#table.fail(stream, errorCode.flowControlError);

@@ -1,5 +1,5 @@
-// The streams of a connection by id (RFC 9113 §5.1): which are open, which were, which never; and how one ends. Ids of
-// each side only grow, so the two highest ones tell an idle stream from an ended one.
+// The streams of a connection by id (RFC 9113 §5.1): open, closed or idle, and how they close. Each side's ids only
+// increase, so the two highest ids tell an idle stream from a closed one.
 import type { PeerBudgets } from "./budget.ts";
 import { EndedStreams } from "./ended-streams.ts";
 import { ConnectionError, errorCode } from "./errors.ts";
@@ -36,7 +36,7 @@ export class StreamTable {
     return this.#open.get(id);
   }
 
-  /** A copy: what is done to a stream may end it. */
+  /** A copy, since acting on a stream may close it. */
   all(): readonly Stream[] {
     return [...this.#open.values()];
   }
@@ -50,7 +50,7 @@ export class StreamTable {
     return this.next > streamIdMax;
   }
 
-  /** Neither side has opened this stream or one behind it. */
+  /** Neither side has opened this stream or a later one. */
   isIdle(id: number): boolean {
     const ours = (id % 2 === 1) === (this.#role === "client");
     return ours ? id >= this.next : id > this.lastOfPeer;
@@ -61,14 +61,14 @@ export class StreamTable {
     return this.#role === "server" && id % 2 === 1 && id > this.lastOfPeer;
   }
 
-  /** Judges HEADERS or DATA on a stream that is not open (§5.1 "closed"). */
+  /** Handles HEADERS or DATA on a stream that is not open (§5.1 "closed"). */
   late(id: number, what: "HEADERS" | "DATA"): void {
     if (this.isIdle(id)) throw new ConnectionError(errorCode.protocolError, `${what} on a stream never opened`);
     const by = this.#ended.find(id);
-    // A server that stood still answers calls that were given up long ago.
+    // A server that stalled may respond to calls that were cancelled long ago.
     if (by === "unknown" && this.#role === "client") return;
     if (what === "HEADERS") {
-      if (by === "unknown") throw new ConnectionError(errorCode.protocolError, "a stream id that was passed over");
+      if (by === "unknown") throw new ConnectionError(errorCode.protocolError, "a skipped stream id was used");
       if (by === "both sides") throw new ConnectionError(errorCode.streamClosed, "HEADERS on an ended stream");
     }
     this.#budgets.idleFrame();
@@ -106,7 +106,7 @@ export class StreamTable {
     this.close(stream, true);
   }
 
-  /** A stream error (§5.4.2): the peer made us reset a stream, which counts like a reset of its own. */
+  /** A stream error (§5.4.2): the peer caused the reset, so it counts against the peer's reset budget. */
   fail(stream: Stream, code: number): void {
     if (stream.closed) return;
     this.#budgets.reset();
@@ -114,7 +114,7 @@ export class StreamTable {
     stream.receiver?.onReset(code);
   }
 
-  /** Resets a stream that was never taken up. */
+  /** Resets a stream that was never accepted. */
   refuse(id: number, code: number): void {
     this.#budgets.reset();
     this.#sendReset(id, code);
@@ -131,7 +131,7 @@ export class StreamTable {
     if (this.#open.size === 0) this.#onEmpty();
   }
 
-  /** Breaks off every stream above an id, without a word to the peer. */
+  /** Aborts every stream above an id, without notifying the peer. */
   abandon(above: number, code: number): void {
     for (const stream of this.all()) {
       if (stream.id <= above) continue;

@@ -1,24 +1,24 @@
-// One stream (RFC 9113 §5.1): its state, its windows, and what its user does with it. The state is two facts: whether
-// the peer and whether this side has ended; `closed` when nothing can come or go any more. The fields are the
-// connection's and the sender's to change; users call the methods.
+// One stream (RFC 9113 §5.1): its state, its windows and its API. The state is two flags, whether each side has ended,
+// and `closed` once nothing more can be sent or received. Only the connection and the sender modify the fields; users
+// call the methods.
 import type { ReceiveWindow } from "./flow-window.ts";
 import type { HeaderList } from "./hpack-encoder.ts";
 import type { MessageHead } from "./message-head.ts";
 import type { SendQueue } from "./send-queue.ts";
 
-/** Who takes what arrives on a stream. Every stream ends for it by `ended`, by trailers, or by `onReset`. */
+/** Receives a stream's events. Every stream ends with `ended`, with trailers, or with `onReset`. */
 export interface StreamReceiver {
   /** The response, on the client's side. */
   onHead?(head: MessageHead, ended: boolean): void;
-  /** Payload `bytes[start..end)`, good during the call only. */
+  /** The payload `bytes[start..end)`, valid only during the call. */
   onData(bytes: Uint8Array, start: number, end: number, ended: boolean): void;
   /** The last thing to arrive. */
   onTrailers(head: MessageHead): void;
-  /** The stream or its connection broke off, by the peer or by the protocol. */
+  /** The stream or its connection was reset, by the peer or because of a protocol error. */
   onReset(code: number): void;
   /** After `stream.wantsDrain` was set: less than `drainBytes` waits to be sent. */
   onDrain(): void;
-  /** Once, however the stream ended: nothing of it is held any more. */
+  /** Called once, however the stream ended, when its buffers have been released. */
   onClosed?(): void;
 }
 
@@ -40,10 +40,10 @@ export class Stream {
   sendWindow: number;
   /** Made by the first DATA frame that is not the last. */
   receiveWindow: ReceiveWindow | undefined = undefined;
-  /** Received while the user had no room: not yet given back to the peer. */
+  /** Bytes received while paused, for which the peer has not been given credit yet. */
   unread = 0;
   paused = false;
-  /** What is left of a promised content-length; negative: none was promised. */
+  /** The rest of the declared content-length; negative if none was declared. */
   expectedBytes = -1;
   /** The head has been received; on a server always. */
   headReceived = true;
@@ -53,7 +53,7 @@ export class Stream {
   queue: SendQueue | undefined = undefined;
   /** To be sent behind the queue, to end the stream. */
   ending: { readonly trailers: HeaderList | undefined } | undefined = undefined;
-  /** In one of the sender's rounds. */
+  /** Whether it is in one of the sender's queues. */
   scheduled = false;
   /** The user waits for `onDrain`. */
   wantsDrain = false;
@@ -76,8 +76,8 @@ export class Stream {
   }
 
   /**
-   * Sends data, in frames as windows allow. The bytes must not change any more; but with two parts the first may be
-   * used again after the call.
+   * Sends data as the windows allow. The bytes must not be modified afterwards, except that with two parts the first
+   * may be reused after the call.
    */
   data(first: Uint8Array, second?: Uint8Array): void {
     if (!this.closed && !this.localEnded && this.ending === undefined) this.#host.sendData(this, first, second);
@@ -98,7 +98,7 @@ export class Stream {
     if (!this.closed) this.#host.sendReset(this, code);
   }
 
-  /** No more credit for the peer until `resume`; what it may still send arrives. */
+  /** Withholds flow-control credit until `resume`; data within the current window still arrives. */
   pause(): void {
     this.paused = true;
   }

@@ -1,5 +1,5 @@
-// A connection whose events are written down as lines, and raw frames to throw at it or to read back: what the tests
-// of this package are made of.
+// Test helpers: a connection that records its events as lines of text, and functions that build and describe raw
+// frames.
 import { Connection, type ConnectionHost } from "../src/connection.ts";
 import { clientPreface, frameHeadBytes, frameType, readUint32 } from "../src/frame.ts";
 import { HeaderList, HpackEncoder } from "../src/hpack-encoder.ts";
