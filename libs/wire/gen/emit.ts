@@ -228,7 +228,7 @@ ${reads.join("\n")}
     return `${single}\n${readCase(field, 2, packed)}`;
   }
 
-  /** Of a oneof the last member that was sent counts, and it alone. */
+  /** In a oneof, the last member received wins and clears the others. */
   #clearOthers(field: AnyField): string[] {
     const members = field.partOf?.fieldsArray ?? [];
     return members.filter(({ name }) => name !== field.name).map(({ name }) => `${local(camel(name))} = undefined;`);
@@ -303,12 +303,12 @@ function readCase(field: AnyField, wire: number, body: string): string {
         }`;
 }
 
-/** The same field without what makes it a map: its value's type decides. */
+/** A map field as a plain field of its value type. */
 function plain(field: AnyField): protobuf.Field {
   return new protobuf.Field(field.name, field.id, field.type, undefined, undefined, field.options);
 }
 
-/** Lists; maps are none. */
+/** True for repeated fields, but not for maps. */
 export function isRepeated(field: AnyField): boolean {
   return "repeated" in field && field.repeated === true;
 }

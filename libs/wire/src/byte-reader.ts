@@ -1,5 +1,5 @@
-// Protobuf wire format, reading side: bounded in length by the buffer and in depth by `maxDepth`, strict about
-// UTF-8. Whatever a stranger sends either decodes or throws WireError; no other error leaves this file.
+// The protobuf wire format reader. It is bounded by the buffer's length and by `maxDepth`, and strict about UTF-8. Any
+// input either decodes or throws WireError; no other error leaves this file.
 
 const utf8Decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const two32 = 0x1_0000_0000;

@@ -6,13 +6,13 @@ import { allocateBytes, assert, emptyBytes, putShortAscii } from "@keelson/base"
 const encoder = new TextEncoder();
 const two32 = 0x1_0000_0000;
 
-/** The buffer of the last writer, for the next: most messages are written one after the other. */
+/** The last writer's buffer, reused by the next, since most messages are encoded one after another. */
 const spare: { buffer: Uint8Array | undefined } = { buffer: undefined };
 const spareBytes = 4 * 1024;
 const spareBytesMax = 64 * 1024;
-/** Kept free behind a long value, for the fields that follow it. */
+/** Extra capacity after a long value, for the fields that follow it. */
 const afterLongBytes = 1024;
-/** Text up to this length is encoded where it belongs, which needs room for three bytes a character. */
+/** Strings up to this length are encoded in place, which reserves three bytes per character. */
 const inPlaceCharactersMax = 4096;
 
 export class ByteWriter {

@@ -3,7 +3,7 @@
 // without decoding. Two publishers must produce the same bytes for the same revision, so maps are written in a
 // fixed order. Stored values pass through as opaque bytes. Used by the publisher and every follower.
 import { assert } from "@keelson/base";
-import { Packr } from "msgpackr/pack"; // without native code: it loads for longer than it ever saves on messages of this size
+import { Packr } from "msgpackr/pack"; // the pure JavaScript entry: loading the native code takes longer than it saves
 
 /** One key changed by a revision. */
 export interface RevisionEvent {
@@ -32,11 +32,14 @@ export interface RevisionRecord {
   readonly prev: ReadonlyMap<string, number>;
   /** In transaction order. */
   readonly events: readonly RevisionEvent[];
-  /** UTF-8 JSON of who caused it (see the store's `keelson-cause`), undefined when nobody said. */
+  /** UTF-8 JSON of who caused it (see the store's `keelson-cause`); undefined if none was given. */
   readonly cause: Uint8Array | undefined;
 }
 
-/** A record with the history it belongs to. `reference` means: too large or too mixed to carry, ask the store. */
+/**
+ * A record with the identity of its history. A `reference` omits the events, which the reader must fetch from the
+ * store.
+ */
 export interface Envelope {
   /** Store cluster id, 16 lower-case hex digits. */
   readonly clusterId: string;
