@@ -1,4 +1,4 @@
-// Proves what expressions may say, how mistakes in them are told, and that none runs for long.
+// Proves which expressions are accepted, how errors are reported, and that the cost limit stops long evaluations.
 import { expect, it } from "vitest";
 import { Cel, CelAuthorizer, type CelType, typeOfSchema } from "./mod.ts";
 
@@ -127,7 +127,7 @@ it("an expression that does too much is stopped", () => {
   if (!large.ok) throw new Error(large.problem);
   expect(large.program.run({ self: { name: "a".repeat(20_000) } })).toMatchObject({
     ok: false,
-    problem: "the text would be too long",
+    problem: "the resulting string is too long",
   });
   const slow = cel.compile("self.name.matches('^(a+)+$')");
   if (!slow.ok) throw new Error(slow.problem);

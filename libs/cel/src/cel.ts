@@ -1,6 +1,5 @@
-// Compiles and runs expressions. Each is parsed twice: once with the declared types, to find mistakes before anything is
-// stored, and once without, to run on values as they are. Every value that is looked at costs something, so that no
-// expression runs for long.
+// Compiles and evaluates expressions. Each is parsed twice: with the declared types, to report errors before anything
+// is stored, and without, to run on the actual values. Evaluation is metered and stops at a cost limit.
 import { Environment, EvaluationError, ParseError, TypeError as CelTypeError } from "@marcbachmann/cel-js";
 import type { CelType } from "./cel-type.ts";
 import { declareVariables } from "./declare.ts";
@@ -18,7 +17,7 @@ export type CompileOptions = {
 };
 
 export type CelOptions = {
-  /** Names of structures that expressions may build, `Object{spec: …}`; they become maps. */
+  /** Type names that expressions may use in struct literals, such as `Object{spec: …}`; the results are maps. */
   readonly structs?: readonly string[];
 };
 
@@ -33,7 +32,7 @@ export type CelResult =
 
 type Parsed = ReturnType<Environment["parse"]>;
 
-/** Expressions over the same variables. Building one is expensive: keep it. */
+/** An environment for expressions over the same variables. It is expensive to build, so reuse it. */
 export class Cel {
   readonly #variables: Readonly<Record<string, CelType>>;
   readonly #typed: Environment;
@@ -48,7 +47,7 @@ export class Cel {
     for (const name of Object.keys(variables)) this.#running.registerVariable(name, "dyn");
   }
 
-  /** Checks names and types. A problem has the words and the place that Kubernetes gives it. */
+  /** Type-checks an expression. Errors have the wording and position that Kubernetes gives. */
   compile(
     expression: string,
     { returns }: CompileOptions = {},
@@ -95,8 +94,8 @@ export class CelProgram {
   }
 
   /**
-   * Runs on JSON or on what `celValueOf` made of it. A variable given as a function is only asked when it is needed, and
-   * answers with a value of `celValueOf`.
+   * Evaluates on JSON or on results of `celValueOf`. A variable given as a function is evaluated lazily, and must
+   * return a result of `celValueOf`.
    */
   run(values: Readonly<Record<string, unknown>>, { costMax = expressionCostMax }: RunOptions = {}): CelResult {
     const context: Record<string, unknown> = {};
@@ -112,7 +111,7 @@ export class CelProgram {
       return { ok: true, value, cost: end() };
     } catch (error) {
       const cost = end();
-      // Texts beyond what the host can hold are a RangeError.
+      // A string above V8's maximum length throws a RangeError.
       if (error instanceof OverBudget || error instanceof RangeError || cost > costMax)
         return { ok: false, problem: "operation cancelled: actual cost limit exceeded", cost, isOverBudget: true };
       if (error instanceof EvaluationError || error instanceof CelTypeError)

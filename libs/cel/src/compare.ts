@@ -22,7 +22,7 @@ export function celEqual(left: unknown, right: unknown): boolean {
   return mapA.size === mapB.size && [...mapA].every(([key, value]) => mapB.has(key) && celEqual(value, mapB.get(key)));
 }
 
-/** Addresses, amounts and their like print what they are. */
+/** IP addresses, quantities and similar values compare by their string form. */
 function textOf(value: { toString(): string }): string {
   return value.toString();
 }

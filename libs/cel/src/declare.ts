@@ -3,7 +3,7 @@ import type { Environment } from "@marcbachmann/cel-js";
 import { type CelType, celTypeName, fieldsOf } from "./cel-type.ts";
 import { typeDepthMax } from "./limits.ts";
 
-/** Adds `variables` and every type that they reach to `environment`. */
+/** Adds `variables` and every type reachable from them to `environment`. */
 export function declareVariables(environment: Environment, variables: Readonly<Record<string, CelType>>): Environment {
   const known = new Set<string>();
   for (const type of Object.values(variables)) declareType(environment, type, known, 0);
@@ -18,7 +18,7 @@ function declareType(environment: Environment, type: CelType, known: Set<string>
   const fields = depth < typeDepthMax ? fieldsOf(type) : {};
   for (const inner of Object.values(fields)) declareType(environment, inner, known, depth + 1);
   const names = Object.entries(fields).map(([field, inner]) => [field, celTypeName(inner)]);
-  // The checker only wants to know what there is: values never get these classes.
+  // These classes exist only for the type checker; no value is an instance of them.
   const name = celTypeName(type);
   environment.registerType(name, { ctor: class {}, fields: Object.fromEntries(names) });
   environment.registerOperator(`${name} == ${name}`, () => false);

@@ -4,7 +4,7 @@ import type { CelType } from "./cel-type.ts";
 
 const dyn: CelType = { kind: "dyn" };
 
-/** The type of a definition such as `apps.v1.Deployment`; anything goes for one that is not known. */
+/** The type of a definition such as `apps.v1.Deployment`; `dyn` for an unknown one. */
 export function typeOfDefinition(name: string): CelType {
   const found = findDefinition(name);
   return found?.fields === undefined ? dyn : typeOfFields(found, found.fields);

@@ -1,3 +1,3 @@
-// Classes of the CEL library that others need: values, and the failure that ends an expression.
+// The CEL library's value and error classes, re-exported for the rest of the package.
 export { EvaluationError as EvaluationFailure } from "@marcbachmann/cel-js";
 export { Duration, UnsignedInt } from "@marcbachmann/cel-js/evaluator";

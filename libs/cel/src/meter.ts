@@ -1,5 +1,5 @@
-// Counts what an expression costs while it runs: one for each node that is evaluated, and a share of the length of texts
-// and lists, so that neither many steps nor few steps over much data go unnoticed.
+// Measures an expression's cost at run time: one per evaluated node, plus a share of the length of strings and lists,
+// so that both many steps and large data count.
 import type { ASTNode } from "@marcbachmann/cel-js";
 
 export class OverBudget extends Error {}
@@ -14,12 +14,12 @@ export class Meter {
   #spent = 0;
   #max = 0;
 
-  /** Puts itself between the evaluator and every node below `root`, which has been checked. */
+  /** Instruments every node under `root`, which must have been type-checked. */
   constructor(root: ASTNode) {
     for (const node of nodesBelow(root)) this.#watch(node);
   }
 
-  /** Starts to count; the function that it returns ends that and says what was spent. Expressions may be nested. */
+  /** Starts counting, and returns a function that stops and gives the cost. Evaluations may be nested. */
   begin(max: number): () => number {
     const [spentBefore, maxBefore] = [this.#spent, this.#max];
     this.#spent = 0;

@@ -1,4 +1,4 @@
-// CEL as Kubernetes speaks it: expressions are compiled against types, run on JSON and stopped at a cost limit.
+// Kubernetes' CEL: expressions are type-checked, evaluated on JSON and stopped at a cost limit.
 export type { CelOptions, CelResult, CompileOptions, RunOptions } from "./cel.ts";
 export { Cel, CelProgram } from "./cel.ts";
 export { EvaluationFailure } from "./engine.ts";

@@ -16,7 +16,7 @@ export function compileProblem(expression: string, mistake: Mistake): string {
   return `compilation failed: ERROR: <input>:${before.length}:${column + 1}: ${what}\n | ${line}\n | ${".".repeat(column)}^`;
 }
 
-/** cel-go points at the operator, the dot or the parenthesis, not at the beginning of what stands on both sides of it. */
+/** cel-go points at the operator, dot or parenthesis, not at the start of the whole subexpression. */
 function placeOf(expression: string, mistake: Mistake): number {
   const { op, args, pos } = (mistake?.node ?? {}) as Partial<ASTNode>;
   const parts = Array.isArray(args) ? (args as readonly unknown[]) : [];

@@ -1,8 +1,7 @@
-// OpenAPI schemas as CEL types, by the rules of Kubernetes: which types, and how field names are spelled that CEL could
-// not read.
+// Converts OpenAPI schemas to CEL types by Kubernetes' rules, including the escaping of field names.
 import type { CelType } from "./cel-type.ts";
 
-/** What matters of a structural schema; anything else is left alone. */
+/** The relevant fields of a structural schema; others are ignored. */
 export type OpenApiSchema = {
   readonly type?: string | undefined;
   readonly format?: string | undefined;
@@ -14,7 +13,7 @@ export type OpenApiSchema = {
   readonly "x-kubernetes-embedded-resource"?: boolean | undefined;
 };
 
-/** Words that CEL keeps for itself. */
+/** CEL's reserved words. */
 const reserved: ReadonlySet<string> = new Set(
   "true false null in as break const continue else for function if import let loop package namespace return var void while".split(
     " ",
@@ -35,7 +34,7 @@ export function escapeFieldName(name: string): string | undefined {
   return /^[A-Za-z_][A-Za-z0-9_]*$/.test(escaped) ? escaped : undefined;
 }
 
-/** `name` is that of the type and the beginning of its fields' types. A root has apiVersion, kind and metadata. */
+/** `name` is the type's name and the prefix of its fields' type names. A root has apiVersion, kind and metadata. */
 export function typeOfSchema(schema: OpenApiSchema, name: string, isRoot = false): CelType {
   if (schema["x-kubernetes-int-or-string"] === true) return { kind: "dyn" };
   switch (schema.type) {
@@ -90,7 +89,7 @@ function typeOfObject(schema: OpenApiSchema, name: string, isResource: boolean):
   return { kind: "object", name, fields };
 }
 
-/** Of an object's metadata, only the name is the same for who reads and who writes. */
+/** Of an object's metadata, Kubernetes exposes only the name fields to CEL. */
 function ofResource(name: string): Record<string, CelType> {
   const text: CelType = { kind: "string" };
   return {

@@ -1,9 +1,9 @@
-// `Object{spec: Object.spec{replicas: 1}}` and `JSONPatch{op: "add"}`: expressions that build objects. The parser knows maps
-// only, so the type's name is blanked out, place by place, and the names of fields become keys.
+// Struct literals: `Object{spec: Object.spec{replicas: 1}}` and `JSONPatch{op: "add"}`. The parser knows only maps, so
+// the type name is replaced by spaces, which preserves positions, and the field names become keys.
 import type { ASTNode, Environment } from "@marcbachmann/cel-js";
 import { nodesBelow } from "./meter.ts";
 
-/** The expression with maps for structures, and where these begin. */
+/** The expression with struct literals turned into maps, and their start offsets. */
 export function withoutStructs(
   expression: string,
   types: readonly string[],
@@ -15,7 +15,7 @@ export function withoutStructs(
   let at = 0;
   while (at < expression.length) {
     const rest = expression.slice(at);
-    // Texts and comments are taken as they are; a name is looked at as a whole.
+    // Strings and comments are skipped; a name is matched as a whole.
     const [skipped = ""] =
       /^(?:[rRbB]{0,2}(?:"""[\s\S]*?"""|'''[\s\S]*?'''|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*')|\/\/[^\n]*)/.exec(rest) ??
       [];
@@ -34,7 +34,7 @@ export function withoutStructs(
   return { expression: out, structs };
 }
 
-/** Turns the field names of the structures into keys; before the tree is checked. */
+/** Turns the field names of struct literals into map keys; runs before type checking. */
 export function nameFields(root: ASTNode, structs: ReadonlySet<number>, environment: Environment): void {
   if (structs.size === 0) return;
   for (const { op, args, start } of nodesBelow(root)) {

@@ -1,5 +1,5 @@
-// JSON as CEL sees it, and back: whole numbers are ints where the type does not say otherwise, objects are maps without
-// any inherited field.
+// Converts between JSON and CEL values. Whole numbers are ints unless the type says otherwise, and objects are maps
+// without inherited keys.
 import { Duration, UnsignedInt } from "./engine.ts";
 import { decodeBase64, encodeBase64 } from "@keelson/base";
 import { formatDuration, isJsonObject, isPlainObject, parseDuration } from "@keelson/api";

@@ -1,4 +1,4 @@
-// IP addresses as numbers, and back in the one form that Go prints.
+// Parses IP addresses to numbers, and formats them canonically as Go does.
 import { ipFamily } from "@keelson/api";
 
 export type Address = { readonly family: 4 | 6; readonly bits: bigint };

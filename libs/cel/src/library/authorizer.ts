@@ -1,12 +1,12 @@
-// authorizer.group("apps").resource("deployments").namespace("x").check("delete").allowed(): asks whether somebody may do
-// something. Who answers is given to `CelAuthorizer`.
+// authorizer.group("apps").resource("deployments").namespace("x").check("delete").allowed(): authorization checks. The
+// authorizer that decides is passed to `CelAuthorizer`.
 import type { Environment } from "@marcbachmann/cel-js";
 
 export type AuthorizerQuestion = {
   /** Empty: the user of the request. */
   readonly serviceAccount: { readonly namespace: string; readonly name: string } | undefined;
   readonly verb: string;
-  /** Set for what is no resource. */
+  /** Set for a non-resource request. */
   readonly path: string | undefined;
   readonly group: string;
   readonly resource: string;

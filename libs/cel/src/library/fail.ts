@@ -1,4 +1,4 @@
-// An expression that asks for the impossible ends with an error in the words of cel-go.
+// Fails an expression at run time with cel-go's error message.
 import { EvaluationError } from "@marcbachmann/cel-js";
 
 export function fail(message: string): never {

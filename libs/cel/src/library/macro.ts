@@ -1,9 +1,9 @@
-// What the CEL library hands to a macro; its own type declarations leave these out.
+// The types that the CEL library passes to a macro, which its own declarations omit.
 import type { ASTNode } from "@marcbachmann/cel-js";
 
 export type ValueType = { readonly kind: string; readonly keyType?: ValueType; readonly valueType?: ValueType };
 
-/** The variables that are known at one place. */
+/** The variables in scope. */
 export type Scope = {
   forkWithVariable(name: string, type: ValueType): Scope;
   reuse(parent: Scope): Scope;

@@ -1,5 +1,5 @@
-// Regular expressions in linear time: `matches`, `find` and `findAll` go through RE2, because expressions are written by
-// people who may not be able to stop the server.
+// Regular expressions in linear time: `matches`, `find` and `findAll` use RE2, so that a user's expression cannot stall
+// the server.
 import type { ASTNode, Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
 import { patternsKeptMax } from "../limits.ts";
@@ -22,7 +22,7 @@ function patternOf(text: string): RE2JS {
   return pattern;
 }
 
-/** The name under which RE2's version of a built-in function stands. */
+/** The name under which the RE2 version of the built-in function is registered. */
 const linear = "matches_linear";
 
 export function addRegex(environment: Environment): void {
@@ -49,7 +49,7 @@ function findAll(text: string, pattern: string, most: number): string[] {
   return found;
 }
 
-/** Sends calls of the library's own `matches`, which could take for ever, to the linear one. */
+/** Redirects calls of the library's backtracking `matches` to the RE2 version. */
 export function useLinearPatterns(root: ASTNode): void {
   for (const { op, args } of nodesBelow(root)) {
     const call = args as unknown[];

@@ -1,4 +1,4 @@
-// What cel-go's strings extension has and the CEL library has not: charAt, replace, reverse, format, quote.
+// The functions of cel-go's strings extension that the CEL library lacks: charAt, replace, reverse, format, quote.
 import type { Environment } from "@marcbachmann/cel-js";
 import { Duration, UnsignedInt } from "../engine.ts";
 import { textLengthMax } from "../limits.ts";
@@ -33,11 +33,14 @@ export function addTexts(environment: Environment): void {
     );
 }
 
-/** The first `most` places, all when that is negative; an empty text is found around every letter, as Go finds it. */
+/**
+ * Replaces the first `most` occurrences, or all if it is negative. As in Go, an empty string matches around every
+ * character.
+ */
 function replace(text: string, old: string, by: string, most: number): string {
   const places = old === "" ? text.length + 1 : text.split(old).length - 1;
   const count = most < 0 ? places : Math.min(places, most);
-  if (text.length + count * by.length > textLengthMax) return fail("the text would be too long");
+  if (text.length + count * by.length > textLengthMax) return fail("the resulting string is too long");
   let left = count;
   return text.replaceAll(old, (found) => (left-- > 0 ? by : found));
 }
