@@ -1,4 +1,4 @@
-// IP addresses as DNS has them: bytes in records, and names under in-addr.arpa and ip6.arpa.
+// IP addresses in DNS: as bytes in records, and as names under in-addr.arpa and ip6.arpa.
 import { ipFamily } from "@keelson/api";
 import { equalBytes } from "@keelson/base";
 
@@ -32,7 +32,7 @@ function groupsOf(text: string): readonly number[] {
   });
 }
 
-/** `10.3.0.1`, or eight groups without leading zeros and without `::`: one spelling per address. */
+/** The canonical text: `10.3.0.1`, or eight groups without leading zeros and without `::`. */
 export function addressText(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join(".");
   const groups: string[] = [];
@@ -41,7 +41,7 @@ export function addressText(bytes: Uint8Array): string {
   return groups.join(":");
 }
 
-/** Whether two texts, in whatever spelling, are one address. */
+/** Whether two texts denote the same address, however they are written. */
 export function isSameAddress(a: string, b: string): boolean {
   if (a === b) return true;
   const [first, second] = [addressBytes(a), addressBytes(b)];

@@ -1,4 +1,5 @@
-// Proves, through another implementation's eyes, that every record of the Kubernetes DNS specification is answered.
+// Proves that every record of the Kubernetes DNS specification is served. Responses are decoded with an independent
+// implementation.
 import type { EndpointSlice, Service } from "@keelson/api";
 import packet, { type Answer as PacketAnswer, type DecodedPacket, type Packet, type RecordType } from "dns-packet";
 import { expect, test } from "vitest";
@@ -124,7 +125,7 @@ test.each(table)("%s %s: %s", (name, type, code, answers) => {
   const { answerer } = cluster();
   const answer = ask(answerer, name, type);
   expect([answer.rcode, told(answer.answers)]).toEqual([code, answers]);
-  // Who believes that something does not exist is told for how long.
+  // A negative response carries an SOA record, which gives the negative-caching TTL.
   if (answers.length === 0) expect(answer.authorities?.map((record) => record.type)).toEqual(["SOA"]);
 });
 

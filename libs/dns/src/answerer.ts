@@ -1,5 +1,5 @@
-// Answers queries from the zone. What is inside the cluster is answered at once, mostly from bytes that were encoded
-// before; for everything else the caller is told whom to ask.
+// Answers queries from the zone. Cluster names are answered at once, mostly from cached encoded responses. Any other
+// query is returned to the caller for forwarding.
 import { aliasesMax, readyAnswersMax, rotationsMax } from "./limits.ts";
 import { ByteReader } from "./message/byte-reader.ts";
 import { type EncodedMessage, encodeMessage } from "./message/encode.ts";
@@ -8,12 +8,12 @@ import { headerBytes, isSameName, type Query, readQuery } from "./query.ts";
 import { fitAnswer, refuse, type Way } from "./ready-answer.ts";
 import type { ClusterZone } from "./zone/cluster-zone.ts";
 
-/** What other servers have to be asked. */
+/** A query that has to be forwarded to an upstream server. */
 export type Errand = {
   readonly query: Query;
-  /** The name to ask for: that of the question, or the one it stands for. */
+  /** The name to resolve: the question's, or the target of its CNAME chain. */
   readonly name: string;
-  /** Records that lead from the question to `name`; they come first in the answer. */
+  /** The CNAME records from the question to `name`; they come first in the response. */
   readonly aliases: readonly DnsRecord[];
 };
 
@@ -28,7 +28,7 @@ type Ready = {
 
 export type AnswererOptions = {
   readonly zone: ClusterZone;
-  /** Whether there are other servers to ask. */
+  /** Whether there are upstream servers to forward to. */
   readonly isRecursive: boolean;
 };
 
@@ -42,7 +42,7 @@ export class Answerer {
     this.#isRecursive = isRecursive;
   }
 
-  /** An answer, an errand, or undefined when silence is right. */
+  /** A response, a query to forward, or undefined if no response must be sent. */
   answer(bytes: Uint8Array, way: Way): Uint8Array | Errand | undefined {
     const query = readQuery(bytes);
     if (query === undefined) return undefined;
@@ -107,7 +107,7 @@ export class Answerer {
   }
 }
 
-/** Clients take the first address: each comes first in turn. */
+/** Round robin: clients use the first address, so each comes first in turn. */
 function rotations(answers: readonly DnsRecord[]): readonly (readonly DnsRecord[])[] {
   const count = answers[0]?.data.kind === "address" ? Math.min(answers.length, rotationsMax) : 1;
   return Array.from({ length: Math.max(1, count) }, (_, turn) => {

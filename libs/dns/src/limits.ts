@@ -1,25 +1,27 @@
-// Bounds of messages, names and what is remembered. What happens at each is said beside it.
+// Limits of messages, names and caches, each with what happens when it is reached.
 
 /** A name in its wire form (RFC 1035 2.3.4); a longer one makes the message malformed. */
 export const nameBytesMax = 255;
 export const labelBytesMax = 63;
-/** Records that are read of one message; more make it malformed. */
+/** Records in one message; more make it malformed. */
 export const recordsMax = 4_096;
-/** Records behind the question of a query (EDNS, a signature); more make it malformed. */
+/** Records after the question of a query (EDNS, a signature); more make it malformed. */
 export const queryExtrasMax = 4;
-/** UDP answers to clients that did not say what they take (RFC 1035 4.2.1). */
+/** Size of UDP responses to clients without EDNS (RFC 1035 4.2.1). */
 export const plainPayloadBytes = 512;
-/** UDP answers to everybody else: what passes every network in one piece. Longer ones are cut and marked so. */
+/**
+ * Size of UDP responses with EDNS, chosen to avoid IP fragmentation. Longer ones are truncated and have the TC bit set.
+ */
 export const payloadBytesMax = 1_232;
-/** Answers over TCP: their length has two bytes. Longer ones are cut and marked so. */
+/** Size of TCP responses, whose length prefix has two bytes. Longer ones are truncated and have the TC bit set. */
 export const messageBytesMax = 65_535;
-/** Encoded answers that are kept; when full, all are dropped and made again as they are asked for. */
+/** Cached encoded responses. A full cache is emptied and refills on demand. */
 export const readyAnswersMax = 16_384;
-/** Orders in which the addresses of one answer are handed out. */
+/** Round-robin orders of the addresses of one response. */
 export const rotationsMax = 8;
-/** Answers of other servers that are kept; the oldest goes first. */
+/** Cached upstream responses; the oldest is evicted first. */
 export const passedAnswersMax = 10_000;
-/** Names followed from one ExternalName to the next. */
+/** Length of a chain of ExternalName Services that is followed. */
 export const aliasesMax = 8;
-/** Longest time that an answer of another server is repeated. */
+/** Longest time for which an upstream response is cached. */
 export const passedSecondsMax = 30;

@@ -1,4 +1,4 @@
-// The cluster's DNS without its sockets: messages, the zone, and answers from both.
+// Cluster DNS without sockets: the message codec, the zone, and responses.
 export type { AnswererOptions, Errand } from "./answerer.ts";
 export { isSameAddress } from "./addresses.ts";
 export { Answerer } from "./answerer.ts";

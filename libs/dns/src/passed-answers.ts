@@ -1,5 +1,5 @@
-// Answers of other servers on their way to clients: checked against what was asked, remembered for a while, and older by
-// the time they have been here. Their records are passed on as they came, whatever their types.
+// Responses of upstream servers: validated against the query, cached, and served with their remaining TTL. Records of
+// any type are passed on unchanged.
 import { equalBytes } from "@keelson/base";
 import type { Errand } from "./answerer.ts";
 import { passedAnswersMax, passedSecondsMax, payloadBytesMax, recordsMax } from "./limits.ts";
@@ -10,17 +10,17 @@ import { headerFlag, internetClass, recordType, responseCode } from "./message/r
 import { headerBytes, word } from "./query.ts";
 import { fitAnswer, type Way } from "./ready-answer.ts";
 
-/** What another server said, in a form that fits any client. */
+/** An upstream response, in a form that can be served to any client. */
 export type PassedAnswer = {
   readonly message: EncodedMessage;
-  /** Where times to live stand. */
+  /** Offsets of the TTL fields. */
   readonly ttlOffsets: readonly number[];
   readonly isTruncated: boolean;
-  /** How long it may be repeated. */
+  /** How long it may be cached. */
   readonly lifeSeconds: number;
 };
 
-/** The query that gets an errand's answer. */
+/** The query to send to an upstream server. */
 export function errandQuery(errand: Errand, id: number): Uint8Array {
   const { flags, type, edns } = errand.query;
   return encodeMessage({
@@ -34,7 +34,7 @@ export function errandQuery(errand: Errand, id: number): Uint8Array {
   }).bytes;
 }
 
-/** Undefined when `bytes` do not answer `query`: a late answer, a forged one, or a broken one. */
+/** Undefined if `bytes` are not a response to `query`: late, forged or malformed. */
 export function readPassedAnswer(bytes: Uint8Array, query: Uint8Array): PassedAnswer | undefined {
   if (bytes.length < headerBytes || word(bytes, 0) !== word(query, 0) || word(bytes, 4) !== 1) return undefined;
   const flags = word(bytes, 2);
@@ -47,14 +47,14 @@ export function readPassedAnswer(bytes: Uint8Array, query: Uint8Array): PassedAn
   const { ends, ttlOffsets, ednsStart, lifeSeconds } = records;
   const answers = word(bytes, 6);
   const authoritiesEnd = ends[answers + word(bytes, 8)] as number;
-  // Our own EDNS record takes the place of theirs, which is the last record of all known servers.
+  // Our EDNS record replaces the upstream's, which all known servers send last.
   const isLast = ednsStart === ends.at(-2);
   const end = ednsStart === undefined ? (ends.at(-1) as number) : isLast ? ednsStart : authoritiesEnd;
   const kept = bytes.slice(0, end);
   const additionals = ednsStart === undefined ? word(bytes, 10) : isLast ? word(bytes, 10) - 1 : 0;
   kept[10] = additionals >> 8;
   kept[11] = additionals & 0xff;
-  // What is authoritative there is hearsay here.
+  // Clear the AA bit: this server is not authoritative for forwarded names.
   kept[2] = (flags >> 8) & ~(headerFlag.authoritative >> 8);
   return {
     message: { bytes: kept, answerEnds: ends.slice(0, answers + 1), authoritiesEnd },
@@ -98,11 +98,11 @@ function readRecords(reader: ByteReader): Records | undefined {
 
 type Kept = { readonly answer: PassedAnswer; readonly atMs: number };
 
-/** Bounded; the oldest answers go first. */
+/** The cache of upstream responses. It is bounded, and evicts the oldest first. */
 export class PassedAnswers {
   readonly #kept = new Map<string, Kept>();
 
-  /** The same for errands that one answer serves. */
+  /** The cache key: equal for queries that can share a response. */
   static keyOf({ name, query }: Errand): string {
     const dnssec = `${query.edns?.isDnssecOk === true}${(query.flags & headerFlag.checkingDisabled) !== 0}`;
     return `${name.toLowerCase()}/${query.type}/${dnssec}`;
@@ -134,16 +134,16 @@ function olderBy(answer: PassedAnswer, seconds: number): PassedAnswer {
   return { ...answer, message: { ...answer.message, bytes } };
 }
 
-/** The client's answer: `bytes` is its query. */
+/** The response for the client whose query is `bytes`. */
 export function passOn(answer: PassedAnswer, errand: Errand, bytes: Uint8Array, way: Way): Uint8Array {
   const message = errand.aliases.length === 0 ? answer.message : behindAliases(answer, errand, bytes);
   return fitAnswer(message, bytes, errand.query, way);
 }
 
-/** An ExternalName: the records that lead to the other name, then what that name has. */
+/** For an ExternalName Service: the CNAME chain, followed by the records of its target. */
 function behindAliases({ message }: PassedAnswer, errand: Errand, bytes: Uint8Array): EncodedMessage {
   const passed = decodeMessage(message.bytes);
-  // Unknown types may hold names that point into the message they came in.
+  // Records of unknown types may contain compression pointers into their original message.
   const answers = (passed?.answers ?? []).filter(({ data }) => data.kind !== "raw");
   return encodeMessage({
     id: 0,

@@ -1,5 +1,5 @@
-// The fast look at a query: what is asked, without building any text. Most queries are answered from bytes that were
-// encoded before, found by the hash of the question.
+// The fast path: scans a query without building strings. Most queries are answered from cached encoded responses, found
+// by the hash of the question.
 import { queryExtrasMax, nameBytesMax, labelBytesMax } from "./limits.ts";
 import { ByteReader } from "./message/byte-reader.ts";
 import { ednsOf } from "./message/decode.ts";
@@ -14,16 +14,16 @@ export type Query = {
   readonly nameEnd: number;
   readonly type: number;
   readonly class: number;
-  /** Of the question, letter case aside. */
+  /** Case-insensitive hash of the question. */
   readonly hash: number;
   readonly edns: Edns | undefined;
 };
 
-/** A query; the response code that refuses it; or undefined for what must not be answered at all. */
+/** Returns the query, the response code that rejects it, or undefined if no response must be sent. */
 export function readQuery(bytes: Uint8Array): Query | number | undefined {
   if (bytes.length < headerBytes) return undefined;
   const flags = word(bytes, 2);
-  // Answering answers would make two servers talk to each other for ever.
+  // Responding to a response could make two servers loop forever.
   if ((flags & headerFlag.response) !== 0) return undefined;
   if ((flags & headerFlag.opcode) !== 0) return responseCode.notImplemented;
   if (word(bytes, 4) !== 1 || word(bytes, 6) !== 0 || word(bytes, 8) !== 0) return responseCode.formatError;
@@ -67,7 +67,10 @@ export function lowerCase(byte: number): number {
   return byte >= 0x41 && byte <= 0x5a ? byte | 0x20 : byte;
 }
 
-/** Whether two questions ask the same. Sizes of labels are below every letter, so that all bytes compare alike. */
+/**
+ * Compares two question names, ignoring case. Label lengths are below every letter's code, so they need no special
+ * handling.
+ */
 export function isSameName(a: Uint8Array, b: Uint8Array, nameEnd: number): boolean {
   for (let at = headerBytes; at < nameEnd; at++)
     if (lowerCase(a[at] as number) !== lowerCase(b[at] ?? 0xff)) return false;

@@ -1,5 +1,5 @@
-// An answer that was encoded once and is sent many times: each time with the id, the letter case and the EDNS terms of
-// the query, and cut to the size that its sender takes.
+// A response that is encoded once and sent many times. Each copy gets the id, letter case and EDNS parameters of its
+// query, and is truncated to the size that the client accepts.
 import { allocateBytes } from "@keelson/base";
 import { messageBytesMax, payloadBytesMax, plainPayloadBytes } from "./limits.ts";
 import type { EncodedMessage } from "./message/encode.ts";
@@ -7,13 +7,13 @@ import { headerFlag, recordType, responseCode } from "./message/record.ts";
 import { headerBytes, type Query, word } from "./query.ts";
 
 const ednsBytes = 11;
-/** Bits that an answer takes over from its query. */
+/** Header bits that a response copies from its query. */
 const echoedFlags = headerFlag.recursionDesired | headerFlag.checkingDisabled;
 
-/** How a query came: over UDP, where the client says what it can take, or over TCP. */
+/** The transport of a query: UDP, where the client limits the response size, or TCP. */
 export type Way = "datagram" | "stream";
 
-/** `answer` has a question as long as that of the query, and no EDNS record; `query` is what `bytes` say. */
+/** `answer` has a question as long as the query's, and no EDNS record; `query` is the scanned form of `bytes`. */
 export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Query, way: Way): Uint8Array {
   const room = roomFor(query, way) - (query.edns === undefined ? 0 : ednsBytes);
   const { length, counts } = cut(answer, room);
@@ -48,7 +48,10 @@ type Cut = {
     | undefined;
 };
 
-/** Additional records are a courtesy and go first. Of the answers as many stay as fit: some clients never ask again. */
+/**
+ * Additional records are optional and are dropped first. As many answers as fit are kept, because some clients never
+ * retry over TCP.
+ */
 function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, room: number): Cut {
   if (bytes.length <= room) return { length: bytes.length, counts: undefined };
   const [answers, authorities] = [answerEnds.length - 1, word(bytes, 8)];
@@ -63,7 +66,7 @@ function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, room: number
   };
 }
 
-/** The answer to what cannot be answered: the code, and the question if there is one to repeat. */
+/** An error response: the code, and the question if it could be read. */
 export function refuse(bytes: Uint8Array, code: number, query?: Query): Uint8Array {
   const questionEnd = query === undefined ? headerBytes : query.nameEnd + 4;
   const out = allocateBytes(questionEnd + (query?.edns === undefined ? 0 : ednsBytes));
@@ -78,7 +81,7 @@ export function refuse(bytes: Uint8Array, code: number, query?: Query): Uint8Arr
   return out;
 }
 
-/** RFC 6891 6.1.3: the upper bits of the response code stand in the EDNS record. */
+/** RFC 6891 6.1.3: the upper bits of the response code are in the EDNS record. */
 function putEdns(out: Uint8Array, at: number, isDnssecOk: boolean, codeAbove: number = responseCode.noError): void {
   out[at] = 0;
   putWord(out, at + 1, recordType.OPT);

@@ -1,5 +1,5 @@
-// Reads bytes of strangers: whatever is missing or malformed sets `failed` and reads as zero, so that a parser looks
-// once at its end. Names follow pointers backwards only, which bounds their loops by the message's length.
+// Reads untrusted bytes. Anything missing or malformed sets `failed` and reads as zero, so a parser checks once at the
+// end. Compression pointers are followed backwards only, which bounds the loop by the message's length.
 import { emptyBytes } from "@keelson/base";
 import { labelBytesMax, nameBytesMax } from "../limits.ts";
 
@@ -48,7 +48,7 @@ export class ByteReader {
   name(): string {
     const labels: string[] = [];
     let at = this.at;
-    /** Where reading goes on: behind the first pointer. */
+    /** Where reading continues: after the first pointer. */
     let next: number | undefined;
     let lowest = at;
     let length = 1;

@@ -1,10 +1,9 @@
-// Whole messages from bytes: answers of other servers, and what tests look at. Queries on the fast path are scanned by
-// `query.ts` instead.
+// Decodes whole messages, for upstream responses and tests. Queries on the fast path are scanned by `query.ts` instead.
 import { recordsMax } from "../limits.ts";
 import { ByteReader } from "./byte-reader.ts";
 import { type DnsRecord, type Edns, type Message, type Question, type RecordData, recordType } from "./record.ts";
 
-/** Undefined when the bytes are no DNS message. Bytes behind the last record are ignored. */
+/** Undefined if the bytes are not a DNS message. Bytes after the last record are ignored. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const reader = new ByteReader(bytes);
   const [id, flags] = [reader.u16(), reader.u16()];
@@ -23,7 +22,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
       if (end > bytes.length) reader.failed = true;
       else if (type === recordType.OPT) edns = ednsOf(klass, ttlSeconds);
       else records.push({ name, ttlSeconds, data: dataOf(reader, type, length) });
-      // Known types end where their length says, or the message is not to be trusted.
+      // The data of a known type must end where RDLENGTH says; otherwise the message is malformed.
       if (type === recordType.OPT) reader.at = end;
       else if (reader.at !== end) reader.failed = true;
     }
@@ -32,7 +31,7 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   return reader.failed ? undefined : { id, flags, questions, answers, authorities, additionals, edns };
 }
 
-/** EDNS keeps its values where other records have class and time to live. */
+/** An OPT record stores its values in the class and TTL fields. */
 export function ednsOf(klass: number, ttl: number): Edns {
   return { payloadBytes: klass, version: (ttl >>> 16) & 0xff, isDnssecOk: (ttl & 0x8000) !== 0 };
 }

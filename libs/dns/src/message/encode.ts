@@ -1,5 +1,5 @@
-// Whole messages to bytes, with names compressed (RFC 1035 4.1.4). Beside the bytes it says where records end, so that
-// an answer can be cut to a size without encoding it again.
+// Encodes whole messages with name compression (RFC 1035 4.1.4). It also returns the record boundaries, so a response
+// can be truncated without encoding it again.
 import { assert } from "@keelson/base";
 import { labelBytesMax, messageBytesMax } from "../limits.ts";
 import { type DnsRecord, internetClass, type Message, recordType, typeOf } from "./record.ts";
@@ -12,7 +12,7 @@ export type EncodedMessage = {
   readonly authoritiesEnd: number;
 };
 
-/** `message.edns` is appended last. Records beyond 64 KiB are left out, and the message marked as cut. */
+/** `message.edns` is appended last. Records beyond 64 KiB are left out, and the TC bit is set. */
 export function encodeMessage(message: Message): EncodedMessage {
   const writer = new MessageWriter();
   for (const word of [message.id, message.flags, message.questions.length, 0, 0, 0]) writer.u16(word);
@@ -45,14 +45,14 @@ export function encodeMessage(message: Message): EncodedMessage {
   return { bytes, answerEnds, authoritiesEnd };
 }
 
-/** Room that is kept free for the EDNS record at the end. */
+/** Space reserved for the final EDNS record. */
 const reservedBytes = 16;
 
 class MessageWriter {
   #bytes = new Uint8Array(512);
   #view = new DataView(this.#bytes.buffer);
   length = 0;
-  /** Where each name, from one of its labels to the end, was written first. */
+  /** The compression table: the offset at which each name suffix was first written. */
   readonly #names = new Map<string, number>();
 
   u8(value: number): void {
@@ -79,7 +79,7 @@ class MessageWriter {
     this.length += bytes.length;
   }
 
-  /** `isWhole`: written out, as it must be where RFC 1035 does not know the record's type. */
+  /** `isWhole` disables compression, as required in record types that RFC 1035 does not define. */
   name(name: string, isWhole = false): void {
     let rest = name;
     while (rest !== "") {
@@ -105,11 +105,11 @@ class MessageWriter {
       }
     }
     const length = this.length - start - 1;
-    assert(length > 0 && length <= labelBytesMax, "a part of a name has 1 to 63 bytes", { text });
+    assert(length > 0 && length <= labelBytesMax, "a label has 1 to 63 bytes", { text });
     this.#view.setUint8(start, length);
   }
 
-  /** How many of them fit. */
+  /** Returns how many of the records fit. */
   records(records: readonly DnsRecord[]): number {
     const left = records.findIndex((record) => !this.record(record));
     return left < 0 ? records.length : left;

@@ -1,5 +1,5 @@
-// Proves that messages survive the way to bytes and back, that another implementation reads them alike, and that no bytes
-// of a stranger make anything throw.
+// Proves that messages round-trip, that another implementation decodes them the same way, and that no input makes the
+// decoder throw.
 import packet from "dns-packet";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -79,7 +79,7 @@ const query = encodeMessage({
   edns: { payloadBytes: 4096, version: 0, isDnssecOk: false },
 }).bytes;
 
-/** Bytes out of nowhere, and real messages with some bytes changed or missing. */
+/** Random bytes, and valid messages with some bytes changed or missing. */
 const strange = fc.oneof(
   bytesOf(0, 64),
   fc

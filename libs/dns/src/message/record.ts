@@ -59,10 +59,10 @@ export type RecordData =
       readonly refreshSeconds: number;
       readonly retrySeconds: number;
       readonly expireSeconds: number;
-      /** How long it may be remembered that a name does not exist. */
+      /** The negative-caching TTL (the SOA's MINIMUM field). */
       readonly absentSeconds: number;
     }
-  /** Any other type, as it came. */
+  /** Any other type, undecoded. */
   | { readonly kind: "raw"; readonly code: number; readonly bytes: Uint8Array };
 
 export type DnsRecord = {

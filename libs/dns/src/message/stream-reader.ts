@@ -1,10 +1,10 @@
-// Messages in a stream of bytes: each follows its length in two bytes (RFC 1035, section 4.2.2).
+// DNS over TCP: each message follows a two-byte length prefix (RFC 1035, section 4.2.2).
 import { concatBytes, emptyBytes } from "@keelson/base";
 
 export class StreamReader {
   #rest: Uint8Array = emptyBytes;
 
-  /** The messages that are complete now. What waits for its end is never longer than one message. */
+  /** Returns the messages that are now complete. At most one partial message is buffered. */
   push(chunk: Uint8Array): readonly Uint8Array[] {
     const bytes = this.#rest.length === 0 ? chunk : concatBytes([this.#rest, chunk]);
     const messages: Uint8Array[] = [];

@@ -1,5 +1,5 @@
-// The zone of a cluster, kept up from its Services and EndpointSlices. `version` changes with everything that may
-// change an answer. It says nothing about names outside the cluster's domain, except addresses that it knows.
+// The cluster's zone, maintained from Services and EndpointSlices. `version` changes whenever a response may change.
+// Outside the cluster domain it answers only reverse lookups of addresses that it knows.
 import { type EndpointSlice, type ObjectKey, objectKey, type Service, splitKey } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { addressBytes, addressOfReverseName } from "../addresses.ts";
@@ -31,9 +31,9 @@ export class ClusterZone {
   readonly #domainName: string;
   readonly #serverAddresses: readonly Uint8Array[];
   readonly #services = new Map<ObjectKey, ServiceEntry>();
-  /** Services per namespace: a namespace exists in DNS while something in it has a name. */
+  /** Services per namespace: a namespace exists in DNS while it has a Service. */
   readonly #namespaces = new Map<string, number>();
-  /** Which service a slice was counted for. */
+  /** The Service that each slice belongs to. */
   readonly #slices = new Map<ObjectKey, ObjectKey>();
   readonly #reverse = new ReverseNames();
   #version = 1;
@@ -48,7 +48,7 @@ export class ClusterZone {
     return this.#version;
   }
 
-  /** Undefined: it is gone. */
+  /** `service` is undefined if it was deleted. */
   setService(key: ObjectKey, service: Service | undefined): void {
     const entry = this.#entry(key);
     const { namespace } = splitKey(key);
@@ -84,7 +84,7 @@ export class ClusterZone {
     else entry.slices.set(key, viewOfSlice(slice));
     this.#nameEndpoints(entry, key);
     this.#forget(service, entry);
-    // Behind a cluster address endpoints come and go without changing any answer.
+    // Endpoints affect responses only for headless Services.
     if (entry.service?.kind === "headless") this.#version++;
   }
 
@@ -135,7 +135,7 @@ export class ClusterZone {
     }
   }
 
-  /** What says that a name, or a type of it, does not exist, and for how long that may be believed. */
+  /** The SOA record for negative responses, with the negative-caching TTL. */
   authority(): DnsRecord {
     return {
       name: this.#domainName,

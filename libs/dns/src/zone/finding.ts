@@ -1,17 +1,17 @@
-// What a zone knows about a name.
+// The result of looking up a name in the zone.
 import type { DnsRecord } from "../message/record.ts";
 
 export type Finding =
-  /** The name exists; without answers it has nothing of that type. */
+  /** The name exists. No answers means that it has no record of that type (NODATA). */
   | {
       readonly kind: "found";
       readonly answers: readonly DnsRecord[];
       /** Addresses of the names in the answers. */
       readonly additionals?: readonly DnsRecord[];
     }
-  /** The name stands for another one, which has what is asked for. */
+  /** The name is a CNAME. */
   | { readonly kind: "alias"; readonly record: DnsRecord; readonly target: string }
-  /** There is no such name, nor any below it. */
+  /** Neither the name nor any name below it exists (NXDOMAIN). */
   | { readonly kind: "absent" }
   /** Not a name of this zone. */
   | { readonly kind: "elsewhere" };

@@ -1,4 +1,4 @@
-// Names by address. Several objects may give an address the same name; it goes when the last of them does.
+// PTR names by address. Several objects may give an address the same name; it is removed with the last of them.
 import { addressText } from "../addresses.ts";
 
 export type ReverseName = { readonly address: Uint8Array; readonly name: string };
@@ -7,7 +7,7 @@ export class ReverseNames {
   readonly #byOwner = new Map<string, readonly ReverseName[]>();
   readonly #byAddress = new Map<string, Map<string, number>>();
 
-  /** Replaces what `owner` had said before. */
+  /** Replaces the names that `owner` had set. */
   set(owner: string, names: readonly ReverseName[]): void {
     for (const { address, name } of this.#byOwner.get(owner) ?? []) this.#count(addressText(address), name, -1);
     for (const { address, name } of names) this.#count(addressText(address), name, 1);

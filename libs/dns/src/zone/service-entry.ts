@@ -69,7 +69,7 @@ export function publishedEndpoints(entry: ServiceEntry, slice: SliceView): reado
   return service.isUnreadyPublished ? slice.endpoints : slice.endpoints.filter(({ isReady }) => isReady);
 }
 
-/** `above`: the labels in front of the service's own name, none for that name itself. */
+/** `above`: the labels before the Service's name; empty for that name itself. */
 export function findInService(entry: ServiceEntry, above: readonly string[], type: number): Finding {
   const { service, name } = entry;
   if (service === undefined) return absent;
@@ -111,7 +111,7 @@ function findExternal(name: string, target: string | undefined, type: number): F
   return type === recordType.CNAME ? { kind: "found", answers: [record] } : { kind: "alias", record, target };
 }
 
-/** One address behind the service, with the ports it has there; `hostname` is undefined for the cluster address. */
+/** One address of the Service, with its ports; `hostname` is undefined for the cluster IP. */
 type Target = {
   readonly address: Uint8Array;
   readonly hostname: string | undefined;
