@@ -1,5 +1,6 @@
-// The public list of @keelson/netrules.
-// policies: what NetworkPolicies make of the packets of one node's pods
+// The public API of @keelson/netrules.
+//
+// policies: NetworkPolicies as rules for the pods of one node
 export type { NftChain, NftTable } from "./policies/nft-table.ts";
 export { changeTable, replaceTable } from "./policies/nft-table.ts";
 export type { PodNetworkView } from "./policies/pod-table.ts";
@@ -8,7 +9,7 @@ export type { PolicyPod } from "./policies/policy-pod.ts";
 export { addOnsOf, policyPodOf } from "./policies/policy-pod.ts";
 export type { PodGroup, PolicyRules } from "./policies/policy-rules.ts";
 export { rulesOfPolicy } from "./policies/policy-rules.ts";
-// services: what kube-proxy makes of Services and EndpointSlices
+// services: Services and EndpointSlices as kube-proxy's rules
 export type { Family } from "./services/addresses.ts";
 export { addressesOf, coversAddress, readAddress } from "./services/addresses.ts";
 export { Claims } from "./services/claims.ts";

@@ -1,4 +1,4 @@
-// Random small clusters in which policies meet pods often: few names, labels and addresses.
+// Generates small clusters with few names, labels and addresses, so that policies often select pods.
 import type {
   EndpointSlice,
   LabelSelector,
@@ -102,7 +102,7 @@ export const arbitraryCluster: fc.Arbitrary<Cluster> = fc.record({
   ]),
 });
 
-/** Every packet that can make a difference: to pods, to the world, and to the add-on by its Service. */
+/** Every relevant packet: to pods, to external addresses, and to the add-on through its Service. */
 export const everyPacket: readonly Packet[] = [...podAddresses, ...outsideAddresses].flatMap((from) =>
   [...podAddresses, ...outsideAddresses].flatMap((to) =>
     ["tcp", "udp", "sctp"].flatMap((transport) =>

@@ -1,12 +1,12 @@
-// Reads the part of nft's language that policies are written in, as strictly as nft does, and sends packets through it.
-// What the kernel would refuse throws, and so does a command that changes nothing.
+// An interpreter for the subset of nft's language that policies use, as strict as nft. It throws for what the kernel
+// would reject, and for a command that changes nothing.
 
 export type Packet = {
   readonly from: string;
   readonly to: string;
   readonly protocol: string;
   readonly port: number;
-  /** The port that was asked for, before a Service's address became an endpoint's. */
+  /** The destination port before Service DNAT. */
   readonly asked: number;
 };
 

@@ -1,4 +1,5 @@
-// May this packet pass? Answered slowly and straight from the API's documentation of NetworkPolicy, object by object.
+// A reference model of NetworkPolicy: decides whether a packet is allowed, object by object, straight from the API
+// documentation.
 import {
   selectorMatches,
   selectorOf,
@@ -16,7 +17,7 @@ export type Cluster = {
   readonly namespaces: readonly Namespace[];
   readonly pods: readonly Pod[];
   readonly policies: readonly NetworkPolicy[];
-  /** At most one, with one slice: it stands as a pod with the Service's labels. */
+  /** At most one, with one slice: an add-on, represented as a pod with the Service's labels. */
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
 };
@@ -27,7 +28,7 @@ export function mayPass(cluster: Cluster, packet: Packet): boolean {
   const source = podAt(cluster, packet.from);
   const target = podAt(cluster, packet.to);
   if (source !== undefined && source === target) return true;
-  // An add-on is no pod: policies may speak of it, but none applies to it.
+  // An add-on can be a policy's peer, but no policy applies to it.
   const isBound = (pod: Pod | undefined): pod is Pod => pod !== undefined && cluster.pods.includes(pod);
   return (
     (!isBound(source) || isAllowed("Egress", source, { cluster, packet, other: target })) &&

@@ -1,10 +1,10 @@
 // IPv4 addresses as numbers, and sets of them as sorted ranges that neither overlap nor touch.
 import { ipFamily, isCidr } from "@keelson/api";
 
-/** Both ends belong to it. Also used for ports. */
+/** Both ends are inclusive. Also used for ports. */
 export type Range = { readonly first: number; readonly last: number };
 
-/** Undefined for what is no IPv4 prefix (policies may name IPv6 blocks: no pod has such an address). */
+/** Undefined if the text is not an IPv4 CIDR. Policies may name IPv6 blocks, but no pod has such an address. */
 export function rangeOfCidr(cidr: string): Range | undefined {
   const [address = "", length] = cidr.split("/");
   if (!isCidr(cidr) || ipFamily(address) !== 4) return undefined;
@@ -21,7 +21,7 @@ export function formatAddress(number: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }
 
-/** The same numbers in the fewest ranges. */
+/** Merges overlapping and adjacent ranges. */
 export function unite(ranges: readonly Range[]): readonly Range[] {
   const united: Range[] = [];
   for (const range of [...ranges].sort((a, b) => a.first - b.first)) {
@@ -44,7 +44,7 @@ export function without(whole: Range, holes: readonly Range[]): readonly Range[]
   return [...left, { first, last: whole.last }].filter((range) => range.first <= range.last);
 }
 
-/** As nft writes a range. */
+/** Formats a range in nft's syntax. */
 export function formatRange({ first, last }: Range, format: (end: number) => string = String): string {
   return first === last ? format(first) : `${format(first)}-${format(last)}`;
 }

@@ -1,9 +1,9 @@
-// One nftables table as data, and the commands that turn one state of it into another. nft takes all commands of one
-// call or none, so a packet never meets a table that is half changed.
+// An nftables table as data, and the commands that turn one state into another. nft applies the commands of one call
+// atomically, so a packet never sees a half-changed table.
 import { elementsPerCommandMax } from "./limits.ts";
 
 export type NftChain = {
-  /** Of a chain that packets enter by themselves: `type filter hook forward priority filter; policy accept;`. */
+  /** Set for a base chain: `type filter hook forward priority filter; policy accept;`. */
   readonly hook?: string;
   readonly rules: readonly string[];
 };
@@ -18,7 +18,7 @@ export type NftTable = {
 
 export const emptyTable: NftTable = { sets: new Map(), elements: new Map(), chains: new Map() };
 
-/** Commands that put `wanted` in the place of whatever the kernel has under this name (`ip keelson-pods`). */
+/** Commands that replace the table of this name (`ip keelson-pods`) with `wanted`, whatever it holds. */
 export function replaceTable(name: string, wanted: NftTable): string {
   return `add table ${name}\ndelete table ${name}\nadd table ${name}\n${changeTable(name, emptyTable, wanted)}`;
 }
@@ -31,7 +31,7 @@ export function changeTable(name: string, present: NftTable, wanted: NftTable): 
     const before = present.chains.get(chain);
     return before !== undefined && !areSame(before.rules, rules);
   });
-  // What is referred to comes before what refers to it, and goes after it.
+  // Chains and sets are created before the rules that refer to them, and deleted after.
   const commands = [
     ...[...goneChains, ...changed.map(([chain]) => chain)].map((chain) => `flush chain ${name} ${chain}`),
     ...goneChains.map((chain) => `delete chain ${name} ${chain}`),

@@ -1,5 +1,5 @@
-// Proves, for random clusters, that the rules of the nodes let exactly those packets pass that the API's documentation
-// of NetworkPolicy lets pass, and that the change from one state to another ends where a fresh start ends.
+// Proves for random clusters that the nodes' rules allow exactly the packets that the NetworkPolicy API documentation
+// allows, and that an incremental update gives the same table as a full write.
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { arbitraryCluster, everyPacket, nodeOf } from "../../testing/arbitrary-cluster.ts";
@@ -11,7 +11,7 @@ import { addOnsOf, policyPodOf } from "./policy-pod.ts";
 import { rulesOfPolicy } from "./policy-rules.ts";
 
 const name = "ip keelson-pods";
-/** Of all packets every 13th is tried in one cluster, others in the next. */
+/** Each cluster is tested with every 13th packet, starting at a different offset. */
 const packetsStep = 13;
 
 function tableOf(nodeName: "n1" | "n2", { policies, pods, namespaces, services, slices }: Cluster): NftTable {

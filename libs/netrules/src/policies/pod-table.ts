@@ -1,8 +1,9 @@
-// The packet filter of one node's pods: which packets may pass (NetworkPolicies), which leave under the node's address.
+// The nftables table for one node's pods: NetworkPolicy enforcement, and masquerading of traffic that leaves the
+// cluster.
 //
-// A packet between pods of two nodes passes two filters: the sender's node judges egress, the receiver's ingress. Two
-// chains hang on the same hook, because "accept" ends only the chain it is in. They see packets after a Service's
-// address became a pod's. The node itself is never judged: what it sends to its pods, and pods to it, is not forwarded.
+// For a packet between two nodes, the sender's node enforces egress policies and the receiver's node ingress policies.
+// The two directions are separate base chains on the forward hook, because "accept" ends only its own chain. Both see
+// packets after Service DNAT. Traffic between a node and its own pods is not forwarded, so policies never apply to it.
 import { formatAddress, formatRange, rangeOfCidr, unite } from "./ipv4-ranges.ts";
 import type { NftChain, NftTable } from "./nft-table.ts";
 import type { PolicyPod } from "./policy-pod.ts";
@@ -10,12 +11,12 @@ import { addOnSet, isInGroup, portSet, type Direction, type PolicyRules } from "
 
 export type PodNetworkView = {
   readonly nodeName: string;
-  /** Pod addresses of this node. */
+  /** This node's pod CIDR. */
   readonly podCidr: string;
-  /** Where pods' packets keep their source address. */
+  /** Traffic to these CIDRs is not masqueraded. */
   readonly clusterCidrs: readonly string[];
   readonly policies: readonly PolicyRules[];
-  /** Of the whole cluster, one for each address, and its add-ons. */
+  /** The pods of the whole cluster, one per address, and its add-ons. */
   readonly pods: readonly PolicyPod[];
 };
 
@@ -32,7 +33,7 @@ export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: Po
     hook: "type nat hook postrouting priority srcnat; policy accept;",
     rules: [`ip saddr ${podCidr} ip daddr != @inside masquerade fully-random`],
   });
-  // Policies go by addresses, so a pod may not borrow another's.
+  // Anti-spoofing: policies match on addresses, so a pod must not use another pod's.
   table.chains.set("borrowed", {
     hook: "type filter hook prerouting priority raw; policy accept;",
     rules: [`iifname "veth*" fib saddr . iif oif missing counter drop`],
@@ -66,7 +67,7 @@ export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: Po
   return table;
 }
 
-/** Who is selected by a policy gets through only where one of its policies says so. */
+/** The base chain of one direction. Traffic of an isolated pod is dropped unless one of its policies accepts it. */
 function judge(direction: Direction, isolated: string, policies: readonly string[]): NftChain {
   const own = direction === "ingress" ? "ip daddr" : "ip saddr";
   return {

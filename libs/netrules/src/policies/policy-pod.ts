@@ -1,8 +1,8 @@
-// What policies know of a pod. Pods of the host's network have no address of their own and are no pods to policies, and
-// the address of a pod that has ended may be another's already.
+// The part of a pod that NetworkPolicies use. Host-network pods are left out because they have no address of their own,
+// and terminated pods because their address may have been reused.
 //
-// Add-ons of the cluster may run outside the pod network (DNS, ingress). Users write policies as if these were the pods
-// that other clusters have in kube-system, so each stands as a pod with the labels of its Service.
+// Cluster add-ons (DNS, ingress) may run outside the pod network. Users write policies for the kube-system pods that
+// other clusters have, so each add-on is represented as a pod with the labels of its Service.
 import { ipFamily, type EndpointSlice, type Pod, type Service } from "@keelson/api";
 
 export type PolicyPod = {
@@ -13,13 +13,13 @@ export type PolicyPod = {
   readonly nodeName: string;
   /** Named container ports as `tcp/http` → 8080. */
   readonly ports: ReadonlyMap<string, number>;
-  /** Of two pods with one address the later one has it. */
+  /** The creation time. If two pods have the same address, the newer one owns it. */
   readonly created: string;
-  /** True for what is no pod but stands for one. */
+  /** True for an add-on that is represented as a pod. */
   readonly isAddOn: boolean;
 };
 
-/** Undefined for a pod that policies do not concern (yet). */
+/** Undefined for a pod to which policies do not apply, or not yet. */
 export function policyPodOf(pod: Pod): PolicyPod | undefined {
   const { metadata, spec, status } = pod;
   if (spec?.hostNetwork === true || status?.phase === "Succeeded" || status?.phase === "Failed") return undefined;
@@ -44,7 +44,7 @@ export function policyPodOf(pod: Pod): PolicyPod | undefined {
   };
 }
 
-/** The add-ons behind Services without selector: endpoints that are no pods. */
+/** The add-ons: endpoints of Services without a selector that are not pods. */
 export function addOnsOf(services: readonly Service[], slices: readonly EndpointSlice[]): readonly PolicyPod[] {
   return slices.flatMap((slice) => {
     const { namespace = "", labels } = slice.metadata ?? {};

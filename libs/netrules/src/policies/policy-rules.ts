@@ -1,6 +1,6 @@
-// One NetworkPolicy in one direction: whom it selects, whom it lets in (or out), and the rules that say so. Rules name
-// sets instead of pods, so a pod that comes or goes changes elements and never a rule. Semantics follow the API's
-// documentation of NetworkPolicy.
+// Compiles one direction of a NetworkPolicy into the pods it selects, its peers and its nftables rules. Rules refer to
+// sets, so adding or removing a pod changes set elements and never a rule. The semantics are those of the NetworkPolicy
+// API documentation.
 import {
   portNameProblems,
   selectorMatches,
@@ -18,23 +18,23 @@ import type { PolicyPod } from "./policy-pod.ts";
 
 export type Direction = "ingress" | "egress";
 
-/** Pods by their own labels within some namespaces. */
+/** The pods that match a label selector within some namespaces. */
 export type PodGroup = { readonly namespaces: ReadonlySet<string>; readonly selector: Selector };
 
 export type PolicyRules = {
   readonly direction: Direction;
-  /** Of its chain and of the set of pods it selects. */
+  /** The name of its chain, and of the set of pods that it selects. */
   readonly name: string;
   readonly selected: PodGroup;
   /** Sets of peers by name. */
   readonly peers: ReadonlyMap<string, readonly PodGroup[]>;
   /** Port names that the rules ask for, as in `PolicyPod.ports`. */
   readonly portNames: ReadonlySet<string>;
-  /** Rules that accept; who reaches the end of the chain was not let through by this policy. */
+  /** Accept rules. A packet that reaches the end of the chain is not allowed by this policy. */
   readonly rules: readonly string[];
 };
 
-/** A rule of either direction: `from` and `to` say the same of the other side. */
+/** An ingress or egress rule, with `from` and `to` in one form. */
 type PolicyRule = {
   readonly peers: readonly NetworkPolicyPeer[];
   readonly ports: readonly NetworkPolicyPort[];
@@ -46,7 +46,7 @@ export function isInGroup({ namespaces, selector }: PodGroup, pod: PolicyPod): b
   return namespaces.has(pod.namespace) && selectorMatches(selector, pod.labels);
 }
 
-/** What a policy says: nothing, something about one direction, or about both. */
+/** Compiles a policy into one entry for each direction that it covers. */
 export function rulesOfPolicy(policy: NetworkPolicy, namespaces: readonly Namespace[]): readonly PolicyRules[] {
   const { ingress = [], egress = [], podSelector, policyTypes } = policy.spec ?? {};
   const types = policyTypes ?? (egress.length > 0 ? ["Ingress", "Egress"] : ["Ingress"]);
@@ -125,8 +125,8 @@ function blockRanges({ ipBlock }: NetworkPolicyPeer): readonly Range[] {
 }
 
 /**
- * One match for each protocol that has numbers, and one for each name. A port that cannot be stands for nothing: what
- * one policy says must not make the rules of all unreadable.
+ * One match per protocol for numeric ports, and one per named port. An invalid port matches nothing, so that one policy
+ * cannot make nft reject the whole table.
  */
 function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction): readonly string[] {
   const numbers = new Map<string, Range[]>();
@@ -139,7 +139,7 @@ function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction):
       const range = { first: port, last: endPort ?? port };
       if (isPortRange(range)) numbers.set(transport, [...(numbers.get(transport) ?? []), range]);
     }
-    // The port is always the receiver's, and each pod may mean another number by the name.
+    // A named port is resolved on the destination pod, and each pod may give it a different number.
     else if (isPortName(port)) matches.add(`ip daddr . ${transport} dport @${portSet(`${transport}/${port}`)} `);
   }
   for (const [transport, ranges] of numbers) {
@@ -147,7 +147,8 @@ function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction):
       .map((range) => formatRange(range))
       .join(", ")} } `;
     matches.add(`${transport} dport ${numbersOf}`);
-    // Where an add-on listens is nobody's business: who may use port 53 may use the Service that has this port.
+    // An add-on's target port is arbitrary, so match the port before DNAT: allowing port 53 allows the Service's port
+    // 53.
     if (direction === "egress")
       matches.add(`ip daddr @${addOnSet} meta l4proto ${transport} ct original proto-dst ${numbersOf}`);
   }
@@ -169,7 +170,7 @@ function protocolOf(protocol: string | undefined): string {
 /** The set of the add-ons' addresses. */
 export const addOnSet = "add-ons";
 
-/** The set of who has a port of this name, and which. */
+/** The set of the addresses and port numbers that have this port name. */
 export function portSet(portName: string): string {
   return `port/${portName}`;
 }

@@ -1,4 +1,4 @@
-// Proves that one address has one spelling, and that prefixes of a set never overlap.
+// Proves that each address has one canonical form, and that the prefixes of a set never overlap.
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { addressesOf, coversAddress, prefixesOf, readAddress } from "./addresses.ts";

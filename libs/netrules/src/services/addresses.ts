@@ -1,4 +1,4 @@
-// Addresses and prefixes in one spelling each, so that two ways to write an address are the same key.
+// Canonical forms of addresses and prefixes, so that different spellings give the same key.
 import { ipFamily, isCidr } from "@keelson/api";
 
 export type Family = 4 | 6;
@@ -29,7 +29,7 @@ export function addressesOf(texts: readonly (string | undefined)[], family: Fami
   return [...new Set(found)];
 }
 
-/** The prefixes of one family, without those that lie within another: packet filters refuse such sets. */
+/** The prefixes of one family, without those contained in another: packet filters reject overlapping sets. */
 export function prefixesOf(texts: readonly string[], family: Family): readonly string[] {
   const prefixes = texts
     .map((text) => text.trim())

@@ -1,4 +1,4 @@
-// Proves that an address has one Service at a time, and that nobody can take it from the first.
+// Proves that an address belongs to one Service at a time, and that a newer Service cannot take it over.
 import { describe, expect, it } from "vitest";
 import { Claims } from "./claims.ts";
 import type { Forward } from "./forward.ts";

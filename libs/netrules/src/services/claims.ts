@@ -1,14 +1,14 @@
-// Who answers an address when several Services name it. Its cluster address is always a Service's own; of those that
-// name an external address or a node port the first that was created has it, and nobody can take it from them.
+// Resolves conflicts between Services that use the same address. A cluster IP always belongs to its own Service. An
+// external IP or node port belongs to the oldest Service that claims it.
 import type { Forward } from "./forward.ts";
 
-/** What decides between claims; the smallest wins. */
+/** The priority of a claim; the smallest wins. */
 type Rank = string;
 
 export type ClaimResult = {
-  /** The forwards with the addresses that the Service has. */
+  /** The forwards, reduced to the addresses that the Service won. */
   readonly forwards: readonly Forward[];
-  /** Services that got or lost an address by this. */
+  /** Other Services that gained or lost an address as a result. */
   readonly others: ReadonlySet<string>;
 };
 
@@ -16,7 +16,7 @@ export class Claims {
   readonly #holders = new Map<string, Map<string, Rank>>();
   readonly #services = new Map<string, readonly string[]>();
 
-  /** `createdAt` as in the object's metadata. No forwards: the Service gives up everything. */
+  /** `createdAt` is the Service's creationTimestamp. Without forwards, all of its claims are released. */
   claim(service: string, createdAt: string, forwards: readonly Forward[]): ClaimResult {
     const others = new Set<string>();
     const wanted = new Map<string, Rank>();

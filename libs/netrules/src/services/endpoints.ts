@@ -1,5 +1,5 @@
-// Which endpoints of a Service get new connections: ready ones; where there are none, those that end but still serve.
-// Several slices may hold the same port name with different numbers.
+// Selects the endpoints that get new connections: the ready ones or, if there are none, the terminating ones that are
+// still serving. Slices may give the same port name different numbers.
 import { type EndpointSlice, specialRangeOf } from "@keelson/api";
 import { readAddress, type Family } from "./addresses.ts";
 import type { Protocol } from "./protocol.ts";
@@ -56,13 +56,16 @@ function candidatesOf(slices: readonly EndpointSlice[], wanted: Wanted): Readonl
   return found;
 }
 
-/** Loopback is for clusters on one host; the API server admits it nowhere else. */
+/** Loopback endpoints occur in single-host clusters; elsewhere the API server rejects them. */
 function isUsable(address: string): boolean {
   const range = specialRangeOf(address);
   return range === undefined || range === "loopback";
 }
 
-/** Those meant for this node's zone, when every endpoint says which zones it is for and one is for ours. */
+/**
+ * Topology-aware routing: the endpoints hinted for this node's zone, if every endpoint has hints and at least one
+ * matches.
+ */
 function near(candidates: readonly Candidate[], { zone }: ThisNode): readonly Candidate[] {
   if (zone === undefined) return candidates;
   const ready = candidates.filter(({ isReady }) => isReady);

@@ -1,6 +1,6 @@
-// What this node does for one port of one Service: addresses that are answered, and the endpoints behind them. All
-// modes of the proxy work from this. Whatever comes out of here is checked: addresses are addresses, ports are ports,
-// names have the letters that the API allows, so that nothing a user wrote reaches a packet filter as text.
+// A forward is one Service port as this node proxies it: its addresses and its endpoints. All proxy modes work from
+// this. Addresses, ports and names are validated here, so that no user-supplied text reaches the packet filter
+// unchecked.
 import { type EndpointSlice, type Service, type ServicePort, specialRangeOf } from "@keelson/api";
 import { addressesOf, prefixesOf, readAddress, type Family } from "./addresses.ts";
 import { chooseEndpoints, isPort, type Endpoint, type ThisNode } from "./endpoints.ts";
@@ -14,28 +14,28 @@ export type Forward = {
   readonly protocol: Protocol;
   readonly port: number;
   readonly clusterIp: string;
-  /** Addresses outside of the cluster that are answered for it: those it names, and those of its load balancer. */
+  /** The Service's external IPs and load balancer IPs. */
   readonly externalIps: readonly string[];
-  /** Addresses that only some clients may use: address → their prefixes. */
+  /** `loadBalancerSourceRanges`: address → the client prefixes that may use it. */
   readonly sourceRanges: ReadonlyMap<string, readonly string[]>;
   readonly nodePort: number | undefined;
-  /** A client stays with its endpoint until it was silent for so long. */
+  /** The timeout of ClientIP session affinity; undefined without affinity. */
   readonly affinitySeconds: number | undefined;
   /** Endpoints on any node. */
   readonly everywhere: readonly Endpoint[];
   /** Endpoints on this node. */
   readonly here: readonly Endpoint[];
-  /** Traffic to `clusterIp` stays on this node. */
+  /** `internalTrafficPolicy: Local`: traffic to `clusterIp` stays on this node. */
   readonly isInternalLocal: boolean;
-  /** Traffic from outside stays on this node and keeps its source address. */
+  /** `externalTrafficPolicy: Local`: external traffic stays on this node and keeps its source address. */
   readonly isExternalLocal: boolean;
-  /** Where load balancers ask whether this node has endpoints. */
+  /** `healthCheckNodePort`, where load balancers check whether this node has endpoints. */
   readonly healthCheckPort: number | undefined;
 };
 
 const affinityDefaultSeconds = 10_800;
 
-/** The forwards of a Service; none when it is headless, an alias of a name, or not allocated yet. */
+/** The forwards of a Service; none if it is headless, of type ExternalName, or has no cluster IP yet. */
 export function forwardsOf(service: Service, slices: readonly EndpointSlice[], node: ThisNode): readonly Forward[] {
   const { spec, metadata } = service;
   if (spec === undefined || spec.type === "ExternalName") return [];
@@ -72,7 +72,7 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
   const checkPort = spec.healthCheckNodePort;
   const isExternalLocal = spec.externalTrafficPolicy === "Local";
   const isLoadBalancer = spec.type === "LoadBalancer";
-  // A load balancer that ends connections itself wants to be asked, not short-cut.
+  // With `ipMode: Proxy`, traffic must go through the load balancer and is not short-circuited.
   const ingress = (status?.loadBalancer?.ingress ?? []).filter(({ ipMode }) => ipMode !== "Proxy");
   const balancerIps = isLoadBalancer
     ? claimable(

@@ -1,4 +1,4 @@
-// Proves the parts of the iptables rules that packets cannot show in a test: shares of the endpoints, and names that stay.
+// Proves what packet tests cannot show of the iptables rules: the endpoints' probabilities, and stable names.
 import { describe, expect, it } from "vitest";
 import type { Forward } from "./forward.ts";
 import { iptablesOf, type IptablesTables } from "./iptables.ts";

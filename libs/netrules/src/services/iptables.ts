@@ -1,5 +1,5 @@
-// The same forwards as iptables rules, for kernels and habits without nftables. Every write holds all Services, so its
-// cost grows with them; chains are numbered, and all begin with one word that nobody else uses.
+// Renders forwards as iptables rules, for nodes that do not use nftables. Every write contains all Services, so its
+// cost grows with their number. Chains are numbered and share a unique prefix.
 import { prefixesOf, type Family } from "./addresses.ts";
 import type { Endpoint } from "./endpoints.ts";
 import type { Forward } from "./forward.ts";
@@ -16,7 +16,7 @@ export type IptablesTables = {
 
 export const iptablesPrefix = "KEELSON-";
 
-/** Rules of the kernel's own chains that lead to ours. */
+/** The rules in the built-in chains that jump to ours. */
 export const iptablesHooks: Readonly<Record<keyof IptablesTables, readonly string[]>> = {
   nat: ["PREROUTING -j KEELSON-SERVICES", "OUTPUT -j KEELSON-SERVICES", "POSTROUTING -j KEELSON-POSTROUTING"],
   filter: ["INPUT", "FORWARD", "OUTPUT"].map((chain) => `${chain} -m conntrack --ctstate NEW -j KEELSON-REFUSE`),
@@ -83,7 +83,7 @@ function addForward(draft: Draft, forward: Forward, number: number): void {
     const target = `-d ${ip} ${protocol} --dport ${port}`;
     const sources = sourceRanges.get(ip)?.map((prefix) => `-s ${prefix} `) ?? [""];
     if (external !== undefined) for (const source of sources) draft.services.push(`${source}${target} -j ${external}`);
-    // What was sent on has another destination by now.
+    // Packets that were forwarded have already been DNATed, so they do not match.
     draft.refusals.push(`${target} -j ${refusal}`);
   }
   if (nodePort === undefined) return;
@@ -106,7 +106,7 @@ function addSpread(
   const drawn: string[] = [];
   for (const [index, { address, port }] of endpoints.entries()) {
     const chain = `${iptablesPrefix}${name}-${index}`;
-    // The kernel keeps the clients under this name, whatever the chain's number is next time.
+    // The affinity list is named after the endpoint, so it survives a renumbering of the chains.
     const clients = `keelson-${protocol}-${forward.clusterIp}-${forward.port}-${address}-${port}`;
     const left = endpoints.length - index;
     if (seconds !== undefined)
@@ -125,7 +125,7 @@ function addSpread(
 
 type Entry = { readonly way: Way; readonly everywhere: string | undefined; readonly here?: string | undefined };
 
-/** The chain that packets meet first; see `entryRules` for what the ways mean. */
+/** The entry chain of a Service address; see `entryRules` for the kinds of traffic. */
 function addEntry(draft: Draft, name: string, { way, everywhere, here }: Entry): string | undefined {
   if (everywhere === undefined) return undefined;
   const fromPods = draft.pods.map((cidr) => `-s ${cidr} -j ${everywhere}`);

@@ -1,5 +1,6 @@
-// The addresses and ports that machines need to reach the control plane and each other. No Service may take them with an
-// external IP, a load balancer address or a node port: the API would be gone, and with it the way to delete that Service.
+// The addresses and ports that machines need to reach the control plane and each other. No Service may take them with
+// an external IP, a load balancer address or a node port: the API would become unreachable, and the Service could not
+// be deleted.
 import type { EndpointSlice } from "@keelson/api";
 import { readAddress } from "./addresses.ts";
 import type { Forward } from "./forward.ts";

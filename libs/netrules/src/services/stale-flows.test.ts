@@ -1,4 +1,4 @@
-// Proves which remembered UDP flows have to be forgotten.
+// Proves which UDP conntrack entries are stale.
 import { expect, test } from "vitest";
 import type { Forward } from "./forward.ts";
 import { staleFlows } from "./stale-flows.ts";

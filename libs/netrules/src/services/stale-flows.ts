@@ -1,9 +1,9 @@
-// UDP has no connections, but the kernel remembers where it sent the packets of a client, and goes on sending them there
-// as long as they come. So a client that never pauses would never notice that an endpoint is gone, or has come.
+// Finds stale UDP conntrack entries. The kernel keeps sending a client's packets to the same endpoint for as long as
+// they arrive, so a client that never pauses would never notice that endpoints were removed or added.
 import { readAddress } from "./addresses.ts";
 import type { Forward } from "./forward.ts";
 
-/** All flows of clients of `address` and `port` that one endpoint answers, or should. */
+/** The conntrack entries for `address` and `port` that lead to one endpoint. */
 export type Flow = {
   readonly family: 4 | 6;
   readonly address: string;
@@ -15,8 +15,8 @@ export type Flow = {
 const flowPattern = /src=\S+ dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+) dport=\d+/;
 
 /**
- * Which of the flows that `conntrack -L -p udp` listed go to an endpoint that their Service does not have. `gone`: forwards
- * that are no more, or had other addresses.
+ * The entries listed by `conntrack -L -p udp` whose endpoint no longer belongs to their Service. `gone`: forwards that
+ * were removed or changed their addresses.
  */
 export function staleFlows(listing: string, forwards: Iterable<Forward>, gone: Iterable<Forward>): readonly Flow[] {
   const targets = new Map<string, Set<string>>();
@@ -31,7 +31,7 @@ export function staleFlows(listing: string, forwards: Iterable<Forward>, gone: I
     const address = readAddress(to);
     const endpoint = readAddress(from);
     if (address === undefined || endpoint === undefined) continue;
-    // What answers with its own address is no Service behind a node port.
+    // An entry without DNAT is not traffic to a node port.
     const isSent = address.text !== endpoint.text;
     const allowed = targets.get(`${address.text} ${port}`) ?? (isSent ? targets.get(`node ${port}`) : undefined);
     if (allowed === undefined || allowed.has(`${endpoint.text} ${fromPort}`)) continue;

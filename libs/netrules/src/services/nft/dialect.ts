@@ -1,17 +1,17 @@
-// What the commands for IPv4 and IPv6 differ in, names that others on the node may meet, and whose source address is
-// replaced by the node's, so that answers come back through the node.
+// What differs between the IPv4 and IPv6 commands, the names and marks that other programs on the node can see, and the
+// masquerading options.
 import { prefixesOf, type Family } from "../addresses.ts";
 import type { Protocol } from "../protocol.ts";
 
-/** The table in the network namespace of the node, one for each address family; nobody else may use it. */
+/** The proxy's table, one per address family. No other program may use it. */
 export const serviceTable = "keelson-proxy";
 
-/** What is marked so is masqueraded when it leaves: the bit that other programs expect kube-proxy to use. */
+/** Marks a packet for masquerading. Other programs expect kube-proxy to use this bit. */
 export const masqueradeMark = "0x4000";
 
 export type Dialect = {
   readonly family: Family;
-  /** Family of the table, and the word for its packets' header. */
+  /** The table's family, which is also the keyword for the IP header. */
   readonly ip: "ip" | "ip6";
   readonly address: "ipv4_addr" | "ipv6_addr";
   readonly loopback: string;
@@ -26,15 +26,15 @@ export const dialects: Readonly<Record<Family, Dialect>> = {
 export const protocolNumbers: Readonly<Record<Protocol, number>> = { TCP: 6, UDP: 17, SCTP: 132 };
 
 export type RuleOptions = {
-  /** Addresses of all pods: other clients of a cluster address are masqueraded. Empty: nobody is. */
+  /** The cluster's pod CIDRs. Traffic to a cluster IP from anywhere else is masqueraded; if empty, none is. */
   readonly clusterCidrs: readonly string[];
-  /** Every client of a cluster address is masqueraded. */
+  /** Masquerade all traffic to cluster IPs. */
   readonly masqueradeAll: boolean;
-  /** Node ports are answered at the node's addresses within these; undefined: at all but loopback. */
+  /** Node ports are served on the node's addresses within these CIDRs; undefined means all but loopback. */
   readonly nodePortCidrs: readonly string[] | undefined;
 };
 
-/** The part of the options that is about one address family, with prefixes as a packet filter takes them. */
+/** The options for one address family, with prefixes in the form that the packet filter accepts. */
 export function optionsOf({ clusterCidrs, masqueradeAll, nodePortCidrs }: RuleOptions, family: Family): RuleOptions {
   return {
     clusterCidrs: prefixesOf(clusterCidrs, family),

@@ -1,9 +1,10 @@
-// What happens to a packet between the address that it was sent to and the choice of an endpoint.
+// The rules between the Service lookup and the choice of an endpoint: masquerading and traffic policy.
 import { markForMasquerade, type Dialect, type RuleOptions } from "./dialect.ts";
 
 /**
- * `cluster`: to a cluster address. `outside`: to an address or node port for clients outside. `local`: the same, where
- * clients outside keep their address and get endpoints of this node only.
+ * The kind of traffic. `cluster`: to a cluster IP. `outside`: to an external IP or node port. `local`: the same with
+ * `externalTrafficPolicy: Local`, where external clients keep their source address and reach only this node's
+ * endpoints.
  */
 export type Way = "cluster" | "outside" | "local";
 
@@ -15,7 +16,7 @@ export type Entry = {
   readonly here: string | undefined;
 };
 
-/** Rules of the chain that a packet meets first. */
+/** The rules of the entry chain. */
 export function entryRules(
   { way, everywhere, here }: Entry,
   dialect: Dialect,
@@ -31,7 +32,7 @@ export function entryRules(
     case "outside":
       return [markForMasquerade, `goto ${everywhere}`];
     case "local":
-      // Pods and the node itself are not outside: they need not care on which node an endpoint is.
+      // Traffic from pods and from the node itself is not external, so it may go to any node's endpoints.
       return [
         ...(knowsPods ? [`${fromPods} ${pods} goto ${everywhere}`] : []),
         `fib saddr type local ${markForMasquerade} goto ${everywhere}`,

@@ -1,21 +1,21 @@
-// Chains that send a packet to one of N endpoints, shared by all Services with N endpoints. Which endpoint the k-th is,
-// the k-th map tells. So most Services need no chain of their own, and their changes are changes of elements.
+// Load-balancing chains, each shared by all Services with the same number of endpoints. Map k holds endpoint k of every
+// Service. Most Services therefore need no chain of their own, and updating one changes only map elements.
 import type { Dialect, RuleOptions } from "./dialect.ts";
 import { entryRules, type Way } from "./entry.ts";
 
 export type FanOut = {
-  /** What the Service is found by: an address with a port, or a port of the node. */
+  /** The lookup key: an address and port, or a node port. */
   readonly by: "address" | "port";
   readonly way: Way;
   /** How many endpoints there are on all nodes, at least 1. */
   readonly everywhere: number;
-  /** How many of them on this node; only `local` cares. */
+  /** How many of them are on this node; used only for `local`. */
   readonly here: number;
 };
 
 export type Place = "everywhere" | "here";
 
-/** The first chain for such packets. */
+/** The name of the entry chain. */
 export function fanOutChain({ by, way, everywhere, here }: FanOut): string {
   return `${prefix(by)}${way}-${way === "local" ? `${here}-of-` : ""}${everywhere}`;
 }
@@ -36,7 +36,7 @@ export type SharedChains = {
   readonly maps: Map<string, string>;
 };
 
-/** What of them is in the table; only grows, until the table is written anew. */
+/** The shared chains and maps in the table. They are only added to, until the whole table is rewritten. */
 export class FanOuts {
   readonly #dialect: Dialect;
   readonly #options: RuleOptions;
@@ -53,7 +53,7 @@ export class FanOuts {
     return this.#counts;
   }
 
-  /** What was needed for the first time since the last call. */
+  /** The chains and maps that were added since the last call. */
   takeNew(): SharedChains {
     const taken = this.#new;
     this.#new = { chains: new Map(), maps: new Map() };
@@ -69,7 +69,7 @@ export class FanOuts {
     this.#add(name, entryRules({ way, everywhere, here }, this.#dialect, this.#options));
   }
 
-  /** The chain that draws one of `count` numbers. */
+  /** The chain that picks one of `count` endpoints at random. */
   #spread(by: FanOut["by"], place: Place, count: number): string {
     const name = `${prefix(by)}${place}-${count}`;
     if (this.#counts.has(name)) return name;
@@ -86,7 +86,7 @@ export class FanOuts {
     const { ip, address } = this.#dialect;
     const [type, key] = by === "port" ? ["", ""] : [`${address} . `, `${ip} daddr . `];
     this.#new.maps.set(map, `{ type ${type}inet_proto . inet_service : ${address} . inet_service; }`);
-    // A packet between two versions of a Service finds nothing here; its sender tries again.
+    // A packet that arrives during an update of its Service may find no element; it is dropped and the client retries.
     this.#add(map, [`dnat ${ip} to ${key}meta l4proto . th dport map @${map}`, "drop"]);
   }
 

@@ -1,4 +1,5 @@
-// Proves for random lives of Services: nft takes every transaction, and the changes add up to what one whole table says.
+// Proves for random histories of Services that nft accepts every transaction, and that the increments add up to the
+// full table.
 import { createMemoryNft, type MemoryNft } from "@keelson/sim";
 import fc from "fast-check";
 import { expect, test } from "vitest";

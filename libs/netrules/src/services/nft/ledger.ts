@@ -1,5 +1,6 @@
-// What the table of one address family holds and what it should hold, item by item: turns changed Services into the
-// smallest transaction. An item may belong to several Services (a pod is behind more than one) and goes with the last.
+// Tracks the desired and the written contents of one family's table, item by item, and turns Service changes into the
+// smallest transaction. Items are reference-counted, because one may belong to several Services (a pod behind more than
+// one).
 import type { Forward } from "../forward.ts";
 import { optionsOf, serviceTable, type Dialect, type RuleOptions } from "./dialect.ts";
 import { FanOuts } from "./fan-out.ts";
@@ -17,7 +18,7 @@ export class ServiceLedger {
   readonly #options: RuleOptions;
   readonly #services = new Map<string, ServiceRules>();
   readonly #wanted = new Map<string, Item>();
-  /** What the transactions handed out so far have left. */
+  /** The contents after the transactions returned so far. */
   readonly #written = new Map<string, string>();
   /** Items that may differ between the two. */
   readonly #touched = new Set<string>();
@@ -35,16 +36,16 @@ export class ServiceLedger {
     return this.#wanted.size;
   }
 
-  /** Whether the transactions handed out so far have left a table: none is needed without Services. */
+  /** Whether the transactions returned so far leave a table; none is needed without Services. */
   get hasTable(): boolean {
     return this.#hasTable;
   }
 
-  /** Puts `forwards` in the place of what the Service had; those of the other family are passed over. */
+  /** Replaces the Service's forwards; those of the other address family are ignored. */
   replace(service: string, forwards: readonly Forward[]): void {
     const rules = rulesOf(forwards, this.#dialect, this.#options);
     for (const fanOut of rules.fanOuts) this.#fanOuts.need(fanOut);
-    // First the new ones: what stays never counts as gone in between.
+    // Add before removing, so that the count of an unchanged item never drops to zero.
     for (const [id, value] of rules.items) {
       this.#wanted.set(id, { value, users: (this.#wanted.get(id)?.users ?? 0) + 1 });
       this.#touched.add(id);
@@ -61,8 +62,8 @@ export class ServiceLedger {
   }
 
   /**
-   * The commands for everything that changed since the last call; empty when nothing did. It counts as written from now
-   * on: when it was not, `whole` is the next thing to write.
+   * The commands for all changes since the last call; empty if there are none. They are assumed to be applied: if the
+   * transaction fails, the caller must write `whole` next.
    */
   changes(): string {
     if (!this.#hasTable) return this.#wanted.size === 0 ? "" : this.whole();
@@ -84,10 +85,7 @@ export class ServiceLedger {
     return transactionOf(this.#difference(gone, added), this.#dialect);
   }
 
-  /**
-   * Commands that put the whole table in the place of whatever has its name, at once. `clients`: contents of `clientSets`
-   * that are kept.
-   */
+  /** Commands that atomically replace the whole table. `clients` holds the contents of `clientSets` to preserve. */
   whole(clients: TableListing["clients"] = new Map()): string {
     this.#written.clear();
     this.#touched.clear();
@@ -101,7 +99,9 @@ export class ServiceLedger {
     return `${removal}${fixedTable(this.#dialect, this.#options)}${content}${this.#clientCommands(clients)}`;
   }
 
-  /** False when somebody else changed the table. An outline tells only of chains. */
+  /**
+   * False if another program changed the table. An outline is a listing without elements, so only chains are compared.
+   */
   isAsListed(present: TableListing | undefined, isOutline: boolean): boolean {
     if (present === undefined || !this.#hasTable) return !this.#hasTable && present === undefined;
     const counts = new Map(this.#fanOuts.ruleCounts);
@@ -122,7 +122,7 @@ export class ServiceLedger {
     );
   }
 
-  /** Sets that packets fill: which client stays with which endpoint. */
+  /** The session affinity sets, which the kernel fills with client addresses. */
   get clientSets(): readonly string[] {
     return [...this.#wanted.keys()].filter((id) => kindOf(id) === "set").map(nameOf);
   }

@@ -1,5 +1,5 @@
-// Reads what `nft --json --numeric list table` says about our table, in the words of the ledger: to see whether somebody
-// changed it, and to keep what packets wrote there.
+// Parses `nft --json --numeric list table` into the ledger's form, to detect changes by other programs and to preserve
+// session affinity.
 import { readAddress } from "../addresses.ts";
 import { stickyPrefix } from "./sticky.ts";
 
@@ -8,13 +8,13 @@ export type TableListing = {
   readonly elements: ReadonlyMap<string, string>;
   /** How many rules each chain has. */
   readonly chains: ReadonlyMap<string, number>;
-  /** Clients that stay with an endpoint, by set, as elements with the time that is left. */
+  /** Session affinity entries by set, as elements with their remaining time. */
   readonly clients: ReadonlyMap<string, readonly string[]>;
 };
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Undefined when the text is no listing. */
+/** Undefined if the text is not a listing. */
 export function readListing(text: string): TableListing | undefined {
   const objects = itemsOf(parse(text)?.["nftables"]);
   if (objects.length === 0) return undefined;
@@ -68,7 +68,7 @@ function parse(text: string): Json | undefined {
     const value: unknown = JSON.parse(text);
     return isJson(value) ? value : undefined;
   } catch {
-    return undefined; // nft was cut short, or speaks another language
+    return undefined; // truncated output, or an unknown format
   }
 }
 

@@ -1,4 +1,4 @@
-// What one Service needs in the table: items with an identity, so that two versions of it can be compared.
+// The table items that one Service needs. Each has an id, so that two versions of a Service can be compared.
 import type { Endpoint } from "../endpoints.ts";
 import type { Forward } from "../forward.ts";
 import { protocolNumbers, type Dialect, type RuleOptions } from "./dialect.ts";
@@ -8,8 +8,8 @@ import { addStickyRules, stickyChain } from "./sticky.ts";
 
 export type ServiceRules = {
   /**
-   * By identity. `container key`: an element, with its value (empty in a set); `chain name`: a chain that only this
-   * Service has, with its rules line by line; `set name`: a set that packets fill, with its declaration.
+   * By id. `container key`: an element and its value (empty in a set). `chain name`: a chain of this Service alone, one
+   * rule per line. `set name`: a session affinity set and its declaration.
    */
   readonly items: ReadonlyMap<string, string>;
   /** Chains that it shares with others. */
@@ -66,7 +66,7 @@ function addTarget({ elements, fanOuts }: Draft, forward: Forward, { by, way, ke
   const { everywhere, here } = forward;
   const endpoints = way === "cluster" && forward.isInternalLocal ? here : everywhere;
   if (endpoints.length === 0) {
-    // Others have endpoints for it: who is refused here would be wrong to give up.
+    // If other nodes have endpoints, drop instead of rejecting, so that the client retries.
     elements.set(`${refusals} ${key}`, everywhere.length === 0 ? "goto refuse" : "drop");
     return false;
   }
@@ -90,7 +90,7 @@ function addEndpoints(
   for (const [index, { address, port }] of endpoints.entries()) elements.set(idOf(index), `${address} . ${port}`);
 }
 
-/** nft leaves the length of a whole address out; so do we, to know the element again. */
+/** nft lists a host prefix without its length; do the same so that the elements compare equal. */
 function asListed(prefix: string, { family }: Dialect): string {
   return prefix.replace(family === 4 ? /\/32$/ : /\/128$/, "");
 }

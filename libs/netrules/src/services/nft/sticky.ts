@@ -1,5 +1,5 @@
-// Chains of a Service whose clients stay with their endpoint (`sessionAffinity: ClientIP`): for each endpoint a set that
-// packets fill, with the clients that were sent there.
+// The chains of a Service with `sessionAffinity: ClientIP`. Each endpoint has a dynamic set of the clients that were
+// sent to it.
 import type { Endpoint } from "../endpoints.ts";
 import type { Forward } from "../forward.ts";
 import { protocolNumbers, type Dialect, type RuleOptions } from "./dialect.ts";
@@ -8,12 +8,12 @@ import type { Place } from "./fan-out.ts";
 
 export const stickyPrefix = "sticky-";
 
-/** The first chain for packets that come this way. */
+/** The name of the entry chain for this kind of traffic. */
 export function stickyChain(forward: Forward, way: Way): string {
   return `${baseOf(forward)}/${way}`;
 }
 
-/** Adds the chains for packets that come by `ways`, and the sets that they fill. */
+/** Adds the chains for each kind of traffic in `ways`, and their affinity sets. */
 export function addStickyRules(
   { chains, sets }: { readonly chains: Map<string, readonly string[]>; readonly sets: Map<string, string> },
   forward: Forward,

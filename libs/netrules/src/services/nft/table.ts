@@ -1,8 +1,8 @@
-// The table as far as it is the same for every cluster: maps, sets, and the chains that hang in the kernel's hooks.
+// The fixed part of the table: maps, sets and base chains.
 import { masqueradeMark, serviceTable, type Dialect, type RuleOptions } from "./dialect.ts";
 
 type FixedChain = {
-  /** Where it hangs; absent: others jump to it. */
+  /** The hook of a base chain; absent for a regular chain. */
   readonly hook?: string;
   readonly rules: readonly string[];
 };
@@ -53,7 +53,7 @@ export function fixedChains(
   };
 }
 
-/** Declares the table with all that is always there. */
+/** Declares the table with its fixed contents. */
 export function fixedTable(dialect: Dialect, options: RuleOptions): string {
   const { ip, address } = dialect;
   const target = `${address} . inet_proto . inet_service`;

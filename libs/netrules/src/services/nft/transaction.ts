@@ -1,5 +1,5 @@
-// From the difference between two states of a table to the commands of one nft transaction, in an order in which nothing
-// refers to what is not there.
+// Turns the difference between two states of a table into one nft transaction, ordered so that nothing refers to a
+// missing chain or set.
 import { serviceTable, type Dialect } from "./dialect.ts";
 
 export type Difference = {
