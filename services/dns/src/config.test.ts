@@ -1,4 +1,4 @@
-// Proves that flags become a configuration, and that whom to ask is read as people write it.
+// Proves that flags become a configuration, and that upstream servers are parsed in all usual forms.
 import { expect, test } from "vitest";
 import { parseDnsConfig } from "./config.ts";
 import { readResolvConf } from "./servers.ts";

@@ -8,23 +8,23 @@ import { parseServer } from "./servers.ts";
 
 const spec = {
   ...clientFlags,
-  "listen-address": { kind: "string", default: "127.0.0.1", help: "IP address that is listened on, UDP and TCP" },
-  port: { kind: "int", default: 53, min: 0, max: 65_535, help: "port that is listened on; 0: any free one" },
+  "listen-address": { kind: "string", default: "127.0.0.1", help: "IP address to listen on, for UDP and TCP" },
+  port: { kind: "int", default: 53, min: 0, max: 65_535, help: "port to listen on; 0 picks a free one" },
   "advertise-address": {
     kind: "string",
     default: undefined,
-    help: "IP address under which nodes and pods reach this process; with it, it is published as Service kube-dns",
+    help: "IP address at which nodes and pods reach this process; if set, it is published as an endpoint of Service kube-dns",
   },
   "cluster-dns": {
     kind: "string",
     default: undefined,
-    help: "cluster IP address of Service kube-dns (default: whatever it gets)",
+    help: "cluster IP of Service kube-dns (default: allocated by the API server)",
   },
-  "cluster-domain": { kind: "string", default: "cluster.local", help: "domain of services" },
+  "cluster-domain": { kind: "string", default: "cluster.local", help: "DNS domain of the cluster" },
   forward: {
     kind: "list",
     default: ["/etc/resolv.conf"],
-    help: "servers that know the rest of the world: addresses with or without port, a resolv.conf, or none",
+    help: "upstream servers for names outside the cluster: addresses with optional ports, a resolv.conf file, or none",
   },
 } as const satisfies FlagSpec;
 
@@ -35,11 +35,11 @@ export type DnsConfig = {
   readonly advertiseAddress: string | undefined;
   readonly clusterDns: string | undefined;
   readonly clusterDomain: string;
-  /** Undefined: what is not in the cluster is refused. */
+  /** The upstream servers. If undefined, queries for names outside the cluster are refused. */
   readonly forward: { readonly file: string } | { readonly servers: readonly DatagramPeer[] } | undefined;
 };
 
-export const dnsHelp = `keelson-dns: answers for the names of the cluster's Services.
+export const dnsHelp = `keelson-dns: the cluster's DNS server.
 
 ${flagsHelp(spec)}`;
 
@@ -47,7 +47,7 @@ export type DnsConfigResult =
   | { readonly ok: true; readonly config: DnsConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags and environment; all problems at once. */
+/** Parses flags and environment variables, and reports all problems together. */
 export function parseDnsConfig(argv: readonly string[], env: Readonly<Record<string, string>>): DnsConfigResult {
   const flags = parseClientFlags(spec, { argv, env });
   if (!flags.ok) return flags;

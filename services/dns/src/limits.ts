@@ -1,20 +1,20 @@
-// Bounds of the DNS server. What happens at each is said beside it.
+// Limits of the DNS server, each with what happens when it is reached.
 
-/** Questions that wait for other servers; further ones are answered with SERVFAIL at once. */
+/** Forwarded queries in flight; further ones get SERVFAIL at once. */
 export const errandsMax = 1_000;
-/** How long one server has for its answer, then the next one is asked. */
+/** Timeout of one upstream server, after which the next is tried. */
 export const serverTimeoutMs = 2_000;
-/** Servers asked for one question; then it is answered with SERVFAIL. */
+/** Upstream servers tried for one query before it gets SERVFAIL. */
 export const attemptsMax = 3;
-/** Other servers that are used. */
+/** Upstream servers that can be configured. */
 export const serversMax = 15;
-/** How often the file that names them is read again. */
+/** How often resolv.conf is read again. */
 export const resolvConfAgeMs = 10_000;
-/** Queries that arrive after the address was taken back are still answered for this long. */
+/** How long queries are still served after the endpoint is withdrawn at shutdown. */
 export const drainMs = 500;
-/** Clients over TCP; further ones are turned away. */
+/** TCP connections; further ones are closed. */
 export const streamClientsMax = 1_000;
-/** How long one may be silent. */
+/** Idle timeout of a TCP connection. */
 export const silentClientMs = 10_000;
-/** Free ports that are tried where none is named. */
+/** Attempts to find a port that is free for both UDP and TCP, with `--port 0`. */
 export const portTriesMax = 10;

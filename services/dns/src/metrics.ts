@@ -1,5 +1,5 @@
-// What the server has answered. Counting must not cost as much as answering: numbers are kept here and handed over when
-// somebody looks.
+// Metrics of the DNS server. Responses are counted in plain arrays and copied to the registry at each scrape, to keep
+// the fast path cheap.
 import type { Metrics } from "@keelson/ports";
 
 const codes = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"] as const;
@@ -9,8 +9,8 @@ export class AnswerCounts {
   readonly #counts = { datagram: new Float64Array(codesMax), stream: new Float64Array(codesMax) };
 
   constructor(metrics: Metrics, openErrands: () => number) {
-    const answers = metrics.counter("dns_responses_total", "Answers by response code and by how the query came.");
-    const errands = metrics.gauge("dns_forwards_open", "Questions that wait for other servers.");
+    const answers = metrics.counter("dns_responses_total", "DNS responses by response code and transport.");
+    const errands = metrics.gauge("dns_forwards_open", "Queries in flight to upstream servers.");
     metrics.onCollect(() => {
       errands.set(openErrands());
       for (const way of ["datagram", "stream"] as const)

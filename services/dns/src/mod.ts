@@ -1,4 +1,4 @@
-// The cluster's DNS as others may run it.
+// The public API of the cluster DNS service.
 export type { DnsConfig } from "./config.ts";
 export { dnsHelp, parseDnsConfig } from "./config.ts";
 export type { DnsService, DnsWorld } from "./service.ts";

@@ -1,4 +1,4 @@
-// Which servers know the rest of the world: a fixed list, or whatever the machine's resolv.conf says now.
+// The upstream servers: a fixed list, or the current contents of a resolv.conf file.
 import { ipFamily } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import type { Clock, DatagramPeer, Telemetry } from "@keelson/ports";
@@ -11,7 +11,7 @@ export type ServersWorld = {
   readonly readFile: (path: string) => string;
 };
 
-/** `address` or `address:port`, IPv6 in brackets when it has a port. Undefined: it is neither. */
+/** Parses `address` or `address:port`, with IPv6 in brackets if it has a port. Undefined for anything else. */
 export function parseServer(text: string): DatagramPeer | undefined {
   const bare = text.replace(/^\[(.*)\]$/, "$1");
   if (ipFamily(bare) !== undefined) return { address: bare, port: 53 };
@@ -20,7 +20,7 @@ export function parseServer(text: string): DatagramPeer | undefined {
   return ipFamily(address) === undefined || number < 1 || number > 65_535 ? undefined : { address, port: number };
 }
 
-/** The `nameserver` lines; scoped IPv6 addresses (`fe80::1%eth0`) and whatever else is no address are left out. */
+/** The `nameserver` lines. Scoped IPv6 addresses (`fe80::1%eth0`) and invalid entries are skipped. */
 export function readResolvConf(text: string): readonly DatagramPeer[] {
   return text.split(/\r?\n/).flatMap((line) => {
     const [, address = ""] = /^\s*nameserver\s+(\S+)/.exec(line) ?? [];
@@ -28,7 +28,7 @@ export function readResolvConf(text: string): readonly DatagramPeer[] {
   });
 }
 
-/** The servers as they are at each call: a file that changes is noticed. */
+/** Returns a function that gives the current servers, following changes of the file. */
 export function followServers(
   { clock, readFile, telemetry }: ServersWorld,
   forward: { readonly file: string } | { readonly servers: readonly DatagramPeer[] } | undefined,
@@ -43,8 +43,8 @@ export function followServers(
     try {
       servers = readResolvConf(readFile(forward.file)).slice(0, serversMax);
     } catch (error) {
-      // The last ones known may still be right.
-      telemetry.logger.log("warn", "cannot read which servers to ask", {
+      // Keep using the last known servers.
+      telemetry.logger.log("warn", "cannot read the list of upstream servers", {
         file: forward.file,
         reason: messageOf(error),
       });

@@ -1,4 +1,4 @@
-// Proves over real sockets that the service answers for the cluster, asks others for the rest, and publishes itself.
+// Proves over real sockets that the service resolves cluster names, forwards other queries, and publishes its endpoint.
 import { createSocket } from "node:dgram";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { buffer as readAll } from "node:stream/consumers";
@@ -78,7 +78,7 @@ async function askByStream(address: string, name: string): Promise<Answered> {
   return packet.streamDecode(await readAll(socket)) as Answered;
 }
 
-/** A server of the outside world; counts what it was asked. */
+/** An upstream server that counts its queries. */
 async function startOther(
   answer: (query: Packet) => Packet,
   port = 0,

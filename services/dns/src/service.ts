@@ -1,5 +1,5 @@
-// The cluster's DNS as a service: follows Services and EndpointSlices, answers from what it knows, and makes itself
-// reachable as Service kube-dns. While the API server is away it goes on with what it has.
+// The cluster DNS service: watches Services and EndpointSlices, serves their records, and publishes itself as Service
+// kube-dns. While the API server is unavailable it serves from its cache.
 import { type EndpointSlice, resources, type Service as ServiceObject } from "@keelson/api";
 import { createPrng, toHex } from "@keelson/base";
 import { Answerer, ClusterZone, type Errand, passOn, refuse, responseCode, type Way } from "@keelson/dns";
@@ -34,13 +34,13 @@ export type DnsWorld = {
   readonly netProbe?: NetProbe | undefined;
   /** Closed with the service. */
   readonly client: ApiClient;
-  /** Tells this process from others like it; the same after a restart. */
+  /** Identifies this instance among its replicas; stable across restarts. */
   readonly instance: string;
-  /** Servers that know the rest of the world; asked for each question. */
+  /** The upstream servers; called for each forwarded query. */
   readonly servers: () => readonly DatagramPeer[];
 };
 
-/** Where it listens, and what it sees, is for those who look at a running server from outside. */
+/** The address and the informers are exposed for tests and embedding programs. */
 export type DnsService = Service & { readonly informers: Informers; readonly address: string };
 
 export function createDnsService(world: DnsWorld, config: DnsConfig): DnsService {
@@ -78,7 +78,7 @@ class DnsServer implements DnsService {
     return this.#socket?.address ?? "";
   }
 
-  /** Listens once everything is known: until then it would say of every name that it does not exist. */
+  /** Listens only after the informers have synced; before that, every name would get NXDOMAIN. */
   async start(): Promise<void> {
     const { scope } = this.#world;
     this.informers.start(scope);
@@ -88,7 +88,9 @@ class DnsServer implements DnsService {
     this.#publish();
   }
 
-  /** Datagrams and connections on the same port. False where any free one would do, and this one was free for datagrams only. */
+  /**
+   * Listens for UDP and TCP on the same port. False if a free port was requested and the chosen one is taken for TCP.
+   */
   async #listens(tries: number): Promise<boolean> {
     const { connections, datagrams, scope, clock } = this.#world;
     const { listenAddress, port } = this.#config;
@@ -129,8 +131,7 @@ class DnsServer implements DnsService {
   #serve(socket: DatagramSocket, bytes: Uint8Array, from: DatagramPeer): void {
     const answer = this.#answer(bytes, "datagram");
     if (answer instanceof Uint8Array) socket.send(answer, from);
-    else if (answer !== undefined)
-      this.#world.scope.run("ask other servers", async () => socket.send(await answer, from));
+    else if (answer !== undefined) this.#world.scope.run("forward query", async () => socket.send(await answer, from));
   }
 
   #answer(bytes: Uint8Array, way: Way): Uint8Array | Promise<Uint8Array> | undefined {

@@ -1,5 +1,5 @@
-// Clients over TCP: those whose answers do not fit a datagram. Queries of a connection are answered one after another, and
-// a client that says nothing for a while is left.
+// DNS over TCP, for responses that do not fit in a datagram. The queries of a connection are answered in order, and
+// idle connections are closed.
 import { StreamReader, withLength } from "@keelson/dns";
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock, Timer } from "@keelson/ports";

@@ -1,5 +1,5 @@
-// Asks other servers what the cluster does not know. Every question goes out from a port and with an id that nobody can
-// guess; equal questions of several clients are asked once; a server that is silent is asked last for a while.
+// Forwards queries to upstream servers. Each query uses a random source port and id. Identical concurrent queries share
+// one request. A server that timed out is tried last for a while.
 import {
   type Errand,
   errandQuery,
@@ -26,7 +26,7 @@ export class Upstream {
   readonly #servers: () => readonly DatagramPeer[];
   readonly #answers = new PassedAnswers();
   readonly #open = new Map<string, Promise<PassedAnswer | undefined>>();
-  /** When each server last kept silent. */
+  /** When each server last timed out. */
   readonly #silentMs = new Map<string, number>();
 
   constructor(world: UpstreamWorld, servers: () => readonly DatagramPeer[]) {
@@ -34,7 +34,7 @@ export class Upstream {
     this.#servers = servers;
   }
 
-  /** Undefined when nobody answered, or when too much is being asked already. */
+  /** Undefined if no server responded, or too many queries are in flight. */
   ask(errand: Errand): PassedAnswer | undefined | Promise<PassedAnswer | undefined> {
     const key = PassedAnswers.keyOf(errand);
     const known = this.#answers.get(key, this.#world.clock.monoMs()) ?? this.#open.get(key);
@@ -74,10 +74,10 @@ export class Upstream {
     const query = errandQuery(errand, (high << 8) | low);
     try {
       const answer = await this.#askByDatagram(query, server);
-      // Who cuts an answer has the whole of it for those who connect.
+      // Retry a truncated response over TCP.
       return answer?.isTruncated === true ? ((await this.#askByStream(query, server)) ?? answer) : answer;
     } catch (error) {
-      if (error instanceof AppError) return undefined; // no port is free: as if the server were silent
+      if (error instanceof AppError) return undefined; // no free port: treated as a timeout
       throw error;
     }
   }
