@@ -5,31 +5,31 @@ import { flagsHelp, type FlagSpec } from "@keelson/process";
 
 const spec = {
   ...clientFlags,
-  "listen-address": { kind: "string", default: "127.0.0.1", help: "IP address that is listened on" },
-  "http-port": { kind: "int", default: 80, min: 0, max: 65_535, help: "port for HTTP; 0: any free one" },
-  "https-port": { kind: "int", default: 443, min: 0, max: 65_535, help: "port for HTTPS; 0: any free one" },
+  "listen-address": { kind: "string", default: "127.0.0.1", help: "IP address to listen on" },
+  "http-port": { kind: "int", default: 80, min: 0, max: 65_535, help: "HTTP port; 0 picks a free one" },
+  "https-port": { kind: "int", default: 443, min: 0, max: 65_535, help: "HTTPS port; 0 picks a free one" },
   "advertise-address": {
     kind: "string",
     default: undefined,
-    help: "IP address under which nodes reach this process; with it, it is published as Service ingress",
+    help: "IP address at which nodes reach this process; if set, it is published as an endpoint of Service ingress",
   },
   "external-ips": {
     kind: "list",
     default: [],
-    help: "IP addresses of nodes whose ports 80 and 443 lead here; written to the status of each Ingress",
+    help: "node IP addresses whose ports 80 and 443 are forwarded here; written to the status of each Ingress",
   },
-  "ingress-class": { kind: "string", default: "keelson", help: "IngressClass that is created when it is missing" },
+  "ingress-class": { kind: "string", default: "keelson", help: "name of the IngressClass to create if it is missing" },
   "default-tls-cert-file": {
     kind: "string",
     default: undefined,
-    help: "certificate for names that no Ingress has a Secret for",
+    help: "default certificate, for hosts without a TLS Secret",
   },
   "default-tls-private-key-file": { kind: "string", default: undefined, help: "key of --default-tls-cert-file" },
   "body-bytes-max": {
     kind: "int",
     default: 1_073_741_824,
     min: 0,
-    help: "largest request body; a larger one is answered with 413",
+    help: "maximum size of a request body; larger requests get 413",
   },
 } as const satisfies FlagSpec;
 
@@ -45,7 +45,7 @@ export type IngressConfig = {
   readonly bodyBytesMax: number;
 };
 
-export const ingressHelp = `keelson-ingress: takes HTTP from outside to the pods that Ingress objects name.
+export const ingressHelp = `keelson-ingress: an Ingress controller that proxies external HTTP and HTTPS requests to pods.
 
 ${flagsHelp(spec)}`;
 
@@ -53,7 +53,7 @@ export type IngressConfigResult =
   | { readonly ok: true; readonly config: IngressConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags and environment; all problems at once. */
+/** Parses flags and environment variables, and reports all problems together. */
 export function parseIngressConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -72,7 +72,7 @@ export function parseIngressConfig(
       problems.push(`--${flag} must be an IP address, not "${address}"`);
   const [certificateFile, keyFile] = [values["default-tls-cert-file"], values["default-tls-private-key-file"]];
   if ((certificateFile === undefined) !== (keyFile === undefined))
-    problems.push("--default-tls-cert-file and --default-tls-private-key-file go together");
+    problems.push("--default-tls-cert-file and --default-tls-private-key-file must be set together");
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,

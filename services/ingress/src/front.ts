@@ -1,5 +1,5 @@
-// Takes one request to a pod and its answer back. Only a request that no pod has seen, or that may be sent twice, is
-// offered to another one.
+// Proxies one request to a pod. It is retried on another pod only if no pod has received it, or if it is safe to
+// repeat.
 import type { Clock, Counter, Histogram, HttpHeaders, Metrics, Passed, RelayExchange } from "@keelson/ports";
 import { answerTimeoutMs, attemptsMax, connectTimeoutMs, requestsMax } from "./limits.ts";
 import type { Endpoints } from "./routes/endpoints.ts";
@@ -26,14 +26,14 @@ export class Front {
     this.#world = world;
     this.#requests = metrics.counter(
       "ingress_requests_total",
-      "Requests by code of the answer; 0: the client went away.",
+      "Requests by response code; 0 means that the client disconnected.",
     );
     this.#seconds = metrics.histogram(
       "ingress_request_duration_seconds",
-      "Time from the head of a request to the end of its answer.",
+      "Time from receiving the request headers to the end of the response.",
       [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 60],
     );
-    const open = metrics.gauge("ingress_open_requests", "Requests under way.");
+    const open = metrics.gauge("ingress_open_requests", "Requests in flight.");
     metrics.onCollect(() => open.set(this.#open));
   }
 
@@ -53,7 +53,7 @@ export class Front {
     if (this.#open > requestsMax) return refuse(exchange, 503, "too many requests", { "retry-after": "1" });
     const host = exchange.headers["host"] ?? "";
     const [path = ""] = exchange.target.split("?", 1);
-    if (!path.startsWith("/")) return refuse(exchange, 400, "the request must name a path");
+    if (!path.startsWith("/")) return refuse(exchange, 400, "the request target must be a path");
     const route = this.#world.find(host, path);
     if (route === undefined) return refuse(exchange, 404, "404 page not found");
     if (route.isSecureOnly && scheme === "http") {
@@ -61,20 +61,20 @@ export class Front {
       return refuse(exchange, 308, "use HTTPS", { location });
     }
     const length = Number(exchange.headers["content-length"] ?? 0);
-    if (length > this.#world.bodyBytesMax) return refuse(exchange, 413, "the body is too large");
+    if (length > this.#world.bodyBytesMax) return refuse(exchange, 413, "the request body is too large");
     return this.#offer(exchange, route, forwarded(exchange, host, scheme));
   }
 
   async #offer(exchange: RelayExchange, { backend }: Route, headers: HttpHeaders): Promise<number> {
     const { bodyBytesMax, endpoints } = this.#world;
     const addresses = backend === undefined ? [] : endpoints.inTurn(backend);
-    if (addresses.length === 0) return refuse(exchange, 503, "no pod is ready to answer");
+    if (addresses.length === 0) return refuse(exchange, 503, "the service has no ready endpoints");
     for (const address of addresses.slice(0, attemptsMax)) {
       const passed = await exchange.pass({ address, headers, connectTimeoutMs, answerTimeoutMs, bodyBytesMax });
       if (passed.kind !== "unreached") return settle(exchange, passed);
       endpoints.avoid(address);
     }
-    return refuse(exchange, 502, "no pod could be reached");
+    return refuse(exchange, 502, "no endpoint could be reached");
   }
 }
 
@@ -82,11 +82,11 @@ function settle(exchange: RelayExchange, passed: Exclude<Passed, { kind: "unreac
   if (passed.kind !== "failed") return passed.status;
   switch (passed.reason) {
     case "silent":
-      return refuse(exchange, 504, "the pod did not answer in time");
+      return refuse(exchange, 504, "the backend timed out");
     case "disconnected":
-      return refuse(exchange, 502, "the pod broke off");
+      return refuse(exchange, 502, "the backend closed the connection");
     case "body-too-large":
-      return refuse(exchange, 413, "the body is too large");
+      return refuse(exchange, 413, "the request body is too large");
   }
 }
 
@@ -95,7 +95,7 @@ function refuse(exchange: RelayExchange, status: number, text: string, headers?:
   return status;
 }
 
-/** What the pod cannot see itself. Clients may say anything, so that nothing of theirs is kept. */
+/** The X-Forwarded-* and X-Real-IP headers. The client's own values are untrusted and are replaced. */
 function forwarded({ remoteAddress }: RelayExchange, host: string, scheme: Scheme): HttpHeaders {
   const address = remoteAddress.replace(/^::ffff:/, "");
   return {

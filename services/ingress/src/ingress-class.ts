@@ -1,5 +1,5 @@
-// Which Ingresses are ours: those of an IngressClass with our controller's name, and those that name no class while ours is
-// the default. The class `keelson` is created where there is none.
+// Decides which Ingresses this controller serves: those of an IngressClass with its controller name, and those without
+// a class if one of its classes is the default. Creates the class `keelson` if it is missing.
 import { type Ingress, type IngressClass, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Logger } from "@keelson/ports";
@@ -15,7 +15,7 @@ export function isOurs({ metadata, spec }: Ingress, classes: readonly IngressCla
   return ours.some((one) => one.metadata.name === name);
 }
 
-/** True when there is one now. */
+/** True if the class exists afterwards. */
 export async function ensureClass(client: ApiClient, name: string, logger: Logger): Promise<boolean> {
   try {
     const created = await client.create(resources.ingressclasses, {
@@ -25,10 +25,10 @@ export async function ensureClass(client: ApiClient, name: string, logger: Logge
       spec: { controller: controllerName },
     });
     if (created.ok || created.status.reason === "AlreadyExists") return true;
-    logger.log("warn", "no ingress class", { reason: created.status.message });
+    logger.log("warn", "failed to create the IngressClass", { reason: created.status.message });
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    logger.log("warn", "no ingress class", { reason: error.message });
+    logger.log("warn", "failed to create the IngressClass", { reason: error.message });
   }
   return false;
 }

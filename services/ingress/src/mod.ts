@@ -1,4 +1,4 @@
-// The ingress as others may run it.
+// The public API of the ingress controller.
 export type { IngressConfig } from "./config.ts";
 export { ingressHelp, parseIngressConfig } from "./config.ts";
 export type { IngressService, IngressWorld } from "./service.ts";

@@ -1,5 +1,5 @@
-// The addresses under which the running instances serve Ingresses, read from the EndpointSlices they publish. An instance
-// that stops or is lost has no slice, and so no address.
+// The addresses at which the running instances serve Ingresses, read from the EndpointSlices that they publish. A
+// stopped or failed instance has no slice, and so no address.
 import type { EndpointSlice } from "@keelson/api";
 import { externalIpsAnnotation, type Informer, publishedSlices } from "@keelson/control";
 

@@ -146,8 +146,8 @@ test("pods are replaced one after another under load without a failed request", 
   let [answered, posting, isClosing, isOver] = [0, 0, false, false];
   const get = async (): Promise<void> => note("GET", await send(service, { path: "/app", agent }));
   const post = async (): Promise<void> => {
-    // The kernel resets connections that a program has not taken when it closes its door: nobody can tell then whether a
-    // POST was read, so none may be on its way.
+    // Closing a listener resets the connections that were not yet accepted. The proxy cannot tell whether such a POST
+    // was read, so none may be in flight.
     if (isClosing) return await new Promise<void>((resolve) => void setTimeout(resolve, 1));
     posting++;
     note("POST", await send(service, { path: "/app", method: "POST", agent, body: "b" }));
@@ -165,7 +165,7 @@ test("pods are replaced one after another under load without a failed request", 
     pods.push(await startPod(api, `web-${round}`, pod()));
     isClosing = true;
     await expect.poll(() => posting).toBe(0);
-    // As a program ends that was told to: no new connections, idle ones closed, requests under way answered.
+    // A graceful shutdown: no new connections, idle ones are closed, and requests in flight complete.
     pods.shift()?.close();
     isClosing = false;
     await api.delete(resources.endpointslices, `default/web-${round - 2}`);

@@ -1,5 +1,5 @@
-// The ingress as a service: follows Ingresses and what they name, and passes requests to pods. Routes change between two
-// requests, never under one; nothing is closed for it.
+// The ingress controller: watches Ingresses and the objects they refer to, and proxies requests to pods. A route change
+// affects only new requests and closes no connection.
 import {
   type EndpointSlice,
   type Ingress,
@@ -49,13 +49,13 @@ export type IngressWorld = {
   readonly netProbe?: NetProbe | undefined;
   /** Closed with the service. */
   readonly client: ApiClient;
-  /** Tells this process from others like it; the same after a restart. */
+  /** Identifies this instance among its replicas; stable across restarts. */
   readonly instance: string;
-  /** Shown for names without a Secret. */
+  /** Served for hosts without a TLS Secret. */
   readonly defaultCertificate: ServerCertificate | undefined;
 };
 
-/** Where it listens, and what it sees, is for those who look at a running ingress from outside. */
+/** The addresses and the informers are exposed for tests and embedding programs. */
 export type IngressService = Service & {
   readonly informers: Informers;
   readonly addresses: Readonly<Record<Scheme, string>>;
@@ -76,7 +76,7 @@ class IngressServer implements IngressService {
   readonly #front: Front;
   readonly #listeners: HttpListener[] = [];
   #publisher: Publisher | undefined;
-  /** Made again when they are needed after a change. */
+  /** Rebuilt lazily after a change. */
   #routes: RouteTable | undefined;
   #certificates: Certificates | undefined;
 
@@ -112,7 +112,7 @@ class IngressServer implements IngressService {
     return { http: http?.address ?? "", https: https?.address ?? "" };
   }
 
-  /** Requests are taken once everything is known: before that, all of them would be answered with 404. */
+  /** Accepts requests only after the informers have synced; before that, every request would get 404. */
   async start(): Promise<void> {
     const { scope } = this.#world;
     this.informers.start(scope);

@@ -1,5 +1,5 @@
-// Writes to each Ingress under which addresses it is served. All instances derive the same addresses from the published
-// EndpointSlices, so that nobody has to lead; a status that somebody else has written stays.
+// Writes the load balancer addresses to the status of each Ingress. All instances derive the same addresses from the
+// published EndpointSlices, so no leader is needed. A status written by another field manager is left alone.
 import { type Ingress, keyOf, type ObjectKey, resources } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Logger, Scope } from "@keelson/ports";
@@ -53,14 +53,14 @@ async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWor
     const key: ObjectKey = keyOf(ingress);
     try {
       const all = [...kept, ...missing.map((ip) => ({ ip }))];
-      // With the version, since another instance may add its own at the same moment.
+      // Conditional on the resourceVersion, since another instance may be adding its address at the same time.
       const { resourceVersion } = ingress.metadata ?? {};
       const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: all } } };
       const options = { type: "merge", subresource: "status", fieldManager } as const;
       const written = await client.patch(resources.ingresses, key, patch, options);
       if (!written.ok && written.status.reason === "Conflict") return false;
       if (!written.ok && written.status.code !== 404) {
-        logger.log("warn", "status not written", { ingress: key, reason: written.status.message });
+        logger.log("warn", "failed to update the Ingress status", { ingress: key, reason: written.status.message });
         return false;
       }
     } catch (error) {
@@ -71,7 +71,7 @@ async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWor
   return true;
 }
 
-/** True when the addresses were last written by another program or by people. */
+/** True if another field manager wrote the addresses last. */
 function isOfOthers({ metadata }: Ingress): boolean {
   const writers = (metadata?.managedFields ?? []).filter(({ subresource, fieldsV1 }) => {
     const status = (fieldsV1 as Readonly<Record<string, object>> | undefined)?.["f:status"];

@@ -1,4 +1,4 @@
-// Certificates by the names that clients ask for, from the Secrets that Ingresses name.
+// Certificates by SNI server name, from the TLS Secrets of Ingresses.
 import { type Ingress, objectKey, type ObjectKey, type Secret } from "@keelson/api";
 import { decodeBase64, text } from "@keelson/base";
 import type { ServerCertificate } from "@keelson/ports";
@@ -12,7 +12,7 @@ export class Certificates {
         const secret = secretName === undefined ? undefined : secretOf(objectKey(metadata.namespace, secretName));
         const material = secret === undefined ? undefined : materialOf(secret);
         if (material === undefined) continue;
-        // Without names it is for every host of the Ingress.
+        // A TLS entry without hosts applies to every host of the Ingress.
         const names = hosts ?? spec?.rules?.map(({ host = "" }) => host) ?? [];
         for (const name of names) if (name !== "") this.#byName.set(name.toLowerCase(), material);
       }

@@ -1,4 +1,4 @@
-// The pods behind a Service's port, in the order in which the next request should try them.
+// Round-robin load balancing over the endpoints of a Service port.
 import type { EndpointSlice, ObjectKey, Service, ServicePort } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { Informer } from "@keelson/control";
@@ -34,7 +34,7 @@ export class Endpoints {
     });
   }
 
-  /** `host:port` of each pod, the one whose turn it is first; none when there is no such Service, port or pod. */
+  /** `host:port` of each endpoint, in the order to try; empty if the Service, the port or endpoints are missing. */
   inTurn({ service, port }: Backend): readonly string[] {
     const { addresses, turn } = this.#group(service, port);
     if (addresses.length < 2) return addresses;
@@ -65,7 +65,7 @@ export class Endpoints {
     if (wanted === undefined) return [];
     const slices = this.#slices.by(byService, service);
     const ready = addressesOf(slices, wanted, ({ conditions }) => conditions?.ready !== false);
-    // Better a pod that is about to go than none.
+    // Without ready endpoints, fall back to terminating ones that are still serving.
     return ready.length > 0 ? ready : addressesOf(slices, wanted, ({ conditions }) => conditions?.serving === true);
   }
 }

@@ -1,9 +1,9 @@
-// Which backend a request belongs to. Precedence is upstream's: a whole host before a wildcard before none; in a host the
-// longest path, and of equal ones Exact before Prefix; of equal rules that of the older Ingress.
+// Maps a request to its backend, with upstream's precedence: an exact host, then a wildcard, then no host; within a
+// host the longest path, and Exact before Prefix; among equal rules the oldest Ingress.
 import { type Ingress, type IngressBackend, keyOf, objectKey, type ObjectKey } from "@keelson/api";
 
 export type Backend = {
-  /** Of the Service. */
+  /** The Service's key. */
   readonly service: ObjectKey;
   /** Number or name of the Service's port. */
   readonly port: number | string;
@@ -13,13 +13,13 @@ export type Route = {
   /** Without a slash at its end, unless it is exact. */
   readonly path: string;
   readonly isExact: boolean;
-  /** Undefined: something that is no Service. */
+  /** Undefined for a resource backend. */
   readonly backend: Backend | undefined;
-  /** Requests without TLS are sent to the same address with TLS. */
+  /** HTTP requests are redirected to HTTPS. */
   readonly isSecureOnly: boolean;
 };
 
-/** Annotation of an Ingress that sends plain requests to HTTPS. */
+/** The Ingress annotation that redirects HTTP to HTTPS. */
 export const secureOnlyAnnotation = "ingress.keelson.dev/ssl-redirect";
 
 export class RouteTable {
@@ -49,7 +49,7 @@ export class RouteTable {
     for (const routes of this.#hosts.values()) routes.sort(byPrecedence);
   }
 
-  /** `host` as the client sent it, `path` without the query. Undefined: nobody has asked for such requests. */
+  /** `host` as the client sent it, `path` without the query. Undefined if no route matches. */
   find(host: string, path: string): Route | undefined {
     const name = host.toLowerCase().replace(/:\d+$/, "").replace(/\.$/, "");
     const dot = name.indexOf(".");
