@@ -1,4 +1,4 @@
-// The process of a RemoteForwarder: does what it is told until its input ends.
+// The process of a RemoteForwarder: executes commands until its input ends.
 import { createInterface } from "node:readline";
 import { createNodeClock, createNodeConnections, createNodeDatagrams, createNodePrograms } from "@keelson/adapters";
 import { messageOf } from "@keelson/base";

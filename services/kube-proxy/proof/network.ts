@@ -1,5 +1,5 @@
-// A little network of network namespaces, linked only with each other: a node with two pods behind a bridge, a client
-// and a pod of another node behind its first interface. Nothing in it can reach the machine or anything else.
+// An isolated network of namespaces: a node with two pods on a bridge, and an external client and another node's pod on
+// its uplink. Nothing in it can reach the host or any other network.
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Programs } from "@keelson/ports";
@@ -15,7 +15,7 @@ export const addresses: Readonly<Record<Place, string>> = {
   pod2: "10.200.1.3",
 };
 
-/** Why there can be no such network here; undefined: there can. */
+/** Why the network cannot be created here; undefined if it can. */
 export function obstacle(): string | undefined {
   if (process.platform !== "linux" || process.getuid?.() !== 0) return "needs Linux and root";
   const missing = [
@@ -25,7 +25,7 @@ export function obstacle(): string | undefined {
   ].filter(([program = "", ...args]) => spawnSync(program, args).status !== 0);
   if (missing.length > 0) return `needs ${missing.map(([program]) => program).join(", ")}`;
   const name = `keelson-try-${process.pid}`;
-  if (spawnSync("ip", ["netns", "add", name]).status !== 0) return "needs the right to make network namespaces";
+  if (spawnSync("ip", ["netns", "add", name]).status !== 0) return "needs permission to create network namespaces";
   spawnSync("ip", ["netns", "del", name]);
   return undefined;
 }
@@ -64,7 +64,7 @@ export class Network {
       ["far", "outside"],
     ])
       ip(`-n ${at("node")} link set ${port} master ${bridge} up`);
-    // As container networks do: where bridged packets pass the packet filter, a pod reaches itself only so.
+    // As CNI plug-ins do: if bridged packets pass through the packet filter, a pod reaches itself only in hairpin mode.
     for (const port of ["pod1", "pod2"]) ip(`-n ${at("node")} link set ${port} type bridge_slave hairpin on`);
     address(at("node"), "pods", "10.200.1.1/24");
     address(at("node"), "outside", "172.31.0.1/24");
@@ -85,7 +85,7 @@ export class Network {
     return network;
   }
 
-  /** Runs programs as processes of that place do. */
+  /** Runs programs in that namespace. */
   programs(place: Place): Programs {
     return {
       run: (command, args, options) =>

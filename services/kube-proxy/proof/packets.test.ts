@@ -1,5 +1,5 @@
-// Proves with real packets that each mode of the proxy does what users of kube-proxy expect of a Service, and that
-// nobody notices when the proxy starts again or somebody removes its rules.
+// Proves with real packets that each proxy mode implements kube-proxy's Service semantics, and that traffic continues
+// when the proxy restarts or its rules are removed.
 import { createNodePrograms } from "@keelson/adapters";
 import { forwardsOf } from "@keelson/netrules";
 import { silentTelemetry } from "@keelson/sim";

@@ -1,5 +1,5 @@
-// The user-space mode in a namespace of a proof: it listens there, so it has to be a process there (`main.ts`). Every call
-// is handed on, one JSON line for each order and each answer.
+// Runs the userspace mode in a test namespace. It listens there, so it needs a process there (`main.ts`). Each call is
+// sent as one JSON line and answered by one.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";

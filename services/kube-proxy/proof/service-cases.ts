@@ -1,4 +1,4 @@
-// What users of kube-proxy expect of a Service, asked with real packets: the same questions for every mode.
+// kube-proxy's Service semantics, checked with real packets. Every mode runs the same cases.
 import type { EndpointSlice, Service } from "@keelson/api";
 import { forwardsOf } from "@keelson/netrules";
 import { expect, it } from "vitest";
@@ -13,7 +13,7 @@ export const clusterIp = "10.96.0.10";
 const externalIp = "192.0.2.10";
 const silent = { timeoutMs: 300 };
 
-/** `by`: who forwards. A process cannot keep the client's address, nor leave a client without any answer. */
+/** `by`: what forwards. A userspace proxy can neither preserve the client's address nor drop packets silently. */
 export function serviceCases(bench: () => Bench, by: "kernel" | "process" = "kernel"): void {
   const serve = async (spec: Spec, places: readonly Place[], status?: Service["status"]): Promise<void> => {
     const node = { name: "node", zone: undefined };

@@ -1,4 +1,4 @@
-// Finds out who can forward on this node.
+// Selects the proxy mode for this node.
 import { AppError } from "@keelson/base";
 import type { ProxyConfig } from "./config.ts";
 import type { Forwarder } from "./forwarder.ts";
@@ -8,8 +8,8 @@ import { ownLink, removeOwnLink } from "./userspace/own-link.ts";
 import { UserspaceForwarder, type UserspaceWorld } from "./userspace/userspace-forwarder.ts";
 
 /**
- * The mode that was asked for, else the first that works here. What a proxy in another mode left is removed: both would
- * answer.
+ * The requested mode, or else the first that works here. Rules left by another mode are removed, since both would
+ * match.
  */
 export async function chooseForwarder(world: UserspaceWorld, config: ProxyConfig): Promise<Forwarder> {
   const { programs } = world;

@@ -2,7 +2,7 @@
 
 export type LoadFile = (path: string) => unknown;
 
-/** Where a setting of the file goes; those that are about other modes or tuning are named in a warning. */
+/** The flag for each setting of the file. Other settings (other modes, tuning) are listed in a warning. */
 const flagOfSetting: Readonly<Record<string, string>> = {
   "clientConnection.kubeconfig": "kubeconfig",
   hostnameOverride: "hostname-override",
@@ -33,7 +33,7 @@ export function readProxyFile(document: unknown): FileSettings {
     if (path === "kind" || path === "apiVersion" || value === "") continue;
     const flag = flagOfSetting[path];
     if (flag === undefined) ignored.push(path);
-    // Of several modes' settings the one that is switched on counts.
+    // A setting that several modes have is on if any of them turns it on.
     else if (values[flag] !== "true") values[flag] = typeof value === "object" ? value.join(",") : String(value);
   }
   return { values, ignored };

@@ -7,51 +7,51 @@ import { readProxyFile, type FileSettings, type LoadFile } from "./config-file.t
 import type { ProxyMode } from "./forwarder.ts";
 
 const spec = {
-  config: { kind: "string", default: undefined, help: "KubeProxyConfiguration file; flags win over it" },
+  config: { kind: "string", default: undefined, help: "KubeProxyConfiguration file; flags take precedence over it" },
   ...clientFlags,
-  "hostname-override": { kind: "string", default: undefined, help: "name of the Node instead of the host's name" },
+  "hostname-override": { kind: "string", default: undefined, help: "name of the Node (default: the hostname)" },
   "proxy-mode": {
     kind: "string",
     default: "",
     oneOf: ["", "nftables", "iptables", "userspace"],
-    help: "who forwards: the kernel by rules of nftables or iptables, or this process; empty: the first that works",
+    help: "proxy mode: nftables, iptables or userspace; empty selects the first that works",
   },
   "cluster-cidr": {
     kind: "list",
     default: [],
-    help: "addresses of all pods; others are masqueraded when they use a cluster address",
+    help: "pod CIDRs of the cluster; traffic to a cluster IP from anywhere else is masqueraded",
   },
   "nodeport-addresses": {
     kind: "list",
     default: [],
-    help: "prefixes of the node's addresses that answer node ports, or `primary`: what the Node object says; default: all but loopback",
+    help: "CIDRs of the node addresses that serve node ports, or `primary` for the addresses in the Node object (default: all but loopback)",
   },
   "reserved-ports": {
     kind: "list",
     default: ["2379", "2380", "6443", "10250", "10256"],
-    help: "ports that no Service may take on a node's address, by external IP or node port; the API servers' ports always are",
+    help: "ports that no Service may use on a node's address, by external IP or node port; the API servers' ports are always reserved",
   },
-  "masquerade-all": { kind: "bool", default: false, help: "masquerade everybody who uses a cluster address" },
+  "masquerade-all": { kind: "bool", default: false, help: "masquerade all traffic to cluster IPs" },
   "iptables-sync-period": {
     kind: "duration",
     default: 30_000,
-    help: "how often to look whether the rules are still there, in every mode",
+    help: "interval between checks that the rules are intact, in every mode",
   },
   "healthz-bind-address": {
     kind: "string",
     default: "0.0.0.0:10256",
-    help: "where load balancers ask whether this node forwards: /healthz, /livez; empty: nowhere",
+    help: "host:port that serves /healthz and /livez for load balancers; empty disables it",
   },
   "metrics-bind-address": {
     kind: "string",
     default: "127.0.0.1:10249",
     help: "/metrics and /proxyMode; empty: nowhere",
   },
-  cleanup: { kind: "bool", default: false, help: "remove what a proxy left on this node, and end" },
+  cleanup: { kind: "bool", default: false, help: "remove the proxy's rules from this node and exit" },
 } as const satisfies FlagSpec;
 
 export type ProxyConfig = {
-  /** Empty only for a clean-up. */
+  /** Empty only with --cleanup. */
   readonly kubeconfigFile: string;
   /** Undefined: the host's name. */
   readonly nodeName: string | undefined;
@@ -63,13 +63,13 @@ export type ProxyConfig = {
   readonly reservedPorts: readonly number[];
   readonly masqueradeAll: boolean;
   readonly checkPeriodMs: number;
-  /** `host:port`; empty: nowhere. */
+  /** `host:port`; empty disables it. */
   readonly healthAddress: string;
   readonly metricsAddress: string;
   readonly isCleanup: boolean;
 };
 
-export const proxyHelp = `keelson-proxy: makes the addresses of Services lead to their pods, on one node.
+export const proxyHelp = `keelson-proxy: forwards Service traffic to endpoints on one node, like kube-proxy.
 
 ${flagsHelp(spec)}`;
 
@@ -77,7 +77,7 @@ export type ProxyConfigResult =
   | { readonly ok: true; readonly config: ProxyConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags, environment and configuration file; all problems at once. */
+/** Parses flags, environment variables and the configuration file, and reports all problems together. */
 export function parseProxyConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,

@@ -1,5 +1,5 @@
-// Proves that a pod is said to have no new connections only when the node's rules are written without it, whatever time
-// that takes, and that nobody waits for it for ever. Virtual time, in-memory API and packet filter.
+// Proves that a pod is reported as drained only after the node's rules were written without it, however long that
+// takes, and that every wait is bounded. Uses virtual time, and an in-memory API and packet filter.
 import { resources, type EndpointSlice, type Service } from "@keelson/api";
 import { createPrng } from "@keelson/base";
 import type { Clock, OwnedScope } from "@keelson/ports";

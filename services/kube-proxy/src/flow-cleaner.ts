@@ -1,7 +1,6 @@
-// Makes the kernel forget where it sent packets, when that is not where they should go any more: all flows of UDP, and
-// attempts to connect by TCP that nobody answered. The client's next packet then finds an endpoint that is there.
-// Connections that exist are left alone: an endpoint may leave its Service and go on serving them. It needs the program
-// conntrack.
+// Deletes stale conntrack entries after a rule change: UDP flows, and TCP connection attempts that got no reply. The
+// client's next packet then goes to a current endpoint. Established TCP connections are left alone, because an endpoint
+// may leave its Service and still serve them. Needs the `conntrack` program.
 import { AppError, messageOf } from "@keelson/base";
 import { staleFlows, type Flow, type Forward } from "@keelson/netrules";
 import type { Logger, Programs } from "@keelson/ports";
@@ -20,7 +19,7 @@ export class FlowCleaner {
   readonly #logger: Logger;
   /** By Service, as the rules have them. */
   readonly #forwards = new Map<string, readonly Forward[]>();
-  /** Since the flows were last looked at. */
+  /** Changes since the last cleanup. */
   #changes: Change[] = [];
   #isPossible = true;
 
@@ -29,7 +28,7 @@ export class FlowCleaner {
     this.#logger = logger;
   }
 
-  /** Takes note of changes whose rules are about to be written. */
+  /** Records changes whose rules are about to be written. */
   note(changes: ForwardChanges): void {
     for (const [service, now] of changes) {
       this.#changes.push({ before: this.#forwards.get(service) ?? [], now });
@@ -51,7 +50,7 @@ export class FlowCleaner {
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       this.#isPossible = error.code !== "program.missing";
-      this.#logger.log("warn", "old flows are not forgotten", { reason: messageOf(error) });
+      this.#logger.log("warn", "failed to delete stale conntrack entries", { reason: messageOf(error) });
     }
   }
 
@@ -69,7 +68,7 @@ export class FlowCleaner {
   async #forget(words: readonly string[], { family, address, port, endpoint, endpointPort }: Flow): Promise<void> {
     const [to, from] = [`--orig-port-dst=${port}`, `--reply-port-src=${endpointPort}`];
     const flow = ["--orig-dst", address, to, "--reply-src", endpoint, from];
-    // It ends with 1 when there is no such flow any more.
+    // It exits with 1 if no entry matches.
     await this.#programs.run("conntrack", ["-D", ...words, "-f", `ipv${family}`, ...flow]);
   }
 }

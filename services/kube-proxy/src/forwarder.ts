@@ -1,4 +1,4 @@
-// What every mode of the proxy can do: hold what should be, write what changed, and notice when others changed it.
+// The interface of a proxy mode: hold the desired state, write changes, and detect changes by other programs.
 import type { Forward } from "@keelson/netrules";
 
 export type ProxyMode = "nftables" | "iptables" | "userspace";
@@ -6,17 +6,17 @@ export type ProxyMode = "nftables" | "iptables" | "userspace";
 export interface Forwarder {
   readonly mode: ProxyMode;
   /**
-   * Begins anew, with nothing to forward: node ports are answered at the node's addresses within these prefixes; undefined:
-   * at all but loopback. Comes before everything else.
+   * Resets to an empty state; must be called first. Node ports are served on the node's addresses within these CIDRs;
+   * undefined means all but loopback.
    */
   begin(nodePortCidrs: readonly string[] | undefined): void;
-  /** Puts `forwards` in the place of what the Service had; `write` makes it true. */
+  /** Replaces the Service's forwards; `write` applies the change. */
   replace(service: string, forwards: readonly Forward[]): void;
   /**
-   * All at once or nothing. Rejects with a retryable AppError; a later call goes on from there. Never called twice at a
-   * time.
+   * Applies the changes atomically. Rejects with a retryable AppError, and a later call resumes. Never called
+   * concurrently.
    */
   write(): Promise<void>;
-  /** Whether what was written is still there; if not, the next `write` puts it right. */
+  /** Whether the written rules are intact; if not, the next `write` restores them. */
   check(): Promise<boolean>;
 }

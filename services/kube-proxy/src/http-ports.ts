@@ -1,5 +1,5 @@
-// Keeps a changing set of plain HTTP ports open: for load balancers, probes and Prometheus. A port that is taken is no
-// reason to stop: it is tried again.
+// Serves a changing set of plain HTTP ports, for load balancers, probes and Prometheus. A port that is in use is
+// retried, and does not stop the proxy.
 import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { Clock, HttpListener, HttpServer, Logger, Scope } from "@keelson/ports";
 import { listenRetryMs } from "./limits.ts";
@@ -20,7 +20,7 @@ export class HttpPorts {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #open = new Map<string, HttpListener>();
-  /** Those whose failure was told. */
+  /** Addresses whose failure has been logged. */
   readonly #failed = new Set<string>();
   #wanted: ReadonlyMap<string, Responder> = new Map();
   #wake: () => void = () => undefined;
@@ -31,7 +31,7 @@ export class HttpPorts {
     this.#logger = logger;
   }
 
-  /** Exactly these addresses (`host:port`) answer from now on. */
+  /** Serves exactly these addresses (`host:port`) from now on. */
   set(wanted: ReadonlyMap<string, Responder>): void {
     this.#wanted = wanted;
     this.#wake();
@@ -77,7 +77,8 @@ export class HttpPorts {
       return true;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      if (!this.#failed.has(address)) this.#logger.log("warn", "port not open", { reason: messageOf(error) });
+      if (!this.#failed.has(address))
+        this.#logger.log("warn", "failed to listen on a port", { reason: messageOf(error) });
       this.#failed.add(address);
       return false;
     }

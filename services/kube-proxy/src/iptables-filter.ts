@@ -1,4 +1,5 @@
-// Writes the rules of Services with iptables-restore: each table as a whole, beside the rules of others.
+// Writes the Service rules with iptables-restore. Each write replaces all of the proxy's chains in a table and leaves
+// other rules alone.
 import { AppError } from "@keelson/base";
 import {
   iptablesHooks,
@@ -77,13 +78,13 @@ export class IptablesFilter implements Forwarder {
   }
 }
 
-/** Removes what any earlier proxy left; nothing where there is no iptables. */
+/** Removes the rules of any earlier proxy; does nothing without iptables. */
 export async function removeIptables(programs: Programs): Promise<void> {
   for (const one of families) {
     try {
       await restore(programs, one, undefined);
     } catch (error) {
-      if (!(error instanceof AppError)) throw error; // what cannot be written was not written before
+      if (!(error instanceof AppError)) throw error; // if it cannot be written, it holds no old rules
     }
   }
 }

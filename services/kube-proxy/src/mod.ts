@@ -1,4 +1,4 @@
-// The proxy as others may run it.
+// The public API of the Service proxy.
 export type { ProxyConfig } from "./config.ts";
 export { parseProxyConfig, proxyHelp } from "./config.ts";
 export { NftFilter } from "./nft-filter.ts";

@@ -1,4 +1,4 @@
-// Writes the rules of Services with the program nft: one transaction for each round of changes.
+// Writes the Service rules with nft, one transaction per batch of changes.
 import { AppError } from "@keelson/base";
 import {
   dialects,
@@ -19,7 +19,7 @@ export class NftFilter implements Forwarder {
   readonly #programs: Programs;
   readonly #options: Omit<RuleOptions, "nodePortCidrs">;
   #tables: readonly { readonly ip: "ip" | "ip6"; readonly ledger: ServiceLedger }[] = [];
-  /** What the kernel holds is what the ledgers believe: false at the start and after a failure. */
+  /** Whether the kernel's tables match the ledgers; false at startup and after a failure. */
   #isKnown = false;
   #checks = 0;
 
@@ -55,7 +55,7 @@ export class NftFilter implements Forwarder {
     if (!this.#isKnown) return false;
     this.#checks++;
     for (const { ip, ledger } of this.#tables) {
-      // To list a large table costs seconds: its chains must do.
+      // Listing a large table takes seconds, so compare only its chains.
       const isOutline = ledger.size > comparedItemsMax && this.#checks % fullChecksEvery !== 0;
       const { stdout } = await this.#list([...(isOutline ? ["-t"] : []), "list", "table", ip, serviceTable]);
       if (!ledger.isAsListed(readListing(stdout), isOutline)) this.#isKnown = false;
@@ -63,11 +63,11 @@ export class NftFilter implements Forwarder {
     return this.#isKnown;
   }
 
-  /** Which client stays with which endpoint, as far as an earlier table tells. */
+  /** The session affinity entries of the existing table. */
   async #clientsOf(ip: string, ledger: ServiceLedger): Promise<TableListing["clients"]> {
     const sets = ledger.clientSets;
     const clients = new Map<string, readonly string[]>();
-    // One program for all, unless the table is so large that one for each set is faster.
+    // One nft run for all sets, unless the table is so large that one run per set is faster.
     const lists =
       ledger.size <= comparedItemsMax
         ? sets.slice(0, 1).map(() => ["table", ip, serviceTable])

@@ -1,18 +1,18 @@
-// What the proxy answers to load balancers: whether this node forwards at all, and for a Service that keeps traffic on
-// its node, whether it has endpoints here (`healthCheckNodePort`).
+// Health checks for load balancers: whether this node's proxy works and, for a Service with `externalTrafficPolicy:
+// Local`, whether it has endpoints here (`healthCheckNodePort`).
 import type { Forward } from "@keelson/netrules";
 import type { Answer, Responder } from "./http-ports.ts";
 import type { ForwardChanges } from "./service-view.ts";
 
-/** How the rules are; see `RuleLoop`. */
+/** The state of the rules; see `RuleLoop`. */
 export type RuleHealth = {
-  /** Rules were written, and no change waits for too long. */
+  /** Rules have been written, and no change has been pending for too long. */
   readonly isHealthy: boolean;
   /** Wall time of the last successful write; undefined: none yet. */
   readonly writtenMs: number | undefined;
 };
 
-/** `/healthz` also fails when the node is about to go, so that load balancers leave it in time; `/livez` does not. */
+/** `/healthz` also fails while the node is being deleted, so that load balancers drain it; `/livez` does not. */
 export function healthAnswer(path: string, health: RuleHealth, { nowMs, isLeaving }: HealthContext): Answer {
   if (path !== "/healthz" && path !== "/livez" && path !== "/") return { status: 404, body: "not found\n" };
   const isGood = health.isHealthy && (path === "/livez" || !isLeaving);
@@ -26,12 +26,12 @@ export function healthAnswer(path: string, health: RuleHealth, { nowMs, isLeavin
 
 export type HealthContext = { readonly nowMs: number; readonly isLeaving: boolean };
 
-/** The ports that Services want to be asked at. */
+/** The health check node ports of Services. */
 export class ServiceHealth {
   /** By Service. */
   readonly #checks = new Map<string, { readonly port: number; readonly endpoints: number }>();
 
-  /** True when ports came or went. */
+  /** True if ports were added or removed. */
   note(changes: ForwardChanges): boolean {
     let isOther = false;
     for (const [service, forwards] of changes) {
@@ -44,7 +44,7 @@ export class ServiceHealth {
     return isOther;
   }
 
-  /** By address; `isHealthy`: of the proxy itself. */
+  /** The handlers by address. `isHealthy` gives the health of the proxy itself. */
   responders(isHealthy: () => boolean): ReadonlyMap<string, Responder> {
     return new Map(
       [...this.#checks].map(([service, { port }]) => [`0.0.0.0:${port}`, () => this.#answer(service, isHealthy())]),

@@ -1,4 +1,4 @@
-// What Nodes say that matters to a proxy: its own node's zone, addresses and end, and where the other proxies are.
+// What the proxy needs from Nodes: its own node's zone, addresses and deletion, and the addresses of the other nodes.
 import { jsonEqual, resources, type Node } from "@keelson/api";
 import type { Informer, Informers } from "@keelson/control";
 
@@ -9,7 +9,7 @@ export class NodeView {
   readonly #nodes: Informer<Node>;
   readonly #name: string;
 
-  /** `onChange` runs after each change of the own node. */
+  /** `onChange` runs after each change of this node. */
   constructor(informers: Informers, name: string, onChange: (view: NodeView) => void) {
     this.#name = name;
     this.#nodes = informers.of<Node>(resources.nodes, { transform: essenceOf });
@@ -22,12 +22,12 @@ export class NodeView {
     return this.#own?.metadata.labels?.[zoneLabel];
   }
 
-  /** Addresses that the node says it has; empty before it is registered. */
+  /** The addresses in the Node's status; empty until it is registered. */
   get cidrs(): readonly string[] {
     return addressesOf(this.#own).map((address) => `${address}/${address.includes(":") ? 128 : 32}`);
   }
 
-  /** The node is being removed: load balancers should turn to others. */
+  /** The node is being removed, so load balancers should stop using it. */
   get isLeaving(): boolean {
     const { metadata, spec } = this.#own ?? {};
     return (metadata?.deletionTimestamp ?? null) !== null || spec?.taints?.some(isAutoscalers) === true;
@@ -66,7 +66,7 @@ function isAutoscalers({ key }: { readonly key: string }): boolean {
   return key === autoscalerTaint;
 }
 
-/** Nodes also list their images, which nobody needs here. */
+/** Drops unused fields, such as the image list, to save memory. */
 function essenceOf({ metadata, spec, status }: Node): Node {
   const conditions = status?.conditions?.filter(({ type }) => type === "Ready");
   return {

@@ -1,4 +1,4 @@
-// Asks the proxies of other nodes whether a pod may end, at the port where load balancers ask them too.
+// Asks the proxies of other nodes, on their health port, whether a terminating pod is drained.
 import { AppError } from "@keelson/base";
 import type { HttpClient } from "@keelson/ports";
 import { departureMaxMs, peersAskedMax } from "./limits.ts";
@@ -7,13 +7,16 @@ export type PeerProxies = {
   readonly http: HttpClient;
   /** Addresses of the other nodes. */
   readonly peers: () => readonly string[];
-  /** `host:port` where this proxy listens, and so all do; empty: nowhere. */
+  /** This proxy's health address (`host:port`); the others are assumed to use the same port. Empty if disabled. */
   readonly healthAddress: string;
 };
 
 export const departurePath = "/departures/";
 
-/** False when one of them still sends the pod connections. Who does not answer has no such proxy, or no rules. */
+/**
+ * False if one of them still sends connections to the pod. A node that does not reply is assumed to run another proxy
+ * or to have no rules.
+ */
 export async function askPeers({ http, peers, healthAddress }: PeerProxies, uid: string): Promise<boolean> {
   const port = /:(\d+)$/.exec(healthAddress)?.[1];
   if (port === undefined) return true;

@@ -1,4 +1,4 @@
-// What the proxy measures, under upstream's names, so that dashboards made for kube-proxy work.
+// The proxy's metrics. They have upstream's names, so that kube-proxy dashboards work.
 import type { Metrics } from "@keelson/ports";
 
 export type ProxyMetrics = {
@@ -13,17 +13,20 @@ const durationBuckets = Array.from({ length: 15 }, (_, power) => 0.001 * 2 ** po
 export function createProxyMetrics(metrics: Metrics): ProxyMetrics {
   const duration = metrics.histogram(
     "kubeproxy_sync_proxy_rules_duration_seconds",
-    "Time that writing changed rules took.",
+    "Latency of syncing the proxy rules, in seconds.",
     durationBuckets,
   );
-  const last = metrics.gauge("kubeproxy_sync_proxy_rules_last_timestamp_seconds", "When rules were last written.");
+  const last = metrics.gauge(
+    "kubeproxy_sync_proxy_rules_last_timestamp_seconds",
+    "Unix time of the last successful sync of the proxy rules.",
+  );
   const failures = metrics.counter(
     "kubeproxy_sync_proxy_rules_nftables_sync_failures_total",
-    "Writes that the packet filter refused.",
+    "Syncs that the packet filter rejected.",
   );
   const changes = metrics.counter(
     "kubeproxy_sync_proxy_rules_service_changes_total",
-    "Services whose rules were computed again.",
+    "Service changes for which rules were recomputed.",
   );
   return {
     written: (seconds, wallMs) => {

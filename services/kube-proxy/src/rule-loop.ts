@@ -1,5 +1,5 @@
-// Keeps the rules of the node in step with the API: gathers changes, writes them at once, tries again when that fails,
-// and looks from time to time whether what was written is still there.
+// Syncs the node's rules with the API: batches changes, writes them in one transaction, retries on failure, and
+// periodically checks that the rules are intact.
 import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ProxyConfig } from "./config.ts";
@@ -21,7 +21,7 @@ export type RuleLoopWorld = {
   readonly departures: Pick<Departures, "beforeWrite">;
   readonly checkPeriodMs: number;
   readonly nodePortAddresses: ProxyConfig["nodePortAddresses"];
-  /** Hears of changes whose rules are written. */
+  /** Called with the changes after their rules are written. */
   readonly onChanges: (changes: ForwardChanges) => void;
 };
 
@@ -29,7 +29,7 @@ export class RuleLoop {
   readonly #world: RuleLoopWorld;
   #wake: () => void = () => undefined;
   #problem: string | undefined = "no rules written yet";
-  /** When the oldest change that is not written came. */
+  /** When the oldest pending change arrived. */
   #waitingSinceMs: number | undefined;
   #writtenMs: number | undefined;
   #nodePortCidrs: string | undefined;
@@ -38,7 +38,7 @@ export class RuleLoop {
     this.#world = world;
   }
 
-  /** Why the rules are not what they should be. */
+  /** Why the rules are out of date, if they are. */
   get problem(): string | undefined {
     return this.#problem;
   }
@@ -75,7 +75,7 @@ export class RuleLoop {
     }
   }
 
-  /** True when the node is as it should be. */
+  /** True if the rules are in sync. */
   async #step(): Promise<boolean> {
     const { clock, departures, flows, forwarder, logger, metrics, onChanges, view } = this.#world;
     this.#followNodeAddresses();
@@ -101,7 +101,7 @@ export class RuleLoop {
       if (!(error instanceof AppError)) throw error;
       metrics.failed();
       const problem = messageOf(error);
-      if (problem !== this.#problem) logger.log("warn", "rules not written", { reason: problem });
+      if (problem !== this.#problem) logger.log("warn", "failed to sync the proxy rules", { reason: problem });
       this.#problem = problem;
       this.#waitingSinceMs ??= startMs;
       return false;
@@ -123,10 +123,10 @@ export class RuleLoop {
     try {
       const isIntact = await forwarder.check();
       if (!isIntact && this.#problem === undefined)
-        logger.log("warn", "somebody changed the rules: writing them again");
+        logger.log("warn", "the proxy rules were changed externally; rewriting them");
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      logger.log("warn", "cannot look at the rules", { reason: messageOf(error) });
+      logger.log("warn", "failed to check the proxy rules", { reason: messageOf(error) });
     }
   }
 }

@@ -1,12 +1,12 @@
-// What the API says about Services, and what this node has to forward for those that changed.
+// Watches Services and EndpointSlices, and computes this node's forwards for the Services that changed.
 import { keyOf, objectKey, resources, type EndpointSlice, type Service } from "@keelson/api";
 import { Claims, forwardsOf, type Forward, type Reserved, reservedOf, withoutReserved } from "@keelson/netrules";
 import type { Informer, Informers } from "@keelson/control";
 import { NodeView } from "./node-view.ts";
 
 /**
- * Whether Services lead to a pod: `open` when it gets new connections, `closing` when it is ending and may have old ones,
- * `none` when it serves nobody.
+ * A pod's state as an endpoint: `open` if it gets new connections, `closing` if it is terminating and may have existing
+ * ones, `none` if it serves no Service.
  */
 export type Door = "open" | "closing" | "none";
 
@@ -14,7 +14,7 @@ export type Door = "open" | "closing" | "none";
 export type ForwardChanges = ReadonlyMap<string, readonly Forward[]>;
 
 const serviceLabel = "kubernetes.io/service-name";
-/** Headless Services, and those that another proxy serves, never get here. */
+/** Filters out headless Services and those of another proxy. */
 const ours = "!service.kubernetes.io/service-proxy-name,!service.kubernetes.io/headless";
 
 const apiService = "default/kubernetes";
@@ -22,7 +22,7 @@ const apiService = "default/kubernetes";
 export type ServiceViewOptions = {
   /** Ports that no Service may take on a node's address, besides those of the API servers. */
   readonly reservedPorts: readonly number[];
-  /** Called for a port of a Service that is not forwarded in full because of that. */
+  /** Called for a Service port that is not fully forwarded because it claims a reserved port. */
   readonly onReserved: (forward: Forward) => void;
 };
 
@@ -77,7 +77,7 @@ export class ServiceView {
     return conditions.some(({ serving }) => serving !== false) ? "closing" : "none";
   }
 
-  /** Lets `takeChanges` tell everything again. */
+  /** Makes the next `takeChanges` return every Service. */
   changeAll(): void {
     for (const service of this.#services.list()) this.#changed.add(keyOf(service));
   }
@@ -101,7 +101,7 @@ export class ServiceView {
       const { forwards, others } = this.#claims.claim(key, service?.metadata.creationTimestamp ?? "", wanted);
       changes.set(key, forwards);
       for (const other of others) {
-        // Once more, if it was looked at already.
+        // Process it again, even if it was already visited.
         open.delete(other);
         open.add(other);
       }

@@ -1,4 +1,4 @@
-// The proxy as a service: follows Services and their endpoints, and keeps what this node forwards in step.
+// The Service proxy: watches Services and their endpoints, and keeps this node's forwarding rules in sync.
 import { createPrng, productVersion, toHex } from "@keelson/base";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
 import { createApiClient, createInformers, type ApiClient, type ClientConfig, type Informers } from "@keelson/control";
@@ -21,7 +21,7 @@ export type ProxyWorld = {
   readonly telemetry: Telemetry;
   readonly httpClient: HttpClient;
   readonly httpServer: HttpServer;
-  /** Where the API servers are, and who this process is to them. */
+  /** The API servers' addresses and this process's credentials. */
   readonly api: ClientConfig;
   readonly programs: Programs;
   readonly forwarder: Forwarder;
@@ -95,7 +95,7 @@ class Proxy implements Service {
     this.#informers.start(scope);
     scope.run("ports", (own) => this.#ports.run(own));
     scope.run("rules", async (own) => {
-      // The rules of an earlier proxy are better than half of the new ones.
+      // Keep the previous proxy's rules until the informers have synced; a partial view would drop Services.
       await this.#informers.synced();
       await this.#rules.run(own);
     });

@@ -1,4 +1,4 @@
-// Addresses that this process answers when it forwards by itself, and the endpoints behind each.
+// The frontends of the userspace mode: the addresses that it listens on, and the endpoints of each.
 import { coversAddress, type Endpoint, type Family, type Forward } from "@keelson/netrules";
 
 export type Door = {
@@ -7,12 +7,12 @@ export type Door = {
   readonly address: string;
   /** At least one. */
   readonly endpoints: readonly Endpoint[];
-  /** A client stays with its endpoint until it was silent for so long. */
+  /** The timeout of ClientIP session affinity; undefined without affinity. */
   readonly affinitySeconds: number | undefined;
   readonly lets: (client: string) => boolean;
 };
 
-/** By protocol and address. Without endpoints there is no door: the kernel refuses clients at once. */
+/** By protocol and address. A Service without endpoints gets no listener, so the kernel rejects its clients at once. */
 export function doorsOf(
   forwards: Iterable<Forward>,
   nodeAddresses: Readonly<Record<Family, readonly string[]>>,

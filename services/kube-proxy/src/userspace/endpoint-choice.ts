@@ -1,4 +1,4 @@
-// Which endpoint a client gets: the next in turn, or with session affinity the one that it had.
+// Picks a client's endpoint: round robin or, with session affinity, its previous one.
 import type { Endpoint } from "@keelson/netrules";
 import { clientsMax } from "../limits.ts";
 import { addressText, type Door } from "./doors.ts";
@@ -6,7 +6,7 @@ import { addressText, type Door } from "./doors.ts";
 type Known = { readonly endpoint: string; readonly seenMs: number };
 
 export class EndpointChoice {
-  /** Those that were silent for longest come first. */
+  /** Least recently used first. */
   readonly #clients = new Map<string, Known>();
   #turn = 0;
 
@@ -21,7 +21,7 @@ export class EndpointChoice {
     return [...own, ...order.filter((endpoint) => !own.includes(endpoint))];
   }
 
-  /** The client was sent there. */
+  /** Records the endpoint that the client was sent to. */
   took(
     { affinitySeconds }: Door,
     client: string,

@@ -1,4 +1,4 @@
-// The link that holds the addresses of Services, so that packets to them end on this node. Nothing is behind it.
+// The dummy interface that holds the Service addresses, so that packets to them are delivered locally.
 import { AppError } from "@keelson/base";
 import { addressesOf, type Family } from "@keelson/netrules";
 import type { Programs } from "@keelson/ports";
@@ -6,9 +6,9 @@ import type { Programs } from "@keelson/ports";
 export const ownLink = "keelson-proxy";
 
 export type NodeAddresses = {
-  /** On our link; undefined when there is none. */
+  /** The addresses of the dummy interface; undefined if it does not exist. */
   readonly own: readonly string[] | undefined;
-  /** On all others but loopback. */
+  /** The addresses of all other interfaces except loopback. */
   readonly node: Readonly<Record<Family, readonly string[]>>;
 };
 
@@ -38,7 +38,7 @@ export async function setAddresses(
 ): Promise<void> {
   const [before, after] = [new Set(own), new Set(wanted)];
   const lines = [
-    // A bridge without ports: the one kind of empty link that every kernel with containers has.
+    // A bridge without ports: unlike the dummy driver, every kernel that runs containers has it.
     ...(own === undefined ? [`link add ${ownLink} type bridge`, `link set ${ownLink} up`] : []),
     ...[...before].filter((address) => !after.has(address)).map((address) => `address del ${whole(address)}`),
     ...[...after].filter((address) => !before.has(address)).map((address) => `address add ${whole(address)} nodad`),

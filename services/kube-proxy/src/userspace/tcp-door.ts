@@ -1,4 +1,5 @@
-// One address for TCP: each connection is joined with one to an endpoint. An endpoint that does not answer is passed over.
+// A TCP listener of the userspace mode. Each connection is proxied to an endpoint; an endpoint that does not accept is
+// skipped.
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock, ConnectionListener, Connections } from "@keelson/ports";
 import { connectionsMax, connectTimeoutMs, endpointTriesMax } from "../limits.ts";
@@ -28,7 +29,7 @@ export class TcpDoor {
     this.#door = door;
   }
 
-  /** No new connections; those that exist go on. */
+  /** Stops accepting; existing connections continue. */
   shut(): void {
     this.#listener?.retire();
   }
@@ -48,7 +49,7 @@ export class TcpDoor {
         this.#choice.took(door, from, { endpoint, nowMs: clock.monoMs() });
         return stream;
       } catch (error) {
-        if (!(error instanceof AppError)) throw error; // the next one may answer
+        if (!(error instanceof AppError)) throw error; // try the next endpoint
       }
     }
     return undefined;
@@ -61,6 +62,6 @@ async function pass(from: ByteStream, to: ByteStream): Promise<void> {
     to.end();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    to.cut(); // as the other side did
+    to.cut(); // propagate the reset
   }
 }

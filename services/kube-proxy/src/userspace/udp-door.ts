@@ -1,4 +1,4 @@
-// One address for UDP: each client has a socket towards its endpoint, until it is silent for a while.
+// A UDP listener of the userspace mode. Each client has a socket to its endpoint until it has been idle for a while.
 import { AppError } from "@keelson/base";
 import type { Endpoint } from "@keelson/netrules";
 import type { Clock, DatagramPeer, Datagrams, DatagramSocket, Timer } from "@keelson/ports";
@@ -26,7 +26,7 @@ export class UdpDoor {
     });
   }
 
-  /** Clients of other endpoints move to these. */
+  /** Sets the endpoints. Clients of a removed endpoint move to one of these. */
   lead(door: Door): void {
     this.#door = door;
     const kept = new Set(door.endpoints.map(({ address, port }) => addressText(address, port)));
@@ -48,7 +48,7 @@ export class UdpDoor {
     (await client.socket)?.send(bytes, client.endpoint);
   }
 
-  /** Undefined: there are too many. */
+  /** Undefined if there are too many clients. */
   #add(id: string, from: DatagramPeer): Client | undefined {
     const { clock, datagrams } = this.#world;
     const [endpoint] = this.#choice.order(this.#door, from.address, clock.monoMs());

@@ -1,5 +1,5 @@
-// Forwards by itself, for nodes without any packet filter: slower, endpoints see the node as their client, and Services
-// rest while the proxy does.
+// The userspace mode, for nodes without a packet filter. It is slower, endpoints see the node as the client, and
+// Services are down while the proxy is.
 import { AppError } from "@keelson/base";
 import { coversAddress, type Family, type Forward } from "@keelson/netrules";
 import type { Clock, Connections, Datagrams, Programs } from "@keelson/ports";
@@ -23,7 +23,7 @@ export class UserspaceForwarder implements Forwarder {
   /** By protocol and address. */
   readonly #doors = new Map<string, TcpDoor | UdpDoor>();
   #nodePortCidrs: readonly string[] | undefined;
-  /** What the node had at the last write; undefined when something changed since. */
+  /** The node's addresses at the last write; undefined if something changed since. */
   #addresses: string | undefined;
 
   constructor(world: UserspaceWorld) {
@@ -42,7 +42,7 @@ export class UserspaceForwarder implements Forwarder {
     this.#addresses = undefined;
   }
 
-  /** Address by address: one that another program has is told, and the others are opened all the same. */
+  /** Not atomic: an address that another program uses is reported, and the others are still opened. */
   async write(): Promise<void> {
     if (this.#addresses !== undefined) return;
     const { programs } = this.#world;
@@ -82,7 +82,7 @@ export class UserspaceForwarder implements Forwarder {
     return this.#addresses !== undefined;
   }
 
-  /** The node's addresses that answer node ports. */
+  /** The node's addresses that serve node ports. */
   #answering({ node }: NodeAddresses, family: Family): readonly string[] {
     const cidrs = this.#nodePortCidrs;
     return cidrs === undefined ? node[family] : node[family].filter((address) => coversAddress(cidrs, address, family));
