@@ -1,4 +1,4 @@
-// Wakes one loop. A ring while the loop is at work is not lost: the next wait ends at once.
+// Wakes one loop. A signal that arrives while the loop is working is not lost: the next wait returns at once.
 import type { Clock, Scope } from "@keelson/ports";
 
 export class Bell {
@@ -15,7 +15,7 @@ export class Bell {
     this.#finish?.();
   }
 
-  /** Until it rings, the scope stops, or this time has passed. */
+  /** Waits for a signal, for the scope to stop, or for `limitMs`. */
   async wait(scope: Scope, limitMs: number): Promise<void> {
     if (!this.#rung)
       await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-// Takes away what this program made on the machine. Pods keep the links and addresses that the runtime gave them.
+// Removes what this program created on the machine. Pods keep the interfaces and addresses that the runtime gave them.
 import type { Disk, Programs } from "@keelson/ports";
 import { cniFileName } from "./cni-config.ts";
 import { removeOverlay } from "./machine/overlay.ts";

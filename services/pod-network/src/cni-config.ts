@@ -1,6 +1,6 @@
-// The CNI configuration that the container runtime starts pods with. Each pod hangs on a link of its own and every
-// packet of a pod is routed by the node (`ptp`, not `bridge`): so the packet filter sees also what two pods of one
-// node say to each other, with no bridge module in the kernel.
+// The CNI configuration for the container runtime. Each pod has its own veth pair and the node routes all of its
+// packets (`ptp`, not `bridge`), so the packet filter also sees traffic between pods of one node without the kernel's
+// bridge module.
 
 export const cniFileName = "10-keelson.conflist";
 
@@ -8,7 +8,7 @@ export type CniOptions = {
   /** `10.244.1.0/24`. */
   readonly podCidr: string;
   readonly mtu: number;
-  /** Where host-local keeps which addresses are taken. */
+  /** Where the host-local IPAM plug-in stores its allocations. */
   readonly dataDir: string;
 };
 

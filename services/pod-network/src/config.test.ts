@@ -9,7 +9,7 @@ it("names every problem", () => {
     problems: [
       "--kubeconfig is required",
       '--node-ip must be an IPv4 address, not "node-1"',
-      '--pod-cidr must be addresses like 10.244.0.0/16, not "10.244.1.0"',
+      '--pod-cidr must be a CIDR such as 10.244.0.0/16, not "10.244.1.0"',
       "--cluster-cidr: fd00::/8 is IPv6; pods have IPv4 addresses only",
     ],
   });

@@ -5,36 +5,40 @@ import { flagsHelp, type FlagSpec } from "@keelson/process";
 
 const spec = {
   ...clientFlags,
-  "node-name": { kind: "string", default: undefined, help: "name of this machine's Node (default: the host's name)" },
+  "node-name": { kind: "string", default: undefined, help: "name of this machine's Node (default: the hostname)" },
   "node-ip": {
     kind: "string",
     default: undefined,
-    help: "address of this machine that other nodes reach (default: the Node's InternalIP)",
+    help: "IP address at which other nodes reach this machine (default: the Node's InternalIP)",
   },
-  "pod-cidr": { kind: "string", default: undefined, help: "pod addresses of this node until its Node has a podCIDR" },
+  "pod-cidr": { kind: "string", default: undefined, help: "pod CIDR to use until the Node has spec.podCIDR" },
   "cluster-cidr": {
     kind: "list",
     default: [],
-    help: "pod addresses of the whole cluster: what pods send there keeps its source address",
+    help: "pod CIDRs of the cluster; pod traffic to them is not masqueraded",
   },
   "cni-conf-dir": {
     kind: "string",
     default: "/etc/cni/net.d",
-    help: "where the runtime looks for its CNI configuration",
+    help: "directory from which the container runtime reads its CNI configuration",
   },
-  "cni-bin-dir": { kind: "string", default: "/usr/lib/cni", help: "where the CNI plug-ins are" },
+  "cni-bin-dir": { kind: "string", default: "/usr/lib/cni", help: "directory of the CNI plug-ins" },
   "cni-data-dir": {
     kind: "string",
     default: "/var/lib/cni/networks",
-    help: "where the addresses given to pods are kept",
+    help: "directory in which pod IP allocations are stored",
   },
   mode: {
     kind: "string",
     default: "auto",
     oneOf: ["auto", "routes", "vxlan"],
-    help: "how pods of other nodes are reached; auto: routes to nodes on the same network, VXLAN to others",
+    help: "how to reach pods on other nodes; auto uses direct routes within the node's subnet and VXLAN otherwise",
   },
-  cleanup: { kind: "bool", default: false, help: "remove everything this program made on this machine, and end" },
+  cleanup: {
+    kind: "bool",
+    default: false,
+    help: "remove everything that this program created on this machine, and exit",
+  },
 } as const satisfies FlagSpec;
 
 export type PodNetworkConfig = {
@@ -51,7 +55,7 @@ export type PodNetworkConfig = {
   readonly cleanup: boolean;
 };
 
-export const podNetworkHelp = `keelson-pod-network: connects the pods of one node with each other, with other nodes' pods and with the outside.
+export const podNetworkHelp = `keelson-pod-network: sets up pod networking on one node: routes, VXLAN overlay, masquerading and NetworkPolicy.
 
 ${flagsHelp(spec)}`;
 
@@ -59,7 +63,7 @@ export type PodNetworkConfigResult =
   | { readonly ok: true; readonly config: PodNetworkConfig; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Reads flags and environment; all problems at once. */
+/** Parses flags and environment variables, and reports all problems together. */
 export function parsePodNetworkConfig(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
@@ -92,7 +96,7 @@ export function parsePodNetworkConfig(
 }
 
 function checkCidr(flag: string, cidr: string, problems: string[]): void {
-  if (!isCidr(cidr)) problems.push(`--${flag} must be addresses like 10.244.0.0/16, not "${cidr}"`);
+  if (!isCidr(cidr)) problems.push(`--${flag} must be a CIDR such as 10.244.0.0/16, not "${cidr}"`);
   else if (ipFamily(cidr.split("/")[0] ?? "") !== 4)
     problems.push(`--${flag}: ${cidr} is IPv6; pods have IPv4 addresses only`);
 }

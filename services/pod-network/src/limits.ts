@@ -1,10 +1,12 @@
-// Bounds of keelson-pod-network.
+// Limits and intervals of keelson-pod-network.
 
-/** Between looks at the machine, which others change too: routes vanish with a link, tables by hand. */
+/**
+ * The resync interval. The machine can change externally: routes vanish with their interface, and people edit tables.
+ */
 export const lookAgainMs = 10_000;
-/** After a step that failed: first pause, then doubled up to `lookAgainMs`. */
+/** Initial backoff after a failure; it doubles up to `lookAgainMs`. */
 export const retryMinMs = 250;
-/** Changes that come within this time are one. */
+/** Changes within this time are batched. */
 export const gatherMs = 20;
-/** After this the packet filter is written anew as a whole: a look at it leaves out the elements of its sets. */
+/** Interval of full rewrites of the table, needed because the periodic check does not compare set elements. */
 export const rewriteMs = 10 * 60_000;

@@ -1,4 +1,4 @@
-// The pod network of one node as others may run it.
+// The public API of the pod network service.
 export type { PodNetworkConfig } from "./config.ts";
 export { parsePodNetworkConfig, podNetworkHelp } from "./config.ts";
 export type { PodNetworkWorld } from "./service.ts";

@@ -1,4 +1,4 @@
-// Tells everybody that pods of this node have a network: without it the node keeps the taint that holds pods off.
+// Sets the Node's condition NetworkUnavailable to False, which removes the taint that keeps pods off the node.
 import { formatTime, resources, type Node } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
@@ -26,7 +26,7 @@ export async function reportNetwork(client: ApiClient, clock: Clock, node: Node)
     { status: { conditions: [condition] } },
     { type: "strategic", subresource: "status" },
   );
-  // Gone since: the next Node of this name is told again.
+  // The Node was deleted; the condition is set again when it is recreated.
   if (!outcome.ok && outcome.status.code !== 404)
     throw new AppError("node.refused", outcome.status.message, { retryable: true });
 }

@@ -1,4 +1,4 @@
-// Proves which nodes count as reachable, and that a kubelet's reports wake nobody.
+// Proves which nodes count as reachable, and that a kubelet's status updates trigger no sync.
 import type { Node } from "@keelson/api";
 import { expect, it } from "vitest";
 import { differs, essenceOfNode, otherNodes } from "./node.ts";

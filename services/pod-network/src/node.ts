@@ -1,7 +1,7 @@
-// What a Node says about its place in the pod network.
+// Reads a Node's pod CIDR and address.
 import { ipFamily, type Change, type Node } from "@keelson/api";
 
-/** The node's IPv4 pod addresses. */
+/** The node's IPv4 pod CIDR. */
 export function podCidrOf(node: Node | undefined): string | undefined {
   const { podCIDR, podCIDRs } = node?.spec ?? {};
   return [podCIDR ?? "", ...(podCIDRs ?? [])].find((cidr) => ipFamily(cidr.split("/")[0] ?? "") === 4);
@@ -17,7 +17,7 @@ export function nodeAddress(node: Node | undefined): string | undefined {
 export type OtherNode = {
   readonly address: string;
   readonly podCidr: string;
-  /** Of its pod addresses; no pod has it. */
+  /** The first address of its pod CIDR, which no pod has. */
   readonly first: string;
 };
 
@@ -33,7 +33,7 @@ export function firstAddress(podCidr: string): string {
   return podCidr.split("/")[0] ?? "";
 }
 
-/** The part of a Node that this program reads; what a kubelet reports all the time is not in it. */
+/** The fields of a Node that this program uses, without those that the kubelet updates frequently. */
 export function essenceOfNode({ metadata, spec, status }: Node): Node {
   const conditions = (status?.conditions ?? []).filter(({ type }) => type === "NetworkUnavailable");
   return {
@@ -43,7 +43,7 @@ export function essenceOfNode({ metadata, spec, status }: Node): Node {
   };
 }
 
-/** False for an update that leaves what `essence` takes from the object as it was. */
+/** False for an update that does not change the fields that `essence` selects. */
 export function differs<T>(change: Change<T>, essence: (object: T) => unknown): boolean {
   if (change.kind !== "updated") return true;
   return JSON.stringify(essence(change.previous)) !== JSON.stringify(essence(change.object));

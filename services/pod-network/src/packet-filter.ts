@@ -1,5 +1,5 @@
-// The table that filters and masquerades pods' packets, as nft keeps it: small changes while it is ours, all of it anew
-// after a start, after a failure, and when someone's hand changed it.
+// Writes the nftables table that filters and masquerades pod traffic. Updates are incremental. The whole table is
+// rewritten at startup, after a failure, and after an external change.
 import { changeTable, replaceTable, type NftTable } from "@keelson/netrules";
 import type { Clock, Programs } from "@keelson/ports";
 import { lookAgainMs, rewriteMs } from "./limits.ts";
@@ -7,7 +7,7 @@ import { run } from "./machine/run.ts";
 
 const table = "ip keelson-pods";
 
-/** By the chain that dropped them: no policy allowed them in or out, or their pod borrowed an address. */
+/** By chain: denied by ingress or egress policies, or sent with a spoofed source address (`borrowed`). */
 export type DroppedPackets = { readonly ingress: number; readonly egress: number; readonly borrowed: number };
 
 const noPackets: DroppedPackets = { ingress: 0, egress: 0, borrowed: 0 };
@@ -17,12 +17,12 @@ export class PacketFilter {
   readonly #clock: Clock;
   /** What the kernel holds; undefined when that is not certain. */
   #written: NftTable | undefined;
-  /** The kernel's own words for its chains. */
+  /** The kernel's listing of the chains after the last write. */
   #listing = "";
   #lookAtMs = 0;
   #rewriteAtMs = 0;
   #counted = noPackets;
-  /** Since this process started, as of the last look. */
+  /** Since this process started, as of the last check. */
   dropped = noPackets;
 
   constructor(programs: Programs, clock: Clock) {
@@ -65,7 +65,7 @@ export class PacketFilter {
     const count = (chain: keyof DroppedPackets): number =>
       Number(new RegExp(`chain ${chain} \\{[^}]*counter packets (\\d+)`).exec(listing)?.[1] ?? 0);
     const now = { ingress: count("ingress"), egress: count("egress"), borrowed: count("borrowed") };
-    // A chain that was written anew counts from 0.
+    // The counters of a rewritten chain restart at 0.
     const total = (chain: keyof DroppedPackets): number =>
       this.dropped[chain] + now[chain] - (now[chain] >= this.#counted[chain] ? this.#counted[chain] : 0);
     this.dropped = { ingress: total("ingress"), egress: total("egress"), borrowed: total("borrowed") };

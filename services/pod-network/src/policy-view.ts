@@ -1,5 +1,5 @@
-// NetworkPolicies and everything they speak of: every pod of the cluster, namespaces, add-ons. Followed only once there
-// is a policy: without one, no node needs to know every pod.
+// Watches NetworkPolicies and the objects they select: all pods, namespaces and add-ons. Those are watched only once a
+// policy exists, so that otherwise no node has to cache every pod.
 import {
   resources,
   type Container,
@@ -30,7 +30,7 @@ export class PolicyView {
   readonly #onChange: () => void;
   readonly #policies: Informer<NetworkPolicy>;
   #subjects: Subjects | undefined;
-  /** Compiled once for many changes of pods. */
+  /** Cached, because pod changes do not affect it. */
   #rules: readonly PolicyRules[] | undefined;
 
   constructor(informers: Informers, onChange: () => void) {
@@ -40,7 +40,7 @@ export class PolicyView {
     this.#policies.onChange(() => this.#compileAgain());
   }
 
-  /** Undefined until all of it is known. */
+  /** Undefined until the informers have synced. */
   get(): KnownPolicies | undefined {
     if (!this.#policies.synced) return undefined;
     if (this.#policies.size === 0) return { policies: [], pods: [] };
@@ -76,7 +76,7 @@ export class PolicyView {
   }
 }
 
-/** An address may already be a new pod's when the news of its last owner's end is still to come. */
+/** An address may be reused before the termination of its previous pod has been observed. */
 function latestAtEachAddress(pods: readonly Pod[]): readonly PolicyPod[] {
   const latest = new Map<string, PolicyPod>();
   for (const pod of pods) {

@@ -1,6 +1,6 @@
-// The pod network of one node, in three parts that are kept up side by side: routes to other nodes' pods, the packet
-// filter, and the door for new pods (the runtime's CNI configuration and the Node's condition). The door opens when the
-// packet filter stands: no pod starts that its policies could not reach.
+// The pod network of one node, as three concurrent reconcilers: routes to other nodes' pods, the packet filter, and the
+// CNI configuration with the Node's condition. The third waits for the packet filter, so that no pod starts before
+// policies can be enforced.
 import { isStrictlyWithin, resources, type Node } from "@keelson/api";
 import { AppError, createPrng, toHex } from "@keelson/base";
 import { podTable } from "@keelson/netrules";
@@ -25,7 +25,7 @@ export type PodNetworkWorld = {
   readonly entropy: Entropy;
   readonly scope: OwnedScope;
   readonly telemetry: Telemetry;
-  /** The API server, as the user of this process; closed when the service stops. */
+  /** The API client; closed when the service stops. */
   readonly client: ApiClient;
   readonly disk: Disk;
   /** Run in the node's network namespace. */
@@ -33,7 +33,7 @@ export type PodNetworkWorld = {
   readonly hostname: string;
 };
 
-/** The pods' network; what it made goes on working when it stops. */
+/** The routes and rules that the service created keep working after it stops. */
 export function createPodNetworkService(world: PodNetworkWorld, config: PodNetworkConfig): Service {
   return new PodNetwork(world, config);
 }
@@ -60,8 +60,8 @@ class PodNetwork implements Service {
     this.#filter = new PacketFilter(programs, clock);
     const common = { clock, logger };
     this.#routes = new Upkeep({ ...common, what: "routes to other nodes", step: () => this.#keepRoutes() });
-    this.#rules = new Upkeep({ ...common, what: "packet filter of pods", step: () => this.#keepFilter() });
-    this.#door = new Upkeep({ ...common, what: "start of new pods", step: () => this.#openDoor(), after: this.#rules });
+    this.#rules = new Upkeep({ ...common, what: "pod packet filter", step: () => this.#keepFilter() });
+    this.#door = new Upkeep({ ...common, what: "CNI configuration", step: () => this.#openDoor(), after: this.#rules });
     this.#nodes = this.#informers.of<Node>(resources.nodes, { transform: essenceOfNode });
     this.#nodes.onChange((change) => {
       if (differs(change, ({ spec, status }) => [spec, status])) for (const one of this.#upkeeps()) one.ring();
@@ -69,7 +69,7 @@ class PodNetwork implements Service {
     this.#policies = new PolicyView(this.#informers, () => this.#rules.ring());
     const dropped = telemetry.metrics.gauge(
       "keelson_pod_network_dropped_packets",
-      "Packets that no NetworkPolicy allowed in or out, or that came under another's address.",
+      "Packets dropped by NetworkPolicy (ingress, egress) or for a spoofed source address (borrowed).",
     );
     telemetry.metrics.onCollect(() => {
       for (const [chain, packets] of Object.entries(this.#filter.dropped)) dropped.set(packets, { chain });
@@ -80,7 +80,7 @@ class PodNetwork implements Service {
     const { scope } = this.#world;
     this.#informers.start(scope);
     scope.run("pod network", async () => {
-      // What a predecessor left is better than what half of the cluster's state would make of it.
+      // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
       for (const one of this.#upkeeps()) scope.run("upkeep", () => one.run(scope));
     });
@@ -100,19 +100,20 @@ class PodNetwork implements Service {
     return [this.#routes, this.#rules, this.#door];
   }
 
-  /** The node's own pod addresses. */
+  /** This node's pod CIDR. */
   #podCidr(): string {
     const podCidr = podCidrOf(this.#nodes.get(this.#nodeName)) ?? this.#config.podCidr;
     if (podCidr === undefined) throw new AppError("node.no-pod-cidr", `node ${this.#nodeName} has no pod CIDR yet`);
     return podCidr;
   }
 
-  /** Where this machine meets the others. */
+  /** The interface and address through which other nodes reach this one. */
   async #uplink(): Promise<Uplink & { readonly address: string }> {
     const address = this.#config.nodeIp ?? nodeAddress(this.#nodes.get(this.#nodeName));
     if (address === undefined) throw new AppError("node.no-address", `node ${this.#nodeName} has no InternalIP yet`);
     const uplink = await findUplink(this.#world.programs, address);
-    if (uplink === undefined) throw new AppError("node.no-uplink", `no link of this machine has address ${address}`);
+    if (uplink === undefined)
+      throw new AppError("node.no-uplink", `no interface of this machine has address ${address}`);
     return { ...uplink, address };
   }
 
@@ -137,7 +138,8 @@ class PodNetwork implements Service {
     const { programs } = this.#world;
     const podCidr = this.#podCidr();
     const known = this.#policies.get();
-    if (known === undefined) throw new AppError("cluster.unknown", "the pods that policies speak of are not known yet");
+    if (known === undefined)
+      throw new AppError("cluster.unknown", "the pods that NetworkPolicies select have not been synced yet");
     const { clusterCidrs } = this.#config;
     await this.#filter.write(podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, ...known }));
     await run(programs, "sysctl", ["-q", "-w", "net.ipv4.ip_forward=1"]);

@@ -1,18 +1,18 @@
-// Keeps one part of the machine as it should be: a step that looks and mends, run when something changed, every few
-// seconds in any case (others change machines too), and again soon after it failed.
+// A reconcile loop for one part of the machine's network. It runs after each change, every few seconds to correct
+// drift, and with backoff after a failure.
 import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { Bell } from "./bell.ts";
 import { gatherMs, lookAgainMs, retryMinMs } from "./limits.ts";
 
 export type UpkeepOptions = {
-  /** As it reads in `pods' routes are as they should be`. */
+  /** The name of the part, for logs and readiness messages. */
   readonly what: string;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Throws AppError when it could not be done. */
   readonly step: () => Promise<void>;
-  /** Must be as it should be first. */
+  /** A reconciler that must have succeeded first. */
   readonly after?: Upkeep;
 };
 
@@ -20,13 +20,13 @@ export class Upkeep {
   readonly #options: UpkeepOptions;
   readonly #bell: Bell;
   readonly #next: Upkeep[] = [];
-  /** Why it is not as it should be. */
+  /** Why the part is out of sync, if it is. */
   problem: string | undefined;
 
   constructor(options: UpkeepOptions) {
     this.#options = options;
     this.#bell = new Bell(options.clock);
-    this.problem = `${options.what}: not looked at yet`;
+    this.problem = `${options.what}: not synced yet`;
     if (options.after !== undefined) options.after.#next.push(this);
   }
 
@@ -63,7 +63,7 @@ export class Upkeep {
 
   #report(): void {
     const { logger, what } = this.#options;
-    if (this.problem === undefined) logger.log("info", `${what}: as they should be`);
+    if (this.problem === undefined) logger.log("info", `${what}: synced`);
     else logger.log("warn", this.problem);
     for (const next of this.#next) next.ring();
   }

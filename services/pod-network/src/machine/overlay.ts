@@ -1,19 +1,18 @@
-// The way to nodes that are not on this node's own network: a link that wraps packets between pods into UDP between
-// nodes (VXLAN). A node's end of it has the first address of its pods, and a hardware address that follows from that, so
-// that every node can name every other's end without asking anybody.
+// The VXLAN overlay, for nodes outside this node's subnet. A node's tunnel endpoint (VTEP) has the first address of its
+// pod CIDR and a MAC address derived from it, so every node can compute the other endpoints without coordination.
 import type { Programs } from "@keelson/ports";
 import { run } from "./run.ts";
 
 export const overlayLink = "keelson-vxlan";
-/** Bytes that the wrapping takes from every packet. */
+/** The encapsulation overhead per packet. */
 export const overlayBytes = 50;
 const port = "8472";
 
-/** One node's end. */
+/** One node's VXLAN tunnel endpoint. */
 export type OverlayEnd = {
-  /** Where packets to the node are sent. */
+  /** The node's IP address. */
   readonly address: string;
-  /** The first address of its pods, which no pod has. */
+  /** The first address of its pod CIDR, which no pod has. */
   readonly first: string;
 };
 
@@ -22,7 +21,10 @@ type LinkEntry = {
   readonly linkinfo?: { readonly info_data?: { readonly local?: string } };
 };
 
-/** Makes the link, and names its other ends. Ends of nodes that are gone stay in its tables: no route leads there. */
+/**
+ * Creates the interface, and the neighbour and FDB entries of the other nodes. Entries of deleted nodes remain, but no
+ * route uses them.
+ */
 export async function setOverlay(
   programs: Programs,
   own: OverlayEnd & { readonly mtu: number },
@@ -40,7 +42,7 @@ export async function setOverlay(
           `link add ${overlayLink} address ${hardwareAddress} type vxlan id 1 local ${own.address} dstport ${port} nolearning`,
         ]),
     `link set ${overlayLink} mtu ${own.mtu - overlayBytes} up`,
-    // What the node itself sends to pods over there comes from here, so that answers take the same way.
+    // The source address of the node's own traffic to remote pods, so that replies also use the overlay.
     `address replace ${own.first}/32 dev ${overlayLink}`,
     ...others.map(
       (end) => `neighbour replace ${end.first} lladdr ${hardwareAddressOf(end)} dev ${overlayLink} nud permanent`,
@@ -51,7 +53,7 @@ export async function setOverlay(
   await run(programs, "bridge", ["-batch", "-"], `${ways.join("\n")}\n`);
 }
 
-/** Nothing happens where there is none. */
+/** Does nothing if the interface does not exist. */
 export async function removeOverlay(programs: Programs): Promise<void> {
   const shown = await programs.run("ip", ["link", "show", overlayLink]);
   if (shown.code === 0) await run(programs, "ip", ["link", "delete", overlayLink]);

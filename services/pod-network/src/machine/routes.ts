@@ -1,5 +1,5 @@
-// Routes to the pods of other nodes. Ours carry a protocol number of their own, so that what a predecessor left behind
-// is found and nobody else's route is ever touched.
+// Routes to the pods of other nodes. They carry a protocol number of their own, so that routes left by an earlier run
+// are found and other programs' routes are never touched.
 import type { Programs } from "@keelson/ports";
 import type { OtherNode } from "../node.ts";
 import { overlayLink } from "./overlay.ts";
@@ -8,7 +8,7 @@ import { run } from "./run.ts";
 /** In no list of /etc/iproute2/rt_protos. */
 const routeProtocol = "107";
 
-/** Destination → how to get there, as `ip route` says it: `via ADDRESS`, `unreachable`. */
+/** Destination → next hop, in the syntax of `ip route`: `via ADDRESS`, `unreachable`. */
 export type Routes = ReadonlyMap<string, string>;
 
 type RouteEntry = {
@@ -20,8 +20,8 @@ type RouteEntry = {
 };
 
 /**
- * One route per other node, through the overlay where `isFar` says so. Of the own addresses, those that no pod has are
- * unreachable: without that the default route would send packets to them in circles.
+ * One route per other node, through the overlay where `isFar` says so. Unassigned addresses of this node's pod CIDR are
+ * unreachable; otherwise packets to them would loop through the default route.
  */
 export function wantedRoutes(
   others: readonly OtherNode[],
@@ -63,7 +63,7 @@ export async function presentRoutes(programs: Programs): Promise<Routes> {
   );
 }
 
-/** Brings the machine's routes to `wanted`; one that cannot be made does not keep the others from it. */
+/** Reconciles the machine's routes with `wanted`. A route that fails does not block the others. */
 export async function setRoutes(programs: Programs, wanted: Routes): Promise<number> {
   const changes = routeChanges(await presentRoutes(programs), wanted);
   if (changes.length > 0) await run(programs, "ip", ["-force", "-batch", "-"], `${changes.join("\n")}\n`);

@@ -1,4 +1,4 @@
-// Programs whose failure is an error: what they said becomes its message.
+// Runs a program that must succeed; its error output becomes the error's message.
 import { AppError } from "@keelson/base";
 import type { Programs } from "@keelson/ports";
 

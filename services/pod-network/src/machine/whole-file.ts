@@ -1,4 +1,4 @@
-// Small files that others read: written whole, and only when they differ.
+// Small files that other programs read. They are written atomically, and only if they differ.
 import { AppError, text, utf8 } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 
