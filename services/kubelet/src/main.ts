@@ -76,11 +76,11 @@ function firstLine(path: string): string {
   return contents(path).split("\n")[0] ?? "";
 }
 
-/** Empty where the host has no such file. */
+/** Empty if the host has no such file. */
 function contents(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
-    return ""; // another kind of system: the field stays empty
+    return ""; // not on this system: the field stays empty
   }
 }

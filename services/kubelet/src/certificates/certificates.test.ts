@@ -1,4 +1,4 @@
-// Proves when a kubelet renews its certificates, how it asks for them, and that those who follow the file find whole pairs.
+// Proves when and how a kubelet renews its certificates, and that readers of the file always find a matching pair.
 import { mkdtempSync, readlinkSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import {
@@ -25,7 +25,7 @@ const names: OwnNames = {
   addresses: ["fd00::1"],
 };
 const certificates = createOwnCertificates();
-// What it loads at first use comes in real time.
+// Load the lazy imports now, since that takes real time.
 beforeAll(async () => void (await certificates.request(names, certificates.newKey())));
 const newClock = () => createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
 

@@ -1,5 +1,5 @@
-// Proves that a kubelet always finds a way to a certificate: with bootstrap credentials at first, as itself later, and with
-// bootstrap credentials again when its certificate ended while nobody signed.
+// Proves that a kubelet always obtains a certificate: first with bootstrap credentials, then with its own, and with
+// bootstrap credentials again if its certificate expired while no signer ran.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { createNodeDisk, createNodeFileTree, readTextFile } from "@keelson/adapters";
@@ -17,7 +17,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
 let keys = 0;
-/** A certificate is the time at which it ends. */
+/** A fake certificate is its expiry time. */
 const certificates: OwnCertificates = {
   newKey: () => `key ${++keys}`,
   keyId: (key) => key.replace(" ", "-"),
@@ -29,7 +29,7 @@ const certificates: OwnCertificates = {
   selfSigned: async () => ({ certificate: "", key: "" }),
 };
 
-/** Signs for a minute, if it signs at all, for whoever has a token or a certificate that holds. */
+/** Issues one-minute certificates, while signing is on, to any client with a token or a valid certificate. */
 class Server {
   isSigning = true;
   readonly askedBy: string[] = [];

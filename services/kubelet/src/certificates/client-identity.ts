@@ -1,6 +1,6 @@
-// Who this kubelet is to the API servers. A machine that has no certificate yet asks for one with its bootstrap credentials and
-// writes the kubeconfig that names it; other programs of the node use that, too. Later the certificate is renewed before it ends,
-// and one that has ended all the same is asked for as at the beginning.
+// The kubelet's client certificate (TLS bootstrapping and rotation). A node without one requests it with its bootstrap
+// credentials and writes a kubeconfig that refers to it, which the node's other programs use too. The certificate is
+// renewed before it expires. If it expires anyway, the node bootstraps again.
 import { formatYaml } from "@keelson/api";
 import { AppError, encodeBase64, productVersion, utf8 } from "@keelson/base";
 import { type ApiClient, type ClientConfig, createApiClient, LiveKubeconfig } from "@keelson/control";
@@ -18,7 +18,7 @@ export type IdentityWorld = PairStoreWorld & {
 
 export type IdentityFiles = {
   readonly kubeconfig: string;
-  /** Undefined: there is no other way in than the kubeconfig. */
+  /** Undefined if the kubeconfig is the only credential. */
   readonly bootstrapKubeconfig: string | undefined;
   readonly certificates: string;
 };
@@ -43,12 +43,15 @@ export class ClientIdentity {
     };
   }
 
-  /** Resolves once the kubeconfig names a certificate that holds. Throws AppError when the bootstrap kubeconfig is of no use. */
+  /**
+   * Resolves once the kubeconfig refers to a valid certificate. Throws AppError if the bootstrap kubeconfig is
+   * unusable.
+   */
   async obtain(): Promise<void> {
     if (this.#hasIdentity()) return;
     const way = this.#wayIn();
     if (way === undefined) return;
-    this.#world.logger.log("info", "asking for a certificate with bootstrap credentials", {
+    this.#world.logger.log("info", "requesting a client certificate with bootstrap credentials", {
       kubeconfig: this.#files.bootstrapKubeconfig,
     });
     await this.#ask(way.client);
@@ -56,13 +59,13 @@ export class ClientIdentity {
     if (!this.#world.scope.stopped) await this.#writeKubeconfig(way.config);
   }
 
-  /** A new certificate in place of the one that `api` has; whoever follows the files takes it. */
+  /** Replaces the certificate that `api` uses; programs that watch the files reload it. */
   async renew(api: LiveKubeconfig): Promise<void> {
     const own = this.#clientOf(api);
     let way: WayIn | undefined;
     await this.#ask(() => {
       if (!this.#hasEnded(api.certificate)) return own;
-      way ??= this.#wayIn(); // it may end while one waits
+      way ??= this.#wayIn(); // it may expire during the wait
       return way?.client() ?? own;
     });
     own.close();
@@ -78,7 +81,7 @@ export class ClientIdentity {
       return !this.#hasEnded(this.#read(this.#files.kubeconfig).certificate);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", "the kubeconfig is of no use", { reason: error.message });
+      this.#world.logger.log("warn", "the kubeconfig is unusable", { reason: error.message });
       return false;
     }
   }
@@ -88,7 +91,7 @@ export class ClientIdentity {
     return facts === undefined || facts.endsMs <= this.#world.clock.wallMs();
   }
 
-  /** The bootstrap credentials, read again at each use: a token that has ended is replaced in the file. */
+  /** The bootstrap credentials, read again at each use so that an expired token can be replaced in the file. */
   #wayIn(): WayIn | undefined {
     if (this.#files.bootstrapKubeconfig === undefined) return undefined;
     // The installer removes the file once there is a certificate.
@@ -103,7 +106,7 @@ export class ClientIdentity {
       try {
         config.reload();
       } catch (error) {
-        if (!(error instanceof AppError)) throw error; // being written: what was there is used once more
+        if (!(error instanceof AppError)) throw error; // being rewritten: use the previous contents
       }
       return client;
     };
@@ -119,7 +122,7 @@ export class ClientIdentity {
     return createApiClient({ http: httpClient, clock, config, userAgent: `keelson-kubelet/${productVersion}` });
   }
 
-  /** The key waits on the disk for its certificate: who starts again meanwhile asks for the same. */
+  /** The key is stored before the request is made, so that after a restart the same request is resumed. */
   async #ask(client: () => ApiClient): Promise<void> {
     const { certificates, disk } = this.#world;
     const waiting = `${this.#files.certificates}/kubelet-client.key.tmp`;
@@ -133,7 +136,7 @@ export class ClientIdentity {
     if (certificate === undefined) return;
     await this.#pairs.write(certificate, key);
     await disk.remove(waiting);
-    this.#world.logger.log("info", "has a new client certificate", { file: this.#pairs.path });
+    this.#world.logger.log("info", "obtained a new client certificate", { file: this.#pairs.path });
   }
 
   async #writeKubeconfig({ servers, ca }: ClientConfig): Promise<void> {

@@ -1,4 +1,4 @@
-// The kubelet's credentials as its flags want them: obtained, followed and renewed.
+// Obtains, reloads and renews the kubelet's credentials, as its flags specify.
 import { AppError } from "@keelson/base";
 import { type ClientConfig, followKubeconfig, type KubeconfigWorld } from "@keelson/control";
 import type { OwnNames, Scope } from "@keelson/ports";
@@ -12,11 +12,11 @@ import { ServingCertificate } from "./serving-certificate.ts";
 
 export type CredentialsWorld = IdentityWorld &
   KubeconfigWorld & {
-    /** From 0 to 1, another each time. */
+    /** Returns a random number from 0 to 1. */
     readonly chance: () => number;
   };
 
-/** Waits for a certificate when the machine has none yet. `serving` undefined: the kubelet has no API of its own. */
+/** Waits for a certificate if the node has none yet. `serving` is undefined if the kubelet's API is disabled. */
 export async function openCredentials(
   world: CredentialsWorld,
   config: KubeletConfig,
@@ -43,7 +43,7 @@ export async function openCredentials(
   return { api, serving };
 }
 
-/** The folder for certificates as others can name it, made where it is used. */
+/** The absolute path of the certificate directory, which is created if it is used. */
 async function placeOf({ disk, files }: CredentialsWorld, { certificates }: KubeletConfig): Promise<string> {
   const { bootstrapKubeconfig, folder, renewsClient, renewsServing } = certificates;
   if (bootstrapKubeconfig === undefined && !renewsClient && !renewsServing) return folder;
@@ -72,9 +72,9 @@ function keepRenewed(world: CredentialsWorld, { names, current, renew }: Renewal
         await renew();
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        logger.log("warn", "a certificate was not renewed", { name: names.commonName, reason: error.message });
+        logger.log("warn", "failed to renew a certificate", { name: names.commonName, reason: error.message });
       }
-      // Until the files have been read again. An authority that leaves out a name is not asked without end, either.
+      // Wait for the files to be reloaded. This also limits the request rate if the CA omits a requested name.
       await scope.sleep(certificateRetryMs);
     }
   });

@@ -1,5 +1,5 @@
-// A certificate and its key on disk, as upstream's kubelet has them: both in one dated file, and `NAME-current.pem` is a link
-// to the newest. Programs that follow the link always find a pair that belongs together.
+// Stores a certificate and its key as upstream's kubelet does: both in one dated file, with `NAME-current.pem` as a
+// symlink to the newest. Readers of the symlink always find a matching pair.
 import { formatTime } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import type { Clock, Disk, FileTree } from "@keelson/ports";
@@ -49,11 +49,11 @@ export function readIfThere({ readFile }: Pick<PairStoreWorld, "readFile">, path
   try {
     return readFile(path);
   } catch {
-    return undefined; // not there, or a link to nothing
+    return undefined; // missing, or a dangling link
   }
 }
 
-/** Readers see the old file or the new one; it is on the disk when this resolves. */
+/** Writes atomically; the file is durable when this resolves. */
 export async function writeWhole({ disk }: Pick<PairStoreWorld, "disk">, path: string, text: string): Promise<void> {
   const next = `${path}.new`;
   const bytes = utf8(text);

@@ -1,10 +1,10 @@
-// When a certificate is to be renewed, and whether it still says what it should. Pure.
+// Decides when a certificate is due for renewal. Pure.
 import { isSameAddress } from "@keelson/api";
 import type { CertificateFacts, OwnNames } from "@keelson/ports";
 
 /**
- * Between 70 and 90 percent of its life, as `chance` (0 to 1) says: nodes that joined together do not ask together. At once for
- * what is no certificate, or one that lacks a name.
+ * Between 70 and 90 percent of its lifetime, by a random number from 0 to 1, so that nodes that joined together do not
+ * renew together. Immediately if the certificate is invalid or lacks a name.
  */
 export function renewalMs(facts: CertificateFacts | undefined, wanted: OwnNames, chance: number): number {
   if (facts === undefined || !hasNames(facts, wanted)) return 0;

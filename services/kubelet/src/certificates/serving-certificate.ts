@@ -1,5 +1,4 @@
-// What the kubelet's own API is served with where no flag names a certificate: one that the cluster signed, and until there is
-// one, a certificate that vouches for itself.
+// The kubelet's serving certificate when no flag names one: signed by the cluster's CA, and self-signed until then.
 import { productVersion } from "@keelson/base";
 import { createApiClient, type LiveKubeconfig } from "@keelson/control";
 import type { OwnNames } from "@keelson/ports";
@@ -23,7 +22,7 @@ export class ServingCertificate {
     this.#pairs = new PairStore(world, folder, "kubelet-server");
   }
 
-  /** Follows the files; `ca` is that of the clients. */
+  /** Watches the files; `ca` gives the CA for client certificates. */
   async open(ca: () => string | undefined): Promise<LivePair> {
     const own = await this.#selfSigned();
     return new LivePair(() => {
@@ -32,7 +31,7 @@ export class ServingCertificate {
     });
   }
 
-  /** The one that the cluster signed. */
+  /** The certificate that the cluster's CA signed. */
   current(): string | undefined {
     return this.#pairs.read();
   }
@@ -47,7 +46,7 @@ export class ServingCertificate {
     client.close();
     if (certificate === undefined) return;
     await this.#pairs.write(certificate, key);
-    logger.log("info", "has a new serving certificate", { file: this.#pairs.path });
+    logger.log("info", "obtained a new serving certificate", { file: this.#pairs.path });
   }
 
   async #selfSigned(): Promise<{ readonly certificate: string; readonly key: string }> {

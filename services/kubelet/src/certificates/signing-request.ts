@@ -1,5 +1,5 @@
-// Asks the cluster for a certificate and waits until somebody has approved and signed it, however long that takes: a node can
-// do nothing better meanwhile. The request is named after the key, so that one who starts again finds what was asked before.
+// Creates a CertificateSigningRequest and waits without a time limit until it is approved and signed, since the node
+// cannot work without it. The request is named after the key, so a restarted kubelet finds its earlier request.
 import { type CertificateSigningRequest, resources } from "@keelson/api";
 import { AppError, decodeBase64Loose, encodeBase64, strictText, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
@@ -8,7 +8,7 @@ import { certificateLookMs, certificateRetryMs } from "../limits.ts";
 
 export type CertificateOrder = {
   readonly signerName: string;
-  /** What the certificate is for, beside signatures: `client auth` or `server auth`. */
+  /** The usage besides `digital signature`: `client auth` or `server auth`. */
   readonly usage: string;
   readonly names: OwnNames;
   /** PEM. */
@@ -19,7 +19,7 @@ export type AskingWorld = {
   readonly certificates: OwnCertificates;
   readonly logger: Logger;
   readonly scope: Scope;
-  /** Who asks now: credentials may end while one waits. */
+  /** Returns the current client, since credentials may expire during the wait. */
   readonly client: () => Pick<ApiClient, "create" | "get">;
 };
 

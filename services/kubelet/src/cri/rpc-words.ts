@@ -1,4 +1,4 @@
-// How a failed runtime call reads in statuses and events: as Go's gRPC prints it, which is what people search for.
+// Formats a failed CRI call for statuses and events as grpc-go does, which is the text that people search for.
 import { messageOf } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";
 

@@ -1,5 +1,5 @@
-// CRI as the kubelet uses it: typed calls with their timeouts, and the runtime's state as pods. Objects that carry no
-// pod label are someone else's and are left alone.
+// The kubelet's CRI client: typed calls with their timeouts, and the runtime's state grouped by pod. Sandboxes and
+// containers without pod labels belong to other programs and are left alone.
 import type { Init } from "@keelson/base";
 import { RpcError, rpcStatus, type RpcChannel, type RpcMethod, type RpcStream } from "@keelson/ports";
 import {
@@ -13,7 +13,7 @@ import {
   type CgroupDriver,
   type ContainerPhase,
   type ImageUser,
-  type RegistryLogin,
+  type RegistryCredential,
   type RuntimeContainer,
   type RuntimePod,
   type RuntimeSandbox,
@@ -27,11 +27,11 @@ const { RuntimeService, ImageService } = criv1;
 export class RuntimeClient {
   readonly #channel: RpcChannel;
   readonly #lastWords: (status: criv1.ContainerStatus) => Promise<string>;
-  /** Details of containers that have ended for good, and addresses of sandboxes: neither changes any more. */
+  /** Caches what no longer changes: the details of exited containers and the addresses of sandboxes. */
   readonly #ended = new Map<string, RuntimeContainer>();
   readonly #addresses = new Map<string, readonly string[]>();
 
-  /** `lastWords`: the message of a container that has ended. */
+  /** The second argument reads the termination message of an exited container. */
   constructor(channel: RpcChannel, lastWords: (status: criv1.ContainerStatus) => Promise<string>) {
     this.#channel = channel;
     this.#lastWords = lastWords;
@@ -94,7 +94,7 @@ export class RuntimeClient {
     return pods;
   }
 
-  /** `runtimeHandler`: which of the runtime's ways to run containers; empty: its usual one. */
+  /** `runtimeHandler` is the handler of the pod's RuntimeClass; empty selects the default. */
   async runSandbox(config: Init<criv1.PodSandboxConfig>, runtimeHandler = ""): Promise<string> {
     const request = { config, runtimeHandler };
     return (await this.#call(RuntimeService.RunPodSandbox, request, sandboxCallTimeoutMs)).podSandboxId;
@@ -136,20 +136,23 @@ export class RuntimeClient {
     await this.#unlessGone(() => this.#call(RuntimeService.RemoveContainer, { containerId }));
   }
 
-  /** Reference of an image that is there. */
+  /** The reference of a local image; undefined if it is not present. */
   async imageRef(image: string): Promise<string | undefined> {
     const answer = await this.#call(ImageService.ImageStatus, { image: { image } });
     return answer.image === undefined || answer.image.id === "" ? undefined : answer.image.id;
   }
 
-  /** Whom an image that is there runs as. */
+  /** The user that a local image runs as. */
   async imageUser(image: string): Promise<ImageUser> {
     const { image: found } = await this.#call(ImageService.ImageStatus, { image: { image } });
     const uid = found?.uid?.value;
     return { uid: uid === undefined ? undefined : Number(uid), username: found?.username ?? "" };
   }
 
-  /** Who makes control groups. Old runtimes do not answer; then their configuration tells, if it is in a form we know. */
+  /**
+   * The runtime's cgroup driver. Old runtimes lack the call, so it is read from their configuration if the format is
+   * known.
+   */
   async cgroupDriver(): Promise<CgroupDriver | undefined> {
     try {
       const { linux } = await this.#call(RuntimeService.RuntimeConfig, {}, 5_000);
@@ -161,19 +164,19 @@ export class RuntimeClient {
     return told === undefined ? undefined : told === "true" ? "systemd" : "cgroupfs";
   }
 
-  /** The image that sandboxes are made from; empty when the runtime does not say. */
+  /** The sandbox (pause) image; empty if the runtime does not report it. */
   async sandboxImage(): Promise<string> {
     return /"sandboxImage"\s*:\s*"([^"]+)"/.exec(await this.#configuration())?.[1] ?? "";
   }
 
-  /** What containerd tells of its settings, as JSON. */
+  /** containerd's configuration, as JSON. */
   async #configuration(): Promise<string> {
     const { info } = await this.#call(RuntimeService.Status, { verbose: true }, 5_000);
     return info["config"] ?? "";
   }
 
   /** Pulls; resolves with the image's reference and size in bytes. */
-  async pull(image: string, login?: RegistryLogin): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
+  async pull(image: string, login?: RegistryCredential): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
     const request = { image: { image }, ...(login === undefined ? {} : { auth: login }) };
     const pulled = await this.#call(ImageService.PullImage, request, pullCallTimeoutMs);
     const { image: found } = await this.#call(ImageService.ImageStatus, {
@@ -186,7 +189,7 @@ export class RuntimeClient {
     await this.#unlessGone(() => this.#call(ImageService.RemoveImage, { image: { image } }));
   }
 
-  /** The runtime goes on in a new file under the log's name. */
+  /** Makes the runtime reopen the log file, after rotation. */
   async reopenLog(containerId: string): Promise<void> {
     await this.#call(RuntimeService.ReopenContainerLog, { containerId });
   }
@@ -195,7 +198,7 @@ export class RuntimeClient {
     return (await this.#call(RuntimeService.ListContainerStats, {})).stats;
   }
 
-  /** Where images are kept (empty when the runtime does not say) and what they take there. */
+  /** The image filesystem's mount point (empty if the runtime does not report it) and usage. */
   async imageSpace(): Promise<{ readonly path: string; readonly usedBytes: number }> {
     const { imageFilesystems } = await this.#call(ImageService.ImageFsInfo, {});
     const [first] = imageFilesystems;
@@ -214,17 +217,17 @@ export class RuntimeClient {
     );
   }
 
-  /** URL at which the runtime serves the streams of one command; it is good for one use, for a minute. */
+  /** The runtime's streaming URL for one command. It is valid for one use, within a minute. */
   async exec(request: Init<criv1.ExecRequest>): Promise<string> {
     return (await this.#call(RuntimeService.Exec, request)).url;
   }
 
-  /** The same for the streams of a container's own program. */
+  /** The streaming URL for attaching to a container. */
   async attach(request: Init<criv1.AttachRequest>): Promise<string> {
     return (await this.#call(RuntimeService.Attach, request)).url;
   }
 
-  /** The same for connections to a sandbox's ports. */
+  /** The streaming URL for forwarding a sandbox's ports. */
   async portForward(podSandboxId: string, port: readonly number[]): Promise<string> {
     return (await this.#call(RuntimeService.PortForward, { podSandboxId, port })).url;
   }

@@ -1,11 +1,11 @@
-// A pod that is deleted still gets new connections through Services, until the proxies of all nodes have heard of it. The
-// node's own proxy tells when that is over (`services/kube-proxy/src/departures.ts`). Other proxies do not know the question:
-// then the pod ends at once, as it does elsewhere.
+// Waits until a deleted pod is drained. It gets new connections through Services until the proxies of all nodes have
+// removed it, and this node's proxy reports when they have (`services/kube-proxy/src/departures.ts`). Other proxies
+// lack that endpoint; the pod is then stopped at once, as in upstream.
 import { AppError } from "@keelson/base";
 import type { HttpClient, Scope } from "@keelson/ports";
 import { lastAnswersMs, proxyAddress } from "../limits.ts";
 
-/** Resolves when no client has anything to lose by the pod's end; at the latest after `limitMs`. */
+/** Resolves when stopping the pod would fail no new connection, or after `limitMs`. */
 export type LastClients = (uid: string, limitMs: number) => Promise<void>;
 
 export function createLastClients({ http, scope }: { readonly http: HttpClient; readonly scope: Scope }): LastClients {
@@ -17,7 +17,7 @@ export function createLastClients({ http, scope }: { readonly http: HttpClient; 
       cancel();
       if (status === 200) await scope.sleep(Math.min(lastAnswersMs, limitMs));
     } catch (error) {
-      if (!(error instanceof AppError)) throw error; // nobody forwards here, or it takes too long
+      if (!(error instanceof AppError)) throw error; // no proxy on this node, or a timeout
     } finally {
       origin.close();
     }

@@ -1,8 +1,8 @@
-// Proves that probes judge as upstream's do: redirects on the pod's host are followed, one that leads elsewhere passes
-// with a warning, a port may be named, and what refuses a connection has failed.
+// Proves that probes behave as upstream's: redirects to the same host are followed, a redirect elsewhere succeeds with
+// a warning, ports may be named, and a refused connection is a failure.
 import type { HttpClient, HttpHeaders } from "@keelson/ports";
 import { expect, test } from "vitest";
-import type { ReachTarget } from "./contract.ts";
+import type { ProbeTarget } from "./contract.ts";
 import { createNetworkReach } from "./network-reach.ts";
 
 type Page = { readonly status: number; readonly headers?: HttpHeaders };
@@ -21,7 +21,7 @@ function web(pages: Readonly<Record<string, Page>>): HttpClient {
   };
 }
 
-const target: ReachTarget = {
+const target: ProbeTarget = {
   pod: { metadata: { name: "web" }, spec: { containers: [] } },
   runtime: {
     uid: "u",

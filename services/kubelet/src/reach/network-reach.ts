@@ -1,4 +1,5 @@
-// Probes and hooks of pods with a network: one request from the node to the pod's address, as upstream's kubelet sends it.
+// The prober for pods with a network. A probe or hook is one request from the node to the pod's address, as upstream's
+// kubelet sends it.
 import type { HTTPGetAction } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import { probePort } from "@keelson/pods";
@@ -12,17 +13,17 @@ import {
 } from "@keelson/ports";
 import { healthpb } from "@keelson/wire";
 import { probeRedirectsMax } from "../limits.ts";
-import type { PodReach, Reached, ReachTarget } from "./contract.ts";
+import type { Prober, ProbeResult, ProbeTarget } from "./contract.ts";
 
 export type NetworkReachWorld = {
   readonly http: HttpClient;
   readonly net: NetProbe;
   readonly rpc: RpcClient;
-  /** Of this node: where pods on its network listen. */
+  /** This node's address, where host-network pods listen. */
   readonly hostIp: string;
 };
 
-export function createNetworkReach(world: NetworkReachWorld): PodReach {
+export function createNetworkReach(world: NetworkReachWorld): Prober {
   return {
     http: (target, action, timeoutMs) => getHttp(world, target, action, timeoutMs),
     tcp: async (target, { host, port }, timeoutMs) => {
@@ -41,12 +42,12 @@ export function createNetworkReach(world: NetworkReachWorld): PodReach {
   };
 }
 
-type Address = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly refusal: Reached };
+type Address = { readonly ok: true; readonly text: string } | { readonly ok: false; readonly refusal: ProbeResult };
 
 /** `host:port`; ports may be named in the container. */
 function addressOf(
   { hostIp }: NetworkReachWorld,
-  { pod, runtime, container }: ReachTarget,
+  { pod, runtime, container }: ProbeTarget,
   { host, port }: { readonly host?: string | undefined; readonly port: number | string },
 ): Address {
   const number = probePort(container, port);
@@ -57,13 +58,13 @@ function addressOf(
   return { ok: true, text: `${name.includes(":") ? `[${name}]` : name}:${number}` };
 }
 
-/** Follows redirects on the same host. One that leads elsewhere passes with a warning: the pod did answer. */
+/** Follows redirects to the same host. A redirect elsewhere succeeds with a warning, since the pod did respond. */
 async function getHttp(
   world: NetworkReachWorld,
-  target: ReachTarget,
+  target: ProbeTarget,
   action: HTTPGetAction,
   timeoutMs: number,
-): Promise<Reached> {
+): Promise<ProbeResult> {
   const address = addressOf(world, target, action);
   if (!address.ok) return address.refusal;
   const scheme = (action.scheme ?? "HTTP").toLowerCase();
@@ -140,7 +141,7 @@ async function checkHealth(
   rpc: RpcClient,
   address: string,
   { service, timeoutMs }: { readonly service: string; readonly timeoutMs: number },
-): Promise<Reached> {
+): Promise<ProbeResult> {
   const channel = rpc.connect(address, undefined);
   try {
     const { status } = await channel.unary(healthpb.Health.Check, { service }, { timeoutMs });
