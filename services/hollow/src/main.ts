@@ -11,7 +11,7 @@ await runMain({
   create: async (world, config) => {
     if (config.fleet === undefined)
       return createHollowService({ ...world, rpcServer: createGrpcServer({ logger: world.telemetry.logger }) }, config);
-    // A runtime talks to no API server, and starts without what is needed for that.
+    // Imported lazily: the simulated runtime uses no API client, and starts faster without it.
     const { createNodeHttpClient } = await import("@keelson/adapters/http");
     const { followKubeconfig } = await import("@keelson/control");
     const { createFleet } = await import("./nodes/fleet.ts");
