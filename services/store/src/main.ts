@@ -1,4 +1,4 @@
-// Entry point of keelson-store: the store service in the Node world.
+// Entry point of keelson-store: runs the store service with the Node.js adapters.
 import {
   createGrpcClient,
   createGrpcServer,
@@ -26,7 +26,7 @@ const commitSeconds = Array.from({ length: 14 }, (_, i) => 0.001 * 2 ** i);
 await runMain({
   name: "keelson-store",
   help: storeHelp,
-  // Scripts look for this line of etcd's.
+  // Scripts parse this line of etcd's output.
   versions: [`etcd Version: ${apiVersion}`],
   parse: async (argv, env) => {
     if (configFileOf(argv, env) === undefined) return parseStoreConfig(argv, env);
@@ -37,7 +37,7 @@ await runMain({
     const { logger, metrics } = world.telemetry;
     const commits = metrics.histogram(
       "etcd_disk_backend_commit_duration_seconds",
-      "Time to commit changes of the tables to the disk.",
+      "Latency of backend commits, in seconds.",
       commitSeconds,
     );
     return createStoreService(
@@ -58,15 +58,18 @@ await runMain({
           openLmdbStorage({ directory, onCommit: (seconds) => commits.record(seconds) }),
         openEventBus: async ({ servers, caFile, nkeySeedFile: seedFile }) => {
           const { openEventBus } = await import("@keelson/adapters/nats");
-          return must(openEventBus(world, { servers, caFile, seedFile }, "store"), "the event log has servers");
+          return must(openEventBus(world, { servers, caFile, seedFile }, "store"), "event log servers are configured");
         },
         removed: () => {
-          logger.log("warn", "the cluster has removed this member: it ends, and its data directory is of no more use");
+          logger.log(
+            "warn",
+            "the cluster has removed this member; exiting, and its data directory cannot be used again",
+          );
           process.exit(0);
         },
         fatal: (error) => {
-          // Whatever is on disk may be less than what memory believes: only a restart knows.
-          logger.log("error", "fatal: the disk or the log failed", { cause: error });
+          // The state in memory may be ahead of the disk. Only a restart recovers a consistent state.
+          logger.log("error", "fatal: disk or WAL failure", { cause: error });
           process.exit(1);
         },
       },
