@@ -1,5 +1,5 @@
-// Starts one of our main modules under Node 24 in place of this process: compiled once, with its own modules found at once. A
-// member that was killed serves again in half the processor time.
+// Runs one of our main modules under Node 24 in place of this process, with the compile cache and our module hooks. They halve
+// the CPU time of a restart.
 "use strict";
 
 const { writeFileSync } = require("node:fs");
@@ -29,12 +29,12 @@ function nameLauncher() {
   }
 }
 
-/** The environment in which Node keeps what it has compiled, for itself and for what it starts. */
+/** The environment that enables Node's compile cache, for a process and its children. */
 function compiledOnce() {
   return { ...compileCache(), ...environment() };
 }
 
-/** Node does without where nobody may write. */
+/** Node runs without the cache if the directory is not writable. */
 function compileCache() {
   if (isCheckout) return { NODE_COMPILE_CACHE: join(root, "node_modules/.cache/node") };
   try {

@@ -70,7 +70,7 @@ function onPath(command) {
   return directories.some((directory) => existsSync(join(directory, command)));
 }
 
-/** Installs Debian packages when that is possible without asking anybody; returns whether `command` is there then. */
+/** Installs Debian packages if that needs no prompt; returns whether `command` exists afterwards. */
 function ensureTool(command, debianPackage) {
   return onPath(command) || (install([debianPackage]) && onPath(command));
 }
@@ -91,7 +91,7 @@ function ensureClusterPrograms(args) {
   if (!args.some((word) => /^--?runtime=?hollow$/.test(word)) && !args.includes("hollow")) ensureNodePrograms();
 }
 
-/** What nodes with real containers need. Where it cannot be had, nodes are simulated, and `keelson up` says why. */
+/** What nodes with real containers need. If it is unavailable, nodes are simulated, and `keelson up` says why. */
 function ensureNodePrograms() {
   if (process.platform !== "linux") return;
   const programs = JSON.parse(
@@ -101,7 +101,7 @@ function ensureNodePrograms() {
   if (missing.length > 0) install([...new Set(missing.map((program) => programs[program]))]);
 }
 
-/** False at once where somebody would have to be asked. */
+/** Returns false at once if a password prompt would be needed. */
 function install(debianPackages) {
   const isRoot = typeof process.getuid === "function" && process.getuid() === 0;
   if (!isRoot || !onPath("apt-get")) return false;

@@ -33,11 +33,11 @@ services:
       - --apiserver-advertise-address=127.0.0.1
       - --node-name=control-plane
 
-  # Holds the network, so that every other part may be started again.
+  # Owns the network namespace, so that the other services can be restarted.
   network:
     <<: *program
     command: [/bin/node, -e, 'setInterval(() => {}, 2 ** 30); process.on("SIGTERM", () => process.exit())']
-    # Of the API server.
+    # The API server's port.
     ports: ["127.0.0.1:7443:7443"]
 
   store:

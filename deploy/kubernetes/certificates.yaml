@@ -1,5 +1,5 @@
-# The certificates of store.yaml, made and renewed by cert-manager: an authority of the store's own, and what its members and
-# clients show. Programs find theirs in the Secret keelson-store-client.
+# The certificates of store.yaml, issued and renewed by cert-manager: a CA for the store, and certificates for its members and
+# clients. The client certificate is in the Secret keelson-store-client.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:

@@ -32,7 +32,7 @@ spec:
   ports:
     - { name: client, port: 2379 }
 ---
-# Two of three decide.
+# A quorum is two of the three members.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -53,7 +53,7 @@ spec:
   serviceName: keelson-store
   # Further members are added as to any etcd: first `etcdctl member add`, then a pod.
   replicas: 3
-  # The first start needs two at once.
+  # Bootstrapping needs a quorum, so the pods start in parallel.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app.kubernetes.io/name: keelson-store }

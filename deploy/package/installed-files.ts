@@ -3,9 +3,9 @@ import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 export type InstalledFile = {
-  /** Below the folder of the copy. */
+  /** Relative to the installation directory. */
   readonly path: string;
-  /** Where its content is now. */
+  /** The path of the source file. */
   readonly source: string;
   readonly isProgram: boolean;
 };
@@ -25,15 +25,15 @@ export const checkout = resolve(import.meta.dirname, "../..");
 
 /** Where Node is in an installed copy. */
 export const installedNode = "bin/node";
-/** What Node loads before a command: it finds the command's bundle. */
+/** The module hooks that Node.js loads before a command, to find its bundle. */
 export const installedHooks = "dist/libs/supervisor/src/own-modules/main.js";
 
-/** Types, maps and manuals of modules are for people who change them. Licences stay with what they are for. */
+/** The files of dependencies that are shipped: code and licences, but not types, source maps or documentation. */
 const needed = /\.([cm]?js|json|node|proto)$|(^|\/)(licen[cs]e|copying|copyright|notice)[^/]*$/i;
-/** Builds for systems without glibc or for one other version of Node, and what only a type checker reads. */
+/** Excluded: builds for musl or for a specific Node.js ABI, and type-only packages. */
 const foreign = /musl|\.abi\d+\.|^node_modules\/(@types|undici-types)\//;
 
-/** Of `dist/` as `npm pack` or deploy/package/main.ts left it. */
+/** Reads `dist/` as `npm pack` or deploy/package/main.ts built it. */
 export function installedFiles(): readonly InstalledFile[] {
   const own = globSync("dist/**/*.{js,mjs,lines,json}", { cwd: checkout });
   const modules = [...moduleFolders()].flatMap((folder) =>
@@ -65,23 +65,23 @@ export function installedModules(): readonly InstalledModule[] {
   return [...moduleFolders()].sort().map((folder) => readManifest(join(checkout, folder)));
 }
 
-/** Node as npm brought it, for this machine's processor. */
+/** The Node.js that npm installed for this machine's architecture. */
 export function nodeFolder(): string {
   const folder = join(checkout, "node_modules", `node-linux-${process.arch}`);
   if (existsSync(folder)) return folder;
-  throw new Error(`${folder} is missing: npm install brings it, on Linux on x64 and arm64`);
+  throw new Error(`${folder} is missing: run npm install, on Linux on x64 or arm64`);
 }
 
-/** Folders of all modules that the product's own need, below the checkout; each module's own folder hides those above it. */
+/** The directories of all transitive runtime dependencies, relative to the checkout and resolved as Node.js does. */
 function moduleFolders(): ReadonlySet<string> {
   const found = new Set<string>();
   const visit = (folder: string): void => {
     const { dependencies = {}, optionalDependencies = {} } = readManifest(join(checkout, folder));
     for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
       const module = findModule(folder, name);
-      // Builds for other machines are not here.
+      // Optional dependencies for other platforms are not installed.
       if (module === undefined && !Object.hasOwn(optionalDependencies, name))
-        throw new Error(`${name} is missing: npm install brings it`);
+        throw new Error(`${name} is missing: run npm install`);
       if (module === undefined || found.has(module) || name.startsWith("node-linux-")) continue;
       found.add(module);
       visit(module);

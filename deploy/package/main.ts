@@ -1,5 +1,5 @@
-// What an installed copy runs: JavaScript with source maps and declarations, under dist/. Node strips no types below
-// node_modules, and npm links no workspaces there, so packages find each other by relative paths.
+// Compiles the sources to dist/: JavaScript with source maps and declarations. Node.js does not strip types under
+// node_modules and npm does not link workspaces there, so imports between packages become relative paths.
 import { spawnSync } from "node:child_process";
 import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
@@ -13,7 +13,7 @@ rmSync(output, { recursive: true, force: true });
 const compiler = spawnSync("tsc", ["-p", join(root, "tsconfig/package.json")], { stdio: ["ignore", 2, 2] });
 if (compiler.status !== 0) throw new Error("the sources could not be compiled", { cause: compiler.error });
 
-/** Where an import of a workspace leads to, below dist/. */
+/** The target of each workspace import, relative to dist/. */
 const entries = new Map<string, string>();
 for (const path of globSync(["libs/*/package.json", "services/*/package.json", "deploy/*/package.json"], {
   cwd: root,
@@ -35,7 +35,7 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
     },
   );
   if (linked !== text) writeFileSync(join(output, file), linked);
-  // Of tables the compiler brings some and leaves out others.
+  // The compiler copies only some of the imported JSON files.
   for (const [, table = ""] of text.matchAll(/\bfrom "(\.[^"]+\.json)"/g)) {
     const path = join(dirname(file), table);
     mkdirSync(dirname(join(output, path)), { recursive: true });

@@ -1,5 +1,4 @@
-// Builds the images that a cluster or a test starts with, and keeps the archives in a folder under the digest of their
-// content: what is there already is not written again.
+// Builds the images that a cluster or test starts with. Archives are cached in a directory by content digest.
 import { access, mkdir, open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
@@ -11,7 +10,7 @@ export type ImageName = "pause" | "web";
 
 export type EnsuredImage = {
   readonly name: ImageName;
-  /** What a pod writes as its image. The tag is none that a kubelet pulls when the image is there. */
+  /** The image name for pod specs. The tag is not `latest`, so the default pull policy uses the local image. */
   readonly reference: string;
   /** Path of the archive, for `ctr -n k8s.io images import`. */
   readonly archive: string;
@@ -25,8 +24,8 @@ const recipes: Readonly<Record<ImageName, (architecture: Architecture) => Image>
 export const imageNames = Object.keys(recipes) as readonly ImageName[];
 
 /**
- * Archives of these images (default: all) for this machine's processor, in `cacheDirectory`. Throws AppError
- * `images.no-busybox` or `images.processor` where this machine lacks what they are made of.
+ * Returns archives of these images (default: all) for this machine's architecture, in `cacheDirectory`. Throws AppError
+ * `images.no-busybox` or `images.processor` if they cannot be built here.
  */
 export async function ensureImages(
   cacheDirectory: string,
@@ -53,7 +52,7 @@ export async function ensureArchive(directory: string, name: string, image: Imag
   const file = `${name}-${packed.manifest.digest.slice("sha256:".length, "sha256:".length + 12)}.tar`;
   const path = join(directory, file);
   if (await exists(path)) return path;
-  // Written beside it and renamed: whoever finds the archive finds all of it, also when two build at once.
+  // Written to a temporary file and renamed, so that concurrent builds never expose a partial archive.
   const part = `${path}.${process.pid}.part`;
   const handle = await open(part, "w");
   try {
@@ -66,7 +65,7 @@ export async function ensureArchive(directory: string, name: string, image: Imag
   return path;
 }
 
-/** Archives of the image as it was with another busybox or in another version of this package. */
+/** Removes the image's archives that were built with another busybox or another version of this package. */
 async function removeOlder(directory: string, name: string, current: string): Promise<void> {
   const archives = new RegExp(`^${name}-[0-9a-f]+\\.tar$`);
   const older = (await readdir(directory)).filter((file) => archives.test(file) && file !== current);
@@ -80,7 +79,7 @@ async function exists(path: string): Promise<boolean> {
   );
 }
 
-/** Of this machine's processor. Throws AppError `images.processor`. */
+/** This machine's architecture. Throws AppError `images.processor` if it is not supported. */
 export function architectureHere(): Architecture {
   if (process.arch === "x64") return "amd64";
   if (process.arch === "arm64") return "arm64";

@@ -27,6 +27,6 @@ try {
 
 function parseName(text: string): ImageName {
   const name = imageNames.find((known) => known === text.toLowerCase());
-  if (name === undefined) throw new Error(`no image is called ${text}; there are ${imageNames.join(", ")}`);
+  if (name === undefined) throw new Error(`unknown image ${text}; the images are ${imageNames.join(", ")}`);
   return name;
 }

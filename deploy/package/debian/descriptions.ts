@@ -1,8 +1,8 @@
-// What dpkg and the rules of Debian want to be told about the package.
+// The Debian package's metadata: control file, changelog and copyright.
 import { nodePrograms } from "@keelson/components";
 import { installedModules } from "../installed-files.ts";
 
-/** Debian's variables say who answers for a package. */
+/** Debian's usual variables name the maintainer. */
 const maintainer = `${process.env["DEBFULLNAME"] ?? "The Keelson developers"} <${process.env["DEBEMAIL"] ?? "keelson@localhost"}>`;
 
 export type ControlFields = {

@@ -45,7 +45,7 @@ function build(): void {
   }
 }
 
-/** Seconds: what every file in the package is dated with. */
+/** The timestamp of every file in the package, in seconds. */
 function sourceDate(): string {
   const given = process.env["SOURCE_DATE_EPOCH"] ?? "";
   if (given !== "") return given;
@@ -53,7 +53,7 @@ function sourceDate(): string {
   try {
     return execFileSync("git", words, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
   } catch (error) {
-    throw new Error("this is no checkout of git: say in SOURCE_DATE_EPOCH when its sources were made", {
+    throw new Error("this is not a git checkout: set SOURCE_DATE_EPOCH to the date of the sources", {
       cause: error,
     });
   }

@@ -1,5 +1,4 @@
-// Lays a Debian package out in a folder, as dpkg-deb takes it: files where people of Debian look for them, and DEBIAN/ with
-// what dpkg has to know.
+// Stages a Debian package in a directory for dpkg-deb: the files at their installed paths, and the metadata in DEBIAN/.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -21,7 +20,7 @@ import { changelog, control, copyright } from "./descriptions.ts";
 
 export type PackageVersion = { readonly version: string; readonly date: Date };
 
-/** Files that are there as they are installed, and scripts of dpkg. */
+/** Files that are installed unchanged, and the maintainer scripts. */
 const ready = join(import.meta.dirname, "files");
 const shells = {
   bash: "usr/share/bash-completion/completions/keelson",
@@ -89,7 +88,7 @@ export function stagePackage(folder: string, { version, date }: PackageVersion):
   for (const script of ["postinst", "prerm", "postrm"]) copy(`DEBIAN/${script}`, join(ready, "dpkg", script), 0o755);
 }
 
-/** Finds its own folder, so that it also runs from below another root. */
+/** A launcher script. It locates its own directory, so it also works under another root. */
 function starter(script: string): string {
   return `#!/bin/sh
 home=$(readlink -f "$0")
@@ -102,7 +101,7 @@ function packed(text: string): Uint8Array {
   return gzipSync(text, { level: 9 });
 }
 
-/** Whatever the umask of whoever builds it is. */
+/** Sets the mode explicitly, regardless of the builder's umask. */
 function makeFolder(root: string, path: string): void {
   if (path === ".") return chmodSync(root, 0o755);
   makeFolder(root, dirname(path));

@@ -15,7 +15,7 @@ import { installedCommands, installedFiles, installedHooks, installedNode } from
 
 const home = "usr/lib/keelson";
 const searchPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/** Of the store: clients, other members, health and metrics. */
+/** The store's client, peer, and health and metrics ports. */
 const storePorts = { "2379/tcp": {}, "2380/tcp": {}, "2381/tcp": {} };
 
 /** By name of their archives. */
@@ -28,7 +28,7 @@ export function productImages(
     .filter(({ path }) => path !== installedNode)
     .map(({ path, source }) => file(`${home}/${path}`, readFileSync(source)));
   const isModule = ({ path }: TarEntry): boolean => path.startsWith(`${home}/node_modules/`);
-  // What changes least comes first: layers that are equal are stored and sent once.
+  // The layers that change least come first, so that they are shared between images.
   const layers = [
     [...nodeRuntimeFiles(), ...systemFiles],
     withFolders(files.filter(isModule)),
@@ -50,12 +50,12 @@ const systemFiles = [
   directory("etc"),
   file("etc/passwd", "root:x:0:0:root:/root:/sbin/nologin\nnobody:x:65534:65534:nobody:/:/sbin/nologin\n"),
   file("etc/group", "root:x:0:\nnogroup:x:65534:\n"),
-  // Names in /etc/hosts count, as everywhere.
+  // Resolve names from /etc/hosts first, as usual.
   file("etc/nsswitch.conf", "hosts: files dns\n"),
   directory("tmp", 0o1777),
 ];
 
-/** Node starts them itself, where a package of the distribution has a line of shell. */
+/** The commands are Node.js scripts, since the images have no shell. */
 function commands(): readonly TarEntry[] {
   return Object.entries(installedCommands()).map(([name, script]) => {
     const modules = JSON.stringify([installedHooks, script].map((path) => `file:///${home}/${path}`));

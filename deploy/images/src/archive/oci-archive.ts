@@ -14,7 +14,7 @@ export type Image = {
   readonly config: ImageConfig;
 };
 
-/** How a container starts where its pod does not say; the fields' names are those of the specification. */
+/** The container defaults. The field names are those of the specification. */
 export type ImageConfig = {
   readonly Entrypoint?: readonly string[];
   readonly Cmd?: readonly string[];
@@ -29,7 +29,7 @@ export type Blob = { readonly mediaType: string; readonly digest: string; readon
 
 export type PackedImage = { readonly manifest: Blob; readonly config: Blob; readonly layers: readonly Blob[] };
 
-/** The image's blobs. Layers stay uncompressed: they travel over no network, and no unpacking is the fastest. */
+/** The image's blobs. Layers are not compressed, since they are imported locally and that is fastest. */
 export function pack({ architecture, layers, config }: Image): PackedImage {
   const packedLayers = layers.map((entries) => blob("application/vnd.oci.image.layer.v1.tar", tar(entries)));
   const packedConfig = jsonBlob("application/vnd.oci.image.config.v1+json", {
@@ -47,7 +47,7 @@ export function pack({ architecture, layers, config }: Image): PackedImage {
   return { manifest, config: packedConfig, layers: packedLayers };
 }
 
-/** The tar of an image layout that holds this one image, in pieces. */
+/** The tar archive of an image layout with this one image, in chunks. */
 export function layoutArchive(
   { reference, architecture }: Image,
   { manifest, config, layers }: PackedImage,
@@ -65,7 +65,7 @@ export function layoutArchive(
   };
   const blobs = [manifest, config, ...layers];
   const pathOf = ({ digest }: Blob): string => `blobs/${digest.replace(":", "/")}`;
-  // The older list, which `docker load` and `podman load` read.
+  // Docker's legacy manifest, which `docker load` and `podman load` read.
   const saved = [{ Config: pathOf(config), RepoTags: [reference], Layers: layers.map(pathOf) }];
   return tar([
     file("oci-layout", JSON.stringify({ imageLayoutVersion: "1.0.0" })),

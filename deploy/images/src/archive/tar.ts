@@ -1,5 +1,5 @@
-// Tar archives (POSIX.1-1988 "ustar") whose bytes depend on nothing but their entries: no time, no owner's name.
-// An archive is a list of pieces, so that a program of 100 MB is never copied.
+// Reproducible tar archives (POSIX.1-1988 "ustar"), without timestamps or owner names. An archive is a list of chunks,
+// so that a 100 MB program is never copied.
 import { assert } from "@keelson/base";
 
 export type TarEntry = {
@@ -52,7 +52,7 @@ export function sizeOf(pieces: readonly Uint8Array[]): number {
 
 const nameBytesMax = 100;
 
-/** A path that is too long for its field is cut at a slash, and begins in another one. */
+/** A path that is too long for the name field is split at a slash; the first part goes in the prefix field. */
 function splitPath(path: string): { readonly prefix: string; readonly name: string } {
   if (Buffer.byteLength(path) <= nameBytesMax) return { prefix: "", name: path };
   const slashes = [...path.matchAll(/\/(?=.)/g)].map(({ index }) => index);
@@ -64,7 +64,7 @@ function header({ path, mode, body }: TarEntry): Uint8Array {
   const block = new Uint8Array(BLOCK);
   const text = (offset: number, length: number, value: string): void => {
     const bytes = new TextEncoder().encode(value);
-    assert(bytes.length <= length, "a field of a tar header has room for its value", { path, value, length });
+    assert(bytes.length <= length, "the value fits its tar header field", { path, value, length });
     block.set(bytes, offset);
   };
   const octal = (offset: number, length: number, value: number): void =>
@@ -76,7 +76,7 @@ function header({ path, mode, body }: TarEntry): Uint8Array {
   octal(108, 8, 0); // owner: root
   octal(116, 8, 0); // group: root
   octal(124, 12, body.kind === "file" ? sizeOf(body.pieces) : 0);
-  octal(136, 12, 0); // time of change: 1970, so that the same content gives the same digest
+  octal(136, 12, 0); // mtime: 1970, so that the same content gives the same digest
   text(148, 8, " ".repeat(8)); // the checksum counts itself as blanks
   text(156, 1, typeFlags[body.kind]);
   if (body.kind === "link") text(157, 100, body.target);

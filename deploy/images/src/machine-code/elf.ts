@@ -1,16 +1,16 @@
-// The smallest program that Linux runs: an ELF file of a header, one segment, data and code (System V ABI, chapter 4).
+// Builds a minimal static Linux executable: an ELF header and one segment with data and code (System V ABI, chapter 4).
 import { assert } from "@keelson/base";
 
 export type Machine = "amd64" | "arm64";
 
-/** Its code, what an assembler calls it, what it is for. The code of amd64 is bytes in order, that of arm64 a word. */
+/** Machine code, assembly and a comment. The code is a byte sequence on amd64 and a 32-bit word on arm64. */
 export type Instruction = readonly [code: string, assembly: string, purpose: string];
 
 /** What the ELF header calls them: EM_X86_64 and EM_AARCH64. */
 const machineNumbers = { amd64: 62, arm64: 183 } as const;
 
 const HEADERS_BYTES = 64 + 56;
-/** Where the file lies in memory: a multiple of 64 KiB, the largest page of arm64 kernels. */
+/** The load address: a multiple of 64 KiB, the largest page size on arm64. */
 const BASE = 0x400000;
 
 /** A static executable: `data` lies at address 0x400078, the code follows it. Both can be read, neither written. */
@@ -52,7 +52,7 @@ export function executable(
 
 function assemble(machine: Machine, instructions: readonly Instruction[]): Uint8Array {
   const codes = instructions.map(([hex]) => Buffer.from(hex, "hex"));
-  // A word lies in memory with its lowest byte first.
+  // Instruction words are little-endian.
   if (machine === "arm64") for (const word of codes) word.reverse();
   return Buffer.concat(codes);
 }

@@ -1,13 +1,13 @@
-// The program that holds a pod's namespaces open. As process 1 of a shared PID namespace it inherits every orphan, so it
-// must reap them; and process 1 gets only the signals that it asks for, so it must ask for SIGTERM. In C:
+// The pause program, which holds a pod's namespaces open. As PID 1 of a shared PID namespace it must reap orphans, and
+// it must wait for SIGTERM explicitly, because PID 1 has no default signal actions. In C:
 //
-//   sigaction(SIGCHLD, SIG_IGN);                          // children that end vanish by themselves
-//   sigprocmask(SIG_BLOCK, {SIGINT, SIGTERM});            // they wait until they are fetched
-//   while (sigtimedwait({SIGINT, SIGTERM}) < 0) {}
-//   exit(0);
+// - `sigaction(SIGCHLD, SIG_IGN);` so that exited children are reaped automatically
+// - `sigprocmask(SIG_BLOCK, {SIGINT, SIGTERM});` so that these stay pending
+// - `while (sigtimedwait({SIGINT, SIGTERM}) < 0) {}`
+// - `exit(0);`
 //
-// It is machine code, because the machines that build images have no compiler. A row is one instruction: its code, what
-// an assembler calls it, what it is for.
+// It is written as machine code because the machines that build images have no compiler. Each row is one instruction:
+// its code, its assembly and a comment.
 import { executable, type Instruction, type Machine } from "./elf.ts";
 
 const data = [

@@ -6,12 +6,12 @@ import { directory, file, link, program, type TarEntry } from "../archive/tar.ts
 
 const BUSYBOX = "/bin/busybox";
 
-/** Where programs look for each other, whatever distribution a script was written for. */
+/** The usual PATH, so that scripts for any distribution work. */
 export const searchPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /**
- * A root file system with busybox' tools. Throws AppError `images.no-busybox` where this machine has no busybox that
- * runs without libraries.
+ * A root filesystem with the busybox tools. Throws AppError `images.no-busybox` if this machine has no statically
+ * linked busybox.
  */
 export function busyboxFiles(): TarEntry[] {
   const binary = readStaticBusybox();
@@ -47,11 +47,11 @@ function readStaticBusybox(): Uint8Array {
     throw new AppError("images.no-busybox", `there is no ${BUSYBOX}: ${advice}`, { cause });
   }
   if (needsLibraries(binary))
-    throw new AppError("images.no-busybox", `${BUSYBOX} needs libraries that an image has not: ${advice}`);
+    throw new AppError("images.no-busybox", `${BUSYBOX} is dynamically linked and cannot run in an image: ${advice}`);
   return binary;
 }
 
-/** Whether a 64-bit ELF program names an interpreter, the loader of its libraries. */
+/** Whether a 64-bit ELF program is dynamically linked, that is, names an interpreter. */
 function needsLibraries(elf: Uint8Array): boolean {
   const view = new DataView(elf.buffer, elf.byteOffset, elf.byteLength);
   const first = Number(view.getBigUint64(32, true));

@@ -1,4 +1,4 @@
-// The Node that runs this program, with the shared libraries that it needs, at the places where they are here.
+// The running Node.js binary and its shared libraries, at the same paths as on this machine.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -15,7 +15,7 @@ export function nodeRuntimeFiles(): TarEntry[] {
   ];
 }
 
-/** Paths without leading slash; asks the program's own loader, which lists them instead of starting it. */
+/** Paths without the leading slash. The dynamic loader lists them, as it does for ldd. */
 function librariesOf(path: string): readonly string[] {
   const list = execFileSync(path, { env: { LD_TRACE_LOADED_OBJECTS: "1" }, encoding: "utf8" });
   return [...list.matchAll(/(?:^|=>)\s*\/(\S+) \(0x/gm)].map((match) => match[1] as string).sort();

@@ -3,11 +3,10 @@ import type { Architecture, Image } from "../archive/oci-archive.ts";
 import { directory, link, program } from "../archive/tar.ts";
 import { busyboxFiles, searchPath } from "./busybox.ts";
 
-/** Where the server listens, unless PORT says otherwise: users other than root may need one above 1023. */
+/** The default port. PORT overrides it, since non-root users may need one above 1023. */
 export const webPort = 80;
 
-// It writes a line for each request, for `kubectl logs`. A container is process 1 of its namespace, which gets no signal that
-// it has no handler for: hence the trap.
+// Logs each request, for `kubectl logs`. The trap is needed because PID 1 ignores signals that it has no handler for.
 const serve = `#!/bin/sh
 trap 'kill $!; exit 0' TERM INT
 httpd -f -v -p "\${PORT:-${webPort}}" -h /www &
@@ -23,7 +22,7 @@ export function webImage(architecture: Architecture): Image {
       [
         program("bin/serve", serve),
         directory("www"),
-        // The runtime writes each pod's name to this file; so an answer costs no more than sending one.
+        // The runtime writes the pod's name to this file, so the response is a static file.
         link("www/index.html", "/etc/hostname"),
       ],
     ],
