@@ -1,5 +1,5 @@
-// One API server beside Kubernetes' own: requests a second, and requests for each second of CPU time that server and store
-// take together. Both run at the same time and are asked in turns; requests differ as those of a cluster do.
+// Benchmarks one API server against kube-apiserver: requests per second, and per second of CPU time of server and store
+// together. Both run at the same time and are loaded in turns, with varied requests.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
-// The way of pods through a whole cluster: one Deployment is scaled by kubectl, and its pods become Running on simulated
-// nodes. Prints pods per second, what each process spends on a pod, which writes a pod takes, and how long requests take.
-// Where a `kwok` is on PATH, the same again on its nodes. Figures, never a verdict.
+// Benchmarks pod throughput of a whole cluster: kubectl scales one Deployment, and its pods become Running on simulated
+// nodes. Prints pods per second, CPU time and writes per pod, and request latencies. If `kwok` is on PATH, repeats the
+// run on its nodes.
 import { existsSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,5 +1,5 @@
-// How many DNS answers one process gives over loopback, and what each costs it. CPU time per answer holds on a busy
-// machine, where answers per second do not: the sender needs a core of its own.
+// Benchmarks one DNS server over loopback: responses per second and CPU time per response. CPU time is reliable on a
+// busy machine; the rate is not, since the sender needs its own core.
 import { fork } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { join } from "node:path";

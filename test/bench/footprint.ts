@@ -1,5 +1,5 @@
-// What a cluster costs while nothing happens in it, and how long it takes from the command to Ready nodes: memory, processor
-// time and wake-ups of every process, read from /proc over an idle window, and who writes what into the store meanwhile.
+// Measures an idle cluster, and the time from the command to Ready nodes: memory, CPU time and wake-ups of every
+// process from /proc, and the writes to the store by writer.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { StoreClient } from "@keelson/client";
 import { parseFlags, type FlagSpec, type FlagValues } from "@keelson/process";

@@ -1,5 +1,6 @@
-// What the requests of one kubelet cost an API server and its store, in a small cluster and in one of ten times the size. Each node
-// watches its own pods and asks as itself, which the simulated nodes of `bench cluster` do not. Figures, never a verdict.
+// Measures the CPU time that one kubelet's requests cost an API server and its store, in a small cluster and in one ten
+// times as large. Each node watches its own pods with its own credentials, unlike the simulated nodes of `bench
+// cluster`.
 import { rmSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { temporaryDirectory } from "../e2e/local-cluster.ts";

@@ -1,6 +1,5 @@
-// Nodes with real containers: how long a pod takes from its creation to Running when its image is there, how one node does
-// with as many pods as it takes, and whether a rolling restart is noticed by those who ask a Service. Everything runs on a
-// machine of its own without the world. Figures, never a verdict.
+// Benchmarks nodes with real containers: pod startup latency with the image present, a node at its pod limit, and
+// whether a rolling restart fails Service requests. Runs in an isolated network namespace.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// A whole cluster while one client writes more than it can take, first to an API server, then to the store's leader: how the flood is
-// answered, how long the renewals of leases take beside it, and whether any leader changes. Figures, never a verdict.
+// Overloads a cluster with one client's writes, first at an API server, then at the store's leader. Reports the
+// responses to the flood, the latency of lease renewals meanwhile, and any leader changes.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

@@ -1,5 +1,5 @@
-// Pods a second that the scheduler places, in the shapes of upstream's scheduler_perf: the scheduler alone, or with an API
-// server and a store that take its bindings.
+// Benchmarks scheduling throughput with the workloads of upstream's scheduler_perf: the scheduler alone, or with an API
+// server and a store.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { Session } from "node:inspector/promises";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// What a write costs: CPU microseconds per acknowledged request, per member and per thread, with distinct keys at the leader.
-// CPU time per operation holds on a busy machine, where operations per second do not; use it to steer.
+// CPU microseconds per acknowledged write, by member and thread, with distinct keys at the leader. Unlike throughput,
+// CPU time is reliable on a busy machine, so use it to guide optimization.
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// What kwok's nodes and pods go through, in kwok's own configuration: its program brings none. As little as a Deployment needs: a node
-// gets Ready at once, a pod runs as soon as it has a node, and one that is deleted is gone.
+// kwok's stages for nodes and pods, since its binary has none built in. They are the minimum for a Deployment: a node
+// is Ready at once, a pod runs as soon as it is scheduled, and a deleted pod disappears.
 
 const stages: Readonly<Record<string, string>> = {
   "node-ready": `

@@ -1,4 +1,4 @@
-// Nodes of kwok, unmodified: the program runs against the cluster as its users start it, and plays every Node there is.
+// Runs an unmodified kwok against the cluster, managing every Node.
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

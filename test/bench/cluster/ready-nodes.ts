@@ -1,4 +1,4 @@
-// Which nodes are Ready, and since when: a rate of pods means little if the cluster loses its nodes over it.
+// Tracks which nodes are Ready and since when: pod throughput means little if the cluster loses nodes under the load.
 import type { ApiClient } from "../apiserver/client.ts";
 
 type Condition = { readonly type: string; readonly status: string; readonly lastTransitionTime: string };

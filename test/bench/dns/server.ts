@@ -1,4 +1,4 @@
-// The DNS service over a cluster in memory, for its benchmark; tells its port, then what it has cost so far.
+// The DNS service on an in-memory cluster, for its benchmark. Reports its port, and then its CPU time on request.
 import { createNodeClock, createNodeConnections, createNodeDatagrams, createNodeEntropy } from "@keelson/adapters";
 import { resources } from "@keelson/api";
 import { createScope } from "@keelson/process";

@@ -1,5 +1,5 @@
-// What a process takes of the machine, as /proc tells it: processor time, wake-ups, and memory. Pages that several
-// processes share are counted by their part (PSS), so that the sum over processes is what the machine has given.
+// A process's CPU time, wake-ups and memory, from /proc. Memory is PSS, so shared pages are counted once in the sum
+// over processes.
 import { readdirSync, readFileSync } from "node:fs";
 
 const ticksPerSecond = 100;

@@ -1,5 +1,4 @@
-// When each process of a cluster began and when it was ready, without asking any of them: the supervisor writes its list of
-// processes with each change, and /proc knows the beginnings.
+// When each process of a cluster started and became ready, from /proc and the supervisor's process list.
 import { mkdirSync, readFileSync, watch } from "node:fs";
 import { join } from "node:path";
 import type { ProcessState } from "@keelson/supervisor";

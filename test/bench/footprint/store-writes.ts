@@ -1,5 +1,5 @@
-// Who writes what into the store of a cluster at rest: its revisions, each with its keys and the writer that it names,
-// and the entries of the replicated log, which also holds what makes no revision.
+// The writes to the store of an idle cluster: its revisions with their keys and writers, and the Raft log entries,
+// which include those that create no revision.
 import { text } from "@keelson/base";
 import type { ClusterReport } from "@keelson/supervisor";
 import { connect, type StoreClient } from "@keelson/client";

@@ -1,5 +1,5 @@
-// Whether clients notice a rolling restart: 200 requests a second to a Service, each on a connection of its own, while all
-// its pods are replaced. The pods do nothing for it: no hook, and a server that ends at once when it is told to.
+// Whether clients notice a rolling restart: 200 requests a second to a Service, each on a new connection, while all its
+// pods are replaced. The pods have no preStop hook and exit at once on SIGTERM.
 import { get } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppsV1Api, CoreV1Api, type KubeConfig, type V1PodSpec } from "@kubernetes/client-node";

@@ -1,5 +1,5 @@
-// One client that writes more than a cluster can take, and sends again at once what was refused. A process of its own, so that
-// it delays no measurement; its last line says how it was answered.
+// A client that floods a cluster with writes and retries rejected ones at once. It is a separate process so that it
+// delays no measurement; its last line summarizes the responses.
 import { createGrpcClient } from "@keelson/adapters";
 import { messageOf, utf8 } from "@keelson/base";
 import { RpcError, rpcStatus } from "@keelson/ports";

@@ -1,5 +1,5 @@
-// The scheduler's follower, queue, decisions and loop in this process, over an API that answers at once: what is left is
-// the scheduler itself. Events come in batches a moment after the write, as from a watch.
+// The scheduler in this process over an in-memory API, so that only the scheduler itself is measured. Events arrive in
+// batches shortly after each write, as from a watch.
 import {
   keyOf,
   resourceId,

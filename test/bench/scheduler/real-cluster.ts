@@ -1,5 +1,5 @@
-// The scheduler as a process of its own, with an API server and a store of one member: nodes are objects that nobody
-// serves, so that a pod is done once its binding is written.
+// The scheduler as its own process, with an API server and a single-member store. Nodes have no kubelets, so a pod is
+// done once it is bound.
 import { spawn } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

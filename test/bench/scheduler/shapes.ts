@@ -1,6 +1,6 @@
-// The loads of upstream's scheduler_perf: as many nodes and pods, placed and measured, with the same requests, labels
-// and constraints. Pods that upstream makes every so often come with every so many measured pods here, as they would at
-// a thousand pods a second: a figure must not depend on how fast the machine is.
+// The workloads of upstream's scheduler_perf, with the same numbers of nodes and pods, requests, labels and
+// constraints. Pods that upstream creates at intervals are created here per number of measured pods, as at 1,000 pods a
+// second, so that the workload does not depend on the machine's speed.
 import type { Node, Pod, PodSpec, Service } from "@keelson/api";
 
 export type Template = {

@@ -1,4 +1,4 @@
-// Figures of two kinds of servers as a table: the median of each, and how ours compares with the peer's.
+// A table of the medians of two kinds of servers, and their ratio.
 import { median } from "./median.ts";
 import type { ServerKind } from "./cluster.ts";
 

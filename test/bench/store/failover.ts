@@ -1,5 +1,5 @@
-// The longest time without an acknowledged write around the end of the leader, seen by eight writers that go on to
-// the next member when a call fails.
+// The longest time without an acknowledged write when the leader stops, as seen by eight writers that fail over to the
+// next member.
 import type { ClientHttp2Session } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import { must } from "@keelson/base";

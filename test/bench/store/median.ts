@@ -1,4 +1,4 @@
-// The middle of what was measured in several rounds.
+// The median of several rounds.
 
 /** Figures that are missing do not count; undefined when all are. */
 export function median(figures: readonly (number | undefined)[]): number | undefined {

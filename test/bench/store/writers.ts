@@ -7,7 +7,7 @@ const writers = 8;
 const callMs = 10_000;
 
 export interface Writers {
-  /** Starts measuring anew. */
+  /** Restarts the measurement. */
   arm(): void;
   /** The longest time without an answer since `arm`, ms; counts the time that runs now. */
   longestGap(): number;

@@ -1,5 +1,5 @@
-// What the load has to know of an answer stands at its beginning: the header with the revision, and for a transaction whether its
-// comparisons held. Nothing else is decoded.
+// Decodes only the start of a response, which is all that the load generator needs: the header's revision, and whether
+// a transaction succeeded.
 import { readVarint } from "@keelson/base";
 
 export interface AnswerStart {

@@ -1,5 +1,5 @@
-// Load on a cluster from a process of its own, which shares the machine with the servers: so beside the rate stands the CPU time
-// that the servers took for each request, and that holds on a busy machine too.
+// Generates load from a separate process. It shares the machine with the servers, so their CPU time per request is
+// reported beside the rate.
 import { fork } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { endProcess } from "../../../end-process.ts";

@@ -1,5 +1,5 @@
-// The load's own process: takes orders from its parent, one at a time, and answers each with what it has done. Keys and what is
-// known of them live as long as the process, so there is one for each cluster.
+// The load generator's process: executes its parent's commands one at a time. It keeps the state of the keys, so there
+// is one process per cluster.
 import { etcdserverpb } from "@keelson/wire";
 import { callOnce } from "../grpc-call.ts";
 import { LoadConnection, type Run } from "./connection.ts";
