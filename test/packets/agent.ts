@@ -1,5 +1,5 @@
-// A process inside one network namespace of a proof: listens and asks as it is told, one JSON line for each order and
-// each answer. A server answers with its name and the address that it sees its client as.
+// A process inside one network namespace of a packet test. It listens and connects on command, with one JSON line per
+// command and per result. A server replies with its name and the client address that it sees.
 import { createSocket } from "node:dgram";
 import { connect, createServer } from "node:net";
 import { createInterface } from "node:readline";

@@ -1,4 +1,5 @@
-// Gives a place the network of a pod as a container runtime would: by the node's CNI configuration and its plug-ins.
+// Connects a network namespace to the pod network as a container runtime would, with the node's CNI configuration and
+// plug-ins.
 import { readFileSync } from "node:fs";
 import type { Place } from "./place.ts";
 

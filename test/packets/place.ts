@@ -1,5 +1,5 @@
-// One network namespace of a test: a machine that has nothing but loopback until links are given to it. Programs run in
-// it, and an agent there listens and asks.
+// One network namespace of a test, with only loopback until interfaces are added. Programs run in it, and an agent
+// there listens and connects.
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { createInterface } from "node:readline";
 import { createNodePrograms } from "@keelson/adapters";
@@ -12,7 +12,7 @@ export function obstacle(programs: readonly string[]): string | undefined {
   const missing = programs.filter((program) => spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0);
   if (missing.length > 0) return `needs ${missing.join(", ")}`;
   const name = `keelson-try-${process.pid}`;
-  if (spawnSync("ip", ["netns", "add", name]).status !== 0) return "needs the right to make network namespaces";
+  if (spawnSync("ip", ["netns", "add", name]).status !== 0) return "needs permission to create network namespaces";
   spawnSync("ip", ["netns", "del", name]);
   return undefined;
 }
