@@ -1,6 +1,8 @@
-// `npm run compat`: fails when something that a release offered is missing, or when data that it stored are read as something
-// else. `-- --write FILE` notes today's surface for a new release, `-- --meaning FOLDER` what the data in a format's folder say,
-// `-- --upgrade CHECKOUT` replaces the members of an earlier release one after another under load.
+// `npm run compat`: fails if an interface of an earlier release is missing, or if its stored data is read differently.
+//
+// - `-- --write FILE` records the current interfaces for a new release.
+// - `-- --meaning FOLDER` records the decoded contents of a format's data.
+// - `-- --upgrade CHECKOUT` runs a rolling upgrade from an earlier release under load.
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { changed, meaningOf } from "./meaning.ts";

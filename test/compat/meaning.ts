@@ -1,5 +1,6 @@
-// What the data of an earlier release say to today's code, as lines of text: a store member's identity, tables and log, and the
-// messages of the event log. The lines of a release are kept beside its data; one that changes is data that changed its meaning.
+// Decodes the data of an earlier release with the current code, as lines of text: a store member's identity, tables and
+// log, and the event log's messages. The expected lines are stored beside the data, so any difference is an
+// incompatibility.
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

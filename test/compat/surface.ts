@@ -1,5 +1,5 @@
-// What people and programs build on, as sorted lines of text: commands, flags, messages of the gRPC services and of the
-// event log, kinds, metrics, and what the packages export.
+// The public interfaces, as sorted lines of text: commands, flags, gRPC and event log messages, kinds, metrics and
+// package exports.
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";

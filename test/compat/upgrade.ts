@@ -1,5 +1,5 @@
-// A rolling upgrade under load: three members of an earlier release, taken from its checkout, become members of today's one after
-// another, and go back, while somebody makes 200 requests a second. Prints what failed and the longest time without an answer.
+// A rolling upgrade and rollback under load: three members of an earlier release, run from its checkout, are replaced
+// one at a time during 200 requests a second. Prints the failures and the longest time without a response.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
