@@ -1,5 +1,5 @@
-// One proof run: a synthetic store publishes at a steady rate over real servers while faults are injected; full and
-// filtered followers check every revision; at the end everybody must be complete and back on live.
+// One fault-injection run: a synthetic store publishes at a steady rate through real NATS servers, while full and
+// filtered followers check every revision. At the end all must be complete and back on the live stream.
 import type { EventBus } from "@keelson/ports";
 import { createNatsEventBus } from "@keelson/adapters";
 import { streamName } from "@keelson/eventlog";

@@ -1,6 +1,6 @@
-// The long proof, run by hand: `node test/event-log/main.ts [seconds per phase] [revisions per second]`.
-// Kills each server, two of three and all of them, freezes servers, compacts and changes the leader, then asks for zero
-// violations. Prints one JSON report with the delays from commit to delivery in each phase; exit code 1 on a violation.
+// The long fault test, run by hand: `node test/event-log/main.ts [seconds per phase] [revisions per second]`. Kills
+// each server, two of three and all of them, freezes servers, compacts and changes the leader. Prints a JSON report
+// with the commit-to-delivery latency of each phase, and exits with 1 on a violation.
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { createNodeClock, createNodeEntropy, createNodeTelemetry } from "@keelson/adapters";
 import { createScope } from "@keelson/process";

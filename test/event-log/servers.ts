@@ -1,5 +1,5 @@
-// Real nats-server processes for proofs: configured as the product configures them, in a temporary directory, and
-// ended only by their own process ids.
+// Real nats-server processes for tests, configured as the product configures them, in a temporary directory. They are
+// stopped only by pid.
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -10,7 +10,7 @@ import { createNatsUserKey } from "@keelson/adapters/nkey";
 
 export interface NatsFixture {
   readonly urls: readonly string[];
-  /** By class of service. */
+  /** By kind of component. */
   readonly seeds: Readonly<Record<NatsUserClass, string>>;
   readonly directory: string;
   start(index: number): Promise<void>;
