@@ -43,7 +43,7 @@ export function callerOf({ socket }: IncomingMessage): string {
   return hostPort({ address: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 });
 }
 
-/** The body of a GET over a connection of its own, so that a proxy on the way chooses anew. */
+/** The body of a GET over a connection of its own, so that the Service proxy picks an endpoint again. */
 export function get(url: string, timeoutMs = 5000): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = send(url, { agent: false, timeout: timeoutMs }, (response) => {

@@ -10,12 +10,12 @@ export function apiServerUrl(): string {
   return `https://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** The mounted token, read anew each time: it is replaced before it runs out. */
+/** The mounted token, read each time, since it is rotated before it expires. */
 export function accountToken(): string {
   return readFileSync(`${accountFolder}/token`, "utf8").trim();
 }
 
-/** The body of a GET, trusted by the cluster's own authority only. Rejects at any status but 200. */
+/** The body of a GET, trusting only the cluster's CA. Rejects at any status but 200. */
 export function getWithToken(url: string, token: string): Promise<string> {
   const options = {
     ca: readFileSync(`${accountFolder}/ca.crt`),
