@@ -1,5 +1,4 @@
-// Proves that files stay small, start by saying what they are, carry no names that hide a purpose, and that no
-// file of the product is dead.
+// Proves that files stay small, start with a comment and have descriptive names, and that no product file is unused.
 import { expect, test } from "vitest";
 import { isGenerated, isTest, readSources, resolveRelative } from "./sources.ts";
 

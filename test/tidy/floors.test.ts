@@ -1,5 +1,5 @@
-// Proves that imports run one way down the floors, that packages are entered only through their entry, and that
-// each floor uses only the libraries it is allowed.
+// Proves that imports only go down the layers, that packages are imported only through their entry points, and that
+// each package uses only its allowed libraries.
 import { expect, test } from "vitest";
 import { folderOfPackage, roomOf } from "./floors.ts";
 import { isGenerated, isTest, readSources, resolveRelative, type Source } from "./sources.ts";

@@ -1,5 +1,5 @@
-// The floors of the house: who may import whom, and which third-party packages each floor may use. The
-// architecture's table, kept true by floors.test.ts.
+// The layers of the architecture: which packages may import which, and the third-party libraries that each may use.
+// layers.test.ts enforces this table.
 
 export type Room = {
   readonly floor: number;

@@ -1,4 +1,4 @@
-// Proves that the real and the simulated world fail with the same codes: those that the ports name.
+// Proves that the Node.js adapters and the simulator fail with the same error codes: those that the ports declare.
 import { expect, test } from "vitest";
 import { portErrorCodes } from "@keelson/ports";
 import { isTest, readSources } from "./sources.ts";
