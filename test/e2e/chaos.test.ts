@@ -1,7 +1,7 @@
-// Proves that the chaos runner works as a command and that three of its scenarios find no violation: the leader killed
-// under load, everything killed under full write load, and the leader cut off. Times are not judged here: the machine
-// may be busy; the scenarios' own objectives are for quiet ones. Also that rounds end in one summary, that the checkers
-// find every planted violation and nothing without a fault, and that an interrupted run leaves nothing behind.
+// Proves that the chaos runner works as a command and that three scenarios find no violation: the leader killed under
+// load, all members killed under full write load, and the leader partitioned. Latency objectives are not checked, since
+// the machine may be busy. Also proves that rounds end in one summary, that the checkers find every planted violation
+// and none without a fault, and that an interrupted run leaves nothing behind.
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

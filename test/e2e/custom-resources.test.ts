@@ -1,5 +1,5 @@
-// Proves that an operator's definitions work with kubectl as upstream: applied, explained, printed, patched, scaled,
-// refused where they say so, and gone with everything of theirs.
+// Proves that CRDs work with kubectl as upstream: apply, explain, printer columns, patch, scale, validation, and
+// deletion with their custom resources.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually, type LocalCluster, onPath, startLocalCluster } from "./local-cluster.ts";
 

@@ -1,5 +1,5 @@
-// Clusters that etcdctl is run against: the store of this repository or a real etcd, started with the same flags, plain
-// or with certificates of one authority on both ports. The tests for etcdctl compare what the two say.
+// Clusters to run etcdctl against: Keelson's store or a real etcd, started with the same flags, in plaintext or with
+// certificates from one CA on both ports. The etcdctl tests compare the output of the two.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -47,7 +47,7 @@ export function installed(program: string): boolean {
   }
 }
 
-/** Certificates for both ports and for the users named, all of one authority, as files in `directory`. */
+/** Certificates for both ports and for the users named, all from one CA, as files in `directory`. */
 export class Certificates {
   readonly directory: string;
 

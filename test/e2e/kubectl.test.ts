@@ -173,7 +173,7 @@ data: {colour: blue}
       } finally {
         watch.kill();
       }
-      // Clients choose their server by chance, so one may have none, and on a busy machine one may come and go for other
+      // Clients choose their server at random, so one may have none, and on a busy machine one may come and go for other
       // reasons. Servers that cut their clients cut them all.
       const natsAfter = await Promise.all(monitors.map(natsView));
       const stayed = natsBefore.flatMap(({ clients }, i) => clients.map((id) => natsAfter[i]?.clients.includes(id)));

@@ -1,5 +1,5 @@
-// A machine without the world: a network namespace that has loopback and nothing else. Whatever a test starts in it,
-// no packet leaves, and what it leaves behind is easy to count.
+// An isolated machine: a network namespace with only loopback. No packet can leave it, and whatever a test leaves
+// behind is easy to count.
 import { spawnSync } from "node:child_process";
 
 export type OfflineMachine = {

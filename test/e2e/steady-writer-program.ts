@@ -1,4 +1,4 @@
-// A steady writer as a program, for a machine of its own: writes until it is told to stop, then says what became of it all.
+// A steady writer as a program, for a separate machine: writes until it is told to stop, then reports the results.
 import { SteadyWriter } from "../machines/steady-writer.ts";
 
 const writer = new SteadyWriter(process.argv[2] ?? "/etc/kubernetes/admin.conf");

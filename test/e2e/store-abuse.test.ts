@@ -1,6 +1,5 @@
-// Proves that a cluster of real processes outlives clients and strangers that break every rule, at the client and the
-// peer ports, plain and with mutual TLS: each attack for a moment, each followed by the questions of the oracle.
-// `npm run abuse` gives them more time.
+// Proves that a cluster of real processes survives hostile clients on the client and peer ports, in plaintext and with
+// mutual TLS. Each attack runs briefly and is followed by the oracle's checks. `npm run abuse` runs them for longer.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
-// Proves what a store of three goes through as its machines fail: one is away while the others run full and are emptied again;
-// then two are lost, which the third says clearly while it serves what it can; and it goes on by itself with
-// --force-new-cluster. All of it over certificates that the members made themselves (--auto-tls, --peer-auto-tls).
+// Proves how a three-member store behaves as machines fail: one is down while the others reach their quota and recover;
+// then two are lost, and the third reports the loss of quorum and serves what it can; then it continues alone with
+// --force-new-cluster. All with self-signed certificates (--auto-tls, --peer-auto-tls).
 import { createGrpcClient } from "@keelson/adapters";
 import { messageOf, prefixEnd, text, utf8 } from "@keelson/base";
 import type { RpcChannel } from "@keelson/ports";

@@ -1,5 +1,5 @@
-// Proves users, roles and tokens with etcdctl against real members: who may do what on whichever member he asks, that a
-// change counts at once everywhere, that a leader change forgets no token, and tokens that sign for themselves.
+// Proves users, roles and tokens with etcdctl against real members: permissions on every member, changes that apply
+// everywhere at once, tokens that survive a leader change, and JWT tokens.
 import { execFile } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,5 @@
-// Proves that a backup taken with etcdctl under load is whole, that a new cluster restored from it holds it at a raised
-// revision, that members which join that cluster later get the same data, and that snapshots of this store and of a real
-// etcd stand for each other.
+// Proves that a snapshot taken with etcdctl under load is consistent, that a cluster restored from it has its data at a
+// bumped revision, that members added later get the same data, and that snapshots are interchangeable with etcd's.
 import { execFile, execFileSync } from "node:child_process";
 import { truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
-// Proves what a member does with a data directory that it cannot go on with: it ends with one line that names the cause, and
-// leaves every byte as it was.
+// Proves that a member with an unusable data directory exits with one line that names the cause, and changes nothing in
+// it.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {

@@ -1,5 +1,5 @@
-// Proves the client for programs against three real members: reads, writes that know what they replace, a watch that goes on
-// when the member it began at is killed, calls that leave a member that stands still, and users.
+// Proves the client library against three real members: reads, conditional writes, a watch that resumes after its
+// member is killed, failover from a stalled member, and authentication.
 import { api, type Change, connect, type StoreClient } from "@keelson/client";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { StoreProcesses } from "./store-processes.ts";

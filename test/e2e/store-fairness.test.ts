@@ -1,6 +1,6 @@
-// Proves that a client that asks for 64 ranges of 10 MB at a time, without a pause, takes nothing away from another
-// one: its lease lives, its writes and reads go through in bounded time, the leader stays, and the member's memory is
-// bounded, whether the heavy client reads its answers or not.
+// Proves that a client that continuously requests 64 ranges of 10 MB does not starve another: that one's lease stays
+// alive, its writes and reads have bounded latency, the leader stays, and the member's memory is bounded, whether or
+// not the heavy client reads its responses.
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";

@@ -1,5 +1,5 @@
-// Proves that what the first format stored opens whole: a member that was killed after leases, users, a compaction and
-// changes that only its log has, and one that had half of another's state. test/compat/README.md says how they were made.
+// Proves that data in format 1 opens completely: a member killed after leases, users, a compaction and changes that are
+// only in its WAL, and one killed while it received a snapshot. test/compat/README.md says how they were made.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters";

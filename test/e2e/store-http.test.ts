@@ -1,5 +1,5 @@
-// Proves that the JSON gateway and the plain HTTP endpoints answer as etcd's do: requests from a table on both servers,
-// with auth and over TLS, where a client certificate is nobody's name.
+// Proves that the JSON gateway and the plain HTTP endpoints respond as etcd's do, by sending the same requests to both,
+// also with auth and over TLS, where a client certificate does not authenticate a user.
 import { type ClientRequest, request as plainRequest } from "node:http";
 import { request as tlsRequest } from "node:https";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";

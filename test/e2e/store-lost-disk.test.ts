@@ -8,7 +8,7 @@ import { retried, sleep, StoreProcesses } from "./store-processes.ts";
 
 const { Cluster, KV } = etcdserverpb;
 let store: StoreProcesses;
-/** Which member was added anew. */
+/** The member that was added again. */
 let renewed = 0;
 
 beforeAll(async () => {

@@ -1,5 +1,5 @@
-// Proves that three real processes whose machines all have new addresses after a power cut, each another's old one, find each
-// other by the file of addresses, verify each other's certificates for them, and list themselves where they are.
+// Proves that three real members whose machines swapped addresses after a power cut find each other through the address
+// file, verify each other's certificates, and advertise their new addresses.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text, utf8 } from "@keelson/base";

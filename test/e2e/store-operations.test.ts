@@ -1,6 +1,6 @@
-// Proves what people who run a store rely on: space that runs out is told, blocks only what grows and comes back by itself;
-// watches of etcdctl outlive every member in turn; certificates are replaced under a running cluster, on both ports, and
-// no connection breaks.
+// Proves day-to-day operations: a full quota raises an alarm, blocks only writes that grow the store, and clears by
+// itself; etcdctl watches survive the loss of each member in turn; and certificates are rotated on both ports without
+// breaking a connection.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ describe.skipIf(!installed("etcdctl"))("space", () => {
     try {
       const lease = /lease ([0-9a-f]+)/.exec(await run("lease", "grant", "600"))?.[1] as string;
       expect(await run("put", "leased", "x".repeat(1_000), "--lease", lease)).toBe("OK");
-      // A commit packs what was counted before, and may leave room again: it is full when the first put after one is refused.
+      // A commit packs what was counted before, and may free some space: it is full when the first put after one is refused.
       let last = "";
       for (let i = 0, before = -1; i < 60 && before !== i;) {
         before = i;

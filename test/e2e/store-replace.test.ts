@@ -1,5 +1,5 @@
-// Proves that one command replaces a member of real processes in one joint change: one whose disk was lost, under its
-// own address, and one that lives, by a newcomer elsewhere; and that a learner started so promotes itself.
+// Proves that one command replaces a real member by joint consensus: one whose disk was lost, at the same address, and
+// a live one, by a new member elsewhere; and that a learner started this way promotes itself.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";

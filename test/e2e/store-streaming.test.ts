@@ -1,6 +1,6 @@
-// Proves that what is large passes through a member without being held there: a range of everything, a streamed range, a
-// snapshot and a watch over all of history, read at full speed, slowly, or not at all. The size is 96 MB of values, or
-// KEELSON_STREAM_MB; what a member may hold beyond its beginning does not depend on it.
+// Proves that large responses are streamed and not buffered: a full range, a streamed range, a snapshot and a watch
+// over all history, read at full speed, slowly or not at all. The data is 96 MB, or KEELSON_STREAM_MB; the allowed
+// memory growth does not depend on it.
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect, type ClientHttp2Session } from "node:http2";
 import { tmpdir } from "node:os";

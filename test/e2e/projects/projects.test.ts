@@ -1,5 +1,5 @@
-// Proves that manifests in the shape of widely used projects behave with kubectl as upstream: applied, no difference
-// afterwards, applied again without a change, and deleted without a rest.
+// Proves that manifests modelled on widely used projects behave with kubectl as upstream: they apply, show no diff,
+// apply again unchanged, and are deleted completely.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
