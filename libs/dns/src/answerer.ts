@@ -1,15 +1,15 @@
 // Answers queries from the zone. Cluster names are answered at once, mostly from cached encoded responses. Any other
 // query is returned to the caller for forwarding.
-import { aliasesMax, readyAnswersMax, rotationsMax } from "./limits.ts";
+import { aliasesMax, cachedResponsesMax, rotationsMax } from "./limits.ts";
 import { ByteReader } from "./message/byte-reader.ts";
 import { type EncodedMessage, encodeMessage } from "./message/encode.ts";
 import { type DnsRecord, headerFlag, internetClass, responseCode } from "./message/record.ts";
 import { headerBytes, isSameName, type Query, readQuery } from "./query.ts";
-import { fitAnswer, refuse, type Way } from "./ready-answer.ts";
+import { fitAnswer, refuse, type Transport } from "./encoded-response.ts";
 import type { ClusterZone } from "./zone/cluster-zone.ts";
 
 /** A query that has to be forwarded to an upstream server. */
-export type Errand = {
+export type ForwardedQuery = {
   readonly query: Query;
   /** The name to resolve: the question's, or the target of its CNAME chain. */
   readonly name: string;
@@ -17,7 +17,7 @@ export type Errand = {
   readonly aliases: readonly DnsRecord[];
 };
 
-type Ready = {
+type CachedResponse = {
   readonly version: number;
   readonly type: number;
   readonly nameEnd: number;
@@ -35,7 +35,7 @@ export type AnswererOptions = {
 export class Answerer {
   readonly #zone: ClusterZone;
   readonly #isRecursive: boolean;
-  readonly #ready = new Map<number, Ready>();
+  readonly #ready = new Map<number, CachedResponse>();
 
   constructor({ zone, isRecursive }: AnswererOptions) {
     this.#zone = zone;
@@ -43,7 +43,7 @@ export class Answerer {
   }
 
   /** A response, a query to forward, or undefined if no response must be sent. */
-  answer(bytes: Uint8Array, way: Way): Uint8Array | Errand | undefined {
+  answer(bytes: Uint8Array, transport: Transport): Uint8Array | ForwardedQuery | undefined {
     const query = readQuery(bytes);
     if (query === undefined) return undefined;
     if (typeof query === "number") return refuse(bytes, query);
@@ -54,15 +54,15 @@ export class Answerer {
       const made = this.#make(new ByteReader(bytes, headerBytes).name(), query);
       if (!("orders" in made)) return made;
       ready = made;
-      if (this.#ready.size >= readyAnswersMax) this.#ready.clear();
+      if (this.#ready.size >= cachedResponsesMax) this.#ready.clear();
       this.#ready.set(query.hash, ready);
     }
     const order = ready.orders[ready.turn] as EncodedMessage;
     ready.turn = (ready.turn + 1) % ready.orders.length;
-    return fitAnswer(order, bytes, query, way);
+    return fitAnswer(order, bytes, query, transport);
   }
 
-  #isAnswerTo(ready: Ready, bytes: Uint8Array, query: Query): boolean {
+  #isAnswerTo(ready: CachedResponse, bytes: Uint8Array, query: Query): boolean {
     return (
       ready.version === this.#zone.version &&
       ready.type === query.type &&
@@ -73,7 +73,7 @@ export class Answerer {
     );
   }
 
-  #make(name: string, query: Query): Ready | Errand {
+  #make(name: string, query: Query): CachedResponse | ForwardedQuery {
     const aliases: DnsRecord[] = [];
     let asked = name;
     let found = this.#zone.find(asked, query.type);

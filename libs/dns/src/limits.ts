@@ -16,12 +16,12 @@ export const payloadBytesMax = 1_232;
 /** Size of TCP responses, whose length prefix has two bytes. Longer ones are truncated and have the TC bit set. */
 export const messageBytesMax = 65_535;
 /** Cached encoded responses. A full cache is emptied and refills on demand. */
-export const readyAnswersMax = 16_384;
+export const cachedResponsesMax = 16_384;
 /** Round-robin orders of the addresses of one response. */
 export const rotationsMax = 8;
 /** Cached upstream responses; the oldest is evicted first. */
-export const passedAnswersMax = 10_000;
+export const upstreamResponsesMax = 10_000;
 /** Length of a chain of ExternalName Services that is followed. */
 export const aliasesMax = 8;
 /** Longest time for which an upstream response is cached. */
-export const passedSecondsMax = 30;
+export const upstreamTtlSecondsMax = 30;

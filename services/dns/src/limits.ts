@@ -1,7 +1,7 @@
 // Limits of the DNS server, each with what happens when it is reached.
 
 /** Forwarded queries in flight; further ones get SERVFAIL at once. */
-export const errandsMax = 1_000;
+export const forwardedQueriesMax = 1_000;
 /** Timeout of one upstream server, after which the next is tried. */
 export const serverTimeoutMs = 2_000;
 /** Upstream servers tried for one query before it gets SERVFAIL. */
@@ -15,6 +15,6 @@ export const drainMs = 500;
 /** TCP connections; further ones are closed. */
 export const streamClientsMax = 1_000;
 /** Idle timeout of a TCP connection. */
-export const silentClientMs = 10_000;
+export const idleClientMs = 10_000;
 /** Attempts to find a port that is free for both UDP and TCP, with `--port 0`. */
 export const portTriesMax = 10;

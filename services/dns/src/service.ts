@@ -2,7 +2,15 @@
 // kube-dns. While the API server is unavailable it serves from its cache.
 import { type EndpointSlice, resources, type Service as ServiceObject } from "@keelson/api";
 import { createPrng, toHex } from "@keelson/base";
-import { Answerer, ClusterZone, type Errand, passOn, refuse, responseCode, type Way } from "@keelson/dns";
+import {
+  Answerer,
+  ClusterZone,
+  type ForwardedQuery,
+  responseForClient,
+  refuse,
+  responseCode,
+  type Transport,
+} from "@keelson/dns";
 import type {
   Clock,
   ConnectionListener,
@@ -134,25 +142,28 @@ class DnsServer implements DnsService {
     else if (answer !== undefined) this.#world.scope.run("forward query", async () => socket.send(await answer, from));
   }
 
-  #answer(bytes: Uint8Array, way: Way): Uint8Array | Promise<Uint8Array> | undefined {
-    const found = this.#answerer.answer(bytes, way);
+  #answer(bytes: Uint8Array, transport: Transport): Uint8Array | Promise<Uint8Array> | undefined {
+    const found = this.#answerer.answer(bytes, transport);
     if (found === undefined) return undefined;
-    const answer = found instanceof Uint8Array ? found : this.#forward(found, bytes, way);
-    if (answer instanceof Uint8Array) return this.#counted(answer, way);
-    return answer.then((late) => this.#counted(late, way));
+    const answer = found instanceof Uint8Array ? found : this.#forward(found, bytes, transport);
+    if (answer instanceof Uint8Array) return this.#counted(answer, transport);
+    return answer.then((late) => this.#counted(late, transport));
   }
 
-  #counted(answer: Uint8Array, way: Way): Uint8Array {
-    this.#counts.count(answer, way);
+  #counted(answer: Uint8Array, transport: Transport): Uint8Array {
+    this.#counts.count(answer, transport);
     return answer;
   }
 
-  #forward(errand: Errand, bytes: Uint8Array, way: Way): Uint8Array | Promise<Uint8Array> {
-    if (this.#upstream === undefined) return refuse(bytes, responseCode.refused, errand.query);
-    const failed = (): Uint8Array => refuse(bytes, responseCode.serverFailure, errand.query);
-    const answer = this.#upstream.ask(errand);
-    if (!(answer instanceof Promise)) return answer === undefined ? failed() : passOn(answer, errand, bytes, way);
-    return answer.then((late) => (late === undefined ? failed() : passOn(late, errand, bytes, way)));
+  #forward(forwarded: ForwardedQuery, bytes: Uint8Array, transport: Transport): Uint8Array | Promise<Uint8Array> {
+    if (this.#upstream === undefined) return refuse(bytes, responseCode.refused, forwarded.query);
+    const failed = (): Uint8Array => refuse(bytes, responseCode.serverFailure, forwarded.query);
+    const answer = this.#upstream.ask(forwarded);
+    if (!(answer instanceof Promise))
+      return answer === undefined ? failed() : responseForClient(answer, forwarded, bytes, transport);
+    return answer.then((late) =>
+      late === undefined ? failed() : responseForClient(late, forwarded, bytes, transport),
+    );
   }
 
   #publish(): void {

@@ -3,19 +3,19 @@
 import { StreamReader, withLength } from "@keelson/dns";
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock, Timer } from "@keelson/ports";
-import { silentClientMs } from "./limits.ts";
+import { idleClientMs } from "./limits.ts";
 
 export type Answer = (query: Uint8Array) => Uint8Array | Promise<Uint8Array> | undefined;
 
 /** Resolves when the connection is over. */
 export async function serveStream(stream: ByteStream, clock: Clock, answer: Answer): Promise<void> {
   const reader = new StreamReader();
-  let patience: Timer = clock.after(silentClientMs, () => stream.cut());
+  let idleTimer: Timer = clock.after(idleClientMs, () => stream.cut());
   try {
     for await (const chunk of stream.incoming) {
       for (const query of reader.push(chunk)) {
-        patience.cancel();
-        patience = clock.after(silentClientMs, () => stream.cut());
+        idleTimer.cancel();
+        idleTimer = clock.after(idleClientMs, () => stream.cut());
         const answered = await answer(query);
         if (answered !== undefined && !stream.write(withLength(answered))) await stream.drained();
       }
@@ -24,6 +24,6 @@ export async function serveStream(stream: ByteStream, clock: Clock, answer: Answ
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
   } finally {
-    patience.cancel();
+    idleTimer.cancel();
   }
 }

@@ -1,18 +1,18 @@
 // Forwards queries to upstream servers. Each query uses a random source port and id. Identical concurrent queries share
 // one request. A server that timed out is tried last for a while.
 import {
-  type Errand,
-  errandQuery,
+  type ForwardedQuery,
+  upstreamQuery,
   isSameAddress,
-  type PassedAnswer,
-  PassedAnswers,
-  readPassedAnswer,
+  type UpstreamResponse,
+  UpstreamCache,
+  readUpstreamResponse,
   StreamReader,
   withLength,
 } from "@keelson/dns";
 import { AppError } from "@keelson/base";
 import type { Clock, Connections, DatagramPeer, Datagrams, Entropy, Timer } from "@keelson/ports";
-import { attemptsMax, errandsMax, serverTimeoutMs } from "./limits.ts";
+import { attemptsMax, forwardedQueriesMax, serverTimeoutMs } from "./limits.ts";
 
 export type UpstreamWorld = {
   readonly clock: Clock;
@@ -24,8 +24,8 @@ export type UpstreamWorld = {
 export class Upstream {
   readonly #world: UpstreamWorld;
   readonly #servers: () => readonly DatagramPeer[];
-  readonly #answers = new PassedAnswers();
-  readonly #open = new Map<string, Promise<PassedAnswer | undefined>>();
+  readonly #answers = new UpstreamCache();
+  readonly #open = new Map<string, Promise<UpstreamResponse | undefined>>();
   /** When each server last timed out. */
   readonly #silentMs = new Map<string, number>();
 
@@ -35,12 +35,12 @@ export class Upstream {
   }
 
   /** Undefined if no server responded, or too many queries are in flight. */
-  ask(errand: Errand): PassedAnswer | undefined | Promise<PassedAnswer | undefined> {
-    const key = PassedAnswers.keyOf(errand);
+  ask(forwarded: ForwardedQuery): UpstreamResponse | undefined | Promise<UpstreamResponse | undefined> {
+    const key = UpstreamCache.keyOf(forwarded);
     const known = this.#answers.get(key, this.#world.clock.monoMs()) ?? this.#open.get(key);
     if (known !== undefined) return known;
-    if (this.#open.size >= errandsMax) return undefined;
-    const asked = this.#askServers(errand)
+    if (this.#open.size >= forwardedQueriesMax) return undefined;
+    const asked = this.#askServers(forwarded)
       .then((answer) => {
         if (answer !== undefined) this.#answers.put(key, answer, this.#world.clock.monoMs());
         return answer;
@@ -54,12 +54,12 @@ export class Upstream {
     return this.#open.size;
   }
 
-  async #askServers(errand: Errand): Promise<PassedAnswer | undefined> {
+  async #askServers(forwarded: ForwardedQuery): Promise<UpstreamResponse | undefined> {
     const silence = ({ address }: DatagramPeer): number => this.#silentMs.get(address) ?? Number.NEGATIVE_INFINITY;
     const servers = this.#servers().toSorted((a, b) => compare(silence(a), silence(b)));
     for (let attempt = 0; attempt < attemptsMax && servers.length > 0; attempt++) {
       const server = servers[attempt % servers.length] as DatagramPeer;
-      const answer = await this.#askServer(errand, server);
+      const answer = await this.#askServer(forwarded, server);
       if (answer !== undefined) {
         this.#silentMs.delete(server.address);
         return answer;
@@ -69,9 +69,9 @@ export class Upstream {
     return undefined;
   }
 
-  async #askServer(errand: Errand, server: DatagramPeer): Promise<PassedAnswer | undefined> {
+  async #askServer(forwarded: ForwardedQuery, server: DatagramPeer): Promise<UpstreamResponse | undefined> {
     const [high = 0, low = 0] = this.#world.entropy.bytes(2);
-    const query = errandQuery(errand, (high << 8) | low);
+    const query = upstreamQuery(forwarded, (high << 8) | low);
     try {
       const answer = await this.#askByDatagram(query, server);
       // Retry a truncated response over TCP.
@@ -82,13 +82,13 @@ export class Upstream {
     }
   }
 
-  async #askByDatagram(query: Uint8Array, server: DatagramPeer): Promise<PassedAnswer | undefined> {
+  async #askByDatagram(query: Uint8Array, server: DatagramPeer): Promise<UpstreamResponse | undefined> {
     const { clock, datagrams } = this.#world;
-    let settle: (answer: PassedAnswer | undefined) => void = () => undefined;
-    const answered = new Promise<PassedAnswer | undefined>((resolve) => (settle = resolve));
+    let settle: (answer: UpstreamResponse | undefined) => void = () => undefined;
+    const answered = new Promise<UpstreamResponse | undefined>((resolve) => (settle = resolve));
     const socket = await datagrams.open(server.address.includes(":") ? "[::]:0" : "0.0.0.0:0", (bytes, from) => {
       if (from.port !== server.port || !isSameAddress(from.address, server.address)) return;
-      const answer = readPassedAnswer(bytes, query);
+      const answer = readUpstreamResponse(bytes, query);
       if (answer !== undefined) settle(answer);
     });
     const timer = clock.after(serverTimeoutMs, () => settle(undefined));
@@ -99,7 +99,7 @@ export class Upstream {
     return answer;
   }
 
-  async #askByStream(query: Uint8Array, { address, port }: DatagramPeer): Promise<PassedAnswer | undefined> {
+  async #askByStream(query: Uint8Array, { address, port }: DatagramPeer): Promise<UpstreamResponse | undefined> {
     const { clock, connections } = this.#world;
     const host = address.includes(":") ? `[${address}]` : address;
     let timer: Timer | undefined;
@@ -112,7 +112,7 @@ export class Upstream {
         const [message] = reader.push(chunk);
         if (message === undefined) continue;
         stream.cut();
-        return readPassedAnswer(message, query);
+        return readUpstreamResponse(message, query);
       }
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Answerer } from "../answerer.ts";
 import { payloadBytesMax } from "../limits.ts";
-import { readPassedAnswer } from "../passed-answers.ts";
+import { readUpstreamResponse } from "../upstream-responses.ts";
 import { ClusterZone } from "../zone/cluster-zone.ts";
 import { decodeMessage } from "./decode.ts";
 import { encodeMessage } from "./encode.ts";
@@ -98,14 +98,14 @@ const strange = fc.oneof(
     }),
 );
 
-test("strangers get an answer that fits and that everybody can read, an errand, or silence", () => {
-  const seen = { answer: 0, errand: 0, silence: 0, passed: 0 };
+test("any input gets a valid response that fits, is forwarded, or is ignored", () => {
+  const seen = { answer: 0, forwarded: 0, silence: 0, passed: 0 };
   fc.assert(
     fc.property(strange, (bytes) => {
       decodeMessage(bytes);
-      if (readPassedAnswer(bytes, query) !== undefined) seen.passed++;
+      if (readUpstreamResponse(bytes, query) !== undefined) seen.passed++;
       const answer = answerer.answer(bytes, "datagram");
-      seen[answer === undefined ? "silence" : answer instanceof Uint8Array ? "answer" : "errand"]++;
+      seen[answer === undefined ? "silence" : answer instanceof Uint8Array ? "answer" : "forwarded"]++;
       if (!(answer instanceof Uint8Array)) return;
       expect(answer.length).toBeLessThanOrEqual(payloadBytesMax);
       expect(answer.subarray(0, 2)).toEqual(bytes.subarray(0, 2));
@@ -113,5 +113,5 @@ test("strangers get an answer that fits and that everybody can read, an errand, 
     }),
     { numRuns: 500 },
   );
-  expect([seen.answer, seen.errand, seen.silence].every((count) => count > 0)).toBe(true);
+  expect([seen.answer, seen.forwarded, seen.silence].every((count) => count > 0)).toBe(true);
 });

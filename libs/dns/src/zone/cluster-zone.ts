@@ -5,7 +5,7 @@ import { utf8 } from "@keelson/base";
 import { addressBytes, addressOfReverseName } from "../addresses.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
 import { labelsOf } from "../message/byte-reader.ts";
-import { absent, type Finding, nothing } from "./finding.ts";
+import { absent, type LookupResult, nothing } from "./lookup-result.ts";
 import { ReverseNames } from "./reverse-names.ts";
 import {
   findInService,
@@ -109,7 +109,7 @@ export class ClusterZone {
     if (entry.service === undefined && entry.slices.size === 0) this.#services.delete(key);
   }
 
-  find(name: string, type: number): Finding {
+  find(name: string, type: number): LookupResult {
     const labels = labelsOf(name);
     const above = labels.length - this.#domain.length;
     if (above < 0 || this.#domain.some((label, index) => label !== labels[above + index]))
@@ -153,7 +153,7 @@ export class ClusterZone {
     };
   }
 
-  #findApex(type: number): Finding {
+  #findApex(type: number): LookupResult {
     if (type === recordType.SOA) return { kind: "found", answers: [this.authority()] };
     if (type !== recordType.NS) return nothing;
     const server = `ns.dns.${this.#domainName}`;
@@ -166,7 +166,7 @@ export class ClusterZone {
     return { kind: "found", answers: [{ name: this.#domainName, ttlSeconds, data }], additionals };
   }
 
-  #findServer(inside: readonly string[], type: number): Finding {
+  #findServer(inside: readonly string[], type: number): LookupResult {
     if (inside.length === 0) return nothing;
     if (inside.length > 1 || inside[0] !== "ns") return absent;
     const answers = this.#serverAddresses
@@ -177,7 +177,7 @@ export class ClusterZone {
     return { kind: "found", answers };
   }
 
-  #findService(inside: readonly string[], type: number): Finding {
+  #findService(inside: readonly string[], type: number): LookupResult {
     const [namespace, service] = [inside.at(-1), inside.at(-2)];
     if (namespace === undefined) return nothing;
     if (service === undefined) return this.#namespaces.has(namespace) ? nothing : absent;
@@ -185,7 +185,7 @@ export class ClusterZone {
     return entry === undefined ? absent : findInService(entry, inside.slice(0, -2), type);
   }
 
-  #findAddress(name: string, labels: readonly string[], type: number): Finding {
+  #findAddress(name: string, labels: readonly string[], type: number): LookupResult {
     const address = type === recordType.PTR ? addressOfReverseName(labels) : undefined;
     const names = address === undefined ? [] : this.#reverse.get(address);
     if (names.length === 0) return { kind: "elsewhere" };
@@ -199,7 +199,7 @@ export class ClusterZone {
 }
 
 /** `10-0-0-1.namespace.pod`: the address is in the name, whether a pod has it or not (specification 2.6). */
-function findPod(inside: readonly string[], name: string, type: number): Finding {
+function findPod(inside: readonly string[], name: string, type: number): LookupResult {
   if (inside.length < 2) return nothing;
   const [text = ""] = inside;
   const address = addressBytes(text.replaceAll("-", ".")) ?? addressBytes(text.replaceAll("-", ":"));

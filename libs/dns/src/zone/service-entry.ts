@@ -4,7 +4,7 @@ import type { EndpointSlice, Service } from "@keelson/api";
 import { addressBytes, addressText } from "../addresses.ts";
 import { labelBytesMax, nameBytesMax } from "../limits.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
-import { absent, type Finding, nothing } from "./finding.ts";
+import { absent, type LookupResult, nothing } from "./lookup-result.ts";
 
 export type Port = { readonly name: string; readonly protocol: string; readonly number: number };
 
@@ -70,7 +70,7 @@ export function publishedEndpoints(entry: ServiceEntry, slice: SliceView): reado
 }
 
 /** `above`: the labels before the Service's name; empty for that name itself. */
-export function findInService(entry: ServiceEntry, above: readonly string[], type: number): Finding {
+export function findInService(entry: ServiceEntry, above: readonly string[], type: number): LookupResult {
   const { service, name } = entry;
   if (service === undefined) return absent;
   if (service.kind === "external") return above.length > 0 ? absent : findExternal(name, service.target, type);
@@ -105,7 +105,7 @@ export function findInService(entry: ServiceEntry, above: readonly string[], typ
       );
 }
 
-function findExternal(name: string, target: string | undefined, type: number): Finding {
+function findExternal(name: string, target: string | undefined, type: number): LookupResult {
   if (target === undefined) return nothing;
   const record: DnsRecord = { name, ttlSeconds, data: { kind: "name", type: "CNAME", target } };
   return type === recordType.CNAME ? { kind: "found", answers: [record] } : { kind: "alias", record, target };
@@ -134,7 +134,7 @@ function targetsOf(entry: ServiceEntry): readonly Target[] {
   return [...targets.values()];
 }
 
-function addressRecords(name: string, type: number, addresses: readonly Uint8Array[]): Finding {
+function addressRecords(name: string, type: number, addresses: readonly Uint8Array[]): LookupResult {
   const length = type === recordType.A ? 4 : type === recordType.AAAA ? 16 : undefined;
   if (length === undefined && type !== recordType.ANY) return nothing;
   const wanted = new Map(
@@ -155,7 +155,7 @@ function serviceRecords(
   targets: readonly Target[],
   isWanted: (port: Port) => boolean,
   above?: string,
-): Finding {
+): LookupResult {
   const name = above === undefined ? serviceName : `${above}.${serviceName}`;
   const wanted = new Map<string, { readonly target: string; readonly port: number }>();
   const additionals = new Map<string, DnsRecord>();

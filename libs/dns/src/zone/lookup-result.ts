@@ -1,7 +1,7 @@
 // The result of looking up a name in the zone.
 import type { DnsRecord } from "../message/record.ts";
 
-export type Finding =
+export type LookupResult =
   /** The name exists. No answers means that it has no record of that type (NODATA). */
   | {
       readonly kind: "found";
@@ -16,5 +16,5 @@ export type Finding =
   /** Not a name of this zone. */
   | { readonly kind: "elsewhere" };
 
-export const nothing: Finding = { kind: "found", answers: [] };
-export const absent: Finding = { kind: "absent" };
+export const nothing: LookupResult = { kind: "found", answers: [] };
+export const absent: LookupResult = { kind: "absent" };

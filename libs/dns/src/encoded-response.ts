@@ -11,12 +11,12 @@ const ednsBytes = 11;
 const echoedFlags = headerFlag.recursionDesired | headerFlag.checkingDisabled;
 
 /** The transport of a query: UDP, where the client limits the response size, or TCP. */
-export type Way = "datagram" | "stream";
+export type Transport = "datagram" | "stream";
 
 /** `answer` has a question as long as the query's, and no EDNS record; `query` is the scanned form of `bytes`. */
-export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Query, way: Way): Uint8Array {
-  const room = roomFor(query, way) - (query.edns === undefined ? 0 : ednsBytes);
-  const { length, counts } = cut(answer, room);
+export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Query, transport: Transport): Uint8Array {
+  const sizeMax = sizeLimitOf(query, transport) - (query.edns === undefined ? 0 : ednsBytes);
+  const { length, counts } = cut(answer, sizeMax);
   const out = allocateBytes(length + (query.edns === undefined ? 0 : ednsBytes));
   out.set(answer.bytes.length === length ? answer.bytes : answer.bytes.subarray(0, length));
   out[0] = bytes[0] as number;
@@ -34,8 +34,8 @@ export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Quer
   return out;
 }
 
-function roomFor({ edns }: Query, way: Way): number {
-  if (way === "stream") return messageBytesMax;
+function sizeLimitOf({ edns }: Query, transport: Transport): number {
+  if (transport === "stream") return messageBytesMax;
   return edns === undefined
     ? plainPayloadBytes
     : Math.min(payloadBytesMax, Math.max(plainPayloadBytes, edns.payloadBytes));
@@ -52,13 +52,14 @@ type Cut = {
  * Additional records are optional and are dropped first. As many answers as fit are kept, because some clients never
  * retry over TCP.
  */
-function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, room: number): Cut {
-  if (bytes.length <= room) return { length: bytes.length, counts: undefined };
+function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, sizeMax: number): Cut {
+  if (bytes.length <= sizeMax) return { length: bytes.length, counts: undefined };
   const [answers, authorities] = [answerEnds.length - 1, word(bytes, 8)];
-  if (authoritiesEnd <= room) return { length: authoritiesEnd, counts: { answers, authorities, isTruncated: false } };
+  if (authoritiesEnd <= sizeMax)
+    return { length: authoritiesEnd, counts: { answers, authorities, isTruncated: false } };
   const fitting = Math.max(
     0,
-    answerEnds.findLastIndex((end) => end <= room),
+    answerEnds.findLastIndex((end) => end <= sizeMax),
   );
   return {
     length: answerEnds[fitting] as number,

@@ -1,17 +1,17 @@
 // Responses of upstream servers: validated against the query, cached, and served with their remaining TTL. Records of
 // any type are passed on unchanged.
 import { equalBytes } from "@keelson/base";
-import type { Errand } from "./answerer.ts";
-import { passedAnswersMax, passedSecondsMax, payloadBytesMax, recordsMax } from "./limits.ts";
+import type { ForwardedQuery } from "./answerer.ts";
+import { upstreamResponsesMax, upstreamTtlSecondsMax, payloadBytesMax, recordsMax } from "./limits.ts";
 import { ByteReader } from "./message/byte-reader.ts";
 import { decodeMessage } from "./message/decode.ts";
 import { type EncodedMessage, encodeMessage } from "./message/encode.ts";
 import { headerFlag, internetClass, recordType, responseCode } from "./message/record.ts";
 import { headerBytes, word } from "./query.ts";
-import { fitAnswer, type Way } from "./ready-answer.ts";
+import { fitAnswer, type Transport } from "./encoded-response.ts";
 
 /** An upstream response, in a form that can be served to any client. */
-export type PassedAnswer = {
+export type UpstreamResponse = {
   readonly message: EncodedMessage;
   /** Offsets of the TTL fields. */
   readonly ttlOffsets: readonly number[];
@@ -21,12 +21,12 @@ export type PassedAnswer = {
 };
 
 /** The query to send to an upstream server. */
-export function errandQuery(errand: Errand, id: number): Uint8Array {
-  const { flags, type, edns } = errand.query;
+export function upstreamQuery(forwarded: ForwardedQuery, id: number): Uint8Array {
+  const { flags, type, edns } = forwarded.query;
   return encodeMessage({
     id,
     flags: headerFlag.recursionDesired | (flags & headerFlag.checkingDisabled),
-    questions: [{ name: errand.name, type, class: internetClass }],
+    questions: [{ name: forwarded.name, type, class: internetClass }],
     answers: [],
     authorities: [],
     additionals: [],
@@ -35,7 +35,7 @@ export function errandQuery(errand: Errand, id: number): Uint8Array {
 }
 
 /** Undefined if `bytes` are not a response to `query`: late, forged or malformed. */
-export function readPassedAnswer(bytes: Uint8Array, query: Uint8Array): PassedAnswer | undefined {
+export function readUpstreamResponse(bytes: Uint8Array, query: Uint8Array): UpstreamResponse | undefined {
   if (bytes.length < headerBytes || word(bytes, 0) !== word(query, 0) || word(bytes, 4) !== 1) return undefined;
   const flags = word(bytes, 2);
   if ((flags & headerFlag.response) === 0) return undefined;
@@ -80,7 +80,7 @@ function readRecords(reader: ByteReader): Records | undefined {
   const ends = [reader.at];
   const ttlOffsets: number[] = [];
   let ednsStart: number | undefined;
-  let lifeSeconds = passedSecondsMax;
+  let lifeSeconds = upstreamTtlSecondsMax;
   for (let left = count; left > 0 && !reader.failed; left--) {
     const start = reader.at;
     reader.name();
@@ -96,19 +96,19 @@ function readRecords(reader: ByteReader): Records | undefined {
   return reader.failed ? undefined : { ends, ttlOffsets, ednsStart, lifeSeconds };
 }
 
-type Kept = { readonly answer: PassedAnswer; readonly atMs: number };
+type Kept = { readonly answer: UpstreamResponse; readonly atMs: number };
 
 /** The cache of upstream responses. It is bounded, and evicts the oldest first. */
-export class PassedAnswers {
+export class UpstreamCache {
   readonly #kept = new Map<string, Kept>();
 
   /** The cache key: equal for queries that can share a response. */
-  static keyOf({ name, query }: Errand): string {
+  static keyOf({ name, query }: ForwardedQuery): string {
     const dnssec = `${query.edns?.isDnssecOk === true}${(query.flags & headerFlag.checkingDisabled) !== 0}`;
     return `${name.toLowerCase()}/${query.type}/${dnssec}`;
   }
 
-  get(key: string, nowMs: number): PassedAnswer | undefined {
+  get(key: string, nowMs: number): UpstreamResponse | undefined {
     const kept = this.#kept.get(key);
     if (kept === undefined) return undefined;
     const ageSeconds = Math.floor((nowMs - kept.atMs) / 1_000);
@@ -119,15 +119,15 @@ export class PassedAnswers {
     return ageSeconds === 0 ? kept.answer : olderBy(kept.answer, ageSeconds);
   }
 
-  put(key: string, answer: PassedAnswer, nowMs: number): void {
+  put(key: string, answer: UpstreamResponse, nowMs: number): void {
     if (answer.lifeSeconds === 0) return;
     this.#kept.delete(key);
-    if (this.#kept.size >= passedAnswersMax) this.#kept.delete(this.#kept.keys().next().value as string);
+    if (this.#kept.size >= upstreamResponsesMax) this.#kept.delete(this.#kept.keys().next().value as string);
     this.#kept.set(key, { answer, atMs: nowMs });
   }
 }
 
-function olderBy(answer: PassedAnswer, seconds: number): PassedAnswer {
+function olderBy(answer: UpstreamResponse, seconds: number): UpstreamResponse {
   const bytes = answer.message.bytes.slice();
   const view = new DataView(bytes.buffer);
   for (const at of answer.ttlOffsets) view.setUint32(at, Math.max(0, view.getUint32(at) - seconds));
@@ -135,21 +135,26 @@ function olderBy(answer: PassedAnswer, seconds: number): PassedAnswer {
 }
 
 /** The response for the client whose query is `bytes`. */
-export function passOn(answer: PassedAnswer, errand: Errand, bytes: Uint8Array, way: Way): Uint8Array {
-  const message = errand.aliases.length === 0 ? answer.message : behindAliases(answer, errand, bytes);
-  return fitAnswer(message, bytes, errand.query, way);
+export function responseForClient(
+  answer: UpstreamResponse,
+  forwarded: ForwardedQuery,
+  bytes: Uint8Array,
+  transport: Transport,
+): Uint8Array {
+  const message = forwarded.aliases.length === 0 ? answer.message : withAliases(answer, forwarded, bytes);
+  return fitAnswer(message, bytes, forwarded.query, transport);
 }
 
 /** For an ExternalName Service: the CNAME chain, followed by the records of its target. */
-function behindAliases({ message }: PassedAnswer, errand: Errand, bytes: Uint8Array): EncodedMessage {
+function withAliases({ message }: UpstreamResponse, forwarded: ForwardedQuery, bytes: Uint8Array): EncodedMessage {
   const passed = decodeMessage(message.bytes);
   // Records of unknown types may contain compression pointers into their original message.
   const answers = (passed?.answers ?? []).filter(({ data }) => data.kind !== "raw");
   return encodeMessage({
     id: 0,
     flags: word(message.bytes, 2),
-    questions: [{ name: new ByteReader(bytes, headerBytes).name(), type: errand.query.type, class: internetClass }],
-    answers: [...errand.aliases, ...answers],
+    questions: [{ name: new ByteReader(bytes, headerBytes).name(), type: forwarded.query.type, class: internetClass }],
+    answers: [...forwarded.aliases, ...answers],
     authorities: [],
     additionals: [],
     edns: undefined,
