@@ -6,7 +6,7 @@ export { createNodeClock } from "./node/clock.ts";
 export { createNodeConnections } from "./node/connections.ts";
 export { createNodeDatagrams } from "./node/datagrams.ts";
 export { lockDirectory } from "./node/directory-lock.ts";
-export { requireRoom } from "./node/directory-room.ts";
+export { requireFreeSpace } from "./node/free-space.ts";
 export { createNodeDisk } from "./node/disk.ts";
 export { createNodeFileTree } from "./node/file-tree.ts";
 export { createNodeEntropy } from "./node/entropy.ts";
@@ -50,3 +50,4 @@ export { createNatsEventBus } from "./nats/event-bus.ts";
 export { openEventBus } from "./nats/open-event-bus.ts";
 // lmdb: ordered tables on disk
 export { openLmdbStorage } from "./lmdb/lmdb-storage.ts";
+export * from "./deprecated.ts";

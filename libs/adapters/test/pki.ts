@@ -5,8 +5,8 @@ import type { TlsMaterial } from "@keelson/ports";
 
 /** A server and a client signed by one CA, and a client signed by an untrusted CA. */
 export async function makePki(): Promise<{ server: TlsMaterial; client: TlsMaterial; stranger: TlsMaterial }> {
-  const own = await makeAuthority();
-  const other = await makeAuthority();
+  const own = await makeCa();
+  const other = await makeCa();
   const server = await own("server", []);
   return {
     server,
@@ -15,9 +15,7 @@ export async function makePki(): Promise<{ server: TlsMaterial; client: TlsMater
   };
 }
 
-async function makeAuthority(): Promise<
-  (commonName: string, organizations: readonly string[]) => Promise<TlsMaterial>
-> {
+async function makeCa(): Promise<(commonName: string, organizations: readonly string[]) => Promise<TlsMaterial>> {
   const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
   const dates = {
     notBefore: new Date(Date.now() - 60_000),

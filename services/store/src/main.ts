@@ -11,7 +11,7 @@ import {
   openLmdbStorage,
   readRevocationList,
   readTextFile,
-  requireRoom,
+  requireFreeSpace,
   runMain,
 } from "@keelson/adapters/store";
 import { must } from "@keelson/base";
@@ -46,7 +46,7 @@ await runMain({
         lockDirectory,
         createSelfSigned: async (order) => (await import("@keelson/adapters/self-signed")).createSelfSigned(order),
         readRevocationList,
-        requireRoom,
+        requireRoom: requireFreeSpace,
         collect: world.tunesGc ? createYoungCollection() : () => undefined,
         secrets: createNodeSecrets(config.bcryptCost),
         rpcServer: createGrpcServer({ logger }),

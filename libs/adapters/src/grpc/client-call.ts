@@ -119,7 +119,7 @@ export class ClientCall implements LinkCall {
     if (!this.#repeatable) this.#kept = [];
     if (this.#requestsEnded) stream.end();
     if (stream.queuedBytes >= streamBufferBytesMax) stream.wantsDrain = true;
-    else this.#room();
+    else this.#notifyDrained();
   }
 
   /** Fails the call because there is no connection. */
@@ -173,7 +173,7 @@ export class ClientCall implements LinkCall {
   }
 
   onDrain(): void {
-    this.#room();
+    this.#notifyDrained();
   }
 
   onClosed(): void {
@@ -204,10 +204,10 @@ export class ClientCall implements LinkCall {
     if (this.#stream?.closed === false && !this.#stream.localEnded) this.#stream.reset(errorCode.noError);
     this.#owner.forget(this);
     this.#options.onStatus(error);
-    this.#room();
+    this.#notifyDrained();
   }
 
-  #room(): void {
+  #notifyDrained(): void {
     const waiting = this.#onRoom;
     if (waiting === undefined) return;
     this.#onRoom = undefined;

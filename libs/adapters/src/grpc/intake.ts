@@ -12,7 +12,7 @@ export class Intake {
   #round = 0;
   #waiting: (() => void)[] = [];
   /** Connections that had to wait for this round. */
-  #crowd = 0;
+  #waitingCount = 0;
 
   constructor(stepsPerRound: number) {
     this.#stepsPerRound = stepsPerRound;
@@ -21,7 +21,7 @@ export class Intake {
   /** Counts a step. False if the connection has used its share and must `wait`. */
   step(taken: Taken): boolean {
     if (taken.round !== this.#round) Object.assign(taken, { round: this.#round, steps: 0 });
-    const share = this.#stepsPerRound / Math.max(this.#crowd, this.#waiting.length + 1);
+    const share = this.#stepsPerRound / Math.max(this.#waitingCount, this.#waiting.length + 1);
     return ++taken.steps < Math.max(roundShareMin, share);
   }
 
@@ -34,7 +34,7 @@ export class Intake {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#round++;
-    this.#crowd = waiting.length;
+    this.#waitingCount = waiting.length;
     for (const goOn of waiting) goOn();
   }
 }

@@ -120,11 +120,11 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
       clearTimeout(this.#timer);
       this.#cancel();
     }
-    this.#room();
+    this.#notifyDrained();
   }
 
   onDrain(): void {
-    this.#room();
+    this.#notifyDrained();
   }
 
   onClosed(): void {
@@ -192,7 +192,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
     this.#ended = true;
     if (this.#timer !== undefined) clearTimeout(this.#timer);
     this.stream.end(this.#trailers(status));
-    this.#room();
+    this.#notifyDrained();
   }
 
   /** Ends the call with the status of what a handler threw. */
@@ -238,7 +238,7 @@ export class ServerCall implements StreamReceiver, RpcCallContext {
     for (const callback of callbacks) callback();
   }
 
-  #room(): void {
+  #notifyDrained(): void {
     const waiting = this.#onRoom;
     if (waiting === undefined) return;
     this.#onRoom = undefined;

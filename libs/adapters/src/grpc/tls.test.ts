@@ -41,9 +41,9 @@ describe.each(Object.entries(clients))("TLS with a client on %s", (_name, create
   let listener: RpcListener;
 
   beforeAll(async () => {
-    const authority = await createAuthority();
-    server = await authority.issue("server");
-    client = await authority.issue("alice");
+    const testCa = await createTestCa();
+    server = await testCa.issue("server");
+    client = await testCa.issue("alice");
     listener = await createGrpcServer({ logger }).listen(
       {
         address: "127.0.0.1:0",
@@ -78,7 +78,7 @@ describe.each(Object.entries(clients))("TLS with a client on %s", (_name, create
   });
 
   it("refuses clients without a certificate, without TLS, and servers of another CA", async () => {
-    const stranger = await (await createAuthority()).issue("alice");
+    const stranger = await (await createTestCa()).issue("alice");
     for (const tls of [{ ca: server.ca }, undefined, { ca: stranger.ca }, { ...stranger, ca: server.ca }]) {
       const error = await nameSeen(tls, 2_000).catch((thrown: unknown) => thrown);
       expect(error).toBeInstanceOf(RpcError);
@@ -116,15 +116,15 @@ describe("names, revocations and replacement", () => {
     ]);
 
   it("refuses who has another name, is for another host, or was revoked", { timeout: 30_000 }, async () => {
-    const authority = await createAuthority();
-    const [server, alice, bob] = await Promise.all(["server", "alice", "bob"].map((name) => authority.issue(name)));
+    const testCa = await createTestCa();
+    const [server, alice, bob] = await Promise.all(["server", "alice", "bob"].map((name) => testCa.issue(name)));
     if (server === undefined || alice === undefined || bob === undefined) throw new Error("no certificates");
     const cases: readonly [Partial<ServerTls>, alice: string, bob: string][] = [
       [{}, "alice", "bob"],
       [{ allowedCommonName: "bob" }, "refused", "bob"],
       [{ allowedHostname: "alice.test" }, "alice", "refused"],
-      [{ revoked: new Set(read(await authority.revoke(alice.certificate, "pem"))) }, "refused", "bob"],
-      [{ revoked: new Set(read(await authority.revoke(bob.certificate, "der"))) }, "alice", "refused"],
+      [{ revoked: new Set(read(await testCa.revoke(alice.certificate, "pem"))) }, "refused", "bob"],
+      [{ revoked: new Set(read(await testCa.revoke(bob.certificate, "der"))) }, "alice", "refused"],
     ];
     for (const [extra, wantedAlice, wantedBob] of cases) {
       const listener = await listen({ ...server, requireClientCertificate: true, ...extra });
@@ -134,8 +134,8 @@ describe("names, revocations and replacement", () => {
   });
 
   it("takes clients with and without TLS on one port", async () => {
-    const authority = await createAuthority();
-    const [server, alice] = [await authority.issue("server"), await authority.issue("alice")];
+    const testCa = await createTestCa();
+    const [server, alice] = [await testCa.issue("server"), await testCa.issue("alice")];
     const tls = { ...server, requireClientCertificate: true };
     const plainHttp = async (): Promise<PlainHttpAnswer> => ({ status: 200, headers: {}, body: "well" });
     const options = { address: "127.0.0.1:0", tls, alsoPlain: true, maxRequestBytes: 1024, plainHttp };
@@ -151,7 +151,7 @@ describe("names, revocations and replacement", () => {
   });
 
   it("shows a new certificate to who connects after the change, and lets calls on old connections go on", async () => {
-    const [first, second] = [await createAuthority(), await createAuthority()];
+    const [first, second] = [await createTestCa(), await createTestCa()];
     let material = await first.issue("server");
     let change = (): void => {};
     const tls: ServerTls = {
@@ -187,8 +187,8 @@ describe("names, revocations and replacement", () => {
   });
 
   it("says in one line that certificate and key do not belong together", async () => {
-    const authority = await createAuthority();
-    const [one, other] = [await authority.issue("one"), await authority.issue("other")];
+    const testCa = await createTestCa();
+    const [one, other] = [await testCa.issue("one"), await testCa.issue("other")];
     const tls = { ...one, key: other.key, requireClientCertificate: true };
     await expect(listen(tls)).rejects.toMatchObject({ code: "net.bad-certificate" });
   });
@@ -209,7 +209,7 @@ function read(list: string | Uint8Array): readonly string[] {
   }
 }
 
-type Authority = {
+type TestCa = {
   issue(commonName: string): Promise<TlsMaterial & { readonly ca: string }>;
   /** A revocation list with one certificate, whose time is over. */
   revoke(certificate: string, form: "pem" | "der"): Promise<string | Uint8Array>;
@@ -218,7 +218,7 @@ type Authority = {
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const usages = ["sign", "verify"] as const;
 
-async function createAuthority(): Promise<Authority> {
+async function createTestCa(): Promise<TestCa> {
   const keys = await crypto.subtle.generateKey(algorithm, true, [...usages]);
   const validity = { notBefore: new Date(Date.now() - 3_600_000), notAfter: new Date(Date.now() + 3_600_000) };
   const root = await X509CertificateGenerator.createSelfSigned({

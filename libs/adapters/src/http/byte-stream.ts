@@ -7,7 +7,7 @@ import type { ByteStream } from "@keelson/ports";
 export function byteStreamOf(socket: Duplex, head: Uint8Array): ByteStream {
   if (head.length > 0) socket.unshift(head);
   socket.on("error", () => undefined); // the reader gets the error; a writer only needs the close
-  outliveFailedWrites(socket);
+  surviveFailedWrites(socket);
   return {
     incoming: {
       async *[Symbol.asyncIterator]() {
@@ -40,7 +40,7 @@ export function byteStreamOf(socket: Duplex, head: Uint8Array): ByteStream {
  * Keeps a socket readable after a failed write. If a container exits before reading its input, the runtime sends the
  * exit status and closes while we are still writing. Node would destroy the socket, and lose the unread status.
  */
-function outliveFailedWrites(socket: Writable): void {
+function surviveFailedWrites(socket: Writable): void {
   const { _write: write, _writev: writev } = socket;
   socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, () => done());
   if (writev !== undefined && writev !== null)

@@ -7,7 +7,7 @@ import { ConnectionPump } from "../grpc/connection-pump.ts";
 import { Intake } from "../grpc/intake.ts";
 import { type Client, Http2Exchange } from "./http2-exchange.ts";
 import { handlersPerSessionMax, requestStepsPerRound, streamsPerSessionMax } from "./limits.ts";
-import { certificateShown } from "./request.ts";
+import { peerCertificate } from "./request.ts";
 
 export class Http2Connections {
   readonly #handler: HttpHandler;
@@ -23,7 +23,7 @@ export class Http2Connections {
     const client: Client = {
       remoteAddress: socket.remoteAddress ?? "",
       get clientCertificate() {
-        return certificateShown(socket, socket);
+        return peerCertificate(socket, socket);
       },
     };
     let running = 0;

@@ -284,7 +284,7 @@ const lasting: ReadonlySet<string> = new Set([
 ]);
 
 /** Connection-specific HTTP/1.1 headers, which HTTP/2 forbids. */
-const ofConnections: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
+const connectionHeaders: ReadonlySet<string> = new Set(["connection", "keep-alive", "transfer-encoding", "upgrade"]);
 
 type Field = [name: string, value: string];
 
@@ -293,7 +293,7 @@ function answerHead(status: number, headers: HttpHeaders): HeaderList {
   const once: Field[] = [["date", dateNow()]];
   for (const [name, value] of Object.entries(headers)) {
     const key = name.toLowerCase();
-    if (!ofConnections.has(key)) (lasting.has(key) ? often : once).push([key, octetsOf(value)]);
+    if (!connectionHeaders.has(key)) (lasting.has(key) ? often : once).push([key, octetsOf(value)]);
   }
   return new HeaderList(often, once);
 }

@@ -4,7 +4,7 @@ import { AppError } from "@keelson/base";
 import type { ClientTls, HttpClientRequest, HttpClientResponse, HttpOrigin } from "@keelson/ports";
 import { ClientLink } from "../grpc/client-link.ts";
 import { Http2Request, type RequestOwner } from "./http2-request.ts";
-import { connectionsPerOriginMax, openingPatienceMs } from "./limits.ts";
+import { connectionsPerOriginMax, openingTimeoutMs } from "./limits.ts";
 
 /** The TLS credentials that a connection was opened with; those of the `ClientTls` may change. */
 type Identity = Pick<ClientTls, "ca" | "certificate" | "key">;
@@ -58,7 +58,7 @@ export class Http2Origin implements HttpOrigin, RequestOwner {
     if (silent !== undefined) {
       const connection = this.#connections.find(({ link }) => link === silent);
       if (connection !== undefined) this.#retire(connection);
-    } else if (this.#opening !== undefined && performance.now() - this.#opening.sinceMs >= openingPatienceMs)
+    } else if (this.#opening !== undefined && performance.now() - this.#opening.sinceMs >= openingTimeoutMs)
       this.#opening.link.retire();
   }
 

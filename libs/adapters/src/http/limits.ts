@@ -24,7 +24,7 @@ export const connectionsPerOriginMax = 32;
 /** Unread response bytes that are buffered before back-pressure is applied to the server. */
 export const unreadBytesMax = 1024 * 1024;
 /** If a request times out on a connection that has been opening for longer than this, the connection is replaced. */
-export const openingPatienceMs = 2_000;
+export const openingTimeoutMs = 2_000;
 /** Default timeout until the response headers arrive. */
 export const clientTimeoutMs = 60_000;
 /** Idle client connections are closed before any server of ours would do it. */

@@ -44,14 +44,14 @@ const known = new WeakMap<object, Shown>();
 
 function certificateOfConnection(request: NodeRequest): Certificate {
   const connection = "stream" in request ? (request.stream.session ?? request.socket) : request.socket;
-  return certificateShown(connection, request.socket as TLSSocket);
+  return peerCertificate(connection, request.socket as TLSSocket);
 }
 
 /**
  * Cached per connection, since decoding a certificate costs more than most requests. Expiry is checked for each
  * request, because TLS checks it only at the handshake.
  */
-export function certificateShown(connection: object, socket: TLSSocket): Certificate {
+export function peerCertificate(connection: object, socket: TLSSocket): Certificate {
   let shown = known.get(connection);
   if (shown === undefined) {
     shown = certificateOf(socket);

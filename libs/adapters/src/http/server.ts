@@ -18,7 +18,7 @@ import { listenOn } from "./listener.ts";
 import { createServer as createHttpServer } from "./node-http.ts";
 import { wrapRequest } from "./request.ts";
 import { wrapResponse } from "./response.ts";
-import { asksToLeave, serveUpgrades } from "./upgrade.ts";
+import { isUpgradeRequest, serveUpgrades } from "./upgrade.ts";
 
 export function createNodeHttpServer(): HttpServer {
   return {
@@ -60,7 +60,10 @@ function http1Server(handler: HttpHandler): Http1Server {
     keepAliveTimeout: keepAliveTimeoutMs,
     connectionsCheckingInterval: slowRequestsEveryMs,
   };
-  const server = createHttpServer({ ...bounds, requireHostHeader: false, shouldUpgradeCallback: asksToLeave }, serve);
+  const server = createHttpServer(
+    { ...bounds, requireHostHeader: false, shouldUpgradeCallback: isUpgradeRequest },
+    serve,
+  );
   serveUpgrades(server, handler);
   return server;
 }

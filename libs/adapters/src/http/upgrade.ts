@@ -15,7 +15,7 @@ import { wrapResponse } from "./response.ts";
 const webSocketGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 /** False for h2c upgrades, which a server may ignore, and for requests with a body. */
-export function asksToLeave({ headers }: IncomingMessage): boolean {
+export function isUpgradeRequest({ headers }: IncomingMessage): boolean {
   const hasBody = (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
   return !hasBody && !/^h2c\b/i.test(headers.upgrade ?? "");
 }

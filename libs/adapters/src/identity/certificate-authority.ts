@@ -54,7 +54,7 @@ function readRequest(pem: string): CertificationRequest {
   } catch (error) {
     throw badRequest(`it cannot be read: ${messageOf(error)}`);
   }
-  if (!isSignedByItsOwner(request)) throw badRequest("it was not signed with its own key");
+  if (!hasValidSignature(request)) throw badRequest("it was not signed with its own key");
   return request;
 }
 
@@ -73,7 +73,7 @@ const digests: Readonly<Record<string, string | null>> = {
   "1.3.101.112": null,
 };
 
-function isSignedByItsOwner(request: CertificationRequest): boolean {
+function hasValidSignature(request: CertificationRequest): boolean {
   const { certificationRequestInfo: info, certificationRequestInfoRaw: raw, signature, signatureAlgorithm } = request;
   const digest = digests[signatureAlgorithm.algorithm];
   if (digest === undefined || raw === undefined) return false;
@@ -121,7 +121,7 @@ function alternativeNames(request: CertificationRequest): readonly GeneralName[]
 }
 
 function issue(files: AuthorityFiles, order: CertificateOrder): string {
-  const { issuer, key } = readAuthority(files);
+  const { issuer, key } = readCa(files);
   const request = readRequest(order.request);
   const { subject, subjectPKInfo } = request.certificationRequestInfo;
   const parent = AsnConvert.parse(issuer.raw, Certificate).tbsCertificate;
@@ -141,7 +141,7 @@ function issue(files: AuthorityFiles, order: CertificateOrder): string {
 
 const certificateBlock = /-----BEGIN CERTIFICATE-----[\s\S]+?-----END CERTIFICATE-----/g;
 
-function readAuthority({ certificate, key }: AuthorityFiles): {
+function readCa({ certificate, key }: AuthorityFiles): {
   readonly issuer: X509Certificate;
   readonly key: KeyObject;
 } {

@@ -109,12 +109,12 @@ export class LmdbTable implements OrderedTable {
   enqueue(): void {
     const sealed = this.#sealed;
     if (sealed === undefined) return;
-    if (sealed.cleared) unheard(this.#store.clearAsync());
+    if (sealed.cleared) ignoreRejection(this.#store.clearAsync());
     let last: Promise<boolean> | undefined;
     // In order, so that lmdb finds a page again while it is in the processor's cache.
     for (const [key, value] of sealed.range(empty, undefined, false)) {
       const written = value === deleted ? this.#store.remove(key) : this.#store.put(key, value);
-      if (written !== last) unheard(written); // a batch gives the same promise for all of its rows
+      if (written !== last) ignoreRejection(written); // a batch gives the same promise for all of its rows
       last = written;
     }
   }
@@ -161,6 +161,6 @@ function given(start: Uint8Array | undefined, end: Uint8Array | undefined): { st
 }
 
 /** Ignores a row's promise; failures are reported for the whole batch. */
-function unheard(written: Promise<unknown>): void {
+function ignoreRejection(written: Promise<unknown>): void {
   written.catch(() => {});
 }

@@ -21,7 +21,7 @@ export function openEventBus(
     servers,
     service,
     credentials: seedFile === undefined ? { kind: "none" } : { kind: "nkey", seed: world.readFile(seedFile).trim() },
-    tls: caFile === undefined ? undefined : authorityIn(caFile, world),
+    tls: caFile === undefined ? undefined : caReader(caFile, world),
     logger: world.telemetry.logger,
   });
 }
@@ -30,7 +30,7 @@ export function openEventBus(
  * Read again for each connection, since the CA bundle may change at run time. Throws AppError `file.unreadable` if the
  * first read fails.
  */
-function authorityIn(caFile: string, world: Pick<World, "readFile">): { readonly caFile: string } {
+function caReader(caFile: string, world: Pick<World, "readFile">): { readonly caFile: string } {
   world.readFile(caFile);
   return { caFile };
 }

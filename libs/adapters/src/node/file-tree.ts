@@ -26,8 +26,8 @@ import type { FileFacts, FileKind, FileTree, PinnedFile } from "@keelson/ports";
  * O_PATH: a descriptor that only identifies a file. Node has no constant for it; the value is the same on every
  * supported Linux.
  */
-const meaningOnly = process.platform === "linux" ? 0o10000000 : 0;
-const noLink = constants.O_NOFOLLOW;
+const pathOnly = process.platform === "linux" ? 0o10000000 : 0;
+const noFollow = constants.O_NOFOLLOW;
 
 type ReadOptions = NonNullable<Parameters<FileTree["read"]>[1]>;
 
@@ -44,7 +44,7 @@ export function createNodeFileTree(): FileTree {
     read: (path, options) => failing(() => readBytes(path, options ?? {})),
     write: (path, bytes, mode) =>
       failing(() =>
-        using(open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | noLink, mode), async (file) => {
+        using(open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | noFollow, mode), async (file) => {
           await file.writeFile(bytes);
           await file.chmod(mode);
         }),
@@ -63,7 +63,7 @@ export function createNodeFileTree(): FileTree {
         if (uid !== undefined || gid !== undefined) await lchown(path, uid ?? now.uid, gid ?? now.gid);
         if (mode === undefined || now.isSymbolicLink()) return;
         // The name may have been replaced by a symlink since the lstat; O_NOFOLLOW guards against that.
-        await using(open(path, meaningOnly | noLink), (file) => chmod(descriptorPath(file), mode));
+        await using(open(path, pathOnly | noFollow), (file) => chmod(descriptorPath(file), mode));
       }),
     remove: (path) => failing(() => removeTree(path)),
     removeDirectory: (path) => failing(() => rmdir(path)),
@@ -99,7 +99,7 @@ async function listNames(directory: string): Promise<readonly string[]> {
 }
 
 function readBytes(path: string, { lastBytes, follow = false }: ReadOptions): Promise<Uint8Array> {
-  return using(open(path, constants.O_RDONLY | (follow ? 0 : noLink)), async (file) => {
+  return using(open(path, constants.O_RDONLY | (follow ? 0 : noFollow)), async (file) => {
     if (lastBytes === undefined) return await file.readFile();
     const { size } = await file.stat();
     const buffer = new Uint8Array(Math.min(lastBytes, size));
@@ -141,15 +141,15 @@ async function lstatIfThere(path: string): Promise<Stats | undefined> {
 }
 
 async function pin(root: string, path: string, makeMode: number | undefined): Promise<PinnedFile> {
-  if (meaningOnly === 0) throw new AppError("files.failed", "pinning a path is supported only on Linux");
+  if (pathOnly === 0) throw new AppError("files.failed", "pinning a path is supported only on Linux");
   const realRoot = await realpath(root);
   const steps = await stepsInside(realRoot, path, makeMode !== undefined);
-  let at = await open(realRoot, meaningOnly | noLink);
+  let at = await open(realRoot, pathOnly | noFollow);
   try {
     for (const step of steps) {
       const name = `${descriptorPath(at)}/${step}`;
       if (makeMode !== undefined) await makeIfMissing(name, makeMode);
-      const next = await open(name, meaningOnly | noLink);
+      const next = await open(name, pathOnly | noFollow);
       await at.close();
       at = next;
     }
@@ -190,7 +190,7 @@ async function makeIfMissing(path: string, mode: number): Promise<void> {
     if (codeOf(error) === "EEXIST") return;
     throw error;
   }
-  await using(open(path, meaningOnly | noLink), (made) => chmod(descriptorPath(made), mode));
+  await using(open(path, pathOnly | noFollow), (made) => chmod(descriptorPath(made), mode));
 }
 
 function outside(root: string, path: string): AppError {

@@ -1,20 +1,20 @@
 // Proves that memory is released after startup and after load, never during load, and that garbage does not accumulate
 // over an idle week.
 import { expect, test } from "vitest";
-import { type HeapLook, HeapPolicy } from "./heap-policy.ts";
+import { type HeapSample, HeapPolicy } from "./heap-policy.ts";
 
 const mb = 1024 * 1024;
-const rest = (held: number, old = 20): HeapLook => ({
+const rest = (held: number, old = 20): HeapSample => ({
   passedMs: 10_000,
   busyMs: 50,
   oldBytes: old * mb,
   heldBytes: held * mb,
 });
-const work = (held: number): HeapLook => ({ ...rest(held), busyMs: 4_000 });
-const times = (count: number, look: HeapLook): HeapLook[] => Array.from({ length: count }, () => look);
+const work = (held: number): HeapSample => ({ ...rest(held), busyMs: 4_000 });
+const times = (count: number, look: HeapSample): HeapSample[] => Array.from({ length: count }, () => look);
 
 /** The samples at which memory is released. */
-function givenBack(looks: readonly HeapLook[]): number[] {
+function givenBack(looks: readonly HeapSample[]): number[] {
   const policy = new HeapPolicy();
   return looks.flatMap((look, i) => (policy.look(look).giveBack ? [i] : []));
 }

@@ -9,11 +9,11 @@
 // many times their size.
 
 /** The sampling interval under load; a heap can fill within seconds. */
-export const busyLookMs = 2_000;
-const restingLookMs = 10_000;
+export const busySampleMs = 2_000;
+const idleSampleMs = 10_000;
 /** The CPU share between two samples below which the process counts as idle. */
-const restingShare = 0.05;
-const restedMsMin = 60_000;
+const idleShare = 0.05;
+const idleMsMin = 60_000;
 const grownBytesMin = 16 * 1024 * 1024;
 /** A full collection pauses the process for about a millisecond per megabyte. */
 const smallBytesMax = 64 * 1024 * 1024;
@@ -21,7 +21,7 @@ const largeBytesMin = 192 * 1024 * 1024;
 
 export type HeapSize = "small" | "medium" | "large";
 
-export interface HeapLook {
+export interface HeapSample {
   /** Elapsed time and CPU time since the last sample. */
   readonly passedMs: number;
   readonly busyMs: number;
@@ -31,7 +31,7 @@ export interface HeapLook {
   readonly heldBytes: number;
 }
 
-export interface HeapVerdict {
+export interface HeapDecision {
   readonly size: HeapSize;
   readonly giveBack: boolean;
   /** Time until the next sample. */
@@ -43,20 +43,20 @@ export class HeapPolicy {
   /** The lowest `heldBytes` since memory was last released; undefined before the first release. */
   #leastBytes: number | undefined;
 
-  look({ passedMs, busyMs, oldBytes, heldBytes }: HeapLook): HeapVerdict {
-    const rests = busyMs < passedMs * restingShare;
+  look({ passedMs, busyMs, oldBytes, heldBytes }: HeapSample): HeapDecision {
+    const rests = busyMs < passedMs * idleShare;
     this.#restedMs = rests ? this.#restedMs + passedMs : 0;
     const least = this.#leastBytes;
     const isDue =
       least === undefined
-        ? this.#restedMs >= restingLookMs
-        : this.#restedMs >= restedMsMin && heldBytes - least >= grownBytesMin;
+        ? this.#restedMs >= idleSampleMs
+        : this.#restedMs >= idleMsMin && heldBytes - least >= grownBytesMin;
     const size = oldBytes < smallBytesMax ? "small" : oldBytes < largeBytesMin ? "medium" : "large";
     const giveBack = size === "small" && isDue;
     if (giveBack) {
       this.#leastBytes = heldBytes;
       this.#restedMs = 0;
     } else if (least !== undefined) this.#leastBytes = Math.min(least, heldBytes);
-    return { size, giveBack, nextMs: rests ? restingLookMs : busyLookMs };
+    return { size, giveBack, nextMs: rests ? idleSampleMs : busySampleMs };
   }
 }

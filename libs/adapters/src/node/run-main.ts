@@ -13,7 +13,7 @@ import { createNodeEntropy } from "./entropy.ts";
 import { LifelineFollowers, serveHealth } from "./health-server.ts";
 import { networkHere } from "./lifelines.ts";
 import { stderrIsJournal, takeServiceManager } from "./service-manager.ts";
-import { careForHeap } from "./heap-care.ts";
+import { startGcTuning } from "./gc-tuning.ts";
 import { readTextFile } from "./text-file.ts";
 
 /** The dependencies that every service gets. */
@@ -175,7 +175,7 @@ async function live<Config>(
     flushCompileCache();
     await service.start();
     started = true;
-    if (world.tunesGc) careForHeap();
+    if (world.tunesGc) startGcTuning();
     logger.log("info", "started", { version: productVersion, node: process.version });
     systemd?.ready(`${options.name} serves`);
   } catch (error) {

@@ -78,10 +78,10 @@ export class NodeRelayExchange implements RelayExchange {
       agent: isRepeatable ? pool : false,
     });
     return new Promise((resolve) => {
-      const leg = new Leg(outgoing, to, resolve);
-      outgoing.on("socket", (socket) => leg.onConnected(socket, () => this.#sendBody(outgoing, to, leg)));
+      const attempt = new Attempt(outgoing, to, resolve);
+      outgoing.on("socket", (socket) => attempt.onConnected(socket, () => this.#sendBody(outgoing, to, attempt)));
       outgoing.on("response", (answer) => {
-        leg.answered();
+        attempt.answered();
         sendAnswer(answer, response, request.httpVersionMajor, (error) => {
           const status = answer.statusCode ?? 0;
           resolve(
@@ -92,11 +92,11 @@ export class NodeRelayExchange implements RelayExchange {
         });
       });
       outgoing.on("upgrade", (answer, socket, head) => {
-        leg.answered();
+        attempt.answered();
         if (upgrade === undefined) return void socket.destroy(); // the client asked for no upgrade
         splice(upgrade, { answer, socket, head }, () => resolve({ kind: "done", status: 101 }));
       });
-      outgoing.on("error", (error: NodeJS.ErrnoException) => leg.failed(error, isRepeatable));
+      outgoing.on("error", (error: NodeJS.ErrnoException) => attempt.failed(error, isRepeatable));
       response.once("close", () => {
         if (response.writableFinished || upgrade !== undefined) return;
         outgoing.destroy();
@@ -114,20 +114,20 @@ export class NodeRelayExchange implements RelayExchange {
   }
 
   /** Starts only once connected; until then the body can still go to another backend. */
-  #sendBody(outgoing: ClientRequest, to: RelayTarget, leg: Leg): void {
+  #sendBody(outgoing: ClientRequest, to: RelayTarget, attempt: Attempt): void {
     const { request } = this.#client;
     if (!this.#hasBody) return void outgoing.end();
     let left = to.bodyBytesMax;
     request.on("data", (chunk: Buffer) => {
       left -= chunk.length;
-      if (left < 0) leg.giveUp("body-too-large");
+      if (left < 0) attempt.giveUp("body-too-large");
     });
     request.pipe(outgoing);
   }
 }
 
 /** One attempt on a backend, until its response starts: timeouts, and classification of failures. */
-class Leg {
+class Attempt {
   readonly #outgoing: ClientRequest;
   readonly #to: RelayTarget;
   readonly #resolve: (passed: Passed) => void;

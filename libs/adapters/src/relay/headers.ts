@@ -3,7 +3,7 @@
 import type { IncomingMessage } from "node:http";
 import type { HttpHeaders } from "@keelson/ports";
 
-const ofConnection = new Set([
+const hopByHop = new Set([
   "connection",
   "keep-alive",
   "proxy-connection",
@@ -26,7 +26,7 @@ export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHe
   for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
     const [name = "", value = ""] = [rawHeaders[at], rawHeaders[at + 1]];
     const known = name.toLowerCase();
-    if (known.startsWith(":") || ofConnection.has(known) || named.includes(known)) continue;
+    if (known.startsWith(":") || hopByHop.has(known) || named.includes(known)) continue;
     if (!Object.hasOwn(replaced, known)) passed.push(name, value);
   }
   for (const [name, value] of Object.entries(replaced)) passed.push(name, value);

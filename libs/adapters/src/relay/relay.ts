@@ -7,7 +7,7 @@ import type { HttpRelay, RelayExchange, RelayListenOptions, ServerCertificate } 
 import { listenOn } from "../http/listener.ts";
 import { headerBytesMax, headersTimeoutMs, keepAliveTimeoutMs, streamKeepAliveMs } from "../http/limits.ts";
 import { http2Bounds } from "../http/server.ts";
-import { asksToLeave } from "../http/upgrade.ts";
+import { isUpgradeRequest } from "../http/upgrade.ts";
 import { NodeRelayExchange } from "./exchange.ts";
 import { idleServerConnectionMs, idleServerConnectionsMax } from "./limits.ts";
 
@@ -40,9 +40,9 @@ function build(options: RelayListenOptions, pool: Agent, handler: Handler): Serv
   const { certificateFor } = options;
   const server =
     certificateFor === undefined
-      ? createServer({ maxHeaderSize: headerBytesMax, shouldUpgradeCallback: asksToLeave }, serve)
+      ? createServer({ maxHeaderSize: headerBytesMax, shouldUpgradeCallback: isUpgradeRequest }, serve)
       : createSecureServer(
-          { ...http2Bounds, ...{ shouldUpgradeCallback: asksToLeave }, ...serverNames(certificateFor) },
+          { ...http2Bounds, ...{ shouldUpgradeCallback: isUpgradeRequest }, ...serverNames(certificateFor) },
           serve,
         );
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {

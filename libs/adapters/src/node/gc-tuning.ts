@@ -1,7 +1,7 @@
 // GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { type HeapLook, busyLookMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
+import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
 
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
 const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
@@ -12,7 +12,7 @@ const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
 };
 
 /** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
-export function careForHeap(): void {
+export function startGcTuning(): void {
   const policy = new HeapPolicy();
   let before = process.cpuUsage();
   let told: HeapSize = "small";
@@ -26,14 +26,14 @@ export function careForHeap(): void {
     before = process.cpuUsage();
     lookAfter(nextMs);
   };
-  lookAfter(busyLookMs);
+  lookAfter(busySampleMs);
 }
 
 function tell(size: HeapSize): void {
   for (const flag of flagsOf[size]) setFlagsFromString(flag);
 }
 
-function sizes(): Pick<HeapLook, "oldBytes" | "heldBytes"> {
+function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes"> {
   const heap = getHeapStatistics();
   const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
   return {

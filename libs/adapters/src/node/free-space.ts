@@ -7,7 +7,7 @@ import { AppError, messageOf } from "@keelson/base";
 const mebibyte = 1024 ** 2;
 
 /** Throws AppError `dir.unusable` when nothing can be written, and `disk.full` when fewer than `bytesMin` are free. */
-export function requireRoom(directory: string, bytesMin: number): void {
+export function requireFreeSpace(directory: string, bytesMin: number): void {
   let at = resolve(directory);
   while (!existsSync(at) && dirname(at) !== at) at = dirname(at); // it will be created on its parent's disk
   try {
