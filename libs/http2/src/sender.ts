@@ -130,7 +130,7 @@ export class Sender {
 
   /** Makes frames of what waits, as far as that is allowed now. */
   pump(): void {
-    while (this.#room(1)) {
+    while (this.#hasSpaceFor(1)) {
       const stream = this.#next();
       if (stream === undefined) return;
       stream.scheduled = false;
@@ -140,7 +140,7 @@ export class Sender {
     }
   }
 
-  #room(length: number): boolean {
+  #hasSpaceFor(length: number): boolean {
     return this.writable && length <= this.#window && this.out.length < outputBytesSoftMax;
   }
 
@@ -155,7 +155,7 @@ export class Sender {
 
   #mayGoAtOnce({ queue, sendWindow }: Stream, length: number): boolean {
     if (queue !== undefined && queue.bytes > 0) return false;
-    return length <= sendWindow && length <= this.frameBytesMax && this.#room(length);
+    return length <= sendWindow && length <= this.frameBytesMax && this.#hasSpaceFor(length);
   }
 
   #dataAtOnce(stream: Stream, flags: number, first: Uint8Array, second: Uint8Array | undefined): void {
