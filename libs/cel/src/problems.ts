@@ -5,26 +5,26 @@
 import type { ASTNode, ParseError, TypeError as CelTypeError } from "@marcbachmann/cel-js";
 import type { CelType } from "./cel-type.ts";
 
-type Mistake = ParseError | CelTypeError | undefined;
+type CompileError = ParseError | CelTypeError | undefined;
 
-export function compileProblem(expression: string, mistake: Mistake): string {
-  const start = Math.min(placeOf(expression, mistake), expression.length);
+export function compileProblem(expression: string, compileError: CompileError): string {
+  const start = Math.min(positionOf(expression, compileError), expression.length);
   const before = expression.slice(0, start).split("\n");
   const column = (before.at(-1) ?? "").length;
   const line = expression.split("\n")[before.length - 1] ?? "";
-  const what = wordsOf(mistake);
+  const what = celGoMessage(compileError);
   return `compilation failed: ERROR: <input>:${before.length}:${column + 1}: ${what}\n | ${line}\n | ${".".repeat(column)}^`;
 }
 
 /** cel-go points at the operator, dot or parenthesis, not at the start of the whole subexpression. */
-function placeOf(expression: string, mistake: Mistake): number {
-  const { op, args, pos } = (mistake?.node ?? {}) as Partial<ASTNode>;
+function positionOf(expression: string, compileError: CompileError): number {
+  const { op, args, pos } = (compileError?.node ?? {}) as Partial<ASTNode>;
   const parts = Array.isArray(args) ? (args as readonly unknown[]) : [];
   const [left, right] = parts as readonly ({ readonly end?: number } | undefined)[];
   const sign = op === "rcall" || op === "call" ? "(" : op;
   const from = op === "rcall" ? right?.end : op === "call" ? pos : left?.end;
   const at = sign === undefined || from === undefined ? -1 : expression.indexOf(sign, from);
-  return at >= 0 ? at : (pos ?? mistake?.range?.start ?? 0);
+  return at >= 0 ? at : (pos ?? compileError?.range?.start ?? 0);
 }
 
 const operators: Readonly<Record<string, string>> = {
@@ -42,9 +42,9 @@ const operators: Readonly<Record<string, string>> = {
   ">=": "_>=_",
 };
 
-function wordsOf(mistake: Mistake): string {
-  const summary = mistake?.summary ?? "the expression cannot be read";
-  switch (mistake?.code) {
+function celGoMessage(compileError: CompileError): string {
+  const summary = compileError?.summary ?? "the expression cannot be read";
+  switch (compileError?.code) {
     case "unknown_variable":
       return `undeclared reference to '${summary.replace("Unknown variable: ", "")}' (in container '')`;
     case "no_such_key":
@@ -64,7 +64,7 @@ function wordsOf(mistake: Mistake): string {
     case "invalid_condition_type":
       return summary.charAt(0).toLowerCase() + summary.slice(1);
     default:
-      return mistake?.name === "ParseError"
+      return compileError?.name === "ParseError"
         ? `Syntax error: ${summary.charAt(0).toLowerCase()}${summary.slice(1)}`
         : summary;
   }

@@ -8,14 +8,14 @@ import { addOptionals } from "./optionals.ts";
 import { addQuantities } from "./quantities.ts";
 import { addRegex } from "./regex.ts";
 import { addSemver } from "./semver.ts";
-import { addTexts } from "./texts.ts";
+import { addStrings } from "./strings.ts";
 import { addTwoVariables } from "./two-variables.ts";
 import { addUrls } from "./urls.ts";
 
 const parts = [
   addOptionals,
   addTwoVariables,
-  addTexts,
+  addStrings,
   addRegex,
   addLists,
   addQuantities,

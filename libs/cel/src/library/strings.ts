@@ -7,7 +7,7 @@ import { fail } from "./fail.ts";
 class Texts {}
 class JsonPatches {}
 
-export function addTexts(environment: Environment): void {
+export function addStrings(environment: Environment): void {
   environment
     .registerFunction("string.charAt(int): string", (text: string, at: bigint) => {
       const letters = Array.from(text);
