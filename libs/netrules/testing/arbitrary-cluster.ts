@@ -11,7 +11,7 @@ import type {
 } from "@keelson/api";
 import fc from "fast-check";
 import type { Packet } from "./nft-reader.ts";
-import type { Cluster } from "./policy-judge.ts";
+import type { Cluster } from "./reference-policy.ts";
 
 const namespaceNames = ["a", "b", "c"];
 const podAddresses = ["10.1.1.2", "10.1.1.3", "10.1.1.4", "10.1.2.2", "10.1.2.3", "10.1.2.4"];

@@ -22,7 +22,7 @@ export function formatAddress(number: number): string {
 }
 
 /** Merges overlapping and adjacent ranges. */
-export function unite(ranges: readonly Range[]): readonly Range[] {
+export function mergeRanges(ranges: readonly Range[]): readonly Range[] {
   const united: Range[] = [];
   for (const range of [...ranges].sort((a, b) => a.first - b.first)) {
     const before = united.at(-1);
@@ -36,7 +36,7 @@ export function unite(ranges: readonly Range[]): readonly Range[] {
 export function without(whole: Range, holes: readonly Range[]): readonly Range[] {
   const left: Range[] = [];
   let { first } = whole;
-  for (const hole of unite(holes)) {
+  for (const hole of mergeRanges(holes)) {
     if (hole.first > first) left.push({ first, last: Math.min(hole.first - 1, whole.last) });
     first = Math.max(first, hole.last + 1);
     if (first > whole.last) return left.filter((range) => range.first <= range.last);

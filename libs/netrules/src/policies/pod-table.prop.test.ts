@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { arbitraryCluster, everyPacket, nodeOf } from "../../testing/arbitrary-cluster.ts";
 import { NftReader, type Packet } from "../../testing/nft-reader.ts";
-import { mayPass, type Cluster } from "../../testing/policy-judge.ts";
+import { mayPass, type Cluster } from "../../testing/reference-policy.ts";
 import { changeTable, replaceTable, type NftTable } from "./nft-table.ts";
 import { podTable } from "./pod-table.ts";
 import { addOnsOf, policyPodOf } from "./policy-pod.ts";

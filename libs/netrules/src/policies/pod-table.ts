@@ -4,7 +4,7 @@
 // For a packet between two nodes, the sender's node enforces egress policies and the receiver's node ingress policies.
 // The two directions are separate base chains on the forward hook, because "accept" ends only its own chain. Both see
 // packets after Service DNAT. Traffic between a node and its own pods is not forwarded, so policies never apply to it.
-import { formatAddress, formatRange, rangeOfCidr, unite } from "./ipv4-ranges.ts";
+import { formatAddress, formatRange, rangeOfCidr, mergeRanges } from "./ipv4-ranges.ts";
 import type { NftChain, NftTable } from "./nft-table.ts";
 import type { PolicyPod } from "./policy-pod.ts";
 import { addOnSet, isInGroup, portSet, type Direction, type PolicyRules } from "./policy-rules.ts";
@@ -27,7 +27,7 @@ const addressType = "type ipv4_addr;";
 export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: PodNetworkView): NftTable {
   const table = new TableDraft();
   table.set("inside", `${addressType} flags interval;`);
-  const inside = unite([...clusterCidrs, podCidr, multicast].flatMap((cidr) => rangeOfCidr(cidr) ?? []));
+  const inside = mergeRanges([...clusterCidrs, podCidr, multicast].flatMap((cidr) => rangeOfCidr(cidr) ?? []));
   for (const range of inside) table.add("inside", formatRange(range, formatAddress));
   table.chains.set("way-out", {
     hook: "type nat hook postrouting priority srcnat; policy accept;",
@@ -62,13 +62,13 @@ export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: Po
     table.set(isolated, addressType);
     for (const { selected } of own) for (const { address } of selected) table.add(isolated, address);
     const names = own.map(({ policy }) => policy.name);
-    table.chains.set(direction, judge(direction, isolated, names));
+    table.chains.set(direction, directionChain(direction, isolated, names));
   }
   return table;
 }
 
 /** The base chain of one direction. Traffic of an isolated pod is dropped unless one of its policies accepts it. */
-function judge(direction: Direction, isolated: string, policies: readonly string[]): NftChain {
+function directionChain(direction: Direction, isolated: string, policies: readonly string[]): NftChain {
   const own = direction === "ingress" ? "ip daddr" : "ip saddr";
   return {
     hook: `type filter hook forward priority filter${direction === "ingress" ? " + 1" : ""}; policy accept;`,

@@ -12,7 +12,7 @@ import {
   type NetworkPolicyPort,
   type Selector,
 } from "@keelson/api";
-import { formatAddress, formatRange, rangeOfCidr, unite, without, type Range } from "./ipv4-ranges.ts";
+import { formatAddress, formatRange, rangeOfCidr, mergeRanges, without, type Range } from "./ipv4-ranges.ts";
 import { nameCharactersMax } from "./limits.ts";
 import type { PolicyPod } from "./policy-pod.ts";
 
@@ -87,7 +87,7 @@ function compile(rules: readonly PolicyRule[], place: Place): Pick<PolicyRules, 
     const other = place.direction === "ingress" ? "ip saddr" : "ip daddr";
     const who: string[] = rule.peers.length === 0 ? [""] : [];
     const groups = rule.peers.flatMap((peer) => podGroupOf(peer, place));
-    const blocks = unite(rule.peers.flatMap(blockRanges));
+    const blocks = mergeRanges(rule.peers.flatMap(blockRanges));
     if (groups.length > 0) {
       const set = `${place.name}/${index}`;
       peers.set(set, groups);
@@ -143,7 +143,7 @@ function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction):
     else if (isPortName(port)) matches.add(`ip daddr . ${transport} dport @${portSet(`${transport}/${port}`)} `);
   }
   for (const [transport, ranges] of numbers) {
-    const numbersOf = `{ ${unite(ranges)
+    const numbersOf = `{ ${mergeRanges(ranges)
       .map((range) => formatRange(range))
       .join(", ")} } `;
     matches.add(`${transport} dport ${numbersOf}`);

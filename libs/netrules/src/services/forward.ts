@@ -75,7 +75,7 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
   // With `ipMode: Proxy`, traffic must go through the load balancer and is not short-circuited.
   const ingress = (status?.loadBalancer?.ingress ?? []).filter(({ ipMode }) => ipMode !== "Proxy");
   const balancerIps = isLoadBalancer
-    ? claimable(
+    ? usableExternal(
         ingress.map(({ ip }) => ip),
         family,
       )
@@ -88,7 +88,7 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
     protocol,
     port: port.port,
     clusterIp,
-    externalIps: [...new Set([...claimable(spec.externalIPs ?? [], family), ...balancerIps])],
+    externalIps: [...new Set([...usableExternal(spec.externalIPs ?? [], family), ...balancerIps])],
     sourceRanges: new Map(ranges.length === 0 ? [] : balancerIps.map((ip) => [ip, allowed])),
     nodePort: (isLoadBalancer || spec.type === "NodePort") && isPort(port.nodePort) ? port.nodePort : undefined,
     affinitySeconds:
@@ -103,6 +103,6 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
 }
 
 /** A rule for a loopback, unspecified or link-local address would capture the node's own traffic. */
-function claimable(texts: readonly (string | undefined)[], family: Family): readonly string[] {
+function usableExternal(texts: readonly (string | undefined)[], family: Family): readonly string[] {
   return addressesOf(texts, family).filter((address) => specialRangeOf(address) === undefined);
 }

@@ -103,7 +103,7 @@ function addSpread(
   const protocol = forward.protocol.toLowerCase();
   const seconds = forward.affinitySeconds;
   const known: string[] = [];
-  const drawn: string[] = [];
+  const random: string[] = [];
   for (const [index, { address, port }] of endpoints.entries()) {
     const chain = `${iptablesPrefix}${name}-${index}`;
     // The affinity list is named after the endpoint, so it survives a renumbering of the chains.
@@ -111,7 +111,9 @@ function addSpread(
     const left = endpoints.length - index;
     if (seconds !== undefined)
       known.push(`-m recent --name ${clients} --rcheck --seconds ${seconds} --reap -j ${chain}`);
-    drawn.push(`${left === 1 ? "" : `-m statistic --mode random --probability ${(1 / left).toFixed(10)} `}-j ${chain}`);
+    random.push(
+      `${left === 1 ? "" : `-m statistic --mode random --probability ${(1 / left).toFixed(10)} `}-j ${chain}`,
+    );
     const destination = forward.family === 4 ? `${address}:${port}` : `[${address}]:${port}`;
     nat.set(chain, [
       `-s ${address} -j KEELSON-MARK`,
@@ -119,7 +121,7 @@ function addSpread(
       `-p ${protocol} -j DNAT --to-destination ${destination}`,
     ]);
   }
-  nat.set(`${iptablesPrefix}${name}`, [...known, ...drawn]);
+  nat.set(`${iptablesPrefix}${name}`, [...known, ...random]);
   return `${iptablesPrefix}${name}`;
 }
 

@@ -70,10 +70,10 @@ test("changes add up to the whole", async () => {
       const { stdout } = await nft.run("nft", ["-j", "-n", "list", "table", "ip", "keelson-proxy"]);
       expect(ledger.isAsListed(readListing(stdout), false)).toBe(true);
 
-      const anew = new ServiceLedger(dialects[4], options);
-      for (const [service, forwards] of last) anew.replace(service, forwards);
+      const rebuilt = new ServiceLedger(dialects[4], options);
+      for (const [service, forwards] of last) rebuilt.replace(service, forwards);
       const other = createMemoryNft();
-      await write(other, anew.whole());
+      await write(other, rebuilt.whole());
       expect(contentOf(nft)).toEqual(contentOf(other));
     }),
     { numRuns: 40 },

@@ -1,7 +1,7 @@
 // Parses `nft --json --numeric list table` into the ledger's form, to detect changes by other programs and to preserve
 // session affinity.
 import { readAddress } from "../addresses.ts";
-import { stickyPrefix } from "./sticky.ts";
+import { affinityPrefix } from "./affinity.ts";
 
 export type TableListing = {
   /** `container key` → value, as in the rules of Services. Empty when only the outline was listed. */
@@ -29,7 +29,7 @@ export function readListing(text: string): TableListing | undefined {
     if (container === undefined) continue;
     const [name, items] = [String(container["name"]), container["elem"]];
     if (!Array.isArray(items)) continue;
-    if (name.startsWith(stickyPrefix)) clients.set(name, items.flatMap(clientOf));
+    if (name.startsWith(affinityPrefix)) clients.set(name, items.flatMap(clientOf));
     else for (const item of items) addElement(elements, name, item, isJson(map));
   }
   return { elements, chains, clients };

@@ -4,7 +4,7 @@ import type { Forward } from "../forward.ts";
 import { protocolNumbers, type Dialect, type RuleOptions } from "./dialect.ts";
 import type { Way } from "./entry.ts";
 import { endpointMap, fanOutChain, type FanOut } from "./fan-out.ts";
-import { addStickyRules, stickyChain } from "./sticky.ts";
+import { addAffinityRules, affinityChain } from "./affinity.ts";
 
 export type ServiceRules = {
   /**
@@ -47,7 +47,7 @@ function addForward(draft: Draft, forward: Forward): void {
   ];
   const ways = new Set(targets.flatMap((target) => (addTarget(draft, forward, target) ? [target.way] : [])));
   if (forward.affinitySeconds !== undefined && ways.size > 0)
-    addStickyRules(draft, forward, { ways, dialect, options });
+    addAffinityRules(draft, forward, { ways, dialect, options });
   elements.set(`cluster-ips ${clusterIp}`, "");
   for (const { address } of forward.here) elements.set(`hairpins ${address} . ${address}`, "");
   for (const [ip, prefixes] of sourceRanges) {
@@ -71,7 +71,7 @@ function addTarget({ elements, fanOuts }: Draft, forward: Forward, { by, way, ke
     return false;
   }
   if (forward.affinitySeconds !== undefined) {
-    elements.set(`${targets} ${key}`, `goto ${stickyChain(forward, way)}`);
+    elements.set(`${targets} ${key}`, `goto ${affinityChain(forward, way)}`);
     return true;
   }
   const fanOut = { by, way, everywhere: endpoints.length, here: way === "local" ? here.length : 0 };

@@ -6,15 +6,15 @@ import { protocolNumbers, type Dialect, type RuleOptions } from "./dialect.ts";
 import { entryRules, type Way } from "./entry.ts";
 import type { Place } from "./fan-out.ts";
 
-export const stickyPrefix = "sticky-";
+export const affinityPrefix = "sticky-";
 
 /** The name of the entry chain for this kind of traffic. */
-export function stickyChain(forward: Forward, way: Way): string {
+export function affinityChain(forward: Forward, way: Way): string {
   return `${baseOf(forward)}/${way}`;
 }
 
 /** Adds the chains for each kind of traffic in `ways`, and their affinity sets. */
-export function addStickyRules(
+export function addAffinityRules(
   { chains, sets }: { readonly chains: Map<string, readonly string[]>; readonly sets: Map<string, string> },
   forward: Forward,
   {
@@ -37,7 +37,7 @@ export function addStickyRules(
   for (const way of ways) {
     const everywhere = spread(way === "cluster" && forward.isInternalLocal ? "here" : "everywhere");
     const here = way === "local" && forward.here.length > 0 ? spread("here") : undefined;
-    chains.set(stickyChain(forward, way), entryRules({ way, everywhere, here }, dialect, options));
+    chains.set(affinityChain(forward, way), entryRules({ way, everywhere, here }, dialect, options));
   }
   for (const endpoint of [...forward.everywhere, ...forward.here]) {
     const name = nameOf(endpoint);
@@ -50,5 +50,5 @@ export function addStickyRules(
 }
 
 function baseOf({ name, protocol }: Forward): string {
-  return `${stickyPrefix}${name.replace(":", "/")}/${protocol.toLowerCase()}`;
+  return `${affinityPrefix}${name.replace(":", "/")}/${protocol.toLowerCase()}`;
 }
