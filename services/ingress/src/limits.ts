@@ -15,7 +15,7 @@ export const avoidMs = 1_000;
 /** Grace period for requests in flight at shutdown. */
 export const drainMs = 2_500;
 /** How long new connections are still accepted after the endpoint is withdrawn. */
-export const farewellMs = 300;
+export const shutdownDelayMs = 300;
 /** Delay before retrying a failed status update. */
 export const statusRetryMs = 2_000;
 /** Shortest time between two passes over the statuses of all Ingresses. */

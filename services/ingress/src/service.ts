@@ -30,9 +30,9 @@ import {
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
 import type { IngressConfig } from "./config.ts";
-import { Front, type Scheme } from "./front.ts";
+import { RequestProxy, type Scheme } from "./request-proxy.ts";
 import { ensureClass, isOurs } from "./ingress-class.ts";
-import { connectionsMax, drainMs, farewellMs, statusRetryMs } from "./limits.ts";
+import { connectionsMax, drainMs, shutdownDelayMs, statusRetryMs } from "./limits.ts";
 import { Certificates } from "./routes/certificates.ts";
 import { byService, Endpoints, serviceOfSlice } from "./routes/endpoints.ts";
 import { RouteTable } from "./routes/route-table.ts";
@@ -73,7 +73,7 @@ class IngressServer implements IngressService {
   readonly #classes: Informer<IngressClass>;
   readonly #secrets: Informer<Secret>;
   readonly #slices: Informer<EndpointSlice>;
-  readonly #front: Front;
+  readonly #proxy: RequestProxy;
   readonly #listeners: HttpListener[] = [];
   #publisher: Publisher | undefined;
   /** Rebuilt lazily after a change. */
@@ -98,7 +98,7 @@ class IngressServer implements IngressService {
         this.#routes = undefined;
         this.#certificates = undefined;
       });
-    this.#front = new Front({
+    this.#proxy = new RequestProxy({
       clock,
       metrics: telemetry.metrics,
       endpoints: new Endpoints(services, this.#slices, clock),
@@ -129,7 +129,7 @@ class IngressServer implements IngressService {
     const { client, clock, relay, scope } = this.#world;
     if (this.#publisher !== undefined) {
       await this.#publisher.withdraw();
-      await new Promise<void>((resolve) => void clock.after(farewellMs, resolve));
+      await new Promise<void>((resolve) => void clock.after(shutdownDelayMs, resolve));
     }
     await Promise.all(this.#listeners.map((listener) => listener.close(drainMs)));
     await scope.stop();
@@ -158,7 +158,7 @@ class IngressServer implements IngressService {
         certificateFor: scheme === "http" ? undefined : (name) => this.#certificateFor(name),
         connectionsMax,
       },
-      (exchange) => this.#front.serve(exchange, scheme),
+      (exchange) => this.#proxy.serve(exchange, scheme),
     );
     this.#listeners.push(listener);
   }

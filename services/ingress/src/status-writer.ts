@@ -49,7 +49,8 @@ async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWor
     const { addresses, isComplete } = served();
     const kept = present.filter(({ ip }) => !isComplete || ip === undefined || addresses.includes(ip));
     const missing = addresses.filter((ip) => present.every((one) => one.ip !== ip));
-    if (!isOurs(ingress) || (missing.length === 0 && kept.length === present.length) || isOfOthers(ingress)) continue;
+    if (!isOurs(ingress) || (missing.length === 0 && kept.length === present.length) || isManagedByOthers(ingress))
+      continue;
     const key: ObjectKey = keyOf(ingress);
     try {
       const all = [...kept, ...missing.map((ip) => ({ ip }))];
@@ -72,7 +73,7 @@ async function writeAll({ served, client, ingresses, isOurs, logger }: StatusWor
 }
 
 /** True if another field manager wrote the addresses last. */
-function isOfOthers({ metadata }: Ingress): boolean {
+function isManagedByOthers({ metadata }: Ingress): boolean {
   const writers = (metadata?.managedFields ?? []).filter(({ subresource, fieldsV1 }) => {
     const status = (fieldsV1 as Readonly<Record<string, object>> | undefined)?.["f:status"];
     return subresource === "status" && status !== undefined && "f:loadBalancer" in status;

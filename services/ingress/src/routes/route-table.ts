@@ -16,11 +16,11 @@ export type Route = {
   /** Undefined for a resource backend. */
   readonly backend: Backend | undefined;
   /** HTTP requests are redirected to HTTPS. */
-  readonly isSecureOnly: boolean;
+  readonly redirectsToHttps: boolean;
 };
 
 /** The Ingress annotation that redirects HTTP to HTTPS. */
-export const secureOnlyAnnotation = "ingress.keelson.dev/ssl-redirect";
+export const sslRedirectAnnotation = "ingress.keelson.dev/ssl-redirect";
 
 export class RouteTable {
   readonly #hosts = new Map<string, Route[]>();
@@ -29,7 +29,7 @@ export class RouteTable {
   /** `ingresses`: all of one class. */
   constructor(ingresses: readonly Ingress[]) {
     for (const ingress of ingresses.toSorted(byAge)) {
-      const isSecureOnly = ingress.metadata.annotations?.[secureOnlyAnnotation] === "true";
+      const redirectsToHttps = ingress.metadata.annotations?.[sslRedirectAnnotation] === "true";
       for (const { host = "", http } of ingress.spec?.rules ?? []) {
         const routes = this.#hosts.get(host.toLowerCase()) ?? [];
         this.#hosts.set(host.toLowerCase(), routes);
@@ -39,12 +39,12 @@ export class RouteTable {
         for (const { path = "/", pathType, backend } of paths) {
           const isExact = pathType === "Exact";
           const shown = isExact ? path : path.replace(/\/+$/, "");
-          routes.push({ path: shown, isExact, backend: backendOf(ingress, backend), isSecureOnly });
+          routes.push({ path: shown, isExact, backend: backendOf(ingress, backend), redirectsToHttps });
         }
       }
       const usual = ingress.spec?.defaultBackend;
       if (usual !== undefined)
-        this.#fallback ??= { path: "", isExact: false, backend: backendOf(ingress, usual), isSecureOnly };
+        this.#fallback ??= { path: "", isExact: false, backend: backendOf(ingress, usual), redirectsToHttps };
     }
     for (const routes of this.#hosts.values()) routes.sort(byPrecedence);
   }

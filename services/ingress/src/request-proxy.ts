@@ -5,7 +5,7 @@ import { answerTimeoutMs, attemptsMax, connectTimeoutMs, requestsMax } from "./l
 import type { Endpoints } from "./routes/endpoints.ts";
 import type { Route } from "./routes/route-table.ts";
 
-export type FrontWorld = {
+export type RequestProxyWorld = {
   readonly clock: Clock;
   readonly metrics: Metrics;
   readonly endpoints: Endpoints;
@@ -15,13 +15,13 @@ export type FrontWorld = {
 
 export type Scheme = "http" | "https";
 
-export class Front {
-  readonly #world: FrontWorld;
+export class RequestProxy {
+  readonly #world: RequestProxyWorld;
   readonly #requests: Counter;
   readonly #seconds: Histogram;
   #open = 0;
 
-  constructor(world: FrontWorld) {
+  constructor(world: RequestProxyWorld) {
     const { metrics } = world;
     this.#world = world;
     this.#requests = metrics.counter(
@@ -56,7 +56,7 @@ export class Front {
     if (!path.startsWith("/")) return refuse(exchange, 400, "the request target must be a path");
     const route = this.#world.find(host, path);
     if (route === undefined) return refuse(exchange, 404, "404 page not found");
-    if (route.isSecureOnly && scheme === "http") {
+    if (route.redirectsToHttps && scheme === "http") {
       const location = `https://${host.replace(/:\d+$/, "")}${exchange.target}`;
       return refuse(exchange, 308, "use HTTPS", { location });
     }
