@@ -4,7 +4,7 @@ import { createNodePrograms } from "@keelson/adapters";
 import { forwardsOf } from "@keelson/netrules";
 import { silentTelemetry } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { FlowCleaner } from "../src/flow-cleaner.ts";
+import { ConntrackCleaner } from "../src/conntrack-cleaner.ts";
 import type { Forwarder } from "../src/forwarder.ts";
 import { IptablesFilter, removeIptables } from "../src/iptables-filter.ts";
 import { NftFilter, removeRules } from "../src/nft-filter.ts";
@@ -71,7 +71,7 @@ describe.skipIf(reason !== undefined)(`a service on nftables${reason === undefin
   });
 
   it("moves UDP clients that never pause to the endpoints that are there", async () => {
-    const flows = new FlowCleaner(network.programs("node"), silentTelemetry.logger);
+    const flows = new ConntrackCleaner(network.programs("node"), silentTelemetry.logger);
     const answer = async (place: Place): Promise<string> => {
       const forwards = forwardsOf(service({}), [sliceOf([place])], { name: "node", zone: undefined });
       flows.note(new Map([["default/web", forwards]]));
@@ -86,7 +86,7 @@ describe.skipIf(reason !== undefined)(`a service on nftables${reason === undefin
 
   it("leads a client that nobody answered to another endpoint, without a new try of its own", async () => {
     const [node, pod] = [network.programs("node"), network.programs("pod1")];
-    const flows = new FlowCleaner(node, silentTelemetry.logger);
+    const flows = new ConntrackCleaner(node, silentTelemetry.logger);
     const lead = async (place: Place): Promise<void> => {
       const forwards = forwardsOf(service({}), [sliceOf([place])], { name: "node", zone: undefined });
       flows.note(new Map([["default/web", forwards]]));

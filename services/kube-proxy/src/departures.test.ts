@@ -16,7 +16,7 @@ import {
 } from "@keelson/sim";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Departures, type Departure } from "./departures.ts";
-import { FlowCleaner } from "./flow-cleaner.ts";
+import { ConntrackCleaner } from "./conntrack-cleaner.ts";
 import { departureMaxMs, retryMaxMs } from "./limits.ts";
 import { NftFilter } from "./nft-filter.ts";
 import { createProxyMetrics } from "./proxy-metrics.ts";
@@ -144,7 +144,7 @@ function start(
     metrics: createProxyMetrics(metrics),
     view,
     forwarder: new NftFilter(programs, { clusterCidrs: [], masqueradeAll: false }),
-    flows: new FlowCleaner(programs, logger),
+    flows: new ConntrackCleaner(programs, logger),
     departures,
     checkPeriodMs: 60_000,
     nodePortAddresses: undefined,

@@ -13,7 +13,7 @@ export type Departure = "closed" | "unused" | "too late";
 export type DeparturesWorld = {
   readonly clock: Clock;
   readonly scope: Scope;
-  readonly view: Pick<ServiceView, "doorOf">;
+  readonly view: Pick<ServiceView, "endpointStateOf">;
   /** Triggers a sync of the rules, even if nothing changed. */
   readonly wake: () => void;
   /** Asks the other nodes' proxies; false when one of them still sends connections. */
@@ -33,7 +33,7 @@ export class Departures {
   /** Resolves when this node sends no new connections to the pod. */
   async fromHere(uid: string): Promise<Departure> {
     if (this.#waiting.size >= departuresMax || !(await this.#written(uid))) return "too late";
-    return this.#world.view.doorOf(uid) === "none" ? "unused" : "closed";
+    return this.#world.view.endpointStateOf(uid) === "none" ? "unused" : "closed";
   }
 
   /** Resolves when no node does. */
@@ -44,7 +44,7 @@ export class Departures {
 
   /** Call this before writing the rules, and the returned function afterwards. */
   beforeWrite(): () => void {
-    const leaving = [...this.#waiting].filter(({ uid }) => this.#world.view.doorOf(uid) !== "open");
+    const leaving = [...this.#waiting].filter(({ uid }) => this.#world.view.endpointStateOf(uid) !== "open");
     return () => {
       for (const { end } of leaving) end(true);
     };

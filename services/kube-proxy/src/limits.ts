@@ -1,7 +1,7 @@
 // Limits of keelson-proxy.
 
 /** Changes that arrive within this time of the first are batched into one write. */
-export const gatherMs = 5;
+export const batchMs = 5;
 /** Initial backoff after a failed transaction; it doubles with each failure. */
 export const retryBaseMs = 200;
 export const retryMaxMs = 30_000;
@@ -13,7 +13,7 @@ export const fullChecksEvery = 120;
 /** Session affinity sets that are preserved across a restart of the proxy; each may cost a run of nft. */
 export const clientSetsKeptMax = 200;
 /** Groups of conntrack entries deleted after one change; the others expire when their clients pause. */
-export const flowsForgottenMax = 1_000;
+export const flowsDeletedMax = 1_000;
 /** Userspace mode: connections per address, session affinity entries per address, and concurrent UDP clients. */
 export const connectionsMax = 10_000;
 export const clientsMax = 65_536;

@@ -12,7 +12,7 @@ export class NodeView {
   /** `onChange` runs after each change of this node. */
   constructor(informers: Informers, name: string, onChange: (view: NodeView) => void) {
     this.#name = name;
-    this.#nodes = informers.of<Node>(resources.nodes, { transform: essenceOf });
+    this.#nodes = informers.of<Node>(resources.nodes, { transform: usedFieldsOf });
     this.#nodes.onChange(({ key }) => {
       if (key === name) onChange(this);
     });
@@ -67,7 +67,7 @@ function isAutoscalers({ key }: { readonly key: string }): boolean {
 }
 
 /** Drops unused fields, such as the image list, to save memory. */
-function essenceOf({ metadata, spec, status }: Node): Node {
+function usedFieldsOf({ metadata, spec, status }: Node): Node {
   const conditions = status?.conditions?.filter(({ type }) => type === "Ready");
   return {
     metadata,

@@ -4,9 +4,9 @@ import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ProxyConfig } from "./config.ts";
 import type { Departures } from "./departures.ts";
-import type { FlowCleaner } from "./flow-cleaner.ts";
+import type { ConntrackCleaner } from "./conntrack-cleaner.ts";
 import type { Forwarder } from "./forwarder.ts";
-import { gatherMs, retryBaseMs, retryMaxMs, staleRulesMs } from "./limits.ts";
+import { batchMs, retryBaseMs, retryMaxMs, staleRulesMs } from "./limits.ts";
 import type { RuleHealth } from "./node-health.ts";
 import type { ProxyMetrics } from "./proxy-metrics.ts";
 import type { ForwardChanges, ServiceView } from "./service-view.ts";
@@ -17,7 +17,7 @@ export type RuleLoopWorld = {
   readonly metrics: ProxyMetrics;
   readonly view: ServiceView;
   readonly forwarder: Forwarder;
-  readonly flows: FlowCleaner;
+  readonly flows: ConntrackCleaner;
   readonly departures: Pick<Departures, "beforeWrite">;
   readonly checkPeriodMs: number;
   readonly nodePortAddresses: ProxyConfig["nodePortAddresses"];
@@ -58,14 +58,14 @@ export class RuleLoop {
     const { clock, checkPeriodMs } = this.#world;
     scope.onStop(() => this.#wake());
     let checkedMs = clock.monoMs();
-    let pauseMs = gatherMs;
+    let pauseMs = batchMs;
     while (!scope.stopped) {
       const woken = new Promise<void>((resolve) => (this.#wake = resolve));
       if (clock.monoMs() - checkedMs >= checkPeriodMs) {
         await this.#check();
         checkedMs = clock.monoMs();
       }
-      pauseMs = (await this.#step()) ? gatherMs : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
+      pauseMs = (await this.#step()) ? batchMs : Math.min(retryMaxMs, Math.max(retryBaseMs, pauseMs * 2));
       if (this.#problem === undefined && !scope.stopped) {
         const timer = clock.after(checkPeriodMs, () => this.#wake());
         await woken;

@@ -8,7 +8,7 @@ import { NodeView } from "./node-view.ts";
  * A pod's state as an endpoint: `open` if it gets new connections, `closing` if it is terminating and may have existing
  * ones, `none` if it serves no Service.
  */
-export type Door = "open" | "closing" | "none";
+export type EndpointState = "open" | "closing" | "none";
 
 /** By the key of the Service; none when it is gone or needs nothing. */
 export type ForwardChanges = ReadonlyMap<string, readonly Forward[]>;
@@ -68,7 +68,7 @@ export class ServiceView {
   }
 
   /** By the pod's uid. */
-  doorOf(uid: string): Door {
+  endpointStateOf(uid: string): EndpointState {
     const conditions = this.#slices
       .by("pod", uid)
       .flatMap(({ endpoints }) => endpoints.filter(({ targetRef }) => targetRef?.uid === uid))

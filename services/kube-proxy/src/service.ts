@@ -5,7 +5,7 @@ import { createApiClient, createInformers, type ApiClient, type ClientConfig, ty
 import type { Service } from "@keelson/process";
 import type { ProxyConfig } from "./config.ts";
 import { Departures, type Departure } from "./departures.ts";
-import { FlowCleaner } from "./flow-cleaner.ts";
+import { ConntrackCleaner } from "./conntrack-cleaner.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { HttpPorts, type Answer, type Responder } from "./http-ports.ts";
 import { healthAnswer, ServiceHealth } from "./node-health.ts";
@@ -79,7 +79,7 @@ class Proxy implements Service {
       metrics: createProxyMetrics(telemetry.metrics),
       view: this.#view,
       forwarder: world.forwarder,
-      flows: new FlowCleaner(world.programs, logger),
+      flows: new ConntrackCleaner(world.programs, logger),
       departures: this.#departures,
       checkPeriodMs: config.checkPeriodMs,
       nodePortAddresses: config.nodePortAddresses,

@@ -1,7 +1,7 @@
 // Picks a client's endpoint: round robin or, with session affinity, its previous one.
 import type { Endpoint } from "@keelson/netrules";
 import { clientsMax } from "../limits.ts";
-import { addressText, type Door } from "./doors.ts";
+import { addressText, type Frontend } from "./frontends.ts";
 
 type Known = { readonly endpoint: string; readonly seenMs: number };
 
@@ -11,7 +11,7 @@ export class EndpointChoice {
   #turn = 0;
 
   /** In the order in which they should be tried, each once. */
-  order({ affinitySeconds, endpoints }: Door, client: string, nowMs: number): readonly Endpoint[] {
+  order({ affinitySeconds, endpoints }: Frontend, client: string, nowMs: number): readonly Endpoint[] {
     const first = this.#turn++ % endpoints.length;
     const order = [...endpoints.slice(first), ...endpoints.slice(0, first)];
     const known = this.#clients.get(client);
@@ -23,7 +23,7 @@ export class EndpointChoice {
 
   /** Records the endpoint that the client was sent to. */
   took(
-    { affinitySeconds }: Door,
+    { affinitySeconds }: Frontend,
     client: string,
     taken: { readonly endpoint: Endpoint; readonly nowMs: number },
   ): void {

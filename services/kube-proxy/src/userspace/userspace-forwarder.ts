@@ -4,10 +4,10 @@ import { AppError } from "@keelson/base";
 import { coversAddress, type Family, type Forward } from "@keelson/netrules";
 import type { Clock, Connections, Datagrams, Programs } from "@keelson/ports";
 import type { Forwarder } from "../forwarder.ts";
-import { doorsOf } from "./doors.ts";
-import { lookAtAddresses, setAddresses, type NodeAddresses } from "./own-link.ts";
-import { TcpDoor } from "./tcp-door.ts";
-import { UdpDoor } from "./udp-door.ts";
+import { frontendsOf } from "./frontends.ts";
+import { readAddresses, setAddresses, type NodeAddresses } from "./dummy-link.ts";
+import { TcpProxy } from "./tcp-proxy.ts";
+import { UdpProxy } from "./udp-proxy.ts";
 
 export type UserspaceWorld = {
   readonly clock: Clock;
@@ -21,7 +21,7 @@ export class UserspaceForwarder implements Forwarder {
   readonly #world: UserspaceWorld;
   readonly #services = new Map<string, readonly Forward[]>();
   /** By protocol and address. */
-  readonly #doors = new Map<string, TcpDoor | UdpDoor>();
+  readonly #frontends = new Map<string, TcpProxy | UdpProxy>();
   #nodePortCidrs: readonly string[] | undefined;
   /** The node's addresses at the last write; undefined if something changed since. */
   #addresses: string | undefined;
@@ -46,26 +46,27 @@ export class UserspaceForwarder implements Forwarder {
   async write(): Promise<void> {
     if (this.#addresses !== undefined) return;
     const { programs } = this.#world;
-    const before = await lookAtAddresses(programs);
+    const before = await readAddresses(programs);
     const forwards = [...this.#services.values()].flat();
     await setAddresses(programs, before, [
       ...new Set(forwards.flatMap(({ clusterIp, externalIps }) => [clusterIp, ...externalIps])),
     ]);
-    const doors = doorsOf(forwards, { 4: this.#answering(before, 4), 6: this.#answering(before, 6) });
-    for (const [id, open] of this.#doors)
-      if (!doors.has(id)) {
-        open.shut();
-        this.#doors.delete(id);
+    const frontends = frontendsOf(forwards, { 4: this.#answering(before, 4), 6: this.#answering(before, 6) });
+    for (const [id, open] of this.#frontends)
+      if (!frontends.has(id)) {
+        open.stopListening();
+        this.#frontends.delete(id);
       }
     const problems: AppError[] = [];
-    for (const [id, door] of doors) {
-      const present = this.#doors.get(id);
-      if (present !== undefined) present.lead(door);
+    for (const [id, frontend] of frontends) {
+      const present = this.#frontends.get(id);
+      if (present !== undefined) present.setFrontend(frontend);
       else {
-        const made = door.protocol === "TCP" ? new TcpDoor(this.#world, door) : new UdpDoor(this.#world, door);
+        const made =
+          frontend.protocol === "TCP" ? new TcpProxy(this.#world, frontend) : new UdpProxy(this.#world, frontend);
         try {
           await made.open();
-          this.#doors.set(id, made);
+          this.#frontends.set(id, made);
         } catch (error) {
           if (!(error instanceof AppError)) throw error;
           problems.push(error);
@@ -74,11 +75,11 @@ export class UserspaceForwarder implements Forwarder {
     }
     if (problems[0] !== undefined)
       throw new AppError("proxy.refused", problems[0].message, { retryable: true, cause: problems[0] });
-    this.#addresses = JSON.stringify(await lookAtAddresses(programs));
+    this.#addresses = JSON.stringify(await readAddresses(programs));
   }
 
   async check(): Promise<boolean> {
-    if (JSON.stringify(await lookAtAddresses(this.#world.programs)) !== this.#addresses) this.#addresses = undefined;
+    if (JSON.stringify(await readAddresses(this.#world.programs)) !== this.#addresses) this.#addresses = undefined;
     return this.#addresses !== undefined;
   }
 

@@ -1,7 +1,7 @@
 // The frontends of the userspace mode: the addresses that it listens on, and the endpoints of each.
 import { coversAddress, type Endpoint, type Family, type Forward } from "@keelson/netrules";
 
-export type Door = {
+export type Frontend = {
   readonly protocol: "TCP" | "UDP";
   /** `host:port`. */
   readonly address: string;
@@ -13,11 +13,11 @@ export type Door = {
 };
 
 /** By protocol and address. A Service without endpoints gets no listener, so the kernel rejects its clients at once. */
-export function doorsOf(
+export function frontendsOf(
   forwards: Iterable<Forward>,
   nodeAddresses: Readonly<Record<Family, readonly string[]>>,
-): ReadonlyMap<string, Door> {
-  const doors = new Map<string, Door>();
+): ReadonlyMap<string, Frontend> {
+  const frontends = new Map<string, Frontend>();
   for (const forward of forwards) {
     const { affinitySeconds, everywhere, family, here, nodePort, port, protocol, sourceRanges } = forward;
     if (protocol === "SCTP") continue;
@@ -26,14 +26,14 @@ export function doorsOf(
       const ranges = sourceRanges.get(host);
       const address = addressText(host, at);
       const lets = (client: string): boolean => ranges === undefined || coversAddress(ranges, client, family);
-      doors.set(`${protocol} ${address}`, { protocol, address, endpoints, affinitySeconds, lets });
+      frontends.set(`${protocol} ${address}`, { protocol, address, endpoints, affinitySeconds, lets });
     };
     const outside = forward.isExternalLocal ? here : everywhere;
     open(forward.clusterIp, port, forward.isInternalLocal ? here : everywhere);
     for (const ip of forward.externalIps) open(ip, port, outside);
     if (nodePort !== undefined) for (const ip of nodeAddresses[family]) open(ip, nodePort, outside);
   }
-  return doors;
+  return frontends;
 }
 
 export function addressText(host: string, port: number): string {

@@ -4,7 +4,7 @@
 import { AppError, messageOf } from "@keelson/base";
 import { staleFlows, type Flow, type Forward } from "@keelson/netrules";
 import type { Logger, Programs } from "@keelson/ports";
-import { flowsForgottenMax } from "./limits.ts";
+import { flowsDeletedMax } from "./limits.ts";
 import type { ForwardChanges } from "./service-view.ts";
 
 type Change = { readonly before: readonly Forward[]; readonly now: readonly Forward[] };
@@ -14,7 +14,7 @@ const kinds = [
   { protocol: "TCP", words: ["-p", "tcp", "--state", "SYN_SENT"], concerns: losesEndpoints },
 ] as const;
 
-export class FlowCleaner {
+export class ConntrackCleaner {
   readonly #programs: Programs;
   readonly #logger: Logger;
   /** By Service, as the rules have them. */
@@ -60,8 +60,7 @@ export class FlowCleaner {
     for (const family of [4, 6] as const) {
       if (![...gone, ...forwards].some((forward) => forward.family === family)) continue;
       const { stdout } = await this.#programs.run("conntrack", ["-L", ...words, "-f", `ipv${family}`]);
-      for (const flow of staleFlows(stdout, forwards, gone).slice(0, flowsForgottenMax))
-        await this.#forget(words, flow);
+      for (const flow of staleFlows(stdout, forwards, gone).slice(0, flowsDeletedMax)) await this.#forget(words, flow);
     }
   }
 

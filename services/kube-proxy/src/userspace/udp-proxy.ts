@@ -3,38 +3,38 @@ import { AppError } from "@keelson/base";
 import type { Endpoint } from "@keelson/netrules";
 import type { Clock, DatagramPeer, Datagrams, DatagramSocket, Timer } from "@keelson/ports";
 import { udpClientsMax, udpIdleMs } from "../limits.ts";
-import { addressText, type Door } from "./doors.ts";
+import { addressText, type Frontend } from "./frontends.ts";
 import { EndpointChoice } from "./endpoint-choice.ts";
 
 type Client = { readonly endpoint: Endpoint; readonly socket: Promise<DatagramSocket | undefined>; timer: Timer };
 
-export class UdpDoor {
+export class UdpProxy {
   readonly #world: { readonly clock: Clock; readonly datagrams: Datagrams };
   readonly #choice = new EndpointChoice();
   readonly #clients = new Map<string, Client>();
-  #door: Door;
+  #frontend: Frontend;
   #socket: DatagramSocket | undefined;
 
-  constructor(world: { readonly clock: Clock; readonly datagrams: Datagrams }, door: Door) {
+  constructor(world: { readonly clock: Clock; readonly datagrams: Datagrams }, frontend: Frontend) {
     this.#world = world;
-    this.#door = door;
+    this.#frontend = frontend;
   }
 
   async open(): Promise<void> {
-    this.#socket = await this.#world.datagrams.open(this.#door.address, (bytes, from) => {
-      if (this.#door.lets(from.address)) void this.#send(bytes, from);
+    this.#socket = await this.#world.datagrams.open(this.#frontend.address, (bytes, from) => {
+      if (this.#frontend.lets(from.address)) void this.#send(bytes, from);
     });
   }
 
   /** Sets the endpoints. Clients of a removed endpoint move to one of these. */
-  lead(door: Door): void {
-    this.#door = door;
-    const kept = new Set(door.endpoints.map(({ address, port }) => addressText(address, port)));
+  setFrontend(frontend: Frontend): void {
+    this.#frontend = frontend;
+    const kept = new Set(frontend.endpoints.map(({ address, port }) => addressText(address, port)));
     for (const [id, { endpoint }] of this.#clients)
       if (!kept.has(addressText(endpoint.address, endpoint.port))) this.#forget(id);
   }
 
-  shut(): void {
+  stopListening(): void {
     for (const id of this.#clients.keys()) this.#forget(id);
     void this.#socket?.close();
   }
@@ -51,9 +51,9 @@ export class UdpDoor {
   /** Undefined if there are too many clients. */
   #add(id: string, from: DatagramPeer): Client | undefined {
     const { clock, datagrams } = this.#world;
-    const [endpoint] = this.#choice.order(this.#door, from.address, clock.monoMs());
+    const [endpoint] = this.#choice.order(this.#frontend, from.address, clock.monoMs());
     if (endpoint === undefined || this.#clients.size >= udpClientsMax) return undefined;
-    this.#choice.took(this.#door, from.address, { endpoint, nowMs: clock.monoMs() });
+    this.#choice.took(this.#frontend, from.address, { endpoint, nowMs: clock.monoMs() });
     const any = endpoint.address.includes(":") ? "[::]:0" : "0.0.0.0:0";
     const socket = datagrams
       .open(any, (answer, sender) => {

@@ -3,50 +3,50 @@
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock, ConnectionListener, Connections } from "@keelson/ports";
 import { connectionsMax, connectTimeoutMs, endpointTriesMax } from "../limits.ts";
-import { addressText, type Door } from "./doors.ts";
+import { addressText, type Frontend } from "./frontends.ts";
 import { EndpointChoice } from "./endpoint-choice.ts";
 
-export class TcpDoor {
+export class TcpProxy {
   readonly #world: { readonly clock: Clock; readonly connections: Connections };
   readonly #choice = new EndpointChoice();
-  #door: Door;
+  #frontend: Frontend;
   #listener: ConnectionListener | undefined;
 
-  constructor(world: { readonly clock: Clock; readonly connections: Connections }, door: Door) {
+  constructor(world: { readonly clock: Clock; readonly connections: Connections }, frontend: Frontend) {
     this.#world = world;
-    this.#door = door;
+    this.#frontend = frontend;
   }
 
   async open(): Promise<void> {
-    this.#listener = await this.#world.connections.listen(this.#door.address, connectionsMax, (client, from) => {
-      if (this.#door.lets(from)) void this.#join(client, from);
+    this.#listener = await this.#world.connections.listen(this.#frontend.address, connectionsMax, (client, from) => {
+      if (this.#frontend.lets(from)) void this.#join(client, from);
       else client.cut();
     });
   }
 
   /** New connections go to these endpoints. */
-  lead(door: Door): void {
-    this.#door = door;
+  setFrontend(frontend: Frontend): void {
+    this.#frontend = frontend;
   }
 
   /** Stops accepting; existing connections continue. */
-  shut(): void {
+  stopListening(): void {
     this.#listener?.retire();
   }
 
   async #join(client: ByteStream, from: string): Promise<void> {
-    const endpoint = await this.#reach(from);
+    const endpoint = await this.#connectEndpoint(from);
     if (endpoint === undefined) return client.cut();
     await Promise.all([pass(client, endpoint), pass(endpoint, client)]);
   }
 
-  async #reach(from: string): Promise<ByteStream | undefined> {
+  async #connectEndpoint(from: string): Promise<ByteStream | undefined> {
     const { clock, connections } = this.#world;
-    const door = this.#door;
-    for (const endpoint of this.#choice.order(door, from, clock.monoMs()).slice(0, endpointTriesMax)) {
+    const frontend = this.#frontend;
+    for (const endpoint of this.#choice.order(frontend, from, clock.monoMs()).slice(0, endpointTriesMax)) {
       try {
         const stream = await connections.connect(addressText(endpoint.address, endpoint.port), connectTimeoutMs);
-        this.#choice.took(door, from, { endpoint, nowMs: clock.monoMs() });
+        this.#choice.took(frontend, from, { endpoint, nowMs: clock.monoMs() });
         return stream;
       } catch (error) {
         if (!(error instanceof AppError)) throw error; // try the next endpoint

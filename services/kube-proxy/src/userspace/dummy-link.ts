@@ -3,7 +3,7 @@ import { AppError } from "@keelson/base";
 import { addressesOf, type Family } from "@keelson/netrules";
 import type { Programs } from "@keelson/ports";
 
-export const ownLink = "keelson-proxy";
+export const dummyLink = "keelson-proxy";
 
 export type NodeAddresses = {
   /** The addresses of the dummy interface; undefined if it does not exist. */
@@ -17,12 +17,12 @@ type LinkEntry = {
   readonly addr_info?: readonly { readonly local?: string; readonly scope?: string }[];
 };
 
-export async function lookAtAddresses(programs: Programs): Promise<NodeAddresses> {
+export async function readAddresses(programs: Programs): Promise<NodeAddresses> {
   const links = JSON.parse(await ip(programs, ["-json", "address", "show"])) as readonly LinkEntry[];
   const textsOf = ({ addr_info = [] }: LinkEntry): readonly (string | undefined)[] =>
     addr_info.flatMap(({ local, scope }) => (scope === "link" ? [] : [local]));
-  const own = links.find(({ ifname }) => ifname === ownLink);
-  const others = links.filter(({ ifname }) => ifname !== ownLink && ifname !== "lo").flatMap(textsOf);
+  const own = links.find(({ ifname }) => ifname === dummyLink);
+  const others = links.filter(({ ifname }) => ifname !== dummyLink && ifname !== "lo").flatMap(textsOf);
   const texts = own === undefined ? undefined : textsOf(own);
   return {
     own: texts === undefined ? undefined : [...addressesOf(texts, 4), ...addressesOf(texts, 6)],
@@ -39,15 +39,15 @@ export async function setAddresses(
   const [before, after] = [new Set(own), new Set(wanted)];
   const lines = [
     // A bridge without ports: unlike the dummy driver, every kernel that runs containers has it.
-    ...(own === undefined ? [`link add ${ownLink} type bridge`, `link set ${ownLink} up`] : []),
+    ...(own === undefined ? [`link add ${dummyLink} type bridge`, `link set ${dummyLink} up`] : []),
     ...[...before].filter((address) => !after.has(address)).map((address) => `address del ${whole(address)}`),
     ...[...after].filter((address) => !before.has(address)).map((address) => `address add ${whole(address)} nodad`),
-  ].map((line) => (line.startsWith("address") ? `${line} dev ${ownLink}\n` : `${line}\n`));
+  ].map((line) => (line.startsWith("address") ? `${line} dev ${dummyLink}\n` : `${line}\n`));
   if (lines.length > 0) await ip(programs, ["-batch", "-"], lines.join(""));
 }
 
-export async function removeOwnLink(programs: Programs): Promise<void> {
-  await ip(programs, ["link", "delete", ownLink]);
+export async function removeDummyLink(programs: Programs): Promise<void> {
+  await ip(programs, ["link", "delete", dummyLink]);
 }
 
 function whole(address: string): string {
