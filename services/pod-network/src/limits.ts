@@ -3,10 +3,10 @@
 /**
  * The resync interval. The machine can change externally: routes vanish with their interface, and people edit tables.
  */
-export const lookAgainMs = 10_000;
-/** Initial backoff after a failure; it doubles up to `lookAgainMs`. */
+export const resyncMs = 10_000;
+/** Initial backoff after a failure; it doubles up to `resyncMs`. */
 export const retryMinMs = 250;
 /** Changes within this time are batched. */
-export const gatherMs = 20;
+export const batchMs = 20;
 /** Interval of full rewrites of the table, needed because the periodic check does not compare set elements. */
 export const rewriteMs = 10 * 60_000;

@@ -1,7 +1,7 @@
 // Proves which nodes count as reachable, and that a kubelet's status updates trigger no sync.
 import type { Node } from "@keelson/api";
 import { expect, it } from "vitest";
-import { differs, essenceOfNode, otherNodes } from "./node.ts";
+import { differs, usedFieldsOfNode, otherNodes } from "./node.ts";
 
 function node(name: string, podCIDRs: readonly string[], addresses: readonly string[]): Node {
   return {
@@ -28,6 +28,9 @@ it("tells a new address from a heartbeat", () => {
   const beat: Node = { ...before, status: { ...before.status, conditions: [{ type: "Ready", status: "True" }] } };
   const moved = node("a", ["10.244.1.0/24"], ["172.30.0.12"]);
   const isNews = (object: Node): boolean =>
-    differs({ kind: "updated", key: "a", object, previous: before, revision: 1 }, (one) => essenceOfNode(one).status);
+    differs(
+      { kind: "updated", key: "a", object, previous: before, revision: 1 },
+      (one) => usedFieldsOfNode(one).status,
+    );
   expect([isNews(beat), isNews(moved)]).toEqual([false, true]);
 });

@@ -34,7 +34,7 @@ export function firstAddress(podCidr: string): string {
 }
 
 /** The fields of a Node that this program uses, without those that the kubelet updates frequently. */
-export function essenceOfNode({ metadata, spec, status }: Node): Node {
+export function usedFieldsOfNode({ metadata, spec, status }: Node): Node {
   const conditions = (status?.conditions ?? []).filter(({ type }) => type === "NetworkUnavailable");
   return {
     metadata: { name: metadata?.name, uid: metadata?.uid, resourceVersion: metadata?.resourceVersion },
@@ -43,8 +43,8 @@ export function essenceOfNode({ metadata, spec, status }: Node): Node {
   };
 }
 
-/** False for an update that does not change the fields that `essence` selects. */
-export function differs<T>(change: Change<T>, essence: (object: T) => unknown): boolean {
+/** False for an update that does not change the fields that `usedFields` selects. */
+export function differs<T>(change: Change<T>, usedFields: (object: T) => unknown): boolean {
   if (change.kind !== "updated") return true;
-  return JSON.stringify(essence(change.previous)) !== JSON.stringify(essence(change.object));
+  return JSON.stringify(usedFields(change.previous)) !== JSON.stringify(usedFields(change.object));
 }

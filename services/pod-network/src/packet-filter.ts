@@ -2,7 +2,7 @@
 // rewritten at startup, after a failure, and after an external change.
 import { changeTable, replaceTable, type NftTable } from "@keelson/netrules";
 import type { Clock, Programs } from "@keelson/ports";
-import { lookAgainMs, rewriteMs } from "./limits.ts";
+import { resyncMs, rewriteMs } from "./limits.ts";
 import { run } from "./machine/run.ts";
 
 const table = "ip keelson-pods";
@@ -49,7 +49,7 @@ export class PacketFilter {
   }
 
   async #look(nowMs: number): Promise<void> {
-    this.#lookAtMs = nowMs + lookAgainMs;
+    this.#lookAtMs = nowMs + resyncMs;
     if (this.#written === undefined) return;
     const listing = await this.#list();
     if (withoutCounts(listing) !== this.#listing) this.#written = undefined;

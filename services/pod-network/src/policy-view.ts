@@ -54,7 +54,7 @@ export class PolicyView {
   #follow(): Subjects {
     const ofAddOns = { namespace: addOnNamespace };
     const subjects = {
-      pods: this.#informers.of<Pod>(resources.pods, { transform: essenceOfPod }),
+      pods: this.#informers.of<Pod>(resources.pods, { transform: usedFieldsOfPod }),
       namespaces: this.#informers.of<Namespace>(resources.namespaces),
       services: this.#informers.of<Service>(resources.services, ofAddOns),
       slices: this.#informers.of<EndpointSlice>(resources.endpointslices, ofAddOns),
@@ -86,7 +86,7 @@ function latestAtEachAddress(pods: readonly Pod[]): readonly PolicyPod[] {
   return [...latest.values()];
 }
 
-function essenceOfPod({ metadata, spec, status }: Pod): Pod {
+function usedFieldsOfPod({ metadata, spec, status }: Pod): Pod {
   const { name, namespace, uid, resourceVersion, creationTimestamp, labels } = metadata ?? {};
   const portsOnly = (containers: readonly Container[] | undefined): readonly Container[] | undefined =>
     containers?.map(({ name: own, ports, restartPolicy }) => ({ name: own, ports, restartPolicy }));

@@ -14,11 +14,11 @@ import { setRoutes, wantedRoutes } from "./machine/routes.ts";
 import { run } from "./machine/run.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
 import { replaceFile } from "./machine/whole-file.ts";
-import { differs, essenceOfNode, firstAddress, nodeAddress, otherNodes, podCidrOf, type OtherNode } from "./node.ts";
+import { differs, usedFieldsOfNode, firstAddress, nodeAddress, otherNodes, podCidrOf, type OtherNode } from "./node.ts";
 import { reportNetwork } from "./node-condition.ts";
 import { PacketFilter } from "./packet-filter.ts";
 import { PolicyView } from "./policy-view.ts";
-import { Upkeep } from "./upkeep.ts";
+import { Reconciler } from "./reconciler.ts";
 
 export type PodNetworkWorld = {
   readonly clock: Clock;
@@ -46,9 +46,9 @@ class PodNetwork implements Service {
   readonly #nodes: Informer<Node>;
   readonly #policies: PolicyView;
   readonly #filter: PacketFilter;
-  readonly #routes: Upkeep;
-  readonly #rules: Upkeep;
-  readonly #door: Upkeep;
+  readonly #routes: Reconciler;
+  readonly #rules: Reconciler;
+  readonly #cni: Reconciler;
 
   constructor(world: PodNetworkWorld, config: PodNetworkConfig) {
     const { client, clock, entropy, programs, telemetry } = world;
@@ -59,14 +59,19 @@ class PodNetwork implements Service {
     this.#informers = createInformers({ client, clock, prng: createPrng(toHex(entropy.bytes(8))), logger });
     this.#filter = new PacketFilter(programs, clock);
     const common = { clock, logger };
-    this.#routes = new Upkeep({ ...common, what: "routes to other nodes", step: () => this.#keepRoutes() });
-    this.#rules = new Upkeep({ ...common, what: "pod packet filter", step: () => this.#keepFilter() });
-    this.#door = new Upkeep({ ...common, what: "CNI configuration", step: () => this.#openDoor(), after: this.#rules });
-    this.#nodes = this.#informers.of<Node>(resources.nodes, { transform: essenceOfNode });
-    this.#nodes.onChange((change) => {
-      if (differs(change, ({ spec, status }) => [spec, status])) for (const one of this.#upkeeps()) one.ring();
+    this.#routes = new Reconciler({ ...common, what: "routes to other nodes", step: () => this.#keepRoutes() });
+    this.#rules = new Reconciler({ ...common, what: "pod packet filter", step: () => this.#keepFilter() });
+    this.#cni = new Reconciler({
+      ...common,
+      what: "CNI configuration",
+      step: () => this.#enablePods(),
+      after: this.#rules,
     });
-    this.#policies = new PolicyView(this.#informers, () => this.#rules.ring());
+    this.#nodes = this.#informers.of<Node>(resources.nodes, { transform: usedFieldsOfNode });
+    this.#nodes.onChange((change) => {
+      if (differs(change, ({ spec, status }) => [spec, status])) for (const one of this.#reconcilers()) one.wake();
+    });
+    this.#policies = new PolicyView(this.#informers, () => this.#rules.wake());
     const dropped = telemetry.metrics.gauge(
       "keelson_pod_network_dropped_packets",
       "Packets dropped by NetworkPolicy (ingress, egress) or for a spoofed source address (borrowed).",
@@ -82,7 +87,7 @@ class PodNetwork implements Service {
     scope.run("pod network", async () => {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
-      for (const one of this.#upkeeps()) scope.run("upkeep", () => one.run(scope));
+      for (const one of this.#reconcilers()) scope.run("reconcile", () => one.run(scope));
     });
     return Promise.resolve();
   }
@@ -93,11 +98,11 @@ class PodNetwork implements Service {
   }
 
   notReady(): readonly string[] {
-    return this.#upkeeps().flatMap(({ problem }) => problem ?? []);
+    return this.#reconcilers().flatMap(({ problem }) => problem ?? []);
   }
 
-  #upkeeps(): readonly Upkeep[] {
-    return [this.#routes, this.#rules, this.#door];
+  #reconcilers(): readonly Reconciler[] {
+    return [this.#routes, this.#rules, this.#cni];
   }
 
   /** This node's pod CIDR. */
@@ -118,7 +123,7 @@ class PodNetwork implements Service {
   }
 
   /** Nodes that only the overlay reaches. */
-  #isFar({ network }: Uplink, { address }: OtherNode): boolean {
+  #isOffLink({ network }: Uplink, { address }: OtherNode): boolean {
     const { mode } = this.#config;
     return mode === "vxlan" || (mode === "auto" && !isStrictlyWithin(`${address}/32`, network));
   }
@@ -127,10 +132,10 @@ class PodNetwork implements Service {
     const { programs } = this.#world;
     const [podCidr, uplink] = [this.#podCidr(), await this.#uplink()];
     const others = otherNodes(this.#nodes.list(), this.#nodeName);
-    const isFar = (node: OtherNode): boolean => this.#isFar(uplink, node);
-    const far = others.filter(isFar);
+    const isOffLink = (node: OtherNode): boolean => this.#isOffLink(uplink, node);
+    const far = others.filter(isOffLink);
     if (far.length > 0) await setOverlay(programs, { ...uplink, first: firstAddress(podCidr) }, far);
-    await setRoutes(programs, wantedRoutes(others, podCidr, isFar));
+    await setRoutes(programs, wantedRoutes(others, podCidr, isOffLink));
     if (far.length === 0) await removeOverlay(programs);
   }
 
@@ -145,12 +150,12 @@ class PodNetwork implements Service {
     await run(programs, "sysctl", ["-q", "-w", "net.ipv4.ip_forward=1"]);
   }
 
-  async #openDoor(): Promise<void> {
+  async #enablePods(): Promise<void> {
     const { client, clock, disk, telemetry } = this.#world;
     const { cniConfDir, cniDataDir } = this.#config;
     const [podCidr, uplink] = [this.#podCidr(), await this.#uplink()];
-    const isAnyFar = otherNodes(this.#nodes.list(), this.#nodeName).some((other) => this.#isFar(uplink, other));
-    const mtu = isAnyFar ? uplink.mtu - overlayBytes : uplink.mtu;
+    const isAnyOffLink = otherNodes(this.#nodes.list(), this.#nodeName).some((other) => this.#isOffLink(uplink, other));
+    const mtu = isAnyOffLink ? uplink.mtu - overlayBytes : uplink.mtu;
     if (await replaceFile(disk, `${cniConfDir}/${cniFileName}`, cniConfig({ podCidr, mtu, dataDir: cniDataDir })))
       telemetry.logger.log("info", "CNI configuration written", { podCidr, uplink: uplink.name });
     const node = this.#nodes.get(this.#nodeName);

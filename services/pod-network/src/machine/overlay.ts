@@ -9,7 +9,7 @@ export const overlayBytes = 50;
 const port = "8472";
 
 /** One node's VXLAN tunnel endpoint. */
-export type OverlayEnd = {
+export type TunnelEndpoint = {
   /** The node's IP address. */
   readonly address: string;
   /** The first address of its pod CIDR, which no pod has. */
@@ -27,8 +27,8 @@ type LinkEntry = {
  */
 export async function setOverlay(
   programs: Programs,
-  own: OverlayEnd & { readonly mtu: number },
-  others: readonly OverlayEnd[],
+  own: TunnelEndpoint & { readonly mtu: number },
+  others: readonly TunnelEndpoint[],
 ): Promise<void> {
   const hardwareAddress = hardwareAddressOf(own);
   const shown = await programs.run("ip", ["-json", "-details", "link", "show", overlayLink]);
@@ -60,7 +60,7 @@ export async function removeOverlay(programs: Programs): Promise<void> {
 }
 
 /** Locally administered, then the address in hexadecimal. */
-function hardwareAddressOf({ first }: OverlayEnd): string {
+function hardwareAddressOf({ first }: TunnelEndpoint): string {
   const digits = first.split(".").map((part) => Number(part).toString(16).padStart(2, "0"));
   return ["02", "4b", ...digits].join(":");
 }

@@ -20,17 +20,17 @@ type RouteEntry = {
 };
 
 /**
- * One route per other node, through the overlay where `isFar` says so. Unassigned addresses of this node's pod CIDR are
+ * One route per other node, through the overlay where `isOffLink` says so. Unassigned addresses of this node's pod CIDR are
  * unreachable; otherwise packets to them would loop through the default route.
  */
 export function wantedRoutes(
   others: readonly OtherNode[],
   ownCidr: string,
-  isFar: (node: OtherNode) => boolean,
+  isOffLink: (node: OtherNode) => boolean,
 ): Routes {
   const routes = new Map([[ownCidr, "unreachable"]]);
   for (const node of others) {
-    const way = isFar(node) ? `via ${node.first} dev ${overlayLink} onlink` : `via ${node.address}`;
+    const way = isOffLink(node) ? `via ${node.first} dev ${overlayLink} onlink` : `via ${node.address}`;
     if (!routes.has(node.podCidr)) routes.set(node.podCidr, way);
   }
   return routes;

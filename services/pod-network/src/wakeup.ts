@@ -1,7 +1,7 @@
 // Wakes one loop. A signal that arrives while the loop is working is not lost: the next wait returns at once.
 import type { Clock, Scope } from "@keelson/ports";
 
-export class Bell {
+export class Wakeup {
   readonly #clock: Clock;
   #rung = false;
   #finish: (() => void) | undefined;
@@ -10,7 +10,7 @@ export class Bell {
     this.#clock = clock;
   }
 
-  ring(): void {
+  wake(): void {
     this.#rung = true;
     this.#finish?.();
   }

@@ -2,10 +2,10 @@
 // drift, and with backoff after a failure.
 import { AppError, messageOf } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
-import { Bell } from "./bell.ts";
-import { gatherMs, lookAgainMs, retryMinMs } from "./limits.ts";
+import { Wakeup } from "./wakeup.ts";
+import { batchMs, resyncMs, retryMinMs } from "./limits.ts";
 
-export type UpkeepOptions = {
+export type ReconcilerOptions = {
   /** The name of the part, for logs and readiness messages. */
   readonly what: string;
   readonly clock: Clock;
@@ -13,41 +13,41 @@ export type UpkeepOptions = {
   /** Throws AppError when it could not be done. */
   readonly step: () => Promise<void>;
   /** A reconciler that must have succeeded first. */
-  readonly after?: Upkeep;
+  readonly after?: Reconciler;
 };
 
-export class Upkeep {
-  readonly #options: UpkeepOptions;
-  readonly #bell: Bell;
-  readonly #next: Upkeep[] = [];
+export class Reconciler {
+  readonly #options: ReconcilerOptions;
+  readonly #wakeup: Wakeup;
+  readonly #next: Reconciler[] = [];
   /** Why the part is out of sync, if it is. */
   problem: string | undefined;
 
-  constructor(options: UpkeepOptions) {
+  constructor(options: ReconcilerOptions) {
     this.#options = options;
-    this.#bell = new Bell(options.clock);
+    this.#wakeup = new Wakeup(options.clock);
     this.problem = `${options.what}: not synced yet`;
     if (options.after !== undefined) options.after.#next.push(this);
   }
 
   /** Something changed. */
-  ring(): void {
-    this.#bell.ring();
+  wake(): void {
+    this.#wakeup.wake();
   }
 
   async run(scope: Scope): Promise<void> {
     let retryMs = retryMinMs;
     while (!scope.stopped) {
       if (this.#options.after?.problem !== undefined) {
-        await this.#bell.wait(scope, lookAgainMs);
+        await this.#wakeup.wait(scope, resyncMs);
         continue;
       }
       const before = this.problem;
       this.problem = await this.#attempt();
       if (this.problem !== before) this.#report();
-      retryMs = this.problem === undefined ? retryMinMs : Math.min(lookAgainMs, retryMs * 2);
-      await this.#bell.wait(scope, this.problem === undefined ? lookAgainMs : retryMs);
-      await scope.sleep(gatherMs);
+      retryMs = this.problem === undefined ? retryMinMs : Math.min(resyncMs, retryMs * 2);
+      await this.#wakeup.wait(scope, this.problem === undefined ? resyncMs : retryMs);
+      await scope.sleep(batchMs);
     }
   }
 
@@ -65,6 +65,6 @@ export class Upkeep {
     const { logger, what } = this.#options;
     if (this.problem === undefined) logger.log("info", `${what}: synced`);
     else logger.log("warn", this.problem);
-    for (const next of this.#next) next.ring();
+    for (const next of this.#next) next.wake();
   }
 }
