@@ -33,7 +33,7 @@ import { KubeletAccess } from "./api/access.ts";
 import { createReadOnlyHandler, healthHandler, serveKubeletApi } from "./api/api-server.ts";
 import { servePlainPort } from "./api/plain-ports.ts";
 import type { KubeletConfig } from "./config.ts";
-import { describeFailure } from "./cri/rpc-words.ts";
+import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
 import { nodeImagesMax, podsAtWorkMax, parallelPullsMax, runtimeRetryMs } from "./limits.ts";

@@ -7,7 +7,7 @@ import { currentSandbox, newestContainer, type RuntimePod } from "@keelson/pods"
 import type { Query } from "@keelson/rest";
 import { proxyUpgrade } from "@keelson/relay";
 import { streamsOfKubelet } from "@keelson/streams";
-import { describeFailure, isNotFound } from "../cri/rpc-words.ts";
+import { describeFailure, isNotFound } from "../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 
 export type PodStreamsOptions = {

@@ -16,7 +16,7 @@ import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/s
 import { beforeAll, expect, test } from "vitest";
 import { PairStore } from "./pair-store.ts";
 import { renewalMs } from "./renewal.ts";
-import { askForCertificate } from "./signing-request.ts";
+import { requestCertificate } from "./signing-request.ts";
 
 const names: OwnNames = {
   commonName: "system:node:n1",
@@ -48,7 +48,7 @@ test("a request waits for its approval, and one that starts again finds it", asy
     key: certificates.newKey(),
   };
   const ask = () =>
-    askForCertificate({ certificates, logger: silentTelemetry.logger, scope, client: () => api }, order);
+    requestCertificate({ certificates, logger: silentTelemetry.logger, scope, client: () => api }, order);
   const both = Promise.all([ask(), ask()]);
   await clock.advance(10_000);
   const listed = await api.list<CertificateSigningRequest>(resources.certificatesigningrequests);

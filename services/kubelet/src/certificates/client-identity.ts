@@ -6,7 +6,7 @@ import { AppError, encodeBase64, productVersion, utf8 } from "@keelson/base";
 import { type ApiClient, type ClientConfig, createApiClient, LiveKubeconfig } from "@keelson/control";
 import type { HttpClient, Logger, OwnCertificates, OwnNames, Scope, Secrets } from "@keelson/ports";
 import { PairStore, type PairStoreWorld, readIfThere, writeWhole } from "./pair-store.ts";
-import { askForCertificate } from "./signing-request.ts";
+import { requestCertificate } from "./signing-request.ts";
 
 export type IdentityWorld = PairStoreWorld & {
   readonly certificates: OwnCertificates;
@@ -23,7 +23,7 @@ export type IdentityFiles = {
   readonly certificates: string;
 };
 
-type WayIn = { readonly config: ClientConfig; readonly client: () => ApiClient; readonly close: () => void };
+type Bootstrap = { readonly config: ClientConfig; readonly client: () => ApiClient; readonly close: () => void };
 
 export class ClientIdentity {
   readonly names: OwnNames;
@@ -49,27 +49,27 @@ export class ClientIdentity {
    */
   async obtain(): Promise<void> {
     if (this.#hasIdentity()) return;
-    const way = this.#wayIn();
-    if (way === undefined) return;
+    const bootstrap = this.#bootstrap();
+    if (bootstrap === undefined) return;
     this.#world.logger.log("info", "requesting a client certificate with bootstrap credentials", {
       kubeconfig: this.#files.bootstrapKubeconfig,
     });
-    await this.#ask(way.client);
-    way.close();
-    if (!this.#world.scope.stopped) await this.#writeKubeconfig(way.config);
+    await this.#request(bootstrap.client);
+    bootstrap.close();
+    if (!this.#world.scope.stopped) await this.#writeKubeconfig(bootstrap.config);
   }
 
   /** Replaces the certificate that `api` uses; programs that watch the files reload it. */
   async renew(api: LiveKubeconfig): Promise<void> {
     const own = this.#clientOf(api);
-    let way: WayIn | undefined;
-    await this.#ask(() => {
+    let bootstrap: Bootstrap | undefined;
+    await this.#request(() => {
       if (!this.#hasEnded(api.certificate)) return own;
-      way ??= this.#wayIn(); // it may expire during the wait
-      return way?.client() ?? own;
+      bootstrap ??= this.#bootstrap(); // it may expire during the wait
+      return bootstrap?.client() ?? own;
     });
     own.close();
-    way?.close();
+    bootstrap?.close();
     if (this.#world.scope.stopped) return;
     const isNamed = readIfThere(this.#world, this.#files.kubeconfig)?.includes(this.#pairs.path) === true;
     if (!isNamed) await this.#writeKubeconfig(api);
@@ -92,7 +92,7 @@ export class ClientIdentity {
   }
 
   /** The bootstrap credentials, read again at each use so that an expired token can be replaced in the file. */
-  #wayIn(): WayIn | undefined {
+  #bootstrap(): Bootstrap | undefined {
     if (this.#files.bootstrapKubeconfig === undefined) return undefined;
     // The installer removes the file once there is a certificate.
     if (readIfThere(this.#world, this.#files.bootstrapKubeconfig) === undefined)
@@ -123,7 +123,7 @@ export class ClientIdentity {
   }
 
   /** The key is stored before the request is made, so that after a restart the same request is resumed. */
-  async #ask(client: () => ApiClient): Promise<void> {
+  async #request(client: () => ApiClient): Promise<void> {
     const { certificates, disk } = this.#world;
     const waiting = `${this.#files.certificates}/kubelet-client.key.tmp`;
     const former = readIfThere(this.#world, waiting);
@@ -132,7 +132,7 @@ export class ClientIdentity {
     if (!isKey) await writeWhole(this.#world, waiting, key);
     const signerName = "kubernetes.io/kube-apiserver-client-kubelet";
     const order = { signerName, usage: "client auth", names: this.names, key };
-    const certificate = await askForCertificate({ ...this.#world, client }, order);
+    const certificate = await requestCertificate({ ...this.#world, client }, order);
     if (certificate === undefined) return;
     await this.#pairs.write(certificate, key);
     await disk.remove(waiting);
@@ -141,12 +141,12 @@ export class ClientIdentity {
 
   async #writeKubeconfig({ servers, ca }: ClientConfig): Promise<void> {
     const { path } = this.#pairs;
-    const authority = ca === undefined ? {} : { "certificate-authority-data": encodeBase64(utf8(ca)) };
+    const caField = ca === undefined ? {} : { "certificate-authority-data": encodeBase64(utf8(ca)) };
     const name = (index: number): string => (index === 0 ? "default-cluster" : `default-cluster-${index + 1}`);
     const config = {
       apiVersion: "v1",
       kind: "Config",
-      clusters: servers.map((server, i) => ({ name: name(i), cluster: { ...authority, server } })),
+      clusters: servers.map((server, i) => ({ name: name(i), cluster: { ...caField, server } })),
       users: [{ name: "default-auth", user: { "client-certificate": path, "client-key": path } }],
       contexts: [
         {

@@ -23,7 +23,7 @@ export async function openCredentials(
   nodeName: string,
 ): Promise<{ readonly api: ClientConfig; readonly serving: LivePair | undefined }> {
   const { bootstrapKubeconfig, renewsClient, renewsServing } = config.certificates;
-  const folder = await placeOf(world, config);
+  const folder = await certificateDirectory(world, config);
   const files = { kubeconfig: config.kubeconfigFile, bootstrapKubeconfig, certificates: folder };
   const identity = new ClientIdentity(world, files, nodeName);
   if (bootstrapKubeconfig !== undefined) await identity.obtain();
@@ -44,7 +44,10 @@ export async function openCredentials(
 }
 
 /** The absolute path of the certificate directory, which is created if it is used. */
-async function placeOf({ disk, files }: CredentialsWorld, { certificates }: KubeletConfig): Promise<string> {
+async function certificateDirectory(
+  { disk, files }: CredentialsWorld,
+  { certificates }: KubeletConfig,
+): Promise<string> {
   const { bootstrapKubeconfig, folder, renewsClient, renewsServing } = certificates;
   if (bootstrapKubeconfig === undefined && !renewsClient && !renewsServing) return folder;
   await disk.makeDirectory(folder);

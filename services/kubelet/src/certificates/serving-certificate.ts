@@ -5,7 +5,7 @@ import type { OwnNames } from "@keelson/ports";
 import { LivePair } from "@keelson/process";
 import type { IdentityWorld } from "./client-identity.ts";
 import { PairStore, readIfThere, writeWhole } from "./pair-store.ts";
-import { askForCertificate } from "./signing-request.ts";
+import { requestCertificate } from "./signing-request.ts";
 
 const selfSignedMs = 365 * 24 * 3_600_000;
 
@@ -42,7 +42,7 @@ export class ServingCertificate {
     const key = certificates.newKey();
     const signerName = "kubernetes.io/kubelet-serving";
     const order = { signerName, usage: "server auth", names: this.#names, key };
-    const certificate = await askForCertificate({ ...this.#world, client: () => client }, order);
+    const certificate = await requestCertificate({ ...this.#world, client: () => client }, order);
     client.close();
     if (certificate === undefined) return;
     await this.#pairs.write(certificate, key);

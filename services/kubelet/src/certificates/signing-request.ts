@@ -15,7 +15,7 @@ export type CertificateOrder = {
   readonly key: string;
 };
 
-export type AskingWorld = {
+export type RequestWorld = {
   readonly certificates: OwnCertificates;
   readonly logger: Logger;
   readonly scope: Scope;
@@ -26,7 +26,7 @@ export type AskingWorld = {
 const type = resources.certificatesigningrequests;
 
 /** The certificate as PEM; undefined when the scope stopped first. */
-export async function askForCertificate(world: AskingWorld, order: CertificateOrder): Promise<string | undefined> {
+export async function requestCertificate(world: RequestWorld, order: CertificateOrder): Promise<string | undefined> {
   const { scope, logger } = world;
   const name = `node-csr-${world.certificates.keyId(order.key) ?? ""}`;
   let told = "";
@@ -42,7 +42,7 @@ export async function askForCertificate(world: AskingWorld, order: CertificateOr
 
 type Answer = { readonly certificate?: string; readonly why: string; readonly isPending: boolean };
 
-async function look({ certificates, client }: AskingWorld, order: CertificateOrder, name: string): Promise<Answer> {
+async function look({ certificates, client }: RequestWorld, order: CertificateOrder, name: string): Promise<Answer> {
   try {
     const found = await client().get<CertificateSigningRequest>(type, name);
     if (found.ok) return answerOf(found.object);

@@ -3,7 +3,7 @@
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { emptyRuntimePod, type RuntimePod } from "@keelson/pods";
 import { eventStreamRetryMs, eventStreamSettledMs, relistWithEventsMs, relistWithoutEventsMs } from "../limits.ts";
-import { describeFailure } from "./rpc-words.ts";
+import { describeFailure } from "./rpc-errors.ts";
 import type { RuntimeClient } from "./runtime-client.ts";
 
 export type RuntimeCacheOptions = {

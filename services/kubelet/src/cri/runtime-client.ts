@@ -20,21 +20,21 @@ import {
 } from "@keelson/pods";
 import { criv1 } from "@keelson/wire";
 import { pullCallTimeoutMs, runtimeCallTimeoutMs, sandboxCallTimeoutMs, stopCallMarginMs } from "../limits.ts";
-import { isNotFound } from "./rpc-words.ts";
+import { isNotFound } from "./rpc-errors.ts";
 
 const { RuntimeService, ImageService } = criv1;
 
 export class RuntimeClient {
   readonly #channel: RpcChannel;
-  readonly #lastWords: (status: criv1.ContainerStatus) => Promise<string>;
+  readonly #readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>;
   /** Caches what no longer changes: the details of exited containers and the addresses of sandboxes. */
   readonly #ended = new Map<string, RuntimeContainer>();
   readonly #addresses = new Map<string, readonly string[]>();
 
   /** The second argument reads the termination message of an exited container. */
-  constructor(channel: RpcChannel, lastWords: (status: criv1.ContainerStatus) => Promise<string>) {
+  constructor(channel: RpcChannel, readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>) {
     this.#channel = channel;
-    this.#lastWords = lastWords;
+    this.#readTerminationMessage = readTerminationMessage;
   }
 
   version(): Promise<criv1.VersionResponse> {
@@ -176,8 +176,11 @@ export class RuntimeClient {
   }
 
   /** Pulls; resolves with the image's reference and size in bytes. */
-  async pull(image: string, login?: RegistryCredential): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
-    const request = { image: { image }, ...(login === undefined ? {} : { auth: login }) };
+  async pull(
+    image: string,
+    credential?: RegistryCredential,
+  ): Promise<{ readonly imageRef: string; readonly sizeBytes: number }> {
+    const request = { image: { image }, ...(credential === undefined ? {} : { auth: credential }) };
     const pulled = await this.#call(ImageService.PullImage, request, pullCallTimeoutMs);
     const { image: found } = await this.#call(ImageService.ImageStatus, {
       image: { image: pulled.imageRef === "" ? image : pulled.imageRef },
@@ -271,7 +274,7 @@ export class RuntimeClient {
       finishedMs: milliseconds(status.finishedAt),
       exitCode: status.exitCode,
       reason: status.reason,
-      message: phase === "exited" ? await this.#lastWords(status) : status.message,
+      message: phase === "exited" ? await this.#readTerminationMessage(status) : status.message,
       image: status.image?.image ?? "",
       imageId: status.imageRef,
       specHash: container.annotations[containerHashAnnotation] ?? "",

@@ -19,10 +19,10 @@ import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { note } from "../pods/pod-events.ts";
-import type { Prober } from "../reach/contract.ts";
-import { createLastClients, type LastClients } from "../reach/last-clients.ts";
-import { createNetworkReach } from "../reach/network-reach.ts";
-import { createSimulatedProber } from "../reach/simulated-prober.ts";
+import type { Prober } from "../prober/contract.ts";
+import { createLastClients, type LastClients } from "../prober/drain.ts";
+import { createNetworkProber } from "../prober/network-prober.ts";
+import { createSimulatedProber } from "../prober/simulated-prober.ts";
 import { kernelUsage } from "../stats/kernel-usage.ts";
 import { simulatedUsage } from "../stats/simulated-usage.ts";
 import { UsageMeter } from "../stats/usage-meter.ts";
@@ -171,7 +171,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
       onUnblocked: world.volumesChanged,
       onProblem: (pod, { message }) => note(world, { pod }, "Warning", "FailedMount", message),
     }),
-    prober: createNetworkReach(world),
+    prober: createNetworkProber(world),
     lastClients: createLastClients(world),
     services: async () => {
       await services.until(() => services.synced);

@@ -5,8 +5,8 @@ import type { Allocatable, DnsSettings, PodMemory, RuntimePod, SandboxConfigInpu
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
-import type { Prober } from "../reach/contract.ts";
-import type { LastClients } from "../reach/last-clients.ts";
+import type { Prober } from "../prober/contract.ts";
+import type { LastClients } from "../prober/drain.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
 import type { Semaphore } from "./semaphore.ts";

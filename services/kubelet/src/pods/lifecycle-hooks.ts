@@ -2,9 +2,9 @@
 // period.
 import type { LifecycleHandler } from "@keelson/api";
 import { text } from "@keelson/base";
-import { describeFailure } from "../cri/rpc-words.ts";
+import { describeFailure } from "../cri/rpc-errors.ts";
 import { probeOutputMax } from "../limits.ts";
-import type { ProbeTarget } from "../reach/contract.ts";
+import type { ProbeTarget } from "../prober/contract.ts";
 import type { ExecutorWorld } from "./executor-world.ts";
 
 export type HookWorld = Pick<ExecutorWorld, "prober" | "scope"> & {

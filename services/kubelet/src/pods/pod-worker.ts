@@ -24,7 +24,7 @@ import {
   type ResizeVerdict,
   type Verdict,
 } from "@keelson/pods";
-import { describeFailure } from "../cri/rpc-words.ts";
+import { describeFailure } from "../cri/rpc-errors.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import { apiRetryMaxMs } from "../limits.ts";
 import type { Semaphore } from "./semaphore.ts";

@@ -13,9 +13,9 @@ import {
   type ProbeKind,
   type RuntimeContainer,
 } from "@keelson/pods";
-import { describeFailure } from "../cri/rpc-words.ts";
+import { describeFailure } from "../cri/rpc-errors.ts";
 import { probeOutputMax } from "../limits.ts";
-import type { ProbeResult, ProbeTarget } from "../reach/contract.ts";
+import type { ProbeResult, ProbeTarget } from "../prober/contract.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { note } from "./pod-events.ts";
 

@@ -1,7 +1,7 @@
 // Action: ensures that a container's image is present, according to its pull policy.
 import type { Container, EventNote } from "@keelson/api";
 import { pullDone, pullFailed, registryCredentials, type RegistryCredential } from "@keelson/pods";
-import { describeFailure } from "../../cri/rpc-words.ts";
+import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../../cri/runtime-client.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note, spanOf } from "../pod-events.ts";

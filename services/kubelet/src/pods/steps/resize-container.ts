@@ -1,6 +1,6 @@
 // Action: resizes a running container to the requests and limits in its spec.
 import { containerFailed, containerResized, linuxResources, resourcesText, type PodAction } from "@keelson/pods";
-import { describeFailure } from "../../cri/rpc-words.ts";
+import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note } from "../pod-events.ts";
 

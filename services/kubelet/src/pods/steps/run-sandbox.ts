@@ -9,7 +9,7 @@ import {
   sandboxFailed,
   sandboxStarted,
 } from "@keelson/pods";
-import { describeFailure } from "../../cri/rpc-words.ts";
+import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note, spanOf } from "../pod-events.ts";
 

@@ -18,7 +18,7 @@ import {
   type PodAction,
   type References,
 } from "@keelson/pods";
-import { describeFailure } from "../../cri/rpc-words.ts";
+import { describeFailure } from "../../cri/rpc-errors.ts";
 import { hookTimeoutMs, stopAttemptsMax } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook } from "../lifecycle-hooks.ts";

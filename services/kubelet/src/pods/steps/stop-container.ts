@@ -2,7 +2,7 @@
 // container gets its stop signal and the remaining grace period.
 import type { Pod } from "@keelson/api";
 import { isTerminating, stopRequested, stopFailed, type PodAction } from "@keelson/pods";
-import { describeFailure } from "../../cri/rpc-words.ts";
+import { describeFailure } from "../../cri/rpc-errors.ts";
 import { graceMinSeconds, lastClientsMaxMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook, type HookWorld } from "../lifecycle-hooks.ts";

@@ -3,7 +3,7 @@
 import type { HttpClient, HttpHeaders } from "@keelson/ports";
 import { expect, test } from "vitest";
 import type { ProbeTarget } from "./contract.ts";
-import { createNetworkReach } from "./network-reach.ts";
+import { createNetworkProber } from "./network-prober.ts";
 
 type Page = { readonly status: number; readonly headers?: HttpHeaders };
 
@@ -34,8 +34,8 @@ const target: ProbeTarget = {
   containerId: "c",
 };
 
-function reach(pages: Readonly<Record<string, Page>>) {
-  return createNetworkReach({
+function prober(pages: Readonly<Record<string, Page>>) {
+  return createNetworkProber({
     http: web(pages),
     net: { probe: (address) => Promise.resolve(address === "10.1.0.7:5432" ? "accepted" : "refused") },
     rpc: { connect: () => expect.unreachable("no gRPC here") },
@@ -62,18 +62,18 @@ test.each([
   ],
   [{ "http://10.1.0.7:8080/": { status: 302, headers: { location: "/" } } }, false],
 ])("%j passes: %s", async (pages, passed) => {
-  expect(await reach(pages).http(target, { port: "http" }, 1_000)).toMatchObject({ passed });
+  expect(await prober(pages).http(target, { port: "http" }, 1_000)).toMatchObject({ passed });
 });
 
 test("a redirect to another host passes with a warning", async () => {
   const pages = { "http://10.1.0.7:8080/": { status: 302, headers: { location: "https://example.test/" } } };
-  const answer = await reach(pages).http(target, { port: 8080 }, 1_000);
+  const answer = await prober(pages).http(target, { port: 8080 }, 1_000);
   expect(answer.passed).toBe(true);
   expect(answer.warning).toContain("https://example.test/");
 });
 
 test("a connection that opens is enough for TCP", async () => {
-  const { tcp } = reach({});
+  const { tcp } = prober({});
   expect(await tcp(target, { host: undefined, port: 5432 }, 1_000)).toEqual({ passed: true, output: "" });
   expect(await tcp(target, { host: undefined, port: "http" }, 1_000)).toEqual({
     passed: false,

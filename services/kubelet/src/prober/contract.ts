@@ -36,6 +36,3 @@ export type Place = {
   readonly host: string | undefined;
   readonly port: number | string;
 };
-
-// The names under which network-reach.ts imports these types.
-export type { Prober as PodReach, ProbeResult as Reached, ProbeTarget as ReachTarget };

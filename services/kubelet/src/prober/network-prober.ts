@@ -15,7 +15,7 @@ import { healthpb } from "@keelson/wire";
 import { probeRedirectsMax } from "../limits.ts";
 import type { Prober, ProbeResult, ProbeTarget } from "./contract.ts";
 
-export type NetworkReachWorld = {
+export type NetworkProberWorld = {
   readonly http: HttpClient;
   readonly net: NetProbe;
   readonly rpc: RpcClient;
@@ -23,7 +23,7 @@ export type NetworkReachWorld = {
   readonly hostIp: string;
 };
 
-export function createNetworkReach(world: NetworkReachWorld): Prober {
+export function createNetworkProber(world: NetworkProberWorld): Prober {
   return {
     http: (target, action, timeoutMs) => getHttp(world, target, action, timeoutMs),
     tcp: async (target, { host, port }, timeoutMs) => {
@@ -46,7 +46,7 @@ type Address = { readonly ok: true; readonly text: string } | { readonly ok: fal
 
 /** `host:port`; ports may be named in the container. */
 function addressOf(
-  { hostIp }: NetworkReachWorld,
+  { hostIp }: NetworkProberWorld,
   { pod, runtime, container }: ProbeTarget,
   { host, port }: { readonly host?: string | undefined; readonly port: number | string },
 ): Address {
@@ -60,7 +60,7 @@ function addressOf(
 
 /** Follows redirects to the same host. A redirect elsewhere succeeds with a warning, since the pod did respond. */
 async function getHttp(
-  world: NetworkReachWorld,
+  world: NetworkProberWorld,
   target: ProbeTarget,
   action: HTTPGetAction,
   timeoutMs: number,
