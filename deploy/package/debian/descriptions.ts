@@ -25,14 +25,14 @@ Suggests: etcd-client, kubernetes-client
 Section: admin
 Priority: optional
 Description: Kubernetes cluster on a replicated, event-sourced store
- A control plane that unmodified kubectl and etcdctl talk to, and nodes that
- run real containers. "keelson init" makes this machine the first of a
- cluster, "keelson join" a further one.
+ A control plane that works with unmodified kubectl and etcdctl, and nodes that
+ run containers. "keelson init" creates a cluster on this machine, and
+ "keelson join" adds the machine to an existing one.
  .
  keelson-store by itself is a replicated store with the API of etcd 3.
  .
- The recommended packages are what machines that run containers need; a
- machine with a store alone needs none of them.
+ The recommended packages are needed to run containers; a machine that runs
+ only the store needs none of them.
 `;
 }
 

@@ -10,9 +10,9 @@ import { debianArchitecture, stagePackage } from "./stage-package.ts";
 const help = `Usage: npm run deb -- [flags]
 Builds a Debian package of this checkout.
 
-  --out DIR           where it goes (default: here)
-  --compression KIND  xz, gzip, zstd or none: as dpkg-deb knows them (default: xz)
-  --built             take dist/ as it is; it was just built
+  --out DIR           output directory (default: the current one)
+  --compression KIND  xz, gzip, zstd or none (default: xz)
+  --built             use the existing dist/ instead of building it
 
 DEBFULLNAME and DEBEMAIL name the maintainer, SOURCE_DATE_EPOCH the date of its files (default: that of the last commit).
 `;

@@ -8,12 +8,12 @@ import { checkout } from "../installed-files.ts";
 import { productImages } from "./product-images.ts";
 
 const help = `Usage: npm run images -- [flags]
-Builds images of this checkout for this machine's processor, and prints name and archive of each.
+Builds images of this checkout for this machine's architecture, and prints the name and archive of each.
 Load one with: docker load -i ARCHIVE, podman load -i ARCHIVE or ctr -n k8s.io images import ARCHIVE
 
-  --out DIR       where they go (default: here)
-  --prefix NAME   registry and folder of their names (default: keelson.local)
-  --built         take dist/ as it is; it was just built
+  --out DIR       output directory (default: the current one)
+  --prefix NAME   registry and repository prefix of the image names (default: keelson.local)
+  --built         use the existing dist/ instead of building it
 `;
 
 const { values } = parseArgs({
