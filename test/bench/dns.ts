@@ -60,8 +60,8 @@ async function flood(port: number, count: number, mix: (typeof mixes)[string]): 
     }),
   );
   let [sent, answered, seen] = [0, 0, -1];
-  const fill = (socket: Socket, room: number): void => {
-    for (; room > 0; room--) socket.send(queries[sent++ % queries.length] as Buffer);
+  const fill = (socket: Socket, free: number): void => {
+    for (; free > 0; free--) socket.send(queries[sent++ % queries.length] as Buffer);
   };
   await new Promise<void>((resolve) => {
     for (const socket of all)

@@ -16,20 +16,20 @@ import { store } from "./store.ts";
 const benches: Readonly<
   Record<string, { readonly what: string; readonly run: (args: readonly string[]) => Promise<void> }>
 > = {
-  apiserver: { what: "an API server beside Kubernetes' own: requests and watchers, by CPU time", run: apiserver },
+  apiserver: { what: "one API server against kube-apiserver: requests and watchers, by CPU time", run: apiserver },
   cluster: {
     what: "10,000 pods of one Deployment on 1,000 simulated nodes: rate, CPU per pod by process",
     run: cluster,
   },
-  dns: { what: "answers of the cluster's DNS per second, and what each costs", run: dns },
+  dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
-  kubelets: { what: "what the requests of a kubelet cost an API server, with few and with many others", run: kubelets },
+  kubelets: { what: "API server CPU time per kubelet, in a small and a large cluster", run: kubelets },
   libraries: { what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them", run: libraries },
   nodes: { what: "real containers: time to Running, a full node, a rolling restart under load", run: nodes },
   overload: { what: "leases and elections while one client floods an API server or the store", run: overload },
-  proxy: { what: "10,000 Services into nftables, and one that changed", run: proxy },
+  proxy: { what: "nftables sync of 10,000 Services, and an update of one", run: proxy },
   scheduler: {
-    what: "pods a second that the scheduler places, in the shapes of upstream's scheduler_perf",
+    what: "scheduling throughput with the workloads of upstream's scheduler_perf",
     run: scheduler,
   },
   store: { what: "the store against etcd: throughput, watchers, failover, as ratios", run: store },
