@@ -51,11 +51,11 @@ export function installed(program: string): boolean {
 export class Certificates {
   readonly directory: string;
 
-  readonly #authority: KeyPair;
+  readonly #ca: KeyPair;
 
   private constructor(directory: string, authority: KeyPair) {
     this.directory = directory;
-    this.#authority = authority;
+    this.#ca = authority;
   }
 
   static async create(directory: string, users: readonly string[]): Promise<Certificates> {
@@ -70,7 +70,7 @@ export class Certificates {
   /** Writes a new certificate and key over those of that name. */
   async issue(commonName: string): Promise<void> {
     const usage: ("server" | "client")[] = commonName === "server" ? ["server", "client"] : ["client"];
-    const pair = await issueCertificate(this.#authority, { commonName, usage, addresses: ["127.0.0.1"] });
+    const pair = await issueCertificate(this.#ca, { commonName, usage, addresses: ["127.0.0.1"] });
     writeFileSync(this.file(`${commonName}.crt`), pair.certificate);
     writeFileSync(this.file(`${commonName}.key`), pair.key);
   }

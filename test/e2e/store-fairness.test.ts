@@ -61,7 +61,7 @@ async function startHeavy(member: number, mode: "read" | "ignore"): Promise<() =
 }
 
 /** What a polite client sees for a while: the slowest of its calls, and how many there were. */
-async function politely(member: number, ms: number): Promise<{ calls: number; p99: number; worst: number }> {
+async function measureLightClient(member: number, ms: number): Promise<{ calls: number; p99: number; worst: number }> {
   const channel = store.channel(member);
   const { ID } = await channel.unary(Lease.LeaseGrant, { TTL: 3 });
   await channel.unary(KV.Put, { key: utf8("alive"), value: utf8("yes"), lease: ID });
@@ -105,9 +105,9 @@ describe.each(["leader", "follower"] as const)("a heavy client on the %s", (role
   it("that reads holds up nobody else", async () => {
     const member = await pick();
     const { leader, raftTerm } = await store.status(member);
-    const alone = await politely(member, 1_500);
+    const alone = await measureLightClient(member, 1_500);
     const taken = await startHeavy(member, "read");
-    const beside = await politely(member, ms);
+    const beside = await measureLightClient(member, ms);
     const held = store.ownMb(member);
     process.stdout.write(
       `${role}: alone ${show(alone)}; beside ${taken().answers} answers of 10 MB ${show(beside)}; ${held.toFixed(0)} MB\n`,
@@ -122,7 +122,7 @@ describe.each(["leader", "follower"] as const)("a heavy client on the %s", (role
   it("that reads nothing holds up nobody else, and does not fill the member's memory", async () => {
     const member = await pick();
     await startHeavy(member, "ignore");
-    const beside = await politely(member, ms);
+    const beside = await measureLightClient(member, ms);
     const held = store.ownMb(member);
     process.stdout.write(`${role}: beside 64 unread answers ${show(beside)}; ${held.toFixed(0)} MB\n`);
     expect(beside.p99).toBeLessThan(slowestMsMax);
