@@ -12,7 +12,7 @@ import {
 
 const servicesDirectory = fileURLToPath(new URL("../../../services", import.meta.url));
 
-/** Whose process it is, and where its log goes. */
+/** The data directory that owns the process, and where its log goes. */
 export type ProcessHome = {
   readonly layout: Pick<Layout, "dataDir" | "log">;
   readonly otlpEndpoint: string | undefined;
@@ -24,7 +24,7 @@ export type OwnProcess = Omit<ProcessSpec, "command" | "args" | "env" | "logFile
   readonly flags: readonly string[];
   /** Serves /readyz and /metrics. */
   readonly healthPort: number;
-  /** Words before the command, where it runs elsewhere than on this machine's network. */
+  /** A command that runs it in the namespaces of a node. */
   readonly prefix?: readonly string[];
   /** For V8. */
   readonly nodeFlags?: readonly string[];
@@ -68,6 +68,12 @@ export function environment(input: Pick<ProcessHome, "layout">): Record<string, 
   };
 }
 
-export function render(flags: Readonly<Record<string, string>>): string[] {
-  return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+/** By flag name. A list is joined with commas; a flag that is undefined or an empty list is left out. */
+export type Flags = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>;
+
+export function render(flags: Flags): string[] {
+  return Object.entries(flags).flatMap(([name, value]) => {
+    if (typeof value === "object") return value.length === 0 ? [] : [`--${name}=${value.join(",")}`];
+    return value === undefined ? [] : [`--${name}=${value}`];
+  });
 }

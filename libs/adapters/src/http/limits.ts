@@ -39,3 +39,6 @@ export const responseBytesMax = 128 * 1024;
 export const earlyResponseLingerMs = 250;
 /** Interval of the check for HTTP/1.1 requests that exceed their timeouts. */
 export const slowRequestsEveryMs = 5_000;
+
+/** How long a server that stops leaves idle HTTP/1.1 connections open. */
+export const idleCloseDelayMs = 500;
