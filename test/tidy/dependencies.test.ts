@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { folderOfPackage } from "./floors.ts";
+import { folderOfPackage } from "./layers.ts";
 import { readSources, repository, resolveRelative } from "./sources.ts";
 
 const manifest = JSON.parse(readFileSync(join(repository, "package.json"), "utf8")) as Record<

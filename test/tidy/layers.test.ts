@@ -1,17 +1,17 @@
 // Proves that imports only go down the layers, that packages are imported only through their entry points, and that
 // each package uses only its allowed libraries.
 import { expect, test } from "vitest";
-import { folderOfPackage, roomOf } from "./floors.ts";
+import { folderOfPackage, packageOf } from "./layers.ts";
 import { isGenerated, isTest, readSources, resolveRelative, type Source } from "./sources.ts";
 
 const sources = readSources();
 
-test("every file lies in a known room", () => {
-  const lost = sources.filter(({ path }) => roomOf(path) === undefined && !path.endsWith(".config.ts"));
+test("every file belongs to a package in the table", () => {
+  const lost = sources.filter(({ path }) => packageOf(path) === undefined && !path.endsWith(".config.ts"));
   expect(lost.map(({ path }) => path)).toEqual([]);
 });
 
-test("imports run down the floors, or sideways where the table says so", () => {
+test("imports run down the layers, or sideways where the table says so", () => {
   expect(sources.filter(isProduct).flatMap(wrongImports)).toEqual([]);
 });
 
@@ -47,7 +47,7 @@ function isProduct(source: Source): boolean {
 }
 
 function wrongImports({ path, imports }: Source): string[] {
-  const here = roomOf(path);
+  const here = packageOf(path);
   if (here === undefined) return [];
   return imports
     .filter((specifier) => !specifier.startsWith("."))
@@ -56,21 +56,21 @@ function wrongImports({ path, imports }: Source): string[] {
 }
 
 function allowed(path: string, folder: string, specifier: string): boolean {
-  const { room } = roomOf(path) as {
-    room: { floor: number; sameFloor?: readonly string[]; libraries?: readonly (string | RegExp)[] };
+  const { rule } = packageOf(path) as {
+    rule: { layer: number; sameLayer?: readonly string[]; libraries?: readonly (string | RegExp)[] };
   };
   if (specifier.startsWith("@keelson/")) {
-    const target = roomOf(folderOfPackage(specifier));
+    const target = packageOf(folderOfPackage(specifier));
     if (target === undefined) return false;
     // main.ts is the one file of a service that builds the Node world.
     if (isAdapters(specifier) && path.endsWith("/main.ts")) return true;
-    if (target.room.floor < room.floor && !isAdapters(specifier)) return true;
-    if (room.floor === 6) return true;
-    return room.sameFloor?.includes(specifier) === true || folderOfPackage(specifier) === folder;
+    if (target.rule.layer < rule.layer && !isAdapters(specifier)) return true;
+    if (rule.layer === 6) return true;
+    return rule.sameLayer?.includes(specifier) === true || folderOfPackage(specifier) === folder;
   }
   if (specifier.startsWith("node:") && /^services\/[a-z-]+\/src\/main\.ts$/.test(path)) return true;
   return (
-    room.libraries?.some((library) =>
+    rule.libraries?.some((library) =>
       typeof library === "string" ? library === specifier : library.test(specifier),
     ) === true
   );
