@@ -4,7 +4,7 @@ import type { ProxyConfig } from "./config.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { IptablesFilter, removeIptables } from "./iptables-filter.ts";
 import { NftFilter, removeRules } from "./nft-filter.ts";
-import { ownLink, removeDummyLink } from "./userspace/dummy-link.ts";
+import { dummyLink, removeDummyLink } from "./userspace/dummy-link.ts";
 import { UserspaceForwarder, type UserspaceWorld } from "./userspace/userspace-forwarder.ts";
 
 /**
@@ -19,13 +19,13 @@ export async function chooseForwarder(world: UserspaceWorld, config: ProxyConfig
   if (mode !== "nftables" && hasNft) await removeRules(programs);
   if (mode !== "iptables" && hasIptables) await removeIptables(programs);
   if (mode === "userspace") return new UserspaceForwarder(world);
-  if (await works(programs, ["ip", "link", "show", ownLink])) await removeDummyLink(programs);
+  if (await works(programs, ["ip", "link", "show", dummyLink])) await removeDummyLink(programs);
   return mode === "nftables" ? new NftFilter(programs, config) : new IptablesFilter(programs, config);
 }
 
 /** Removes what a proxy in any mode left on this node. */
 export async function removeAll({ programs }: Pick<UserspaceWorld, "programs">): Promise<void> {
-  if (await works(programs, ["ip", "link", "show", ownLink])) await removeDummyLink(programs);
+  if (await works(programs, ["ip", "link", "show", dummyLink])) await removeDummyLink(programs);
   if (await works(programs, ["nft", "list", "tables"])) await removeRules(programs);
   if (await works(programs, ["iptables-save", "-t", "nat"])) await removeIptables(programs);
 }

@@ -153,7 +153,7 @@ export class ClientLink<Call extends LinkCall> implements CallLink {
     this.#ready = true;
     clearTimeout(this.#deadline);
     this.#deadline = undefined;
-    // No keepalive on local connections: the kernel reports a dead peer at once, and grpc-go servers close connections
+    // No keepalive on Unix sockets: the kernel reports a dead peer at once, and grpc-go servers close connections
     // that ping more often than every five minutes.
     if (!this.#isLocal) this.#keepalive = setInterval(() => this.#beat(), clientKeepaliveMs).unref();
     this.#events.onReady();
