@@ -25,7 +25,7 @@ export interface OwnCertificates {
   keyId(key: string): string | undefined;
   /** A request (PKCS #10, PEM) for the key's certificate. */
   request(names: OwnNames, key: string): Promise<string>;
-  /** Of the first certificate in the text (PEM); undefined when there is none. */
+  /** Parses the first certificate in the PEM text; undefined if there is none. */
   read(certificate: string): CertificateFacts | undefined;
   /** A self-signed certificate and its key, both PEM. */
   selfSigned(order: SelfSignedOrder): Promise<{ readonly certificate: string; readonly key: string }>;

@@ -3,7 +3,7 @@
 import { hashOf, KeyNumbers } from "./key-numbers.ts";
 import { KeyOrder } from "./key-order.ts";
 
-/** Stands for the value of a deleted key; recognised by identity. */
+/** The tombstone value of a deleted key; compared by identity. */
 export const deleted: Uint8Array = new Uint8Array(0);
 
 export type Change = readonly [key: Uint8Array, value: Uint8Array];

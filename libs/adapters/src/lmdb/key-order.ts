@@ -58,7 +58,7 @@ export class KeyOrder {
     this.#count = keys.size;
   }
 
-  /** Of the first `end` sorted numbers, those for which `compare` is negative. */
+  /** Counts those of the first `end` sorted numbers for which `compare` is negative. */
   #countBelow(end: number, compare: (number: number) => number): number {
     let low = 0;
     let high = end;

@@ -171,7 +171,7 @@ class NatsEventBus implements EventBus {
       num_replicas: 1,
     };
     try {
-      // The filter stands in the subject too, so that permissions on filters work.
+      // The filter is also part of the subject, so that permissions on filters work.
       const subject = `CONSUMER.CREATE.${stream}.${name}.${filterSubject}`;
       this.#checked(await this.#api(subject, { stream_name: stream, config }, natsLimits.replayCreateTimeoutMs));
     } catch (error) {
