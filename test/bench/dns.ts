@@ -1,5 +1,5 @@
-// How many DNS answers one process gives over loopback, and what each costs it. CPU time per answer holds on a busy
-// machine, where answers per second do not: the sender needs a core of its own.
+// Benchmarks one DNS server over loopback: responses per second and CPU time per response. CPU time is reliable on a
+// busy machine; the rate is not, since the sender needs its own core.
 import { fork } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { join } from "node:path";
@@ -60,8 +60,8 @@ async function flood(port: number, count: number, mix: (typeof mixes)[string]): 
     }),
   );
   let [sent, answered, seen] = [0, 0, -1];
-  const fill = (socket: Socket, room: number): void => {
-    for (; room > 0; room--) socket.send(queries[sent++ % queries.length] as Buffer);
+  const fill = (socket: Socket, free: number): void => {
+    for (; free > 0; free--) socket.send(queries[sent++ % queries.length] as Buffer);
   };
   await new Promise<void>((resolve) => {
     for (const socket of all)

@@ -1,23 +1,23 @@
-// Answers queries from the zone. What is inside the cluster is answered at once, mostly from bytes that were encoded
-// before; for everything else the caller is told whom to ask.
-import { aliasesMax, readyAnswersMax, rotationsMax } from "./limits.ts";
+// Answers queries from the zone. Cluster names are answered at once, mostly from cached encoded responses. Any other
+// query is returned to the caller for forwarding.
+import { aliasesMax, cachedResponsesMax, rotationsMax } from "./limits.ts";
 import { ByteReader } from "./message/byte-reader.ts";
 import { type EncodedMessage, encodeMessage } from "./message/encode.ts";
 import { type DnsRecord, headerFlag, internetClass, responseCode } from "./message/record.ts";
 import { headerBytes, isSameName, type Query, readQuery } from "./query.ts";
-import { fitAnswer, refuse, type Way } from "./ready-answer.ts";
+import { fitAnswer, refuse, type Transport } from "./encoded-response.ts";
 import type { ClusterZone } from "./zone/cluster-zone.ts";
 
-/** What other servers have to be asked. */
-export type Errand = {
+/** A query that has to be forwarded to an upstream server. */
+export type ForwardedQuery = {
   readonly query: Query;
-  /** The name to ask for: that of the question, or the one it stands for. */
+  /** The name to resolve: the question's, or the target of its CNAME chain. */
   readonly name: string;
-  /** Records that lead from the question to `name`; they come first in the answer. */
+  /** The CNAME records from the question to `name`; they come first in the response. */
   readonly aliases: readonly DnsRecord[];
 };
 
-type Ready = {
+type CachedResponse = {
   readonly version: number;
   readonly type: number;
   readonly nameEnd: number;
@@ -28,22 +28,22 @@ type Ready = {
 
 export type AnswererOptions = {
   readonly zone: ClusterZone;
-  /** Whether there are other servers to ask. */
+  /** Whether there are upstream servers to forward to. */
   readonly isRecursive: boolean;
 };
 
 export class Answerer {
   readonly #zone: ClusterZone;
   readonly #isRecursive: boolean;
-  readonly #ready = new Map<number, Ready>();
+  readonly #ready = new Map<number, CachedResponse>();
 
   constructor({ zone, isRecursive }: AnswererOptions) {
     this.#zone = zone;
     this.#isRecursive = isRecursive;
   }
 
-  /** An answer, an errand, or undefined when silence is right. */
-  answer(bytes: Uint8Array, way: Way): Uint8Array | Errand | undefined {
+  /** A response, a query to forward, or undefined if no response must be sent. */
+  answer(bytes: Uint8Array, transport: Transport): Uint8Array | ForwardedQuery | undefined {
     const query = readQuery(bytes);
     if (query === undefined) return undefined;
     if (typeof query === "number") return refuse(bytes, query);
@@ -54,15 +54,15 @@ export class Answerer {
       const made = this.#make(new ByteReader(bytes, headerBytes).name(), query);
       if (!("orders" in made)) return made;
       ready = made;
-      if (this.#ready.size >= readyAnswersMax) this.#ready.clear();
+      if (this.#ready.size >= cachedResponsesMax) this.#ready.clear();
       this.#ready.set(query.hash, ready);
     }
     const order = ready.orders[ready.turn] as EncodedMessage;
     ready.turn = (ready.turn + 1) % ready.orders.length;
-    return fitAnswer(order, bytes, query, way);
+    return fitAnswer(order, bytes, query, transport);
   }
 
-  #isAnswerTo(ready: Ready, bytes: Uint8Array, query: Query): boolean {
+  #isAnswerTo(ready: CachedResponse, bytes: Uint8Array, query: Query): boolean {
     return (
       ready.version === this.#zone.version &&
       ready.type === query.type &&
@@ -73,7 +73,7 @@ export class Answerer {
     );
   }
 
-  #make(name: string, query: Query): Ready | Errand {
+  #make(name: string, query: Query): CachedResponse | ForwardedQuery {
     const aliases: DnsRecord[] = [];
     let asked = name;
     let found = this.#zone.find(asked, query.type);
@@ -107,7 +107,7 @@ export class Answerer {
   }
 }
 
-/** Clients take the first address: each comes first in turn. */
+/** Round robin: clients use the first address, so each comes first in turn. */
 function rotations(answers: readonly DnsRecord[]): readonly (readonly DnsRecord[])[] {
   const count = answers[0]?.data.kind === "address" ? Math.min(answers.length, rotationsMax) : 1;
   return Array.from({ length: Math.max(1, count) }, (_, turn) => {

@@ -1,5 +1,5 @@
-// The ingress as a service: follows Ingresses and what they name, and passes requests to pods. Routes change between two
-// requests, never under one; nothing is closed for it.
+// The ingress controller: watches Ingresses and the objects they refer to, and proxies requests to pods. A route change
+// affects only new requests and closes no connection.
 import {
   type EndpointSlice,
   type Ingress,
@@ -30,9 +30,9 @@ import {
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
 import type { IngressConfig } from "./config.ts";
-import { Front, type Scheme } from "./front.ts";
+import { RequestProxy, type Scheme } from "./request-proxy.ts";
 import { ensureClass, isOurs } from "./ingress-class.ts";
-import { connectionsMax, drainMs, farewellMs, statusRetryMs } from "./limits.ts";
+import { connectionsMax, drainMs, shutdownDelayMs, statusRetryMs } from "./limits.ts";
 import { Certificates } from "./routes/certificates.ts";
 import { byService, Endpoints, serviceOfSlice } from "./routes/endpoints.ts";
 import { RouteTable } from "./routes/route-table.ts";
@@ -49,13 +49,13 @@ export type IngressWorld = {
   readonly netProbe?: NetProbe | undefined;
   /** Closed with the service. */
   readonly client: ApiClient;
-  /** Tells this process from others like it; the same after a restart. */
+  /** Identifies this instance among its replicas; stable across restarts. */
   readonly instance: string;
-  /** Shown for names without a Secret. */
+  /** Served for hosts without a TLS Secret. */
   readonly defaultCertificate: ServerCertificate | undefined;
 };
 
-/** Where it listens, and what it sees, is for those who look at a running ingress from outside. */
+/** The addresses and the informers are exposed for tests and embedding programs. */
 export type IngressService = Service & {
   readonly informers: Informers;
   readonly addresses: Readonly<Record<Scheme, string>>;
@@ -73,10 +73,10 @@ class IngressServer implements IngressService {
   readonly #classes: Informer<IngressClass>;
   readonly #secrets: Informer<Secret>;
   readonly #slices: Informer<EndpointSlice>;
-  readonly #front: Front;
+  readonly #proxy: RequestProxy;
   readonly #listeners: HttpListener[] = [];
   #publisher: Publisher | undefined;
-  /** Made again when they are needed after a change. */
+  /** Rebuilt lazily after a change. */
   #routes: RouteTable | undefined;
   #certificates: Certificates | undefined;
 
@@ -98,7 +98,7 @@ class IngressServer implements IngressService {
         this.#routes = undefined;
         this.#certificates = undefined;
       });
-    this.#front = new Front({
+    this.#proxy = new RequestProxy({
       clock,
       metrics: telemetry.metrics,
       endpoints: new Endpoints(services, this.#slices, clock),
@@ -112,7 +112,7 @@ class IngressServer implements IngressService {
     return { http: http?.address ?? "", https: https?.address ?? "" };
   }
 
-  /** Requests are taken once everything is known: before that, all of them would be answered with 404. */
+  /** Accepts requests only after the informers have synced; before that, every request would get 404. */
   async start(): Promise<void> {
     const { scope } = this.#world;
     this.informers.start(scope);
@@ -129,7 +129,7 @@ class IngressServer implements IngressService {
     const { client, clock, relay, scope } = this.#world;
     if (this.#publisher !== undefined) {
       await this.#publisher.withdraw();
-      await new Promise<void>((resolve) => void clock.after(farewellMs, resolve));
+      await new Promise<void>((resolve) => void clock.after(shutdownDelayMs, resolve));
     }
     await Promise.all(this.#listeners.map((listener) => listener.close(drainMs)));
     await scope.stop();
@@ -158,7 +158,7 @@ class IngressServer implements IngressService {
         certificateFor: scheme === "http" ? undefined : (name) => this.#certificateFor(name),
         connectionsMax,
       },
-      (exchange) => this.#front.serve(exchange, scheme),
+      (exchange) => this.#proxy.serve(exchange, scheme),
     );
     this.#listeners.push(listener);
   }

@@ -1,9 +1,9 @@
-// Which headers pass a relay. What belongs to one connection stays there (RFC 9110, section 7.6.1); the rest passes as it
-// came, in order and letter case, repeated names repeated.
+// The headers that the proxy forwards. Hop-by-hop headers are dropped (RFC 9110, section 7.6.1); the rest keep their
+// order, letter case and repetitions.
 import type { IncomingMessage } from "node:http";
 import type { HttpHeaders } from "@keelson/ports";
 
-const ofConnection = new Set([
+const hopByHop = new Set([
   "connection",
   "keep-alive",
   "proxy-connection",
@@ -13,20 +13,20 @@ const ofConnection = new Set([
   "trailer",
   "transfer-encoding",
   "upgrade",
-  // The server has answered it already.
+  // Node's server has already handled it.
   "expect",
 ]);
 
 type Message = Pick<IncomingMessage, "headers" | "rawHeaders">;
 
-/** Name, value, name, value…; `replaced` stands in place of what the message says under these lower-case names. */
+/** Returns name, value, name, value…; `replaced` overrides the message's headers with these lower-case names. */
 export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHeaders = {}): string[] {
   const named = headers.connection?.toLowerCase().split(/\s*,\s*/) ?? [];
   const passed: string[] = [];
   for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
     const [name = "", value = ""] = [rawHeaders[at], rawHeaders[at + 1]];
     const known = name.toLowerCase();
-    if (known.startsWith(":") || ofConnection.has(known) || named.includes(known)) continue;
+    if (known.startsWith(":") || hopByHop.has(known) || named.includes(known)) continue;
     if (!Object.hasOwn(replaced, known)) passed.push(name, value);
   }
   for (const [name, value] of Object.entries(replaced)) passed.push(name, value);

@@ -1,17 +1,17 @@
-// Which endpoint a client gets: the next in turn, or with session affinity the one that it had.
+// Picks a client's endpoint: round robin or, with session affinity, its previous one.
 import type { Endpoint } from "@keelson/netrules";
 import { clientsMax } from "../limits.ts";
-import { addressText, type Door } from "./doors.ts";
+import { addressText, type Frontend } from "./frontends.ts";
 
 type Known = { readonly endpoint: string; readonly seenMs: number };
 
 export class EndpointChoice {
-  /** Those that were silent for longest come first. */
+  /** Least recently used first. */
   readonly #clients = new Map<string, Known>();
   #turn = 0;
 
   /** In the order in which they should be tried, each once. */
-  order({ affinitySeconds, endpoints }: Door, client: string, nowMs: number): readonly Endpoint[] {
+  order({ affinitySeconds, endpoints }: Frontend, client: string, nowMs: number): readonly Endpoint[] {
     const first = this.#turn++ % endpoints.length;
     const order = [...endpoints.slice(first), ...endpoints.slice(0, first)];
     const known = this.#clients.get(client);
@@ -21,9 +21,9 @@ export class EndpointChoice {
     return [...own, ...order.filter((endpoint) => !own.includes(endpoint))];
   }
 
-  /** The client was sent there. */
+  /** Records the endpoint that the client was sent to. */
   took(
-    { affinitySeconds }: Door,
+    { affinitySeconds }: Frontend,
     client: string,
     taken: { readonly endpoint: Endpoint; readonly nowMs: number },
   ): void {

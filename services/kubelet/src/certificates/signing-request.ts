@@ -1,5 +1,5 @@
-// Asks the cluster for a certificate and waits until somebody has approved and signed it, however long that takes: a node can
-// do nothing better meanwhile. The request is named after the key, so that one who starts again finds what was asked before.
+// Creates a CertificateSigningRequest and waits without a time limit until it is approved and signed, since the node
+// cannot work without it. The request is named after the key, so a restarted kubelet finds its earlier request.
 import { type CertificateSigningRequest, resources } from "@keelson/api";
 import { AppError, decodeBase64Loose, encodeBase64, strictText, utf8 } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
@@ -8,25 +8,25 @@ import { certificateLookMs, certificateRetryMs } from "../limits.ts";
 
 export type CertificateOrder = {
   readonly signerName: string;
-  /** What the certificate is for, beside signatures: `client auth` or `server auth`. */
+  /** The usage besides `digital signature`: `client auth` or `server auth`. */
   readonly usage: string;
   readonly names: OwnNames;
   /** PEM. */
   readonly key: string;
 };
 
-export type AskingWorld = {
+export type RequestWorld = {
   readonly certificates: OwnCertificates;
   readonly logger: Logger;
   readonly scope: Scope;
-  /** Who asks now: credentials may end while one waits. */
+  /** Returns the current client, since credentials may expire during the wait. */
   readonly client: () => Pick<ApiClient, "create" | "get">;
 };
 
 const type = resources.certificatesigningrequests;
 
 /** The certificate as PEM; undefined when the scope stopped first. */
-export async function askForCertificate(world: AskingWorld, order: CertificateOrder): Promise<string | undefined> {
+export async function requestCertificate(world: RequestWorld, order: CertificateOrder): Promise<string | undefined> {
   const { scope, logger } = world;
   const name = `node-csr-${world.certificates.keyId(order.key) ?? ""}`;
   let told = "";
@@ -42,7 +42,7 @@ export async function askForCertificate(world: AskingWorld, order: CertificateOr
 
 type Answer = { readonly certificate?: string; readonly why: string; readonly isPending: boolean };
 
-async function look({ certificates, client }: AskingWorld, order: CertificateOrder, name: string): Promise<Answer> {
+async function look({ certificates, client }: RequestWorld, order: CertificateOrder, name: string): Promise<Answer> {
   try {
     const found = await client().get<CertificateSigningRequest>(type, name);
     if (found.ok) return answerOf(found.object);

@@ -1,4 +1,5 @@
-// Proves for random lives of Services: nft takes every transaction, and the changes add up to what one whole table says.
+// Proves for random histories of Services that nft accepts every transaction, and that the increments add up to the
+// full table.
 import { createMemoryNft, type MemoryNft } from "@keelson/sim";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -69,10 +70,10 @@ test("changes add up to the whole", async () => {
       const { stdout } = await nft.run("nft", ["-j", "-n", "list", "table", "ip", "keelson-proxy"]);
       expect(ledger.isAsListed(readListing(stdout), false)).toBe(true);
 
-      const anew = new ServiceLedger(dialects[4], options);
-      for (const [service, forwards] of last) anew.replace(service, forwards);
+      const rebuilt = new ServiceLedger(dialects[4], options);
+      for (const [service, forwards] of last) rebuilt.replace(service, forwards);
       const other = createMemoryNft();
-      await write(other, anew.whole());
+      await write(other, rebuilt.whole());
       expect(contentOf(nft)).toEqual(contentOf(other));
     }),
     { numRuns: 40 },

@@ -1,5 +1,5 @@
-// An answer that was encoded once and is sent many times: each time with the id, the letter case and the EDNS terms of
-// the query, and cut to the size that its sender takes.
+// A response that is encoded once and sent many times. Each copy gets the id, letter case and EDNS parameters of its
+// query, and is truncated to the size that the client accepts.
 import { allocateBytes } from "@keelson/base";
 import { messageBytesMax, payloadBytesMax, plainPayloadBytes } from "./limits.ts";
 import type { EncodedMessage } from "./message/encode.ts";
@@ -7,16 +7,16 @@ import { headerFlag, recordType, responseCode } from "./message/record.ts";
 import { headerBytes, type Query, word } from "./query.ts";
 
 const ednsBytes = 11;
-/** Bits that an answer takes over from its query. */
+/** Header bits that a response copies from its query. */
 const echoedFlags = headerFlag.recursionDesired | headerFlag.checkingDisabled;
 
-/** How a query came: over UDP, where the client says what it can take, or over TCP. */
-export type Way = "datagram" | "stream";
+/** The transport of a query: UDP, where the client limits the response size, or TCP. */
+export type Transport = "datagram" | "stream";
 
-/** `answer` has a question as long as that of the query, and no EDNS record; `query` is what `bytes` say. */
-export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Query, way: Way): Uint8Array {
-  const room = roomFor(query, way) - (query.edns === undefined ? 0 : ednsBytes);
-  const { length, counts } = cut(answer, room);
+/** `answer` has a question as long as the query's, and no EDNS record; `query` is the scanned form of `bytes`. */
+export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Query, transport: Transport): Uint8Array {
+  const sizeMax = sizeLimitOf(query, transport) - (query.edns === undefined ? 0 : ednsBytes);
+  const { length, counts } = cut(answer, sizeMax);
   const out = allocateBytes(length + (query.edns === undefined ? 0 : ednsBytes));
   out.set(answer.bytes.length === length ? answer.bytes : answer.bytes.subarray(0, length));
   out[0] = bytes[0] as number;
@@ -34,8 +34,8 @@ export function fitAnswer(answer: EncodedMessage, bytes: Uint8Array, query: Quer
   return out;
 }
 
-function roomFor({ edns }: Query, way: Way): number {
-  if (way === "stream") return messageBytesMax;
+function sizeLimitOf({ edns }: Query, transport: Transport): number {
+  if (transport === "stream") return messageBytesMax;
   return edns === undefined
     ? plainPayloadBytes
     : Math.min(payloadBytesMax, Math.max(plainPayloadBytes, edns.payloadBytes));
@@ -48,14 +48,18 @@ type Cut = {
     | undefined;
 };
 
-/** Additional records are a courtesy and go first. Of the answers as many stay as fit: some clients never ask again. */
-function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, room: number): Cut {
-  if (bytes.length <= room) return { length: bytes.length, counts: undefined };
+/**
+ * Additional records are optional and are dropped first. As many answers as fit are kept, because some clients never
+ * retry over TCP.
+ */
+function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, sizeMax: number): Cut {
+  if (bytes.length <= sizeMax) return { length: bytes.length, counts: undefined };
   const [answers, authorities] = [answerEnds.length - 1, word(bytes, 8)];
-  if (authoritiesEnd <= room) return { length: authoritiesEnd, counts: { answers, authorities, isTruncated: false } };
+  if (authoritiesEnd <= sizeMax)
+    return { length: authoritiesEnd, counts: { answers, authorities, isTruncated: false } };
   const fitting = Math.max(
     0,
-    answerEnds.findLastIndex((end) => end <= room),
+    answerEnds.findLastIndex((end) => end <= sizeMax),
   );
   return {
     length: answerEnds[fitting] as number,
@@ -63,7 +67,7 @@ function cut({ bytes, answerEnds, authoritiesEnd }: EncodedMessage, room: number
   };
 }
 
-/** The answer to what cannot be answered: the code, and the question if there is one to repeat. */
+/** An error response: the code, and the question if it could be read. */
 export function refuse(bytes: Uint8Array, code: number, query?: Query): Uint8Array {
   const questionEnd = query === undefined ? headerBytes : query.nameEnd + 4;
   const out = allocateBytes(questionEnd + (query?.edns === undefined ? 0 : ednsBytes));
@@ -78,7 +82,7 @@ export function refuse(bytes: Uint8Array, code: number, query?: Query): Uint8Arr
   return out;
 }
 
-/** RFC 6891 6.1.3: the upper bits of the response code stand in the EDNS record. */
+/** RFC 6891 6.1.3: the upper bits of the response code are in the EDNS record. */
 function putEdns(out: Uint8Array, at: number, isDnssecOk: boolean, codeAbove: number = responseCode.noError): void {
   out[at] = 0;
   putWord(out, at + 1, recordType.OPT);

@@ -1,7 +1,7 @@
-// Wakes one loop. A ring while the loop is at work is not lost: the next wait ends at once.
+// Wakes one loop. A signal that arrives while the loop is working is not lost: the next wait returns at once.
 import type { Clock, Scope } from "@keelson/ports";
 
-export class Bell {
+export class Wakeup {
   readonly #clock: Clock;
   #rung = false;
   #finish: (() => void) | undefined;
@@ -10,12 +10,12 @@ export class Bell {
     this.#clock = clock;
   }
 
-  ring(): void {
+  wake(): void {
     this.#rung = true;
     this.#finish?.();
   }
 
-  /** Until it rings, the scope stops, or this time has passed. */
+  /** Waits for a signal, for the scope to stop, or for `limitMs`. */
   async wait(scope: Scope, limitMs: number): Promise<void> {
     if (!this.#rung)
       await new Promise<void>((resolve) => {
