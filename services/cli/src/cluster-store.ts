@@ -1,4 +1,4 @@
-// The store of a running cluster, as its tools reach it.
+// Connects to the store of a running cluster, for `keelson why` and `keelson at`.
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";

@@ -1,4 +1,4 @@
-// What a sub-command of `keelson` is, and what it may use of the process around it.
+// The type of a `keelson` sub-command, and its access to the environment and output streams.
 import type { FlagSpec } from "@keelson/process";
 
 export type CommandContext = {
@@ -7,9 +7,9 @@ export type CommandContext = {
   readonly err: (text: string) => void;
   /** True when stdout is a terminal: progress may redraw. */
   readonly interactive: boolean;
-  /** True when stderr is the journal of systemd: nobody at a terminal reads advice there. */
+  /** True when stderr is the systemd journal, where interactive advice is left out. */
   readonly journal: boolean;
-  /** One line on stderr about something that is wrong; the journal shows it as an error. */
+  /** Writes one error line to stderr, with error priority in the journal. */
   readonly problem: (text: string) => void;
 };
 
@@ -18,11 +18,11 @@ export type Command = {
   readonly name: string;
   readonly summary: string;
   readonly help: string;
-  /** Those that `help` lists; shells complete them. */
+  /** The flags that `help` lists; used for shell completion. */
   readonly flags: FlagSpec;
-  /** First words after the name, where only these are possible. */
+  /** The allowed values of the first argument, if they are a fixed set. */
   readonly words?: readonly string[];
-  /** True when the words after the name belong to another program, `--help` too. */
+  /** True when the arguments, including `--help`, are passed to another program. */
   readonly isTool?: (rest: readonly string[]) => boolean;
   /** Resolves with the exit code; an AppError becomes one line on stderr and exit code 1. */
   readonly run: (argv: readonly string[], context: CommandContext) => Promise<number>;

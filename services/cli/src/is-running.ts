@@ -1,4 +1,4 @@
-// Whether a cluster runs on a data directory, and what it says of itself.
+// Checks whether a cluster is running on a data directory, and fetches its report.
 import { AppError } from "@keelson/base";
 import { askControl, type ClusterReport, layoutOf, type ProcessState } from "@keelson/supervisor";
 
@@ -12,8 +12,8 @@ export function currentReport(socket: string): Promise<ClusterReport | undefined
 }
 
 /**
- * What its supervisor knows without asking the processes, which have other things to do while they start. Undefined also when a
- * busy machine keeps it from answering.
+ * The supervisor's own view, without querying the processes, which are busy while they start. Also undefined when the
+ * supervisor does not respond in time.
  */
 export function currentStates(socket: string): Promise<readonly ProcessState[] | undefined> {
   return ask<readonly ProcessState[]>(socket, "/processes", ["control.not-running", "control.silent"]);

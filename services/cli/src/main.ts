@@ -1,4 +1,4 @@
-// The `keelson` command: finds the sub-command by its words, runs it, turns its outcome into an exit code.
+// The `keelson` command: finds the sub-command, runs it, and turns its outcome into an exit code.
 import { productVersion, stderrIsJournal } from "@keelson/adapters/node";
 import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
@@ -16,8 +16,8 @@ const context: CommandContext = {
   problem: (text) => void process.stderr.write(`${journal ? "<3>" : ""}keelson: ${text}\n`),
 };
 
-/** Commands of every day load nothing but what they need: the first of them goes on as the supervisor of a cluster. */
-const everyday: Readonly<Record<string, () => Promise<Command>>> = {
+/** These commands load only their own modules, because `up` stays resident as the cluster's supervisor. */
+const lightweight: Readonly<Record<string, () => Promise<Command>>> = {
   up: async () => (await import("./commands/up.ts")).upCommand,
   down: async () => (await import("./commands/running.ts")).downCommand,
   status: async () => (await import("./commands/running.ts")).statusCommand,
@@ -40,12 +40,12 @@ async function main(argv: readonly string[]): Promise<number> {
 
 async function commandOf(argv: readonly string[]): Promise<Command | undefined> {
   const [first = ""] = argv;
-  if (Object.hasOwn(everyday, first)) return everyday[first]?.();
+  if (Object.hasOwn(lightweight, first)) return lightweight[first]?.();
   const { commands } = await import("./catalogue.ts");
   return commands.find(({ name }) => name.split(" ").every((word, i) => argv[i] === word));
 }
 
-/** Nothing was asked for, or help, or the first words of several commands (`store`, `store snapshot`), or nonsense. */
+/** Handles no arguments, `help`, a command group (`store`, `store snapshot`) and unknown commands. */
 async function explain(argv: readonly string[]): Promise<number> {
   const { commands } = await import("./catalogue.ts");
   const words = (argv[0] === "help" ? argv.slice(1) : argv).filter((word) => !/^--?(help|h)$/.test(word));
@@ -58,7 +58,7 @@ async function explain(argv: readonly string[]): Promise<number> {
     context.problem(`no such command: ${words.join(" ")}. Try: keelson --help`);
     return 1;
   }
-  context.out(`keelson ${words.join(" ")}:\n\n${list(group)}\n\nEach has --help.\n`);
+  context.out(`keelson ${words.join(" ")}:\n\n${list(group)}\n\nAdd --help to a command for details.\n`);
   return 0;
 }
 
@@ -72,7 +72,7 @@ function overview(commands: readonly Command[]): string {
 
 ${list(commands)}
 
-Each has --help. A cluster lives in a data directory (${usualDataDir}, or --data-dir DIR).
+Run keelson COMMAND --help for details. A local cluster keeps its files in a data directory (${usualDataDir}, or --data-dir DIR).
 `;
 }
 
@@ -82,7 +82,7 @@ for (const stream of [process.stdout, process.stderr]) stream.on("error", () => 
 main(process.argv.slice(2)).then(
   (code) => process.exit(code),
   (error: unknown) => {
-    // The command's own messages say what to do; for others docs/errors.md has the code.
+    // The CLI's own messages include the next step. Other errors get their code, which docs/errors.md explains.
     const code = error instanceof AppError && !error.code.startsWith("cli.") ? ` (${error.code})` : "";
     context.problem(`${messageOf(error)}${code}`);
     if (!(error instanceof AppError) && error instanceof Error) context.err(`${namingSources(error.stack)}\n`);

@@ -1,5 +1,5 @@
-// What a person sees while a cluster starts: one line per process kind that redraws on a terminal, plain lines
-// elsewhere, which go on telling of processes that end and come back; nothing with --json.
+// Progress output while a cluster starts. A terminal gets a redrawn line per process kind; other outputs get plain
+// lines, which also report later exits and restarts; --json gets nothing.
 import type { ProcessState } from "@keelson/supervisor";
 import type { CommandContext } from "./command.ts";
 
@@ -32,7 +32,7 @@ export function createProgress(context: CommandContext, silent: boolean): Progre
           context.err(`${name} ready (${announced.size} of ${states.length})\n`);
         }
         if (alive || !announced.delete(name) || stopped) continue;
-        context.err(`${warning}${name} ended (${lastExit}) and is started again\n`);
+        context.err(`${warning}${name} exited (${lastExit}) and is being restarted\n`);
       }
     },
     done: () => {

@@ -1,10 +1,10 @@
-// Proves that commands which are proposed reach the cluster that they are proposed for.
+// Proves that suggested commands target the cluster that they were printed for.
 import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { usualDataDir } from "@keelson/supervisor";
-import { again } from "./render.ts";
+import { commandFor } from "./render.ts";
 
 test("a command names the data directory where it is not the usual one", () => {
-  expect(again("down", { dataDir: resolve(usualDataDir) })).toBe("npx keelson down");
-  expect(again("down", { dataDir: "/srv/blue" })).toBe("npx keelson down --data-dir /srv/blue");
+  expect(commandFor("down", { dataDir: resolve(usualDataDir) })).toBe("npx keelson down");
+  expect(commandFor("down", { dataDir: "/srv/blue" })).toBe("npx keelson down --data-dir /srv/blue");
 });

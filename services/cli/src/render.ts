@@ -13,8 +13,8 @@ export function clusterWelcome(report: ClusterReport, tookMs: number, last: stri
 Three things to try in another terminal:
   export KUBECONFIG=${report.kubeconfig}
 ${firstDeployment(report)}
-  ${again("status", report)}
-  ${again(`kill ${leaderName(report)}`, report)}     # the store's leader: kubectl goes on
+  ${commandFor("status", report)}
+  ${commandFor(`kill ${leaderName(report)}`, report)}     # the store's leader: kubectl keeps working
 
 ${last}
 `;
@@ -27,8 +27,8 @@ export function journalWelcome(report: ClusterReport, tookMs: number): string {
   return `${warnings}ready after ${(tookMs / 1000).toFixed(1)} s, ${report.processes.length} processes${kubeconfig}\n`;
 }
 
-/** A command as it is to be typed here, for this cluster. */
-export function again(words: string, { dataDir }: Pick<ClusterReport, "dataDir">): string {
+/** A command line that the user can paste to run `words` against this cluster. */
+export function commandFor(words: string, { dataDir }: Pick<ClusterReport, "dataDir">): string {
   const program = sourceEnding === ".ts" ? "npx keelson" : "keelson";
   return `${program} ${words}${dataDir === resolve(usualDataDir) ? "" : ` --data-dir ${dataDir}`}`;
 }

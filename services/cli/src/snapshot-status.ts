@@ -1,4 +1,4 @@
-// What `keelson store snapshot status` prints of a backup: a line of its own, or what `etcdutl snapshot status` prints.
+// The output of `keelson store snapshot status`: one line, or the formats of `etcdutl snapshot status`.
 import type { BackupStatus } from "@keelson/service-store/member";
 
 export const statusForms = ["line", "simple", "json", "table"] as const;
@@ -21,7 +21,7 @@ export function backupStatusText(status: BackupStatus, form: StatusForm): string
   }
 }
 
-/** Decimal units, with one digit behind the point below ten. */
+/** Decimal units, with one decimal place below ten. */
 function sizeText(bytes: number): string {
   const units = ["B", "kB", "MB", "GB", "TB"];
   const power = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), units.length - 1);

@@ -1,8 +1,8 @@
-// Revisions of the store as its history tells them: what changed, and who caused it.
+// Reads revisions from the store's history: what changed, and who caused it.
 import type { ConnectedEtcdClient } from "@keelson/feeds";
 import { storepb } from "@keelson/wire";
 
-/** Those that are still kept, in the order asked for. */
+/** The revisions that are still retained, in the requested order. */
 export async function storedRevisions(
   client: ConnectedEtcdClient,
   revisions: readonly number[],

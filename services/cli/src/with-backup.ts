@@ -11,14 +11,14 @@ export type BackupRequest = {
   readonly location: string;
   readonly values: Parameters<typeof fetchBackup>[1];
   readonly env: CommandContext["env"];
-  /** Where the snapshot goes; a folder for temporary files by default. */
+  /** Where the snapshot is written; a temporary directory by default. */
   readonly directory?: string;
 };
 
 export async function withBackup<T>(request: BackupRequest, use: (backup: FetchedBackup) => Promise<T>): Promise<T> {
   const { location, values, env } = request;
   const directory = request.directory ?? (env["TMPDIR"] === undefined && existsSync(onDisk) ? onDisk : tmpdir());
-  // Unlike death by a signal, an exit removes the plaintext.
+  // Exiting runs the cleanup that removes the plaintext; being killed by the signal would not.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.once(signal, () => process.exit(1));
   const backup = await fetchBackup(location, values, env, directory);
   try {

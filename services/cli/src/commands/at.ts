@@ -1,4 +1,4 @@
-// `keelson at WHEN …`: kubectl on the cluster as it was.
+// `keelson at WHEN …`: runs kubectl against a past state of the cluster.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -15,10 +15,9 @@ import { execute, takeDataDir } from "./tools.ts";
 
 export const atCommand: Command = {
   name: "at",
-  summary: "run kubectl on the cluster as it was: keelson at 10m get pods",
-  help: `keelson at [--data-dir DIR] WHEN KUBECTL-ARGS…: reads only, as far back as --history goes
-
-WHEN is a time ago (10m, 1h30m), a date and time (2026-01-31T12:00:00Z), or a revision as keelson why prints them.`,
+  summary: "run kubectl against a past state of the cluster: keelson at 10m get pods",
+  help: `keelson at [--data-dir DIR] WHEN KUBECTL-ARGS…: run a read-only kubectl command against a past state, within the --history
+retention. WHEN is a duration ago (10m, 1h30m), a timestamp (2026-01-31T12:00:00Z), or a revision printed by keelson why.`,
   flags: dataDirFlag,
   isTool: (rest) => rest.length > 1,
   run: async (argv, context) => {
@@ -30,7 +29,7 @@ WHEN is a time ago (10m, 1h30m), a date and time (2026-01-31T12:00:00Z), or a re
     const origin = createNodeHttpClient().origin(servers[0] ?? "", tls);
     const { url, server } = await servePast(origin, revision);
     context.err(`revision ${revision}\n`);
-    // In a file of the user's own: everybody on the machine can read the words of a command.
+    // The secret URL goes into a private file, because every user on the machine can read command lines.
     const folder = mkdtempSync(join(tmpdir(), "keelson-at-"));
     const config = join(folder, "kubeconfig");
     const name = "past";
@@ -58,7 +57,10 @@ async function revisionOf(when: string, dataDir: string): Promise<number> {
   const agoMs = parseDuration(when);
   const timeMs = agoMs === undefined ? Date.parse(when) : Date.now() - agoMs;
   if (Number.isNaN(timeMs))
-    throw new AppError("cli.usage", `${JSON.stringify(when)} is no time; try: keelson at 10m get pods`);
+    throw new AppError(
+      "cli.usage",
+      `${JSON.stringify(when)} is not a duration, timestamp or revision; try: keelson at 10m get pods`,
+    );
   const revision = await withStore(dataDir, (client) => revisionAt(client, timeMs));
   if (revision === 0)
     throw new AppError("cli.no-history", `history does not go back to ${new Date(timeMs).toISOString()}`);

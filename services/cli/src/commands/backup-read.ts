@@ -16,7 +16,7 @@ const listFlags = {
 export const backupListCommand: Command = {
   name: "backup list",
   summary: "list the backups in a directory or in S3",
-  help: `keelson backup list DIRECTORY|s3://BUCKET/PREFIX: the backups that keelson named, by cluster, the newest last.
+  help: `keelson backup list DIRECTORY|s3://BUCKET/PREFIX: list the backups with generated names, by cluster, oldest first.
 
 ${flagsHelp(listFlags)}`,
   flags: listFlags,
@@ -24,7 +24,7 @@ ${flagsHelp(listFlags)}`,
     const parsed = parseFlags(listFlags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
     const [target, ...more] = parsed.positional;
-    if (target === undefined || more.length > 0) throw usage(["name one directory or s3://BUCKET/PREFIX"]);
+    if (target === undefined || more.length > 0) throw usage(["specify one directory or s3://BUCKET/PREFIX"]);
     const storage = openStorage(parseLocation(target, parsed.values, context.env));
     const backups = (await listBackups(storage)).map((backup) => ({
       location: storage.locate(backup.file),
@@ -45,9 +45,9 @@ ${flagsHelp(listFlags)}`,
 
 export const backupExtractCommand: Command = {
   name: "backup extract",
-  summary: "verify a backup and write the plain etcd snapshot in it to a file",
-  help: `keelson backup extract BACKUP FILE: BACKUP is a file or S3 object, or a directory or S3 prefix, whose newest backup is
-taken. FILE is for etcdutl and keelson store snapshot; it holds every Secret unencrypted.
+  summary: "verify a backup and extract its etcd snapshot to a file",
+  help: `keelson backup extract BACKUP FILE: verify a backup and write its etcd snapshot to FILE, for etcdutl or keelson store snapshot.
+BACKUP is a file, an S3 object, or a directory or S3 prefix (the newest backup is used). FILE holds every Secret unencrypted.
 
 ${flagsHelp(backupSourceFlags)}`,
   flags: backupSourceFlags,
@@ -56,9 +56,9 @@ ${flagsHelp(backupSourceFlags)}`,
     if (!parsed.ok) throw usage(parsed.problems);
     const [source, target, ...more] = parsed.positional;
     if (source === undefined || target === undefined || more.length > 0)
-      throw usage(["name a backup and the file to write"]);
+      throw usage(["specify a backup and the file to write"]);
     const file = resolve(target);
-    if (existsSync(file)) throw usage([`${file} exists; name a new file`]);
+    if (existsSync(file)) throw usage([`${file} exists; specify a new file`]);
     const request = { location: source, values: parsed.values, env: context.env, directory: dirname(file) };
     return withBackup(request, async ({ name, snapshotFile }) => {
       try {

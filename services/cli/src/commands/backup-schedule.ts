@@ -1,5 +1,5 @@
-// `keelson backup schedule`: sets, shows and ends the cluster's backup schedule, and takes one scheduled backup, which is what
-// the agents call when it is their turn.
+// `keelson backup schedule`: sets, shows and disables the cluster's backup schedule. Agents call it with `--run-now` to
+// take a scheduled backup.
 import { randomUUID } from "node:crypto";
 import { mkdirSync } from "node:fs";
 import {
@@ -29,16 +29,21 @@ const flags = {
   ...backupSourceFlags,
   to: { kind: "string", default: undefined, help: "a directory on each control plane, or s3://BUCKET/PREFIX" },
   every: { kind: "duration", default: 6 * 3_600_000, help: "time between backups, at least 1m" },
-  keep: { kind: "int", default: 14, min: 1, help: "how many scheduled backups stay" },
-  off: { kind: "bool", default: false, help: "end the schedule; its backups stay" },
-  "run-now": { kind: "bool", default: false, help: "take one more scheduled backup on this machine, with retention" },
+  keep: { kind: "int", default: 14, min: 1, help: "number of scheduled backups to keep" },
+  off: { kind: "bool", default: false, help: "disable the schedule; existing backups are kept" },
+  "run-now": {
+    kind: "bool",
+    default: false,
+    help: "take a scheduled backup on this machine now, and apply the retention",
+  },
 } as const satisfies FlagSpec;
 
 export const backupScheduleCommand: Command = {
   name: "backup schedule",
-  summary: "set, show or end the cluster's scheduled backups",
-  help: `keelson backup schedule --to LOCATION: sets the whole schedule for the cluster, from any control-plane machine. One machine
-per interval writes to S3; each machine writes to a directory. Without flags it shows the schedule and the last result.
+  summary: "set, show or disable the backup schedule",
+  help: `keelson backup schedule --to LOCATION: set the cluster's backup schedule, replacing any existing one. Run it on any control-plane
+machine. With S3, one machine takes the backup in each interval; with a directory, every control-plane machine does.
+Without flags it shows the schedule and the last result.
 
 ${flagsHelp(flags)}`,
   flags,
@@ -46,17 +51,17 @@ ${flagsHelp(flags)}`,
     const parsed = parseFlags(flags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
     const { values } = parsed;
-    if (parsed.positional.length > 0) throw usage(["name the location with --to"]);
+    if (parsed.positional.length > 0) throw usage(["specify the location with --to"]);
     const given = [...parsed.given].filter((name) => name !== "data-dir");
     if ((values.off || values["run-now"]) && given.length > 1) throw usage(["--off and --run-now take no other flags"]);
     const machine = controlPlaneOf(values["data-dir"]);
     if (machine === undefined)
       throw usage([
-        "a schedule needs a machine made by keelson init or join; for a local cluster, run keelson backup from cron",
+        "a schedule needs a machine set up by keelson init or join; for a local cluster, run keelson backup from cron",
       ]);
     if (values.off) {
       await withScheduleStore(machine.files, machine.settings.address, (store) => store.write(undefined));
-      context.out("no backups are scheduled; those that exist stay\n");
+      context.out("no backups are scheduled; existing backups are kept\n");
     } else if (values["run-now"]) context.out(`${await runNow(machine)}\n`);
     else if (given.length === 0) context.out(await show(machine));
     else await set(machine, values, context);
@@ -69,7 +74,7 @@ async function set(
   values: FlagValues<typeof flags>,
   context: CommandContext,
 ): Promise<void> {
-  if (values.to === undefined) throw usage(["name the location with --to; a schedule is always set as a whole"]);
+  if (values.to === undefined) throw usage(["specify the location with --to; a schedule is always set as a whole"]);
   if (values.every < backupEveryMsMin) throw usage(["--every must be at least 1m, such as 6h"]);
   const location = parseLocation(values.to, values, context.env);
   const passphrase = readPassphrase(values["passphrase-file"], context.env);

@@ -20,7 +20,7 @@ export type Machine = { readonly files: MachineFiles; readonly settings: Machine
 export type BackupSource = {
   /** Undefined for a local cluster. */
   readonly machine: Machine | undefined;
-  /** Aborted by SIGINT, SIGTERM and SIGHUP, so that a backup can remove what it has begun. */
+  /** Aborted by SIGINT, SIGTERM and SIGHUP, so that a backup can remove its partial output. */
   readonly signal: AbortSignal;
   snapshot(): AsyncIterable<Uint8Array>;
   origin(kind: BackupOrigin["kind"]): Promise<BackupOrigin>;

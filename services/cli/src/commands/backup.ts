@@ -1,4 +1,4 @@
-// `keelson backup LOCATION`: everything that kubectl shows, as of one moment; with a passphrase, also the cluster's keys. A
+// `keelson backup LOCATION`: a consistent snapshot of all API objects; with a passphrase, also the cluster's keys. A
 // backup is reported as saved only after it was read back.
 import { createWriteStream, existsSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
@@ -24,10 +24,10 @@ const flags = { ...dataDirFlag, ...backupSourceFlags } as const satisfies FlagSp
 
 export const backupCommand: Command = {
   name: "backup",
-  summary: "write the cluster's state to a file, a directory or S3 while it runs",
-  help: `keelson backup FILE|DIRECTORY|s3://BUCKET/PREFIX: one moment of all objects; keelson restore brings it back.
+  summary: "back up a running cluster to a file, a directory or S3",
+  help: `keelson backup FILE|DIRECTORY|s3://BUCKET/PREFIX: save a consistent snapshot of all objects, for keelson restore.
 Without a passphrase it is an etcd snapshot, which holds every Secret: keep it safe. With a passphrase it is encrypted, and on a
-machine it also carries the cluster's keys. See also: keelson backup list, schedule, extract (write ./list for a file of that name).
+machine it also includes the cluster's keys. See also: keelson backup list, schedule, extract (write ./list for a file of that name).
 
 ${flagsHelp(flags)}`,
   flags,
@@ -35,7 +35,8 @@ ${flagsHelp(flags)}`,
     const parsed = parseFlags(flags, { argv });
     if (!parsed.ok) throw usage(parsed.problems);
     const [target, ...more] = parsed.positional;
-    if (target === undefined || more.length > 0) throw usage(["name one backup file, directory or s3://BUCKET/PREFIX"]);
+    if (target === undefined || more.length > 0)
+      throw usage(["specify one backup file, directory or s3://BUCKET/PREFIX"]);
     const location = parseLocation(target, parsed.values, context.env);
     const passphrase = readPassphrase(parsed.values["passphrase-file"], context.env);
     const isFile = location.kind === "local" && !target.endsWith("/") && !isDirectory(location.path);

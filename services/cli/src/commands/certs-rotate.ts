@@ -4,10 +4,10 @@ import { rotateLocalCas } from "@keelson/local";
 import { rotateMachineCas } from "@keelson/machine";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import type { Command } from "../command.ts";
-import { placeFlags, placeOf } from "./certs-place.ts";
+import { targetFlags, certsTargetOf } from "./certs-target.ts";
 
 const flags = {
-  ...placeFlags,
+  ...targetFlags,
   skip: { kind: "list", default: [], help: "machines not to wait for; they must join again afterwards" },
   timeout: { kind: "duration", default: 900_000, help: "how long to wait for a machine" },
   "token-grace": {
@@ -35,14 +35,18 @@ interruption.\n\n${flagsHelp(flags)}`,
     if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
     const { values, positional } = parsed;
     if (positional.length > 0) throw new AppError("cli.usage", "rotate-ca takes no name: it replaces all CAs");
-    const place = placeOf(values);
+    const target = certsTargetOf(values);
     const options = { tokenGraceMs: values["token-grace"], say: (line: string) => out(`${line}\n`) };
-    if ("dataDir" in place) {
+    if ("dataDir" in target) {
       if (parsed.given.has("skip") || parsed.given.has("timeout"))
         throw new AppError("cli.usage", "--skip and --timeout are for clusters on several machines");
-      await rotateLocalCas(place.dataDir, options);
+      await rotateLocalCas(target.dataDir, options);
     } else {
-      const skipped = await rotateMachineCas(place.files, { ...options, skip: values.skip, timeoutMs: values.timeout });
+      const skipped = await rotateMachineCas(target.files, {
+        ...options,
+        skip: values.skip,
+        timeoutMs: values.timeout,
+      });
       if (skipped.length > 0) out(`Skipped: ${skipped.join(", ")}. Each needs keelson reset and keelson join.\n`);
     }
     out(afterwards);

@@ -1,4 +1,5 @@
-// Proves that `keelson certs` shows a cluster's certificates as kubeadm does, and makes new ones although nothing runs.
+// Proves that `keelson certs` lists a cluster's certificates as kubeadm does, and renews them while the cluster is
+// down.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// `keelson certs`: when certificates expire, and early renewal. Words and columns are kubeadm's.
+// `keelson certs`: certificate expiry and early renewal. The wording and columns are kubeadm's.
 import { AppError } from "@keelson/base";
 import { type Certificates, type Expiration, expirationsOf, isExternal, purposeOf, renew } from "@keelson/pki";
 import { localCertificates } from "@keelson/local";
@@ -6,24 +6,24 @@ import { loadSettings, machineCertificates, newCertificateKey } from "@keelson/m
 import { flagsHelp, type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import type { Command, CommandContext } from "../command.ts";
 import { table } from "../render.ts";
-import { placeFlags, placeOf } from "./certs-place.ts";
+import { targetFlags, certsTargetOf } from "./certs-target.ts";
 
 const checkFlags = {
-  ...placeFlags,
-  output: { kind: "string", default: "text", oneOf: ["text", "json"], help: "text or json" },
+  ...targetFlags,
+  output: { kind: "string", default: "text", oneOf: ["text", "json"], help: "output format: text or json" },
 } as const satisfies FlagSpec;
 
 /** Throws AppError `machine.none` where there is no cluster. */
-function certificatesAt(values: FlagValues<typeof placeFlags>): Certificates {
-  const place = placeOf(values);
-  if ("dataDir" in place) return localCertificates(place.dataDir);
-  return machineCertificates(place.files, loadSettings(place.files.settings));
+function certificatesAt(values: FlagValues<typeof targetFlags>): Certificates {
+  const target = certsTargetOf(values);
+  if ("dataDir" in target) return localCertificates(target.dataDir);
+  return machineCertificates(target.files, loadSettings(target.files.settings));
 }
 
 export const certsCheckCommand: Command = {
   name: "certs check-expiration",
   summary: "list certificates and when they expire",
-  help: `keelson certs check-expiration: every certificate of the cluster on this machine. They are renewed automatically, except
+  help: `keelson certs check-expiration: list every certificate of the cluster on this machine. They are renewed automatically, except
 those that are EXTERNALLY MANAGED.\n\n${flagsHelp(checkFlags)}`,
   flags: checkFlags,
   run: async (argv, context) => {
@@ -95,11 +95,11 @@ export function residualTime(ms: number): string {
 export const certsRenewCommand: Command = {
   name: "certs renew",
   summary: "renew certificates now",
-  help: `keelson certs renew NAME|all: renew certificates now, by the names of keelson certs check-expiration. Programs reload them
-within seconds, without a restart.\n\n${flagsHelp(placeFlags)}`,
-  flags: placeFlags,
+  help: `keelson certs renew NAME|all: renew certificates now, by their names in keelson certs check-expiration. Components reload them
+within seconds, without a restart.\n\n${flagsHelp(targetFlags)}`,
+  flags: targetFlags,
   run: async (argv, context) => {
-    const parsed = parseFlags(placeFlags, { argv });
+    const parsed = parseFlags(targetFlags, { argv });
     if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
     const [name, ...more] = parsed.positional;
     if (name === undefined || more.length > 0) throw new AppError("cli.usage", "name one certificate, or all");
@@ -109,7 +109,7 @@ within seconds, without a restart.\n\n${flagsHelp(placeFlags)}`,
 
 async function renewNamed(certificates: Certificates, name: string, { out }: CommandContext): Promise<number> {
   const { held } = certificates;
-  // A cluster on one machine has them in files; people know kubeadm's names.
+  // A local cluster keeps these in certificate files, but kubeadm's names are accepted too.
   const chosen = held.filter((one) => name === "all" || one.name === name || `${one.name}.conf` === name);
   if (chosen.length === 0)
     throw new AppError("cli.usage", `no certificate ${name}; there are ${held.map((one) => one.name).join(", ")}`);
@@ -129,7 +129,7 @@ async function renewNamed(certificates: Certificates, name: string, { out }: Com
 
 export const certificateKeyCommand: Command = {
   name: "certs certificate-key",
-  summary: "make a key for joining control-plane machines",
+  summary: "generate a certificate key for joining control-plane machines",
   help: `keelson certs certificate-key: print a new key for keelson init --certificate-key and keelson token create --certificate-key.`,
   flags: {},
   run: async (_argv, context) => {

@@ -1,4 +1,5 @@
-// `keelson chaos`: faults on a cluster of its own. The scenarios live beside the product, in chaos/; this hands over.
+// `keelson chaos`: fault injection on a temporary cluster. The scenarios are in chaos/ and are not shipped; this runs
+// them.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -9,18 +10,18 @@ const chaosMain = fileURLToPath(new URL("../../../../chaos/run.ts", import.meta.
 
 export const chaosCommand: Command = {
   name: "chaos",
-  summary: "inject faults into a cluster of its own and check the invariants",
-  help: `keelson chaos SCENARIO|all|list: see chaos/README.md of the source repository, where the scenarios are`,
+  summary: "inject faults into a temporary cluster and check its invariants",
+  help: `keelson chaos SCENARIO|all|list: run fault-injection scenarios. They are only in the source repository: see chaos/README.md.`,
   flags: {},
   words: ["list", "all", "store", "cluster", "nodes", "objectives", "soak", "planted"],
-  // Their own help knows their flags.
+  // The scenario runner prints its own help.
   isTool: () => existsSync(chaosMain),
   run: (argv) =>
     new Promise((resolve, reject) => {
       if (!existsSync(chaosMain))
         throw new AppError("cli.usage", "the scenarios are in the source repository; run it there");
       const child = spawn(process.execPath, [chaosMain, ...argv], { stdio: "inherit" });
-      // Ctrl-C reaches the child by itself; this process waits until it has cleaned up.
+      // The terminal sends Ctrl-C to the child too; this process waits until the child has cleaned up.
       const wait = (): void => undefined;
       process.on("SIGINT", wait);
       process.on("SIGTERM", () => child.kill("SIGTERM"));

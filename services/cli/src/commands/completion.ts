@@ -1,5 +1,5 @@
-// `keelson completion bash|zsh|fish`: a script that completes commands and flags. It holds them all, so that a shell
-// answers at once and starts no Node for it.
+// `keelson completion bash|zsh|fish`: prints a completion script. The script lists every command and flag, so
+// completing does not start Node.
 import { AppError } from "@keelson/base";
 import type { Command } from "../command.ts";
 import { bashCompletion } from "../completion/bash.ts";
@@ -9,18 +9,18 @@ import { zshCompletion } from "../completion/zsh.ts";
 
 const shells = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion } as const;
 
-/** `all` is asked for when the command runs: it is one of them itself. */
+/** `all` is a function because the list includes this command. */
 export function completionCommand(all: () => readonly Command[]): Command {
   return {
     name: "completion",
-    summary: "print a script that completes keelson in bash, zsh or fish",
-    help: `keelson completion bash|zsh|fish: for the shell you are in
+    summary: "print a shell completion script for bash, zsh or fish",
+    help: `keelson completion bash|zsh|fish: print a completion script. To load it in the current shell:
 
   bash  source <(keelson completion bash)
   zsh   source <(keelson completion zsh)
   fish  keelson completion fish | source
 
-The same line in ~/.bashrc, ~/.zshrc (after compinit) or ~/.config/fish/config.fish does it for every new shell.`,
+To load it in every new shell, add that line to ~/.bashrc, ~/.zshrc (after compinit) or ~/.config/fish/config.fish.`,
     flags: {},
     words: Object.keys(shells),
     run: async ([shell = "", ...more], context) => {

@@ -1,4 +1,4 @@
-// `keelson kubeconfig`: credentials for people, which can be revoked one by one.
+// `keelson kubeconfig`: user credentials that can be revoked individually.
 import { AppError } from "@keelson/base";
 import {
   adminConfName,
@@ -17,8 +17,8 @@ import { table } from "../render.ts";
 
 const createFlags = {
   ...rootFlag,
-  ttl: { kind: "duration", default: 30 * 86_400_000, help: "how long it is valid" },
-  role: { kind: "string", default: "cluster-admin", help: "its ClusterRole, such as view, edit or admin" },
+  ttl: { kind: "duration", default: 30 * 86_400_000, help: "how long the credential is valid" },
+  role: { kind: "string", default: "cluster-admin", help: "ClusterRole to bind, such as view, edit or admin" },
 } as const satisfies FlagSpec;
 
 const createCommand: Command = {
@@ -34,7 +34,7 @@ endpoint, or else the floating IP, or else this machine.\n\n${flagsHelp(createFl
     const { text, credential } = await withAdmin(files, (client) => createKubeconfig(client, files, request));
     out(text);
     err(
-      `${name} has the role ${credential.role} until ${credential.expires}; keelson kubeconfig revoke ${name} ends it\n`,
+      `${name} has the role ${credential.role} until ${credential.expires}; keelson kubeconfig revoke ${name} revokes it\n`,
     );
     return 0;
   },
@@ -43,7 +43,7 @@ endpoint, or else the floating IP, or else this machine.\n\n${flagsHelp(createFl
 const listCommand: Command = {
   name: "kubeconfig list",
   summary: "list the kubeconfigs that can be revoked",
-  help: `keelson kubeconfig list: the kubeconfigs of keelson kubeconfig create, and each machine's admin.conf.\n\n${flagsHelp(rootFlag)}`,
+  help: `keelson kubeconfig list: list the kubeconfigs from keelson kubeconfig create, and each machine's admin.conf.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, { out }) => {
     const parsed = parseFlags(rootFlag, { argv });
@@ -92,6 +92,6 @@ function withOneName<const Spec extends FlagSpec>(spec: Spec, argv: readonly str
   const parsed = parseFlags(spec, { argv });
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
   const [name, ...more] = parsed.positional;
-  if (name === undefined || more.length > 0) throw new AppError("cli.usage", "give exactly one name");
+  if (name === undefined || more.length > 0) throw new AppError("cli.usage", "specify exactly one name");
   return { values: parsed.values, name };
 }

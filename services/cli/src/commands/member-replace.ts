@@ -1,5 +1,5 @@
-// `keelson store member replace OLD NEW-URL`: one joint change of the cluster's members, so that at no moment fewer
-// voters count than before. A newcomer with another address first catches up as a learner.
+// `keelson store member replace OLD NEW-URL`: replaces a member in one joint-consensus change, so that the number of
+// voters never drops. A new member with a different address first catches up as a learner.
 import { readFileSync } from "node:fs";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { AppError, messageOf } from "@keelson/base";
@@ -12,26 +12,27 @@ import type { Command, CommandContext } from "../command.ts";
 const { Auth, Cluster } = etcdserverpb;
 
 const flags = {
-  endpoints: { kind: "list", default: ["127.0.0.1:2379"], help: "client addresses of members that are to stay" },
+  endpoints: { kind: "list", default: ["127.0.0.1:2379"], help: "client URLs of the members that remain" },
   cacert: { kind: "string", default: undefined, help: "CA of the store (PEM)" },
   cert: { kind: "string", default: undefined, help: "client certificate (PEM)" },
-  key: { kind: "string", default: undefined, help: "its key" },
-  user: { kind: "string", default: undefined, help: "name:password, when users are on" },
-  timeout: { kind: "duration", default: 600_000, help: "how long the newcomer may take to catch up" },
+  key: { kind: "string", default: undefined, help: "key of the client certificate (PEM)" },
+  user: { kind: "string", default: undefined, help: "name:password, if authentication is enabled" },
+  timeout: { kind: "duration", default: 600_000, help: "how long the new member may take to catch up" },
 } as const satisfies FlagSpec;
 
 type Values = FlagValues<typeof flags>;
 
-/** Pause between two attempts to promote a newcomer that still catches up. */
+/** Delay between attempts to promote a learner that is still catching up. */
 const retryMs = 500;
 const callTimeoutMs = 10_000;
 
 export const memberReplaceCommand: Command = {
   name: "store member replace",
-  summary: "replace a member of the store by another in one step",
-  help: `keelson store member replace OLD NEW-PEER-URL: OLD is an id (hexadecimal) or a name. With the peer URL of OLD
-itself (its disk was lost) the newcomer votes at once and is to be started with an empty directory; with another URL it
-is to be started while this command waits, catches up as a learner, and then votes as OLD goes.
+  summary: "replace a store member in one membership change",
+  help: `keelson store member replace OLD NEW-PEER-URL: replace a store member. OLD is a member ID (hexadecimal) or name.
+If the peer URL is that of OLD (its disk was lost), the new member is a voter immediately: start it with an empty data directory.
+With a different URL, start the new member while this command waits. It catches up as a learner, and is then promoted in the
+same change that removes OLD.
 
 ${flagsHelp(flags)}`,
   flags,
@@ -40,7 +41,7 @@ ${flagsHelp(flags)}`,
     if (!parsed.ok) throw usage(parsed.problems);
     const [old, urls, ...more] = parsed.positional;
     if (old === undefined || urls === undefined || more.length > 0)
-      throw usage(["name the old member and the new URL"]);
+      throw usage(["specify the old member and the new peer URL"]);
     const store = await connect(parsed.values);
     try {
       await replace({ ...store, context, timeoutMs: parsed.values.timeout }, old, urls.split(","));
@@ -85,9 +86,9 @@ async function replace(task: Task, old: string, peerURLs: readonly string[]): Pr
       break;
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      // An earlier attempt may have taken effect without an answer.
+      // An earlier attempt may have succeeded although its response was lost.
       if (error.status === rpcStatus.notFound && (await isReplaced(task, gone.ID, ID))) break;
-      if (!isPassing(error) || performance.now() > deadline) throw error;
+      if (!isTransient(error) || performance.now() > deadline) throw error;
       await new Promise((resolve) => setTimeout(resolve, retryMs));
     }
   }
@@ -99,8 +100,8 @@ async function isReplaced({ channel, metadata }: Task, gone: bigint, by: bigint)
   return !members.some(({ ID }) => ID === gone) && members.some(({ ID, isLearner }) => ID === by && !isLearner);
 }
 
-/** Not caught up yet, or an election in between. */
-function isPassing({ status }: RpcError): boolean {
+/** Transient: the learner has not caught up yet, or an election is in progress. */
+function isTransient({ status }: RpcError): boolean {
   const { failedPrecondition, unavailable, deadlineExceeded } = rpcStatus;
   return status === failedPrecondition || status === unavailable || status === deadlineExceeded;
 }
@@ -127,7 +128,7 @@ async function connect(values: Values): Promise<Store> {
 async function logIn(channel: RpcChannel, user: string | undefined): Promise<RpcMetadata> {
   if (user === undefined) return {};
   const colon = user.indexOf(":");
-  if (colon < 1) throw usage(["--user is name:password"]);
+  if (colon < 1) throw usage(["--user must be name:password"]);
   const request = { name: user.slice(0, colon), password: user.slice(colon + 1) };
   const { token } = await channel.unary(Auth.Authenticate, request, { timeoutMs: callTimeoutMs });
   return { token };

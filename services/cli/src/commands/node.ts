@@ -1,4 +1,4 @@
-// `keelson node …`: the nodes of a local cluster as machines that are switched on and off, and a shell on one.
+// `keelson node …`: lists the nodes of a local cluster, powers them on and off, and opens a shell on one.
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
@@ -10,8 +10,8 @@ import { dataDirFlag } from "./running.ts";
 
 const list: Command = {
   name: "node list",
-  summary: "show the nodes of the cluster",
-  help: `keelson node list: name, state, runtime and address of each node\n\n${flagsHelp(dataDirFlag)}`,
+  summary: "list the nodes of a local cluster",
+  help: `keelson node list: show the name, state, runtime and address of each node of a local cluster.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv, context) => {
     const { dataDir } = read(argv, 0);
@@ -28,8 +28,11 @@ const list: Command = {
 
 const switches = (["start", "stop"] as const).map((action): Command => ({
   name: `node ${action}`,
-  summary: action === "start" ? "switch a node on" : "switch a node off, with everything that runs on it",
-  help: `keelson node ${action} NAME\n\n${flagsHelp(dataDirFlag)}`,
+  summary:
+    action === "start"
+      ? "power on a node of a local cluster"
+      : "power off a node of a local cluster, killing everything on it",
+  help: `keelson node ${action} NAME: power ${action === "start" ? "on" : "off"} a node of a local cluster.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv) => {
     const { dataDir, words } = read(argv, 1);
@@ -41,7 +44,7 @@ const switches = (["start", "stop"] as const).map((action): Command => ({
 const shell: Command = {
   name: "node shell",
   summary: "open a shell on a node, or run a command there",
-  help: `keelson node shell [--data-dir DIR] NAME [COMMAND…]: with the node's network, mounts and host name\n\n${flagsHelp(dataDirFlag)}`,
+  help: `keelson node shell [--data-dir DIR] NAME [COMMAND…]: open a shell or run a command with the node's network, mounts and host name.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv, context) => {
     const isFlag = argv[0]?.startsWith("--data-dir") === true;
@@ -52,7 +55,7 @@ const shell: Command = {
     if (node === undefined) throw new AppError("cli.usage", `no node named ${name ?? ""}; see keelson node list`);
     const [program, ...entry] = node.enter;
     if (program === undefined || !node.on)
-      throw new AppError("cli.no-shell", `${node.name} is ${node.on ? "simulated: there is nothing to enter" : "off"}`);
+      throw new AppError("cli.no-shell", `${node.name} is ${node.on ? "simulated, so it has no shell" : "off"}`);
     const words = [...entry, ...(command.length === 0 ? [context.env["SHELL"] ?? "sh"] : command)];
     return await new Promise((done, reject) => {
       process.on("SIGINT", () => undefined);
@@ -73,6 +76,6 @@ function read(argv: readonly string[], count: number): { dataDir: string; words:
   const parsed = parseFlags(dataDirFlag, { argv });
   if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
   if (parsed.positional.length !== count)
-    throw new AppError("cli.usage", count === 0 ? "no arguments expected" : "the name of one node expected");
+    throw new AppError("cli.usage", count === 0 ? "no arguments expected" : "one node name expected");
   return { dataDir: resolve(parsed.values["data-dir"]), words: parsed.positional };
 }

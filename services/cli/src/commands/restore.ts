@@ -1,5 +1,4 @@
-// `keelson restore`: a whole cluster as a backup has it. This is the command for local clusters, and the switch to that
-// for machines.
+// `keelson restore`: restores a local cluster from a backup. On a machine it delegates to machine/restore.ts.
 import { resolve } from "node:path";
 import { backupSourceFlags } from "@keelson/backup";
 import { AppError } from "@keelson/base";
@@ -16,11 +15,11 @@ const flags = { ...dataDirFlag, ...backupSourceFlags, ...skipHashCheckFlag } as 
 
 export const restoreCommand: Command = {
   name: "restore",
-  summary: "put a backup's state into a cluster that is down",
-  help: `keelson restore BACKUP: BACKUP is what keelson backup or etcdctl snapshot save wrote: a file, an S3 object, or a directory
-or S3 prefix, whose newest backup is taken.
+  summary: "restore a cluster from a backup",
+  help: `keelson restore BACKUP: restore a cluster from a backup written by keelson backup or etcdctl snapshot save. BACKUP is a file, an S3
+object, or a directory or S3 prefix (the newest backup is used).
 
-A local cluster keeps its certificates, ports and nodes, and its previous state stays in the data directory.
+A local cluster must be down. It keeps its certificates, ports and nodes, and its previous state stays in the data directory.
 
 ${flagsHelp(flags)}
 
@@ -32,7 +31,7 @@ ${machineRestoreHelp}`,
     if (!parsed.ok) throw usage(parsed.problems);
     const { values } = parsed;
     const [location, ...more] = parsed.positional;
-    if (location === undefined || more.length > 0) throw usage(["name one backup"]);
+    if (location === undefined || more.length > 0) throw usage(["specify one backup"]);
     const dataDir = resolve(values["data-dir"]);
     const skipHashCheck = values["skip-hash-check"];
     if (await isRunning(dataDir))
@@ -45,8 +44,7 @@ ${machineRestoreHelp}`,
       });
     });
     context.out(`restored at revision ${revision}; start it with keelson up\n`);
-    if (old.length > 0)
-      context.out(`the state from before may be removed:\n${old.map((path) => `  ${path}\n`).join("")}`);
+    if (old.length > 0) context.out(`the previous state can be deleted:\n${old.map((path) => `  ${path}\n`).join("")}`);
     return 0;
   },
 };

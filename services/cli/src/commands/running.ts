@@ -3,7 +3,14 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { AppError } from "@keelson/base";
-import { askControl, type ClusterReport, layoutOf, processActions, usualDataDir } from "@keelson/supervisor";
+import {
+  askControl,
+  type ClusterReport,
+  layoutOf,
+  type ProcessAction,
+  processActions,
+  usualDataDir,
+} from "@keelson/supervisor";
 import { clearCluster } from "@keelson/local/up";
 import { machineFiles, readClusterStatus } from "@keelson/machine";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
@@ -19,13 +26,13 @@ const statusFlags = {
   ...dataDirFlag,
   json: { kind: "bool", default: false, help: "print one JSON object" },
   all: { kind: "bool", default: false, help: "show all machines of the cluster, through its API" },
-  kubeconfig: { kind: "string", default: "", help: "show all machines of the cluster that this file names" },
+  kubeconfig: { kind: "string", default: "", help: "show all machines of the cluster in this kubeconfig" },
 } as const satisfies FlagSpec;
 
 export const downCommand: Command = {
   name: "down",
-  summary: "stop a cluster, and nothing else",
-  help: `keelson down: stop what was started on a data directory\n\n${flagsHelp(dataDirFlag)}`,
+  summary: "stop a local cluster and keep its data",
+  help: `keelson down: stop every process that was started for a data directory. The data is kept.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv, context) => {
     const { dataDir } = readDataDir(argv, 0);
@@ -45,9 +52,9 @@ export const downCommand: Command = {
 
 export const statusCommand: Command = {
   name: "status",
-  summary: "show every process: state, role, revision",
-  help: `keelson status: show the processes of a local cluster or of this machine. With --all or --kubeconfig it shows all machines of a
-cluster; so it does where there is no local cluster, with $KUBECONFIG or ~/.kube/config.\n\n${flagsHelp(statusFlags)}`,
+  summary: "show the status of a cluster's processes or machines",
+  help: `keelson status: show the state, role and revision of each process of a local cluster or of this machine. With --all or --kubeconfig,
+show all machines of a cluster. If there is no local cluster, it does so using $KUBECONFIG or ~/.kube/config.\n\n${flagsHelp(statusFlags)}`,
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv });
@@ -73,7 +80,7 @@ type StatusRequest = {
   readonly given: ReadonlySet<string>;
 };
 
-/** The kubeconfig files to ask with; none where the local processes are meant. Throws AppError `cli.usage`. */
+/** The kubeconfig files to use; none when the local processes are to be shown. Throws AppError `cli.usage`. */
 export function statusKubeconfigs(
   { all, kubeconfig, dataDir, given }: StatusRequest,
   env: CommandContext["env"],
@@ -102,11 +109,19 @@ export function statusKubeconfigs(
   return [];
 }
 
+const effects: Readonly<Record<ProcessAction, string>> = {
+  start: " that was stopped",
+  stop: " gracefully; it stays down until keelson start",
+  kill: " with SIGKILL; the supervisor restarts it",
+  pause: " with SIGSTOP, until keelson resume",
+  resume: " that was paused",
+};
+
 /** One command per action on a single process. */
 export const processCommands: readonly Command[] = processActions.map((action) => ({
   name: action,
-  summary: `${action} one process by its name from status`,
-  help: `keelson ${action} NAME: ${action} one process\n\n${flagsHelp(dataDirFlag)}`,
+  summary: `${action} one process, by its name in keelson status`,
+  help: `keelson ${action} NAME: ${action} one process${effects[action]}. NAME is as shown by keelson status.\n\n${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
   run: async (argv) => {
     const { dataDir, names } = readDataDir(argv, 1);

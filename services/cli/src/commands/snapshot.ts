@@ -1,5 +1,5 @@
-// `keelson store snapshot status|restore`: what a backup taken with `etcdctl snapshot save` holds, and a new member's
-// data directory made from it. Needs no running store.
+// `keelson store snapshot status|restore`: inspects a snapshot from `etcdctl snapshot save`, or creates a member's data
+// directory from it. Neither needs a running store.
 import { resolve } from "node:path";
 import { openLmdbStorage } from "@keelson/adapters/lmdb";
 import { createNodeClock, createNodeDisk, createNodeSecrets } from "@keelson/adapters/node";
@@ -14,7 +14,7 @@ import { backupStatusText, type StatusForm, statusForms } from "../snapshot-stat
 
 const world = { disk: createNodeDisk(), secrets: createNodeSecrets() };
 
-/** More revisions than a cluster makes between a backup and its loss. */
+/** More revisions than a cluster is expected to write between a backup and its restore. */
 const bumpRevisionDefault = 1_000_000_000;
 
 const statusFlags = {
@@ -23,14 +23,14 @@ const statusFlags = {
     kind: "string",
     default: "line",
     oneOf: statusForms,
-    help: "simple, json or table print what etcdutl snapshot status prints",
+    help: "output format of etcdutl snapshot status: simple, json or table",
   },
 } as const satisfies FlagSpec;
 
 export const snapshotStatusCommand: Command = {
   name: "store snapshot status",
-  summary: "check a backup of the store or of an etcd and say what is in it",
-  help: `keelson store snapshot status FILE\n\n${flagsHelp(statusFlags)}`,
+  summary: "verify a Keelson or etcd snapshot and print its status",
+  help: `keelson store snapshot status FILE: verify a snapshot and print its hash, revision, key count and size.\n\n${flagsHelp(statusFlags)}`,
   flags: statusFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(statusFlags, { argv, env: {} });
@@ -42,20 +42,24 @@ export const snapshotStatusCommand: Command = {
   },
 };
 
-/** Of every command that restores a backup. */
+/** Shared by every command that restores a backup. */
 export const skipHashCheckFlag = {
   "skip-hash-check": {
     kind: "bool",
     default: false,
-    help: "take a database without a digest, such as member/snap/db of an etcd's data directory",
+    help: "accept a database without an integrity hash, such as member/snap/db from an etcd data directory",
   },
 } as const satisfies FlagSpec;
 
 const restoreFlags = {
   name: { kind: "string", default: "default", help: "name of the member" },
-  "data-dir": { kind: "string", default: undefined, help: "directory to make (default <name>.etcd)" },
+  "data-dir": { kind: "string", default: undefined, help: "data directory to create (default <name>.etcd)" },
   "initial-cluster": { kind: "list", default: [], help: "all members of the new cluster as name=peerURL,..." },
-  "initial-cluster-token": { kind: "string", default: "etcd-cluster", help: "tells clusters with equal URLs apart" },
+  "initial-cluster-token": {
+    kind: "string",
+    default: "etcd-cluster",
+    help: "cluster token, which distinguishes clusters with the same peer URLs",
+  },
   "initial-advertise-peer-urls": {
     kind: "list",
     default: ["http://localhost:2380"],
@@ -65,21 +69,21 @@ const restoreFlags = {
     kind: "int",
     default: bumpRevisionDefault,
     min: 0,
-    help: "raise the revision by this much, beyond what any client has seen",
+    help: "increase the revision by this amount, past any that a client has seen",
   },
   "mark-compacted": {
     kind: "bool",
     default: true,
-    help: "make earlier revisions unreadable, so that watchers list anew",
+    help: "mark earlier revisions as compacted, so that watchers relist",
   },
   ...skipHashCheckFlag,
 } as const satisfies FlagSpec;
 
 export const snapshotRestoreCommand: Command = {
   name: "store snapshot restore",
-  summary: "make a new member's data directory from a backup",
-  help: `keelson store snapshot restore FILE: FILE is a backup of this store or of an etcd. Run it once per member of the new cluster, with the same file, then
-start the members with the same names, peer URLs and token.
+  summary: "create a member's data directory from a snapshot",
+  help: `keelson store snapshot restore FILE: create a member's data directory from a Keelson or etcd snapshot. Run it once per member of
+the new cluster with the same file, then start the members with the same names, peer URLs and token.
 
 ${flagsHelp(restoreFlags)}`,
   flags: restoreFlags,
@@ -134,7 +138,7 @@ export async function restoreMember(file: string, member: NewMember): Promise<nu
   );
 }
 
-/** Reads all of it; throws AppError `backup.damaged` when it is not whole. */
+/** Reads the whole file; throws AppError `backup.damaged` when it is truncated or corrupt. */
 export async function checkBackup(file: string): ReturnType<typeof readBackupStatus> {
   await requireSnapshot(file);
   return readBackupStatus(world, file);
@@ -148,7 +152,7 @@ async function requireSnapshot(file: string): Promise<void> {
 
 export function onlyFile(positional: readonly string[]): string {
   const [file] = positional;
-  if (file === undefined || positional.length > 1) throw usage(["name one backup file"]);
+  if (file === undefined || positional.length > 1) throw usage(["specify one backup file"]);
   return resolve(file);
 }
 

@@ -1,4 +1,5 @@
-// Proves that etcdctl gets what it takes: a flag given by hand instead of its variable, one member for a backup.
+// Proves that a flag on etcdctl's command line replaces its environment variable, and that a snapshot gets a single
+// endpoint.
 import { expect, it } from "vitest";
 import { endpointsFor, withoutFlags } from "./tools.ts";
 

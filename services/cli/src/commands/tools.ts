@@ -9,7 +9,7 @@ import { dataDirFlag } from "./running.ts";
 export const kubectlCommand: Command = {
   name: "kubectl",
   summary: "run kubectl against the cluster",
-  help: "keelson kubectl [--data-dir DIR] ARGS…: kubectl from PATH with this cluster's kubeconfig",
+  help: "keelson kubectl [--data-dir DIR] ARGS…: run kubectl from PATH with this cluster's kubeconfig.",
   flags: dataDirFlag,
   isTool: () => true,
   run: async (argv, context) => {
@@ -21,7 +21,7 @@ export const kubectlCommand: Command = {
 export const etcdctlCommand: Command = {
   name: "etcdctl",
   summary: "run etcdctl against the store",
-  help: "keelson etcdctl [--data-dir DIR] ARGS…: etcdctl from PATH with the store's endpoints and certificates",
+  help: "keelson etcdctl [--data-dir DIR] ARGS…: run etcdctl from PATH with the store's endpoints and certificates.",
   flags: dataDirFlag,
   isTool: () => true,
   run: async (argv, context) => {
@@ -35,7 +35,7 @@ export const etcdctlCommand: Command = {
   },
 };
 
-/** All members; one that is ready for a backup, which etcdctl takes from a single member only. */
+/** All members, or one ready member for a snapshot, since etcdctl accepts only one endpoint for that. */
 export function endpointsFor(
   args: readonly string[],
   { store, processes }: Pick<ClusterReport, "store" | "processes">,
@@ -44,12 +44,12 @@ export function endpointsFor(
   return [memberForBackup({ store, processes })];
 }
 
-/** The address of one that is ready, if any is. */
+/** The address of a ready member, if there is one. */
 export function memberForBackup({ store, processes }: Pick<ClusterReport, "store" | "processes">): string {
   return processes.find(({ kind, ready }) => kind === "store" && ready)?.address ?? store.endpoints[0] ?? "";
 }
 
-/** etcdctl refuses to run when something is said by a flag and by its variable. */
+/** etcdctl refuses to run when an option is set both by a flag and by its environment variable. */
 export function withoutFlags(
   env: Readonly<Record<string, string | undefined>>,
   args: readonly string[],
@@ -75,7 +75,7 @@ export function execute(
 ): Promise<number> {
   return new Promise((resolve, reject) => {
     const child = spawn(tool, args, { stdio: "inherit", env });
-    // Ctrl-C reaches the tool through the terminal; what it makes of it is its own affair.
+    // The terminal sends Ctrl-C to the tool too, which handles it itself.
     process.on("SIGINT", () => undefined);
     for (const signal of ["SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
     child.once("error", (error) =>

@@ -1,4 +1,4 @@
-// `keelson up` and `keelson store up`: in the foreground until Ctrl-C, or with --detach a supervisor of its own.
+// `keelson up` and `keelson store up`: run in the foreground until Ctrl-C, or with --detach in a background supervisor.
 import { spawn } from "node:child_process";
 import { fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
@@ -30,9 +30,9 @@ import type { Command, CommandContext } from "../command.ts";
 import type { RunningCluster } from "@keelson/local/cluster";
 import { currentStates, isRunning } from "../is-running.ts";
 import { createProgress } from "../progress.ts";
-import { again, clusterWelcome, journalWelcome, storeReport } from "../render.ts";
+import { commandFor, clusterWelcome, journalWelcome, storeReport } from "../render.ts";
 
-/** Since one more process became ready: a busy machine takes its time, but gets on. */
+/** Measured from the last time a process became ready, so a slow machine that makes progress does not time out. */
 const readyLimitMs = 60_000;
 const pollMs = 50;
 
@@ -52,8 +52,8 @@ export const storeUpCommand: Command = {
   run: (argv, context) => run(parseStoreUp(argv, context.env), ["store", "up", ...argv], context),
 };
 
-/** Free bytes for logs and the like; what a store member needs it says itself. */
-const roomMin = 1024 ** 2;
+/** Free bytes needed for logs and small files. A store member checks its own space. */
+const freeBytesMin = 1024 ** 2;
 
 async function run(parsed: UpParse, words: readonly string[], context: CommandContext): Promise<number> {
   if (!parsed.ok) throw new AppError("cli.usage", `${parsed.problems.join("; ")}. Try: keelson ${words[0]} --help`);
@@ -64,7 +64,7 @@ async function run(parsed: UpParse, words: readonly string[], context: CommandCo
       `a cluster already runs on ${dataDir}; see: keelson status --data-dir ${parsed.request.dataDir}`,
     );
   }
-  requireRoom(dataDir, roomMin);
+  requireRoom(dataDir, freeBytesMin);
   return parsed.request.detach
     ? detached(parsed.request, dataDir, words, context)
     : foreground(parsed.request, dataDir, context);
@@ -79,7 +79,8 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
   const end = new Promise<number>((resolve) => (ended = resolve));
   let cluster: RunningCluster | undefined;
   let stopping = false;
-  // A signal may come while certificates are made and nodes are switched on: then all this is taken back afterwards.
+  // A signal may arrive while certificates and nodes are being created. They are then cleaned up once that step has
+  // finished.
   const stop = (): void => {
     if (!stopping) {
       systemd?.stopping();
@@ -107,8 +108,8 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
     await supervisor.allReady(readyLimitMs);
   } catch (error) {
     if (stopping) return end;
-    // A supervisor of its own keeps trying: who asked for it reports, and `keelson down` ends it.
-    // Unless trying is of no use.
+    // A detached supervisor keeps retrying unless the error is permanent. Its parent reports the failure, and `keelson
+    // down` stops it.
     if (supervised && !(error instanceof AppError && error.code === "local.refused")) return end;
     await cluster.stop();
     throw error;
@@ -121,7 +122,7 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
   if (request.json) context.out(`${JSON.stringify(jsonOf(report, request), null, 2)}\n`);
   else if (context.journal) context.err(journalWelcome(report, tookMs));
   else if (!supervised) context.out(welcome(report, request, tookMs, "Ctrl-C stops it."));
-  systemd?.ready(`${report.processes.length} processes run; keelson status --data-dir ${dataDir} shows them`);
+  systemd?.ready(`${report.processes.length} processes are running; see keelson status --data-dir ${dataDir}`);
   return end;
 }
 
@@ -159,13 +160,13 @@ async function detached(
         const report = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
         const text = request.json
           ? `${JSON.stringify(jsonOf(report, request), null, 2)}\n`
-          : welcome(report, request, performance.now() - started, `Stop it: ${again("down", report)}`);
+          : welcome(report, request, performance.now() - started, `Stop it: ${commandFor("down", report)}`);
         context.out(text);
         return 0;
       }
     }
     if (exited !== undefined) {
-      throw new AppError("cli.start-failed", `could not start: ${lastWords(layout.supervisorLog, logStart)}`);
+      throw new AppError("cli.start-failed", `could not start: ${lastMessage(layout.supervisorLog, logStart)}`);
     }
     if (performance.now() - progressMs > readyLimitMs) throw notReady(states, request, layout.supervisorLog);
     await sleep(pollMs);
@@ -177,8 +178,8 @@ function notReady(states: readonly ProcessState[] | undefined, request: UpReques
     states
       ?.filter((process) => !process.ready)
       .map((process) => `${process.name} (${process.lastExit ?? "not answering"}; ${logPlace(process)})`)
-      .join("; ") ?? `the process that looks after the others does not answer; log ${supervisorLog}`;
-  const hint = `it goes on trying; stop it with: keelson down --data-dir ${request.dataDir}`;
+      .join("; ") ?? `the supervisor does not respond; log ${supervisorLog}`;
+  const hint = `the supervisor keeps retrying; stop it with: keelson down --data-dir ${request.dataDir}`;
   return new AppError("cli.not-ready", `not ready after ${readyLimitMs / 1000} s: ${waiting}; ${hint}`);
 }
 
@@ -191,9 +192,9 @@ function jsonOf(report: ClusterReport, request: UpRequest): unknown {
   return request.cluster.storeOnly ? { members: report.members, store: report.store } : report;
 }
 
-/** What this start said last, without the stack below it; the log may begin with others. */
-function lastWords(file: string, from: number): string {
+/** The last message of this start, without its stack trace. The log before `from` belongs to earlier starts. */
+function lastMessage(file: string, from: number): string {
   const lines = readFileSync(file).subarray(from).toString("utf8").trim().split("\n");
   const said = lines.findLast((line) => line.startsWith("keelson: ")) ?? lines.at(-1) ?? "";
-  return said === "" ? `it ended without a word; log: ${file}` : said.replace(/^keelson: /, "");
+  return said === "" ? `the supervisor exited without a message; log: ${file}` : said.replace(/^keelson: /, "");
 }

@@ -1,4 +1,4 @@
-// `keelson why KIND/NAME`: who did what, and because of what, until an object was as it is.
+// `keelson why KIND/NAME`: shows the changes that led to an object's state, with the author and cause of each.
 import { AppError } from "@keelson/base";
 import { builtinKinds, type Kind, storageKey } from "@keelson/api";
 import { usualDataDir } from "@keelson/supervisor";
@@ -6,19 +6,20 @@ import { type FlagSpec, flagsHelp, parseFlags } from "@keelson/process";
 import { withStore } from "../cluster-store.ts";
 import type { Command } from "../command.ts";
 import { table } from "../render.ts";
-import { type Step, storyOf } from "../why/story.ts";
+import { type Step, historyOf } from "../why/object-history.ts";
 
 const flags = {
   namespace: { kind: "string", default: "default", help: "namespace of the object" },
   "data-dir": { kind: "string", default: usualDataDir, help: "the cluster's data directory" },
-  all: { kind: "bool", default: false, help: "also the changes that only report counts and conditions" },
+  all: { kind: "bool", default: false, help: "also show changes that only update counts and conditions" },
   json: { kind: "bool", default: false, help: "print one JSON object" },
 } as const satisfies FlagSpec;
 
 export const whyCommand: Command = {
   name: "why",
-  summary: "tell how an object came to be as it is: who did what, and because of what",
-  help: `keelson why KIND/NAME [-n NAMESPACE]: also for what is deleted, as far back as --history goes
+  summary: "show an object's history: who changed it, and why",
+  help: `keelson why KIND/NAME [-n NAMESPACE]: show who changed an object and what caused each change, within the --history retention.
+It also works for deleted objects.
 
 ${flagsHelp(flags)}`,
   flags,
@@ -27,20 +28,20 @@ ${flagsHelp(flags)}`,
     const problems = parsed.ok ? [] : parsed.problems;
     const [word = "", name = word.split("/")[1] ?? "", ...more] = parsed.ok ? parsed.positional : [];
     if (!parsed.ok || name === "" || more.length > 0)
-      throw new AppError("cli.usage", [...problems, "name an object: keelson why pod/web-1"].join("; "));
+      throw new AppError("cli.usage", [...problems, "specify an object: keelson why pod/web-1"].join("; "));
     const { values } = parsed;
     const kind = kindOf(word.split("/")[0] ?? "");
     const key = storageKey(kind, values.namespace, name);
-    const story = await withStore(values["data-dir"], (client, clock) => storyOf(client, clock, key));
-    if (story === undefined)
+    const history = await withStore(values["data-dir"], (client, clock) => historyOf(client, clock, key));
+    if (history === undefined)
       throw new AppError("cli.unknown", `nothing is known of ${kind.singular}/${name} in the history that is kept`);
-    const told = values.all ? story : story.filter(({ isReport }) => !isReport);
-    context.out(values.json ? `${JSON.stringify({ steps: told })}\n` : `${render(told)}\n`);
+    const shown = values.all ? history : history.filter(({ isReport }) => !isReport);
+    context.out(values.json ? `${JSON.stringify({ steps: shown })}\n` : `${render(shown)}\n`);
     return 0;
   },
 };
 
-/** By any name that kubectl takes. */
+/** Accepts every name that kubectl accepts. */
 function kindOf(word: string): Kind {
   const [resource = "", ...group] = word.toLowerCase().split(".");
   const found = builtinKinds.all.find(
@@ -53,12 +54,12 @@ function kindOf(word: string): Kind {
   return found;
 }
 
-function render(story: readonly Step[]): string {
-  const rows = story.map(({ revision, atMs, who, object, did, because }, index) => [
+function render(history: readonly Step[]): string {
+  const rows = history.map(({ revision, atMs, who, object, did, because }, index) => [
     String(revision),
     atMs === undefined ? "-" : new Date(atMs).toISOString().slice(11, 23),
     who,
-    object === story[index - 1]?.object ? "" : object,
+    object === history[index - 1]?.object ? "" : object,
     because === "" ? did : `${did}, because: ${because}`,
   ]);
   return table([["REVISION", "TIME", "WHO", "OBJECT", "WHAT AND WHY"], ...rows]);

@@ -1,4 +1,4 @@
-// The completion script for bash. File names are bash's own default wherever nothing else fits.
+// The completion script for bash. Where nothing matches, bash falls back to file names.
 import type { FlagEntry, Positions } from "./positions.ts";
 
 export function bashCompletion({ groups, commands }: Positions): string {

@@ -10,7 +10,7 @@ import { zshCompletion } from "./zsh.ts";
 const positions = positionsOf(commands);
 const lacks = (shell: string): boolean => spawnSync(shell, ["-c", "exit"]).status !== 0;
 
-/** What people type, the last word unfinished, and what they are offered. */
+/** A command line whose last word is unfinished, and the expected completions. */
 const cases: readonly { readonly typed: readonly string[]; readonly offered: readonly string[] }[] = [
   { typed: ["sta"], offered: ["start", "status"] },
   { typed: ["store", "s"], offered: ["snapshot"] },
@@ -52,7 +52,7 @@ test.skipIf(lacks("fish")).each(cases)("fish completes $typed (skipped without f
 });
 
 test.skipIf(lacks("zsh")).each(cases)("zsh completes $typed (skipped without zsh)", ({ typed, offered }) => {
-  // Stand-ins for the functions of zsh's completion system, which exist only while somebody types.
+  // Stubs for zsh's completion functions, which exist only during interactive completion.
   const script = `compdef() { : }; compset() { false }; _files() { : }; compadd() { print -l -- "$@" }
 _describe() { print -l -- "\${(P@)@[-1]%%:*}" }
 ${zshCompletion(positions)}

@@ -1,5 +1,5 @@
-// Where the cursor can stand in a `keelson` command line, and what may come next there. The three shells' scripts are
-// written from it.
+// The possible completions at each position of a `keelson` command line. The three shells' scripts are generated from
+// this.
 import type { Flag } from "@keelson/process";
 import type { Command } from "../command.ts";
 
@@ -15,7 +15,7 @@ export type FlagEntry = {
 };
 
 export type Positions = {
-  /** By the words before the cursor, the first words of commands: `""`, `store`, `store snapshot`. */
+  /** The next command word, by the words before the cursor: `""`, `store`, `store snapshot`. */
   readonly groups: ReadonlyMap<string, readonly Next[]>;
   readonly commands: readonly {
     readonly name: string;

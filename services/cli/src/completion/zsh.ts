@@ -1,4 +1,4 @@
-// The completion script for zsh, with what each command and flag is for.
+// The completion script for zsh, with a description of each command and flag.
 import type { FlagEntry, Positions } from "./positions.ts";
 
 export function zshCompletion({ groups, commands }: Positions): string {

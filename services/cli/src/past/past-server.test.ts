@@ -1,4 +1,4 @@
-// Proves which question to today's server answers one about the past.
+// Proves how a request for a past state is translated into a request to the live API server.
 import { expect, test } from "vitest";
 import { readOf } from "./past-server.ts";
 

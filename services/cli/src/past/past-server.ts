@@ -1,6 +1,5 @@
-// The API as it was at one revision, for tools that only know the present: a server on loopback that turns every read into a
-// list at that revision, and refuses writes. It asks with an administrator's rights, so it answers only below a path that nobody
-// else can know.
+// Serves the API as of one revision: a loopback proxy that turns every read into a list at that revision and rejects
+// writes. It uses admin credentials, so it serves only below a secret random path.
 import { randomBytes } from "node:crypto";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -23,10 +22,10 @@ export async function servePast(
     const finish = (status: number, body: string, type = json): void => {
       response.writeHead(status, { "content-type": type }).end(body);
     };
-    const asked = method === "GET" ? readOf(url, revision) : "the past cannot be changed";
+    const asked = method === "GET" ? readOf(url, revision) : "a past state is read-only";
     if (typeof asked === "string") return finish(405, failure(405, "MethodNotAllowed", asked));
     const accept = headers.accept ?? json;
-    // Other encodings would have to be read here to find one object in a list.
+    // Only JSON is requested, because a single object has to be extracted from the list here.
     const sent = {
       accept: accept.replaceAll(/application\/vnd\.kubernetes\.protobuf[^,]*,?/g, "") || json,
     };
@@ -41,22 +40,22 @@ export async function servePast(
 
 type Read = {
   readonly target: string;
-  /** The one object that was asked for; undefined for a list, or for what has no past. */
+  /** The name of the requested object; undefined for a list, or for a path that has no history. */
   readonly name: string | undefined;
 };
 
-/** Resource, name and what is below it. The namespace before them is one only if something follows. */
+/** Resource, name and subresource. `namespaces/NAME` is a prefix only if something follows it. */
 const objects =
   /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/[^/]+(?=\/))?\/[^/]+(?:\/(?<name>[^/]+))?(?<below>\/.*)?$/;
 
-/** What to ask today's server instead; a text says why it cannot be asked. Pure. */
+/** The request to send to the live API server, or a string that explains why there is none. Pure. */
 export function readOf(url: string, revision: number): Read | string {
   const { pathname, searchParams } = new URL(url, "http://past");
   const found = objects.exec(pathname)?.groups;
-  if (found === undefined) return { target: url, name: undefined }; // documents about the API
+  if (found === undefined) return { target: url, name: undefined }; // discovery and OpenAPI documents
   const { name, below } = found;
-  if (below !== undefined) return "subresources have no past";
-  if (searchParams.get("watch") === "true") return "the past does not change: leave out --watch";
+  if (below !== undefined) return "subresources cannot be read at a past revision";
+  if (searchParams.get("watch") === "true") return "a past state cannot be watched: leave out --watch";
   if (name !== undefined) searchParams.set("fieldSelector", `metadata.name=${decodeURIComponent(name)}`);
   searchParams.set("resourceVersion", String(revision));
   searchParams.set("resourceVersionMatch", "Exact");
@@ -80,7 +79,8 @@ async function answer(
   const list = JSON.parse(body) as JsonObject;
   if (list["kind"] === "Table" && Array.isArray(list["rows"]) && list["rows"].length > 0) return { status, body, type };
   const [item] = Array.isArray(list["items"]) ? list["items"] : [];
-  if (!isJsonObject(item)) return { status: 404, body: failure(404, "NotFound", `${name} was not there`) };
+  if (!isJsonObject(item))
+    return { status: 404, body: failure(404, "NotFound", `${name} did not exist at that revision`) };
   const { apiVersion, kind } = list as { readonly apiVersion: string; readonly kind: string };
   return { status, body: JSON.stringify({ apiVersion, kind: kind.replace(/List$/, ""), ...item }), type };
 }

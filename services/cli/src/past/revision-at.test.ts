@@ -1,10 +1,13 @@
-// Proves that a moment finds the revision that was current then, whoever wrote it.
+// Proves that a time resolves to the revision that was current then, whichever client wrote it.
 import { utf8 } from "@keelson/base";
 import { expect, test } from "vitest";
 import type { ConnectedEtcdClient } from "@keelson/feeds";
 import { revisionAt } from "./revision-at.ts";
 
-/** A store whose revisions were written at these times; without one by somebody who says none. Those before `first` are gone. */
+/**
+ * A store whose revisions have these times; undefined for a writer that records none. Those before `first` are
+ * compacted.
+ */
 function storeOf(times: readonly (number | undefined)[], first = 1): ConnectedEtcdClient {
   const unary = async (_method: unknown, { revisions }: { revisions: readonly number[] }) => ({
     revisions: revisions

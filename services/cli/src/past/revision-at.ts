@@ -1,12 +1,12 @@
-// Which revision was current at a time: each says when it was asked for, so halving the history finds it in a few questions.
+// Finds the revision that was current at a given time, by binary search over the request times that revisions record.
 import { text } from "@keelson/base";
 import type { ConnectedEtcdClient, WriteCause } from "@keelson/feeds";
 import { storedRevisions } from "../stored-revisions.ts";
 
-/** How many revisions without a time (of clients that talk to the store itself) are looked past. */
+/** How many revisions without a time (written by direct store clients) are skipped. */
 const neighboursMax = 60;
 
-/** 0 when history does not go back so far. */
+/** 0 when the history does not go back that far. */
 export async function revisionAt(client: ConnectedEtcdClient, timeMs: number): Promise<number> {
   let [before, after] = [0, (await client.revision()) + 1];
   while (after - before > 1) {
@@ -15,11 +15,11 @@ export async function revisionAt(client: ConnectedEtcdClient, timeMs: number): P
     if (atMs <= timeMs) before = middle;
     else after = middle;
   }
-  // Any revision that is kept will do: the last one may be of somebody who says no time.
+  // It only has to be retained: its writer may have recorded no time.
   return (await storedRevisions(client, [before])).length === 0 ? 0 : before;
 }
 
-/** Of the first revisions from `from` on that are kept and know theirs. */
+/** The times of the first retained revisions, from `from` on, that have one. */
 async function timesFrom(client: ConnectedEtcdClient, from: number, count: number): Promise<readonly number[]> {
   const revisions = Array.from({ length: count }, (_, index) => from + index);
   return (await storedRevisions(client, revisions)).flatMap(({ cause }) =>

@@ -1,4 +1,4 @@
-// Proves that changes are told in the words of those who ask, and that what every write touches is not news.
+// Proves that changes are described in the user's terms, and that fields which every write touches are left out.
 import type { JsonObject } from "@keelson/api";
 import { expect, test } from "vitest";
 import { describeChange } from "./describe-change.ts";
@@ -14,7 +14,7 @@ const waits = (reason: string): JsonObject => ({ containerStatuses: [{ name: "c"
 test.each([
   ["created", undefined, pod({})],
   ["deleted", pod({}), undefined],
-  ["placed it on node-1", pod({}), pod({ nodeName: "node-1" })],
+  ["scheduled it to node-1", pod({}), pod({ nodeName: "node-1" })],
   [
     "reported it Running, ready",
     pod({}),
@@ -34,10 +34,10 @@ test.each([
     pod({}),
     pod({}, { conditions: [{ type: "PodScheduled", status: "False", message: "0/3 nodes are available" }] }),
   ],
-  ["asked it to end", pod({}), pod({}, {}, { deletionTimestamp: "2026-01-01T00:00:00Z" })],
+  ["requested its deletion", pod({}), pod({}, {}, { deletionTimestamp: "2026-01-01T00:00:00Z" })],
   ["scaled it from 1 to 3", pod({ replicas: 1 }), pod({ replicas: 3 })],
   ["changed spec.paused, metadata.labels", pod({}), { ...pod({ paused: true }), metadata: { labels: { a: "b" } } }],
-  ["wrote it again", pod({}), pod({})],
+  ["updated it without changes", pod({}), pod({})],
 ])("%s", (expected, before, after) => {
   const sorted = (text: string): string =>
     text

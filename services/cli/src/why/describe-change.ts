@@ -1,7 +1,7 @@
-// What a change of a stored object did, in a few words. Pure.
+// Describes a change to a stored object in a few words. Pure.
 import { isJsonObject, type JsonObject } from "@keelson/api";
 
-/** Fields that every write touches, or that only count. */
+/** Fields that every write touches, and counters. */
 const noise =
   /^(kind|apiVersion|metadata\.(managedFields|resourceVersion|generation|uid|creationTimestamp)|status\.observedGeneration)$/;
 const pathsMax = 3;
@@ -9,35 +9,36 @@ const depthMax = 3;
 
 export type ChangeText = {
   readonly text: string;
-  /** Only a report of what is so anyway: counts and conditions. */
+  /** True when only counts and conditions changed. */
   readonly isReport: boolean;
 };
 
-/** `before` and `after` are undefined where there was, or is, no object. */
+/** `before` is undefined for a creation, and `after` for a deletion. */
 export function describeChange(before: JsonObject | undefined, after: JsonObject | undefined): ChangeText {
   if (before === undefined) return said("created");
   if (after === undefined) return said("deleted");
-  const sayings = [placed, unplaced, ending, waiting, phase, ready, replicas].flatMap(
+  const descriptions = [scheduled, unschedulable, terminating, waiting, phase, ready, replicas].flatMap(
     (say) => say(before, after) ?? [],
   );
-  if (sayings.length > 0) return said(sayings.join(", "));
+  if (descriptions.length > 0) return said(descriptions.join(", "));
   const paths = [...changedPaths(before, after, "", 1)];
   const more = paths.length > pathsMax ? ` and ${paths.length - pathsMax} more` : "";
-  const text = paths.length === 0 ? "wrote it again" : `changed ${paths.slice(0, pathsMax).join(", ")}${more}`;
+  const text =
+    paths.length === 0 ? "updated it without changes" : `changed ${paths.slice(0, pathsMax).join(", ")}${more}`;
   return { text, isReport: paths.every((path) => path.startsWith("status")) };
 }
 
 const said = (text: string): ChangeText => ({ text, isReport: false });
 
-type Saying = (before: JsonObject, after: JsonObject) => string | undefined;
+type Describer = (before: JsonObject, after: JsonObject) => string | undefined;
 
-const placed: Saying = (before, after) => {
+const scheduled: Describer = (before, after) => {
   const node = word(after, "spec", "nodeName");
-  return node === word(before, "spec", "nodeName") ? undefined : `placed it on ${node}`;
+  return node === word(before, "spec", "nodeName") ? undefined : `scheduled it to ${node}`;
 };
 
 /** The scheduler's answer to "why is it Pending". */
-const unplaced: Saying = (before, after) => {
+const unschedulable: Describer = (before, after) => {
   const message = (object: JsonObject): string => {
     const condition = list(at(object, "status", "conditions")).find(({ type }) => type === "PodScheduled");
     return condition?.["status"] === "False" ? word(condition, "message") : "";
@@ -46,20 +47,20 @@ const unplaced: Saying = (before, after) => {
   return now === "" || now === message(before) ? undefined : `found no node: ${now}`;
 };
 
-const ending: Saying = (before, after) =>
+const terminating: Describer = (before, after) =>
   at(before, "metadata", "deletionTimestamp") === undefined && at(after, "metadata", "deletionTimestamp") !== undefined
-    ? "asked it to end"
+    ? "requested its deletion"
     : undefined;
 
-/** A container that does not run says why: `CrashLoopBackOff`, `ImagePullBackOff`. */
-const waiting: Saying = (before, after) => {
+/** The reason of a waiting container: `CrashLoopBackOff`, `ImagePullBackOff`. */
+const waiting: Describer = (before, after) => {
   const reasons = (object: JsonObject): string =>
     list(at(object, "status", "containerStatuses"))
       .flatMap((container) => {
         const { state } = container;
-        const [story] = isJsonObject(state) ? [state["waiting"], state["terminated"]].filter(isJsonObject) : [];
-        if (story === undefined) return [];
-        const [reason, message] = [word(story, "reason"), word(story, "message")];
+        const [detail] = isJsonObject(state) ? [state["waiting"], state["terminated"]].filter(isJsonObject) : [];
+        if (detail === undefined) return [];
+        const [reason, message] = [word(detail, "reason"), word(detail, "message")];
         return `${word(container, "name")}: ${reason}${message === "" ? "" : ` (${message})`}`;
       })
       .join(", ");
@@ -67,12 +68,12 @@ const waiting: Saying = (before, after) => {
   return now === "" || now === reasons(before) ? undefined : now;
 };
 
-const phase: Saying = (before, after) => {
+const phase: Describer = (before, after) => {
   const now = word(after, "status", "phase");
   return now === "" || now === word(before, "status", "phase") ? undefined : `reported it ${now}`;
 };
 
-const ready: Saying = (before, after) => {
+const ready: Describer = (before, after) => {
   const isReady = (object: JsonObject): unknown =>
     list(at(object, "status", "conditions")).find((condition) => condition["type"] === "Ready")?.["status"];
   const now = isReady(after);
@@ -80,7 +81,7 @@ const ready: Saying = (before, after) => {
   return now === "True" ? "ready" : "not ready";
 };
 
-const replicas: Saying = (before, after) => {
+const replicas: Describer = (before, after) => {
   const [was, now] = [word(before, "spec", "replicas"), word(after, "spec", "replicas")];
   return was === now ? undefined : `scaled it from ${was || "1"} to ${now || "1"}`;
 };
@@ -99,7 +100,7 @@ function at(object: JsonObject, ...path: readonly string[]): unknown {
   return path.reduce<unknown>((value, name) => (isJsonObject(value) ? value[name] : undefined), object);
 }
 
-/** Empty for what is not there, or is no single word. */
+/** Empty for a missing or non-scalar value. */
 function word(object: JsonObject, ...path: readonly string[]): string {
   const value = at(object, ...path);
   return typeof value === "string" || typeof value === "number" ? String(value) : "";

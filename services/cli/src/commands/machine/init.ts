@@ -1,4 +1,4 @@
-// `keelson init`, and each of its phases alone: `keelson init phase NAME`.
+// `keelson init`, and `keelson init phase NAME` to run a single phase.
 import { AppError } from "@keelson/base";
 import {
   initCluster,
@@ -17,10 +17,10 @@ const phaseList = initPhases.map(({ name, help }) => `  ${name.padEnd(20)} ${hel
 
 export const initCommand: Command = {
   name: "init",
-  summary: "make this machine the first of a cluster on several",
-  help: `keelson init: make a control plane on this machine, and say what to type on the others.
+  summary: "create a multi-machine cluster, with this machine as its first control plane",
+  help: `keelson init: set up the first control plane on this machine, and print the join commands for the other machines.
 
-Phases, each also alone with keelson init phase NAME:
+Phases (run a single one with keelson init phase NAME):
 ${phaseList}
 
 ${flagsHelp(initFlags)}`,
@@ -61,7 +61,7 @@ function phaseOf(name: string): (typeof initPhases)[number] {
   );
 }
 
-/** The checks run; everything else is only said. */
+/** Runs the preflight checks, and only prints the other phases. */
 async function dryRun(
   phases: readonly (typeof initPhases)[number][],
   request: InitRequest,
@@ -77,16 +77,16 @@ async function dryRun(
 
 function welcome(kubeconfig: string, join: { readonly controlPlane: string; readonly worker: string }): string {
   return `
-The cluster has its first machine.
+The first control plane is ready. To use the cluster:
 
   export KUBECONFIG=${kubeconfig}
   kubectl get nodes
 
-For each further control-plane machine, there (three keep working when one is lost; good for two hours):
+To add a control plane, run this on the new machine within two hours (three control planes tolerate the loss of one):
 
   ${join.controlPlane}
 
-For each worker:
+To add a worker, run this on the new machine:
 
   ${join.worker}
 `;

@@ -1,14 +1,14 @@
-// `keelson join`: the line that `keelson init` printed.
+// `keelson join`: adds this machine to a cluster.
 import { joinCluster, joinFlags, joinRequest, machineFiles, readRequest } from "@keelson/machine";
 import { flagsHelp } from "@keelson/process";
 import type { Command } from "../../command.ts";
 
 export const joinCommand: Command = {
   name: "join",
-  summary: "make this machine a part of a cluster on several",
-  help: `keelson join HOST:PORT: join a cluster, with the line that keelson init printed there. With --certificate-key this machine
-becomes a control plane, without it a worker. It succeeds when the Node is Ready; after a failure the machine is as it
-was. After an interruption, type it again.
+  summary: "join this machine to a cluster, as a control plane or a worker",
+  help: `keelson join HOST:PORT: join a cluster, using the command that keelson init printed. With --certificate-key this machine becomes
+a control plane, otherwise a worker. The command succeeds when the Node is Ready, and is rolled back if it fails. If it is
+interrupted, run it again.
 
 ${flagsHelp(joinFlags)}`,
   flags: joinFlags,

@@ -1,4 +1,4 @@
-// Commands about this machine as a part of a cluster: run (what systemd starts), leave, reset.
+// `keelson machine run` (which systemd starts), `keelson leave` and `keelson reset`.
 import { takeServiceManager } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import { leaveCluster, machineFiles, resetMachine, rootFlag, runMachine, type RunningMachine } from "@keelson/machine";
@@ -8,16 +8,17 @@ import { createProgress } from "../../progress.ts";
 
 const resetFlags = {
   ...rootFlag,
-  force: { kind: "bool", default: false, help: "also when the cluster cannot be told, or would lose its quorum" },
+  force: { kind: "bool", default: false, help: "reset even if the cluster is unreachable or would lose its quorum" },
 } as const satisfies FlagSpec;
 
-/** Since one more process became ready. */
+/** Measured from the last time a process became ready, so a slow machine that makes progress does not time out. */
 const readyLimitMs = 60_000;
 
 export const machineRunCommand: Command = {
   name: "machine run",
-  summary: "keep this machine's processes running; the service does it",
-  help: `keelson machine run: what the service that keelson init and keelson join set up runs.\n\n${flagsHelp(rootFlag)}`,
+  summary: "run this machine's agent (started by the keelson service)",
+  help: `keelson machine run: run the agent that supervises this machine's processes. The service that keelson init and keelson join
+install runs this command.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const files = machineFiles(readWords(rootFlag, argv, 0).values.root);
@@ -48,7 +49,7 @@ export const machineRunCommand: Command = {
     const progress = createProgress(context, false);
     supervisor.onChange(() => progress.show(supervisor.states()));
     if (stopping.signal.aborted) stop();
-    // What does not come up is tried again for ever; the service is there all the same.
+    // Processes that do not become ready are retried forever; the service counts as started anyway.
     machine.supervisor.allReady(readyLimitMs).then(
       () => systemd?.ready(`${machine.settings.name} is ready`),
       (error: unknown) => {
@@ -62,9 +63,9 @@ export const machineRunCommand: Command = {
 
 export const leaveCommand: Command = {
   name: "leave",
-  summary: "take a machine out of its cluster",
-  help: `keelson leave [NAME]: removes a lost machine from the store and deletes its Node. One that never finished joining is named by
-its address. Without NAME this machine leaves and stops; keelson reset also cleans it up.\n\n${flagsHelp(rootFlag)}`,
+  summary: "remove a machine from the cluster",
+  help: `keelson leave [NAME]: remove a lost machine from the store and delete its Node. For a machine that never finished joining, give its
+address as NAME. Without NAME, this machine leaves the cluster and stops; keelson reset also cleans it up.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const { values, names } = readWords(rootFlag, argv, 1);
@@ -75,8 +76,8 @@ its address. Without NAME this machine leaves and stops; keelson reset also clea
 
 export const resetCommand: Command = {
   name: "reset",
-  summary: "make this machine what it was before keelson init or keelson join",
-  help: `keelson reset: leave the cluster, stop everything and remove all files. Volumes on this machine go, too.\n\n${flagsHelp(resetFlags)}`,
+  summary: "undo keelson init or keelson join on this machine",
+  help: `keelson reset: leave the cluster, stop everything and delete all of Keelson's files, including the volumes on this machine.\n\n${flagsHelp(resetFlags)}`,
   flags: resetFlags,
   run: async (argv, context) => {
     const { values } = readWords(resetFlags, argv, 0);

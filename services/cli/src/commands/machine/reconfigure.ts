@@ -15,8 +15,8 @@ import type { Command } from "../../command.ts";
 export const reconfigureCommand: Command = {
   name: "reconfigure",
   summary: "change this machine's settings and restart it",
-  help: `keelson reconfigure: changes the given settings on this machine and restarts it; containers keep running. If it does not
-come up, the old settings are put back. Run it on one machine after another. Without flags it prints the settings.
+  help: `keelson reconfigure: change the given settings on this machine and restart its processes; containers keep running. If they do not
+become ready, the old settings are restored. Run it on one machine at a time. Without flags it prints the settings.
 
 ${flagsHelp(reconfigureFlags)}`,
   flags: reconfigureFlags,
@@ -33,7 +33,7 @@ ${flagsHelp(reconfigureFlags)}`,
     }
     const say = (text: string): void => context.out(`[reconfigure] ${text}\n`);
     await reconfigureMachine(files, { change, ignored: values["ignore-preflight-errors"] }, say);
-    say("the new settings are in effect on this machine; go on with the next one");
+    say("the new settings are in effect on this machine; continue with the next machine");
     return 0;
   },
 };

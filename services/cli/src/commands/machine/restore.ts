@@ -26,17 +26,17 @@ export const machineRestoreFlags = {
   "force-new-cluster": {
     kind: "bool",
     default: false,
-    help: "without a backup: the other control planes are lost for good, go on with this one's data",
+    help: "recover from this machine's own data, without a backup, when the other control planes are permanently lost",
   },
   json: { kind: "bool", default: false, help: "print one JSON object instead of text" },
 } as const satisfies FlagSpec;
 
-export const machineRestoreHelp = `On a control plane, or on a new machine with a backup that has the cluster's keys, the cluster starts again with this
-machine as its only control plane. It is rejected while another control plane runs, and rolled back when it fails.
+export const machineRestoreHelp = `On a control plane, or on a new machine if the backup includes the cluster's keys, the cluster restarts with this machine as its
+only control plane. The restore is rejected while another control plane is running, and is rolled back if it fails.
 
 ${flagsHelp(machineRestoreFlags)}`;
 
-/** Without a flag that decides, it is for this machine unless there is a local cluster, and no machine, here. */
+/** Unless a flag decides, the restore is for a machine, except where only a local cluster exists. */
 export function isForMachine(argv: readonly string[]): boolean {
   const asks = (name: string): boolean => argv.some((word) => new RegExp(`^--?${name}(=|$)`).test(word));
   if (asks("root") || asks("force-new-cluster")) return true;
@@ -51,11 +51,11 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
   const { root, "force-new-cluster": isForced, "skip-hash-check": skipHashCheck } = values;
   const [location, ...more] = parsed.positional;
   if (more.length > 0 || (location === undefined) !== isForced)
-    throw new AppError("cli.usage", isForced ? "--force-new-cluster takes no backup" : "name one backup");
+    throw new AppError("cli.usage", isForced ? "--force-new-cluster takes no backup" : "specify one backup");
   const files = machineFiles(root);
   const present = findSettings(files.settings);
   const isNew = present === undefined || (present.operation?.kind === "restore" && !present.operation.previous);
-  // The runtime may come from the environment, for every command alike.
+  // These never get the warning. The runtime may be set in the environment for all commands.
   const always = ["root", "runtime", "ignore-preflight-errors"];
   for (const flag of Object.keys(newMachineFlags))
     if (!isNew && given.has(flag) && !always.includes(flag))
@@ -88,7 +88,7 @@ export async function restoreOnMachine(argv: readonly string[], context: Command
 function summary({ join, before }: Restored): string {
   return `The cluster runs with this machine as its only control plane.${before === "" ? "" : ` Its previous store is in ${before}`}
 
-On each further control plane, after keelson reset if it was one before:
+To add a control plane, run this on the machine (after keelson reset, if it was a control plane before):
 
   ${join.controlPlane}
 `;

@@ -1,4 +1,4 @@
-// `keelson token`: who may join. Tokens are Secrets, as kubeadm makes them.
+// `keelson token`: manages bootstrap tokens. They are Secrets in kubeadm's format.
 import { AppError } from "@keelson/base";
 import {
   createToken,
@@ -20,28 +20,36 @@ import type { Command } from "../../command.ts";
 
 const createFlags = {
   ...rootFlag,
-  ttl: { kind: "duration", default: 86_400_000, help: "how long it is good; 0: for ever" },
-  description: { kind: "string", default: "made by keelson token create", help: "what it is for" },
-  groups: { kind: "list", default: [], help: "groups of its holders; default: those that may join" },
-  usages: { kind: "list", default: ["signing", "authentication"], help: "what it is good for" },
+  ttl: { kind: "duration", default: 86_400_000, help: "time until the token expires; 0 means never" },
+  description: { kind: "string", default: "created by keelson token create", help: "description of the token" },
+  groups: {
+    kind: "list",
+    default: [],
+    help: "extra groups that the token authenticates as (default: the group that may join)",
+  },
+  usages: { kind: "list", default: ["signing", "authentication"], help: "ways in which the token can be used" },
   "certificate-key": {
     kind: "string",
     default: undefined,
-    help: "key for joining control-plane machines: 64 hexadecimal digits, or new",
+    help: "key for joining control planes: 64 hexadecimal digits, or new to generate one; prints the join command",
   },
-  "print-join-command": { kind: "bool", default: false, help: "print what to type on the machine that joins" },
+  "print-join-command": {
+    kind: "bool",
+    default: false,
+    help: "print the full keelson join command instead of only the token",
+  },
 } as const satisfies FlagSpec;
 
 export const tokenCreateCommand: Command = {
   name: "token create",
-  summary: "make a token with which machines join",
-  help: `keelson token create [TOKEN]: let further machines join.\n\n${flagsHelp(createFlags)}`,
+  summary: "create a bootstrap token for joining machines",
+  help: `keelson token create [TOKEN]: create a bootstrap token for keelson join. Without TOKEN a random one is generated.\n\n${flagsHelp(createFlags)}`,
   flags: createFlags,
   run: async (argv, context) => {
     const parsed = parseFlags(createFlags, { argv });
     if (!parsed.ok) throw new AppError("cli.usage", parsed.problems.join("; "));
     const { values, positional } = parsed;
-    if (positional.length > 1) throw new AppError("cli.usage", "name at most one token");
+    if (positional.length > 1) throw new AppError("cli.usage", "specify at most one token");
     const files = machineFiles(values.root);
     const settings = loadSettings(files.settings);
     const token = positional[0] === undefined ? newJoinToken() : parseJoinToken(positional[0]);
@@ -61,8 +69,8 @@ export const tokenCreateCommand: Command = {
 
 export const tokenListCommand: Command = {
   name: "token list",
-  summary: "list the tokens with which machines join",
-  help: `keelson token list: tokens, how long they are good and what for.\n\n${flagsHelp(rootFlag)}`,
+  summary: "list bootstrap tokens",
+  help: `keelson token list: list bootstrap tokens with their expiry and usages.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const { files } = rootOf(argv);
@@ -98,14 +106,14 @@ export const tokenListCommand: Command = {
 
 export const tokenDeleteCommand: Command = {
   name: "token delete",
-  summary: "make a token worthless",
-  help: `keelson token delete ID: the part before the dot is enough.\n\n${flagsHelp(rootFlag)}`,
+  summary: "delete a bootstrap token",
+  help: `keelson token delete ID: delete a bootstrap token. Give the whole token or its ID, the part before the dot.\n\n${flagsHelp(rootFlag)}`,
   flags: rootFlag,
   run: async (argv, context) => {
     const { files, positional } = rootOf(argv);
-    if (positional.length === 0) throw new AppError("cli.usage", "name a token");
+    if (positional.length === 0) throw new AppError("cli.usage", "specify a token");
     const ids = await withAdmin(files, (client) => deleteTokens(client, positional));
-    for (const id of ids) context.out(`token ${id} is worthless now\n`);
+    for (const id of ids) context.out(`bootstrap token ${id} deleted\n`);
     return 0;
   },
 };

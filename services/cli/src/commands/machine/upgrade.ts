@@ -1,4 +1,4 @@
-// `keelson upgrade`: after the new release was installed on this machine.
+// `keelson upgrade`: restarts this machine with the installed release.
 import { machineFiles, rootFlag, upgradeMachine } from "@keelson/machine";
 import { flagsHelp } from "@keelson/process";
 import type { Command } from "../../command.ts";
@@ -6,9 +6,10 @@ import { readWords } from "./machine.ts";
 
 export const upgradeCommand: Command = {
   name: "upgrade",
-  summary: "go on with the release that is installed now, on this machine",
-  help: `keelson upgrade: install the new release on this machine, then run this; then the next machine. It refuses while another
-control-plane machine is away or being upgraded. The way back is the same with the old release.
+  summary: "restart this machine's processes with the installed release",
+  help: `keelson upgrade: restart this machine's processes with the installed release. Install the new release first, and upgrade one machine
+at a time. The command fails while another control plane is down or being upgraded. To roll back, install the old release and
+run it again.
 
 ${flagsHelp(rootFlag)}`,
   flags: rootFlag,

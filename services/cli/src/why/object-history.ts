@@ -1,5 +1,5 @@
-// How an object came to be as it is: its own changes, and before them the chain of changes that led to its creation. Each
-// revision of the store knows who wrote it and which revision the writer acted on.
+// An object's history: its own changes, preceded by the chain of changes that led to its creation. Each store revision
+// records its writer and the revision that the writer acted on.
 import { AppError, text, utf8 } from "@keelson/base";
 import { builtinKinds, decodeStored, type JsonObject, parseStorageKey } from "@keelson/api";
 import type { Clock } from "@keelson/ports";
@@ -11,7 +11,7 @@ import { describeChange } from "./describe-change.ts";
 
 export type Step = {
   readonly revision: number;
-  /** Of the request, in ms since 1970; undefined where nobody noted it. */
+  /** The request time in Unix milliseconds; undefined when none was recorded. */
   readonly atMs: number | undefined;
   readonly who: string;
   /** `pods/web-1`. */
@@ -19,39 +19,41 @@ export type Step = {
   readonly did: string;
   /** Nothing but counts and conditions. */
   readonly isReport: boolean;
-  /** In the writer's words; empty when it gave none. */
+  /** The writer's stated reason; empty when it gave none. */
   readonly because: string;
 };
 
-/** Changes of the object itself that are told, and links of the chain that led to it. */
+/** Limits on the object's own changes, and on the length of the causal chain. */
 const changesMax = 40;
 const chainMax = 12;
 
-/** Oldest first. Undefined when nothing is known of the key. */
-export async function storyOf(
+/** Oldest first. Undefined when the key has no retained history. */
+export async function historyOf(
   client: ConnectedEtcdClient,
   clock: Clock,
   key: string,
 ): Promise<readonly Step[] | undefined> {
   const touched = await revisionsOf(client, clock, key);
   if (touched.length === 0) return undefined;
-  const own = (await storedRevisions(client, touched.slice(-changesMax))).map((record) => tell(record, key));
+  const own = (await storedRevisions(client, touched.slice(-changesMax))).map((record) =>
+    describeRevision(record, key),
+  );
   const [first] = own;
-  const chain: Told[] = [];
+  const chain: Described[] = [];
   for (let parent = first?.cause.parent ?? 0; parent > 0 && chain.length < chainMax;) {
     const [record] = await storedRevisions(client, [parent]);
     if (record === undefined) break;
-    const told = tell(record, undefined);
-    chain.unshift(told);
-    parent = told.cause.parent ?? 0;
+    const link = describeRevision(record, undefined);
+    chain.unshift(link);
+    parent = link.cause.parent ?? 0;
   }
   return [...chain, ...own].map(({ step }) => step);
 }
 
-type Told = { readonly step: Step; readonly cause: WriteCause };
+type Described = { readonly step: Step; readonly cause: WriteCause };
 
-/** The change of `key` in this revision, or of the object that it was about. */
-function tell(record: storepb.StoredRevision, key: string | undefined): Told {
+/** Describes the change to `key` in this revision, or else to the revision's main object. */
+function describeRevision(record: storepb.StoredRevision, key: string | undefined): Described {
   const cause = (record.cause.length === 0 ? {} : JSON.parse(text(record.cause))) as WriteCause;
   const event = record.events.find(({ kv }) => key !== undefined && text(keyOf(kv)) === key) ?? record.events[0];
   const after = event?.type === mvccpb.EventType.DELETE ? undefined : objectIn(event?.kv);
@@ -79,10 +81,10 @@ function keyOf(kv: mvccpb.KeyValue | undefined): Uint8Array {
 function objectIn(kv: mvccpb.KeyValue | undefined): JsonObject | undefined {
   if (kv === undefined) return undefined;
   const value = text(kv.value);
-  // Only the API server can read it; that it changed can be told.
+  // Only the API server can decrypt it, but the change can still be reported.
   if (value.startsWith("k8s:enc:")) return { "its encrypted value": value };
   const stored = decodeStored(kv.value);
-  return stored.ok ? stored.object : {}; // in a form that nobody knows: that it changed can still be told
+  return stored.ok ? stored.object : {}; // an unknown encoding: the change can still be reported
 }
 
 /** As kubectl names it; keys that hold no object stay as they are. */
@@ -94,7 +96,7 @@ function nameOf(key: string): string {
   return key;
 }
 
-/** Of the last object with this key: an earlier one of the same name has a story of its own. */
+/** Only of the latest object with this key, not of earlier objects with the same name. */
 async function revisionsOf(client: ConnectedEtcdClient, clock: Clock, key: string): Promise<readonly number[]> {
   const until = await client.revision();
   for (let startRevision = 1; ;) {
@@ -120,7 +122,7 @@ async function revisionsOf(client: ConnectedEtcdClient, clock: Clock, key: strin
     await scope.stop();
     if (end.kind === "stopped") return touched;
     if (end.revision < startRevision)
-      throw new AppError("cli.no-history", "the store does not say how far its history goes");
+      throw new AppError("cli.no-history", "the store did not report its oldest retained revision");
     startRevision = end.revision + 1;
   }
 }
