@@ -1,22 +1,22 @@
-// Machines as the kernel can play them: each has its own network, host name, mounts and files, and runs real containers. They
-// hang on one bridge in a network namespace without the world. What they are lies in a folder, so that each command finds
+// Machines made of kernel namespaces: each has its own network, host name, mounts and files, and runs real containers.
+// They share one bridge in an isolated network namespace. Their state is in a directory, so that each command finds
 // them again.
 import { spawnSync } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { machineNetwork } from "../../libs/local/src/machines/machine-network.ts";
-import { raiseBridge } from "../../libs/local/src/machines/machine-bridge.ts";
-import { type NodeMachine, onNode, switchOff, switchOn } from "../../libs/local/src/machines/node-machine.ts";
+import { ensureBridge } from "../../libs/local/src/machines/machine-bridge.ts";
+import { type NodeMachine, onNode, powerOff, powerOn } from "../../libs/local/src/machines/node-machine.ts";
 import { systemCommand } from "../../libs/local/src/machines/system-command.ts";
 
 const network = machineNetwork(0);
 
 export type RealMachine = {
   readonly name: string;
-  /** Its last number decides about its address. */
+  /** Determines the last octet of its address. */
   readonly place: number;
-  /** Words before a command that is to run there. */
+  /** The command prefix that runs a command on the machine. */
   readonly enter: readonly string[];
   readonly address: string;
 };
@@ -44,13 +44,14 @@ export class RealMachines {
     return found;
   }
 
-  /** Power on; at another place it has another address, and its files are those it had. */
+  /** Powers it on with its existing files. A different `place` gives it a different address. */
   async on(name: string, place = this.#placeOf(name)): Promise<RealMachine> {
-    raiseBridge(network);
+    ensureBridge(network);
     const machine = this.#node(name, place);
-    await switchOn(machine);
+    await powerOn(machine);
     const view = this.#view(name, place);
-    // What a node of a local cluster does not need: a folder for what it is, and a /run that is empty after each start.
+    // Unlike a local cluster's node, it needs its own /etc/keelson, and /run directories that are empty after each
+    // boot.
     const own = join(machine.dataDirectory, "etc/keelson");
     mkdirSync(own, { recursive: true });
     const [command = "", ...words] = view.enter;
@@ -66,9 +67,9 @@ export class RealMachines {
     return view;
   }
 
-  /** A power cut: nothing is told anything. */
+  /** A power cut: nothing shuts down gracefully. */
   async cut(name: string): Promise<void> {
-    await switchOff(this.#node(name, this.#placeOf(name)));
+    await powerOff(this.#node(name, this.#placeOf(name)));
   }
 
   /** Pulls its network cable, or puts it back. */
@@ -76,7 +77,10 @@ export class RealMachines {
     systemCommand("ip", "link", "set", this.#node(name, this.#placeOf(name)).network.link, state);
   }
 
-  /** Its disk too: put aside until the end, since the others write to the same one and would wait while it is emptied. */
+  /**
+   * Removes the machine with its disk. The files are only moved until the end, since deleting them would stall the
+   * other machines' writes.
+   */
   async lose(name: string): Promise<void> {
     await this.cut(name);
     renameSync(this.#node(name, 0).dataDirectory, join(this.#folder, `lost-${randomUUID()}`));
@@ -130,12 +134,12 @@ export class RealMachines {
 }
 
 /**
- * Each machine has a fair share of the processors, as if they were its own: one that starts does not starve the others. Where the
- * kernel has no such groups they take what they get.
+ * Gives each machine an equal CPU share, so that one that is starting does not starve the others. Without the cgroup
+ * CPU controller there is no such limit.
  */
 const ownProcessors = `own=/sys/fs/cgroup/cpu$0/system; mkdir -p $own 2>/dev/null && echo $$ >$own/tasks; exec "$@"`;
 
-/** Starts this command again in a network namespace of that name, which is made when it is missing. */
+/** Re-executes this command in the named network namespace, which is created if it is missing. */
 export function enterWorldless(namespace: string): boolean {
   if (process.env["KEELSON_WORLDLESS"] === namespace) return true;
   if (!existsSync(`/run/netns/${namespace}`)) {

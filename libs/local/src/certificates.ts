@@ -24,7 +24,7 @@ export async function ensureCertificates(identity: ClusterIdentity, layout: Layo
   certificatesOf(identity, layout).publish?.();
 }
 
-/** Where the certificates of API servers and kubelets are valid. */
+/** The addresses that the serving certificates of API servers and kubelets must cover. */
 function servingAddresses({ options }: ClusterIdentity): ServingAddresses | undefined {
   if (options.network === undefined) return undefined;
   const { apiServiceAddress, gateway, nodeAddress } = machineNetwork(options.network);

@@ -3,7 +3,7 @@ import { ports } from "./layout.ts";
 import { hasKubelets } from "./node-processes.ts";
 import type { ClusterOptions } from "./options.ts";
 
-/** Of nodes with a process, and so with a certificate, of their own. */
+/** The nodes that have their own kubelet, and therefore their own certificate. */
 export function nodeNames(options: ClusterOptions): string[] {
   return Array.from({ length: hasKubelets(options) ? options.nodes : 0 }, (_, i) => `node-${i + 1}`);
 }

@@ -1,4 +1,4 @@
-// The identity of a data directory: which cluster lives there and with which options it was made.
+// The identity of a data directory: its cluster, and the options that it was created with.
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -13,7 +13,7 @@ export type ClusterIdentity = {
   readonly options: ClusterOptions;
 };
 
-/** Flags by the option they set; a directory keeps the values it was made with. */
+/** The flag of each option that cannot change after the directory is created. */
 const fixedFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   "port-base": "portBase",
   "store-members": "storeMembers",
@@ -23,8 +23,8 @@ const fixedFlags: Readonly<Record<string, keyof ClusterOptions>> = {
 };
 
 /**
- * Reads the identity of a data directory, or makes a new one. Throws AppError `local.other-cluster` when a flag
- * asks for something the directory was not made with. `choose` says what the nodes of a new cluster run.
+ * Reads the identity of a data directory, or creates one. Throws AppError `local.other-cluster` when a flag conflicts
+ * with the stored options. `choose` selects the node runtime of a new cluster.
  */
 export function loadOrCreateIdentity(
   file: string,
@@ -49,13 +49,13 @@ export function loadOrCreateIdentity(
   }
   for (const [flag, option] of Object.entries(fixedFlags)) {
     if (request.given.has(flag) && known.options[option] !== request.cluster[option]) {
-      throw otherCluster(file, `was made with --${flag} ${String(known.options[option])}`);
+      throw otherCluster(file, `was created with --${flag} ${String(known.options[option])}`);
     }
   }
   if (request.given.has("runtime") && request.runtime !== "auto" && request.runtime !== known.options.runtime)
-    throw otherCluster(file, `was made with --runtime ${known.options.runtime}`);
+    throw otherCluster(file, `was created with --runtime ${known.options.runtime}`);
   const options = { ...known.options };
-  for (const [flag, option] of Object.entries(growableFlags)) {
+  for (const [flag, option] of Object.entries(mutableFlags)) {
     if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });
   }
   const identity = { ...known, options };
@@ -67,8 +67,8 @@ export function newToken(): string {
   return `keelson-${randomBytes(6).toString("hex")}`;
 }
 
-/** What may change from one start to the next. */
-const growableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
+/** Options that may change between starts. */
+const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   "nats-servers": "natsServers",
   apiservers: "apiservers",
   schedulers: "schedulers",

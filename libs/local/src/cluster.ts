@@ -1,5 +1,5 @@
-// Brings a local cluster up from its data directory and keeps it: identity, certificates, configuration files,
-// the supervised processes, the load balancer and the control socket. `keelson up` is a thin shell around it.
+// Starts and runs a local cluster from its data directory: identity, certificates, configuration files, the supervised
+// processes, the load balancer and the control socket. `keelson up` is a thin wrapper around it.
 import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
 import { dirname } from "node:path";
@@ -26,9 +26,9 @@ import { ports, portsInUse } from "./layout.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { chooseRuntime } from "./machines/choose-runtime.ts";
 import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
-import { raiseBridge } from "./machines/machine-bridge.ts";
+import { ensureBridge } from "./machines/machine-bridge.ts";
 import { createNodeControl } from "./machines/node-control.ts";
-import { type RealNodes, realNodesOf, switchOffAll, switchOnAll } from "./machines/real-nodes.ts";
+import { type RealNodes, realNodesOf, powerOffAll, powerOnAll } from "./machines/real-nodes.ts";
 import { reachableMirror } from "./machines/registry-mirror.ts";
 import { writeNatsConfigs } from "./write-nats-configs.ts";
 import type { UpRequest } from "./options.ts";
@@ -63,7 +63,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     return choice;
   });
   const left = await clearCluster(dataDir);
-  if (left.length > 0) hooks.onStep(`stopped what an earlier run left behind: ${left.join(", ")}`);
+  if (left.length > 0) hooks.onStep(`stopped leftover processes of an earlier run: ${left.join(", ")}`);
   await requireFreePorts(identity);
   for (const directory of [dirname(layout.processesFile), dirname(layout.controlSocket)]) {
     mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -78,19 +78,19 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const { realNodes } = nodes;
   const specs = processTable({ identity, layout, natsServer, otlpEndpoint: request.otlpEndpoint, realNodes });
   const supervisor = createSupervisor(specs, layout.processesFile);
-  const front = identity.options.storeOnly
+  const loadBalancer = identity.options.storeOnly
     ? undefined
-    : await serveFront(ports.front(identity.options), backends(identity, supervisor));
+    : await serveFront(ports.loadBalancer(identity.options), backends(identity, supervisor));
   const renewal = keepRenewed(() => ensureCertificates(identity, layout, Date.now()));
   const natsFiles = ["nats-server.crt", "nats-server.key", "nats-ca.crt"].map(layout.pki);
-  const stopTelling = tellNatsServers(supervisor, natsFiles);
+  const stopReloading = tellNatsServers(supervisor, natsFiles);
   const forwarding = realNodes === undefined ? undefined : keepBridgeForwarded(realNodes.network);
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     renewal.stop();
-    stopTelling();
+    stopReloading();
     ended ??= Promise.all([supervisor.stop(), forwarding?.stop()]).then(() =>
-      realNodes === undefined ? undefined : switchOffAll(realNodes),
+      realNodes === undefined ? undefined : powerOffAll(realNodes),
     );
     return ended;
   };
@@ -98,7 +98,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const stop = (): Promise<void> => {
     stopped ??= end().then(() => {
       nodes.relay?.close();
-      front?.close();
+      loadBalancer?.close();
       control.close();
       rmSync(layout.controlSocket, { force: true });
     });
@@ -132,7 +132,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
 
 type PreparedNodes = { readonly realNodes: RealNodes | undefined; readonly relay: Server | undefined };
 
-/** Switches real nodes on; nothing to do for simulated ones. */
+/** Powers on real nodes; simulated ones need nothing. */
 async function prepareNodes(
   identity: ClusterIdentity,
   layout: Layout,
@@ -143,11 +143,11 @@ async function prepareNodes(
   const images = await ensureImages(layout.data("images"), ["pause", "web"]);
   const realNodes = realNodesOf(identity, layout, images);
   if (realNodes === undefined) return { realNodes, relay: undefined };
-  raiseBridge(realNodes.network);
+  ensureBridge(realNodes.network);
   const mirror =
     request.registryMirror === undefined ? undefined : await reachableMirror(request.registryMirror, realNodes.network);
-  await switchOnAll(realNodes, mirror?.url);
-  hooks.onStep(`switched on ${realNodes.machines.length} nodes`);
+  await powerOnAll(realNodes, mirror?.url);
+  hooks.onStep(`powered on ${realNodes.machines.length} nodes`);
   return { realNodes, relay: mirror?.relay };
 }
 
@@ -159,7 +159,7 @@ async function prepare(
   const { options } = identity;
   const fresh = !existsSync(layout.pki("cluster-ca.crt"));
   await ensureCertificates(identity, layout, Date.now());
-  if (fresh) hooks.onStep("made the cluster's certificates");
+  if (fresh) hooks.onStep("generated the cluster's certificates");
   if (options.storeOnly) return { natsServer: undefined, warnings: [] };
   const binary = options.natsServers === 0 ? undefined : findNatsServer();
   if (binary === undefined) {

@@ -27,7 +27,7 @@ export function writeKubeconfigs(identity: ClusterIdentity, layout: Layout): voi
     writeWhole(file, text);
   };
   write(layout.adminKubeconfig, componentUsers.admin.commonName, "admin", [
-    `https://127.0.0.1:${ports.front(options)}`,
+    `https://127.0.0.1:${ports.loadBalancer(options)}`,
   ]);
   for (const component of ["scheduler", "controller-manager"] as const) {
     write(layout.run(`${component}.kubeconfig`), componentUsers[component].commonName, component, direct);
@@ -35,7 +35,7 @@ export function writeKubeconfigs(identity: ClusterIdentity, layout: Layout): voi
   for (const name of nodeNames(options)) {
     write(layout.run(`${name}.kubeconfig`), nodeUser(name).commonName, `node-${name}`, fromNodes);
   }
-  // One process acts for thousands of nodes, which no node's certificate allows.
+  // One process acts for thousands of nodes, which a node certificate would not allow.
   if (!hasKubelets(options)) write(layout.run("nodes.kubeconfig"), componentUsers.admin.commonName, "admin", direct);
   if (options.network === undefined) return;
   for (const component of ["proxy", "pod-network"] as const)

@@ -26,7 +26,7 @@ export async function describeCluster(described: Described): Promise<ClusterRepo
   return {
     dataDir: layout.dataDir,
     kubeconfig: options.storeOnly ? undefined : layout.adminKubeconfig,
-    server: options.storeOnly ? undefined : `https://127.0.0.1:${ports.front(options)}`,
+    server: options.storeOnly ? undefined : `https://127.0.0.1:${ports.loadBalancer(options)}`,
     apiservers: apiserverUrls(options),
     store: {
       endpoints: storeClientUrls(options),

@@ -2,13 +2,13 @@
 import { nodeProcesses } from "./node-processes.ts";
 import type { ClusterOptions } from "./options.ts";
 
-/** Processes of each add-on: so many, that one may go. */
-export const addOnCopies = 2;
+/** Replicas of each add-on, so that one can fail. */
+export const addOnReplicas = 2;
 
-/** Offsets from the port base. Each block leaves room for the largest count its option allows. */
+/** Offsets from the port base. Each block is sized for the largest count that its option allows. */
 export const ports = {
   /** The load balancer of the API servers: what kubeconfigs point at. */
-  front: (options: ClusterOptions): number => options.portBase,
+  loadBalancer: (options: ClusterOptions): number => options.portBase,
   storeClient: (options: ClusterOptions, member: number): number => options.portBase + 3 * member - 2,
   storePeer: (options: ClusterOptions, member: number): number => options.portBase + 3 * member - 1,
   storeMetrics: (options: ClusterOptions, member: number): number => options.portBase + 3 * member,
@@ -37,7 +37,7 @@ export function portsInUse(options: ClusterOptions): readonly { readonly port: n
   };
   each(options.storeMembers, "store", ports.storeClient, ports.storePeer, ports.storeMetrics);
   if (options.storeOnly) return used;
-  used.push({ port: ports.front(options), user: "front" });
+  used.push({ port: ports.loadBalancer(options), user: "load balancer" });
   each(options.apiservers, "apiserver", ports.apiserver, ports.apiserverHealth);
   each(options.natsServers, "nats", ports.natsClient, ports.natsRoute, ports.natsMonitor);
   each(options.schedulers, "scheduler", ports.schedulerHealth);
@@ -45,8 +45,8 @@ export function portsInUse(options: ClusterOptions): readonly { readonly port: n
   // Real nodes have addresses of their own.
   if (options.runtime === "hollow") each(nodeProcesses(options), "node", ports.nodeHealth);
   else {
-    each(addOnCopies, "dns", ports.dns, ports.dnsHealth);
-    each(addOnCopies, "ingress", ports.ingressHttp, ports.ingressHttps, ports.ingressHealth);
+    each(addOnReplicas, "dns", ports.dns, ports.dnsHealth);
+    each(addOnReplicas, "ingress", ports.ingressHttp, ports.ingressHttps, ports.ingressHealth);
   }
   return used;
 }

@@ -1,4 +1,4 @@
-// A cluster on one machine: what `keelson up` is made of.
+// A cluster on one machine: the implementation of `keelson up`.
 export { startCluster, type RunningCluster, type StartHooks } from "./cluster.ts";
 export {
   clearCluster,

@@ -1,11 +1,12 @@
-// How simulated nodes are spread over processes: a few have a kubelet each, thousands are played many to a process.
+// How simulated nodes are spread over processes: one kubelet each in small clusters, thousands per process in large
+// ones.
 
 type Nodes = { readonly nodes: number };
 
-/** A cluster of more nodes has them simulated as wholes, without kubelets. */
+/** In a larger cluster, whole nodes are simulated, without kubelets. */
 export const kubeletsMax = 40;
 
-/** What one process of whole nodes plays. */
+/** How many nodes one such process simulates. */
 export const nodesPerProcess = 5_000;
 
 export function hasKubelets({ nodes }: Nodes): boolean {

@@ -1,5 +1,5 @@
-// What `keelson up` can be asked for, and the defaults. A cluster's options are written into its data directory
-// on the first start; later starts of the same directory use them again.
+// The options of `keelson up`, and their defaults. They are stored in the data directory on the first start, and reused
+// on later starts.
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
 import { kubeletsMax } from "./node-processes.ts";
@@ -8,20 +8,38 @@ import { kubeletsMax } from "./node-processes.ts";
 export const historyDefaultMs = 86_400_000;
 
 export const upFlags = {
-  detach: { kind: "bool", default: false, help: "return when every component is ready" },
-  "data-dir": { kind: "string", default: usualDataDir, help: "where the cluster keeps everything it writes" },
-  "port-base": { kind: "int", default: 7400, min: 1024, max: 65_336, help: "every port lies in N … N+199" },
-  "store-members": { kind: "int", default: 3, min: 1, max: 7, help: "members of the replicated store" },
-  "nats-servers": { kind: "int", default: 3, min: 0, max: 5, help: "servers of the event log; 0 runs without" },
-  apiservers: { kind: "int", default: 2, min: 1, max: 5, help: "API servers" },
-  schedulers: { kind: "int", default: 2, min: 1, max: 5, help: "schedulers, one of them active" },
-  "controller-managers": { kind: "int", default: 2, min: 1, max: 5, help: "controller managers, one of them active" },
+  detach: { kind: "bool", default: false, help: "run in the background, and return when every component is ready" },
+  "data-dir": { kind: "string", default: usualDataDir, help: "directory for all of the cluster's files" },
+  "port-base": {
+    kind: "int",
+    default: 7400,
+    min: 1024,
+    max: 65_336,
+    help: "first port to use; all ports are in the range N … N+199",
+  },
+  "store-members": { kind: "int", default: 3, min: 1, max: 7, help: "number of store members" },
+  "nats-servers": {
+    kind: "int",
+    default: 3,
+    min: 0,
+    max: 5,
+    help: "number of NATS servers for the event log; 0 disables it",
+  },
+  apiservers: { kind: "int", default: 2, min: 1, max: 5, help: "number of API servers" },
+  schedulers: { kind: "int", default: 2, min: 1, max: 5, help: "number of schedulers; one is the leader" },
+  "controller-managers": {
+    kind: "int",
+    default: 2,
+    min: 1,
+    max: 5,
+    help: "number of controller managers; one is the leader",
+  },
   nodes: {
     kind: "int",
     default: 3,
     min: 0,
     max: 10_000,
-    help: `nodes; more than ${kubeletsMax} are simulated without kubelets: their pods run, nobody can look into them`,
+    help: `number of nodes; above ${kubeletsMax} they are simulated without kubelets, so there are no pod logs or exec`,
   },
   runtime: {
     kind: "string",
@@ -33,12 +51,12 @@ export const upFlags = {
   "registry-mirror": {
     kind: "string",
     default: undefined,
-    help: "URL of the registry that nodes pull every image from; for containerd",
+    help: "URL of a registry mirror for all image pulls (containerd only)",
   },
   history: {
     kind: "duration",
     default: historyDefaultMs,
-    help: "how long every state of the cluster can be read; 0 keeps all",
+    help: "how long old revisions are kept; 0 keeps all",
   },
   "insecure-store": { kind: "bool", default: false, help: "serve the store without TLS (for etcdctl experiments)" },
   "otlp-endpoint": {
@@ -53,7 +71,7 @@ export const upFlags = {
 /** `hollow`: simulated containers. */
 export type NodeRuntime = "hollow" | "containerd";
 
-/** Options that make a cluster what it is; stored in its data directory. */
+/** The options that define a cluster; stored in its data directory. */
 export type ClusterOptions = {
   readonly portBase: number;
   readonly storeMembers: number;
@@ -65,7 +83,7 @@ export type ClusterOptions = {
   readonly runtime: NodeRuntime;
   /** Number of this cluster's network on the machine; only with real containers. */
   readonly network?: number;
-  /** How long old revisions are kept, ms; 0: for ever. Absent in directories of earlier versions. */
+  /** How long old revisions are kept, in ms; 0 keeps all. Absent in directories of earlier versions. */
   readonly historyMs?: number | undefined;
   readonly insecureStore: boolean;
   /** True for `keelson store up`: nothing but the store. */
@@ -80,9 +98,9 @@ export type UpRequest = {
   readonly otlpEndpoint: string | undefined;
   /** Whether real containers are wanted; `auto`: where the machine can. */
   readonly runtime?: "auto" | NodeRuntime | undefined;
-  /** Where nodes pull every image from, whatever its name says. */
+  /** The registry for all image pulls, whichever registry the image name has. */
   readonly registryMirror?: string | undefined;
-  /** Names of flags that were given; a known data directory only accepts the values it was made with. */
+  /** Names of the flags that were given. For an existing data directory they must match the stored values. */
   readonly given: ReadonlySet<string>;
 };
 
@@ -131,11 +149,17 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
 }
 
 export const storeUpFlags = {
-  members: { kind: "int", default: 3, min: 1, max: 7, help: "members" },
-  "port-base": { kind: "int", default: 7400, min: 1024, max: 65_336, help: "every port lies in N … N+199" },
-  "data-dir": { kind: "string", default: usualDataDir, help: "where the store keeps everything it writes" },
-  insecure: { kind: "bool", default: false, help: "no TLS" },
-  detach: { kind: "bool", default: false, help: "return when every member is ready" },
+  members: { kind: "int", default: 3, min: 1, max: 7, help: "number of members" },
+  "port-base": {
+    kind: "int",
+    default: 7400,
+    min: 1024,
+    max: 65_336,
+    help: "first port to use; all ports are in the range N … N+199",
+  },
+  "data-dir": { kind: "string", default: usualDataDir, help: "directory for all of the store's files" },
+  insecure: { kind: "bool", default: false, help: "serve without TLS" },
+  detach: { kind: "bool", default: false, help: "run in the background, and return when every member is ready" },
   json: { kind: "bool", default: false, help: "print one JSON object instead of text" },
 } as const satisfies FlagSpec;
 

@@ -1,5 +1,5 @@
-// Puts the state of a backup into a cluster that is down. Its members begin a new store with it; certificates, nodes and
-// ports stay. What they held before is kept beside it.
+// Restores a backup into a local cluster that is down. The members start a new store from it; certificates, nodes and
+// ports are unchanged. The previous data is kept next to the new.
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { AppError } from "@keelson/base";
 import { layoutOf } from "@keelson/supervisor";
@@ -16,8 +16,8 @@ export type MemberToRestore = {
 };
 
 /**
- * `restore` makes one member's directory, which does not exist yet. Nothing of the old state moves before all are made.
- * Resolves with the directories that hold the old state.
+ * `restore` creates one member's directory. The old state is not moved until all directories are created. Resolves with
+ * the directories that hold the old state.
  */
 export async function restoreCluster(
   dataDir: string,

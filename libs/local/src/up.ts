@@ -1,4 +1,4 @@
-// What everyday commands need of a cluster: its options, its files and the client of its control socket. Only the process that
+// A small entry point for CLI commands: a cluster's options, files and control socket client. Only the process that
 // becomes the supervisor loads cluster.ts.
 export {
   askControl,

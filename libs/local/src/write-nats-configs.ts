@@ -1,5 +1,5 @@
-// Writes what the event log's servers of a local cluster need: one configuration per server and one seed file per
-// class of service. Seeds are kept when they exist, so that services and servers restarted at different times agree.
+// Writes a local cluster's NATS files: one configuration per server and one seed file per NATS user. Existing seeds are
+// kept, so that services and servers restarted at different times agree.
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import type { Layout } from "@keelson/supervisor";
 import { natsConfig, natsUserClasses } from "@keelson/components";

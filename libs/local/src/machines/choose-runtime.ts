@@ -1,4 +1,5 @@
-// What a new cluster's nodes run: real containers where this machine can, simulated ones elsewhere.
+// Chooses the node runtime of a new cluster: real containers where this machine supports them, otherwise simulated
+// ones.
 import { AppError } from "@keelson/base";
 import { whyNoContainers } from "@keelson/components";
 import { hasKubelets, kubeletsMax } from "../node-processes.ts";
@@ -7,11 +8,11 @@ import { rangesInUse } from "./machine-bridge.ts";
 import { freeNetwork } from "./machine-network.ts";
 
 export type RuntimeChoice = Pick<ClusterOptions, "runtime" | "network"> & {
-  /** Why the nodes are simulated although nobody asked for that, and what would change it. */
+  /** Why the nodes are simulated although that was not requested, and how to fix it. */
   readonly note?: string;
 };
 
-/** Throws AppError `local.no-containers` when real ones were asked for and cannot be had. */
+/** Throws AppError `local.no-containers` when real containers were requested and are not possible. */
 export function chooseRuntime({ runtime = "hollow", cluster }: UpRequest): RuntimeChoice {
   if (runtime === "hollow" || cluster.storeOnly || cluster.nodes === 0) return { runtime: "hollow" };
   if (!hasKubelets(cluster)) {
@@ -22,7 +23,7 @@ export function chooseRuntime({ runtime = "hollow", cluster }: UpRequest): Runti
   const network = freeNetwork(rangesInUse());
   const problem =
     whyNoContainers() ??
-    (network === undefined ? "every network that nodes could have is in use on this machine" : undefined);
+    (network === undefined ? "every address range available for nodes is already in use on this machine" : undefined);
   if (problem === undefined && network !== undefined) return { runtime: "containerd", network };
   if (runtime === "containerd") throw new AppError("local.no-containers", problem ?? "");
   return { runtime: "hollow", note: `nodes are simulated and run no programs; ${problem}` };

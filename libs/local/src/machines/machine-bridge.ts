@@ -1,5 +1,5 @@
-// The link between a machine and the nodes of its cluster, and their way out: what leaves for the world carries the
-// machine's address. One nft table of its own, so that no other firewall rule is touched.
+// The bridge between the host and its cluster's nodes, and their egress: outbound traffic is masqueraded to the host's
+// address. It uses a separate nftables table, so that no other firewall rule is touched.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { AppError } from "@keelson/base";
@@ -8,16 +8,17 @@ import { attempt, systemCommand } from "./system-command.ts";
 
 const forwarding = "/proc/sys/net/ipv4/ip_forward";
 
-/** Makes the bridge, or brings one that is there up to date. */
-export function raiseBridge(network: MachineNetwork): void {
+/** Creates the bridge, or updates an existing one. */
+export function ensureBridge(network: MachineNetwork): void {
   const { bridge, gateway } = network;
   attempt("ip", "link", "add", bridge, "type", "bridge");
   systemCommand("ip", "address", "replace", `${gateway}/24`, "dev", bridge);
   systemCommand("ip", "link", "set", bridge, "up");
   if (readFileSync(forwarding, "utf8").trim() !== "1") writeFileSync(forwarding, "1");
-  // Addresses of Services mean something on nodes only. Without this a typing mistake would send them to the world.
+  // Service addresses are only valid on nodes. Without this route, the host would send such traffic to its default
+  // gateway.
   systemCommand("ip", "route", "replace", "unreachable", network.serviceCidr);
-  const loaded = spawnSync("nft", ["-f", "-"], { input: wayOut(network), encoding: "utf8" });
+  const loaded = spawnSync("nft", ["-f", "-"], { input: egressRules(network), encoding: "utf8" });
   if (loaded.status !== 0) throw new AppError("machine.command", `nft: ${loaded.error?.message ?? loaded.stderr}`);
 }
 
@@ -27,12 +28,12 @@ export function removeBridge({ bridge, serviceCidr }: MachineNetwork): void {
   attempt("ip", "link", "delete", bridge);
 }
 
-function wayOut({ bridge, nodeCidr, podCidr }: MachineNetwork): string {
+function egressRules({ bridge, nodeCidr, podCidr }: MachineNetwork): string {
   return `
 table ip ${bridge}
 delete table ip ${bridge}
 table ip ${bridge} {
-  chain way-out {
+  chain egress {
     type nat hook postrouting priority srcnat;
     ip saddr { ${nodeCidr}, ${podCidr} } oifname != "${bridge}" masquerade
   }

@@ -1,5 +1,5 @@
-// The addresses of a cluster whose nodes are network namespaces of one machine. Several clusters run side by side, so
-// each has a number of its own that every address follows from. Pure arithmetic.
+// The addresses of a cluster whose nodes are network namespaces on one machine. Several clusters can run side by side,
+// so each has an index from which all its addresses are derived. Pure.
 
 export type MachineNetwork = {
   /** The link that joins the machine and its nodes. */
@@ -53,7 +53,7 @@ function rangeOf(text: string): { readonly address: number; readonly length: num
   return { address, length: Number(match[5] ?? 32) };
 }
 
-/** The first cluster number of which no range meets one that is in use; undefined when there is none. */
+/** The first cluster index whose ranges overlap none in use; undefined when there is none. */
 export function freeNetwork(inUse: readonly string[]): number | undefined {
   for (let index = 0; index < machineNetworksMax; index++) {
     const { nodeCidr, podCidr, serviceCidr } = machineNetwork(index);

@@ -1,7 +1,8 @@
-// Nodes of a running cluster as wholes: `stop` is a power cut for everything that runs on one, `start` its next boot.
+// Controls whole nodes of a running cluster: `stop` is a power cut for everything on the node, and `start` boots it
+// again.
 import { AppError } from "@keelson/base";
 import type { NodeControl, ProcessAction, ProcessSpec, Supervisor } from "@keelson/supervisor";
-import { isOn, onNode, switchOff, switchOn } from "./node-machine.ts";
+import { isOn, onNode, powerOff, powerOn } from "./node-machine.ts";
 import type { RealNodes } from "./real-nodes.ts";
 
 export function createNodeControl(
@@ -34,13 +35,13 @@ export function createNodeControl(
       const all = (step: ProcessAction): readonly Promise<void>[] =>
         processesOf(name).map((process) => supervisor.act(step, process));
       if (action === "start") {
-        if (machine !== undefined) await switchOn(machine);
+        if (machine !== undefined) await powerOn(machine);
         await Promise.all(all("start"));
         return;
       }
       // In one tick: `kill` leaves no time to clean up, and `stop` prevents the restart and waits for the exit.
       await Promise.all([...all("kill"), ...all("stop")]);
-      if (machine !== undefined) await switchOff(machine);
+      if (machine !== undefined) await powerOff(machine);
     },
   };
 }

@@ -1,7 +1,6 @@
-// A node of a local cluster: a machine of its own as far as containers can tell. It has its own network, host name and
-// mounts, so that a runtime, a kubelet and their files stand where they stand on any host, and several nodes fit on one
-// machine. What it is made of lives in the kernel: three namespaces, held by files under /run. Switching it off ends
-// every process in it and takes its mounts and links with it.
+// A node of a local cluster, which looks like a separate machine to containers. It has its own network, UTS and mount
+// namespaces, pinned by files under /run, so the runtime and the kubelet use their usual paths and several nodes fit on
+// one host. Powering it off kills all its processes and removes its mounts and links.
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { nodeResolvConf } from "./resolv-conf.ts";
@@ -10,23 +9,23 @@ import { attempt, systemCommand } from "./system-command.ts";
 
 export type NodeMachine = {
   readonly name: string;
-  /** Where the kernel's handles on it are; goes with the machine's next start. */
+  /** Holds the namespace files; it does not survive a reboot of the host. */
   readonly runDirectory: string;
   /** What outlives a restart: images, volumes, logs. */
   readonly dataDirectory: string;
-  /** Below which all its containers run. */
+  /** The parent cgroup of all its containers. */
   readonly cgroupRoot: string;
   readonly network: {
     readonly bridge: string;
     readonly gateway: string;
     readonly address: string;
-    /** Name of the link's end on the machine's side; at most 15 characters. */
+    /** The host end of its veth pair; at most 15 characters. */
     readonly link: string;
     readonly podCidr: string;
   };
 };
 
-/** Folders of a host that each node has for itself. The data directory keeps them. */
+/** Host directories of which each node has its own copy, stored in the data directory. */
 const ownFolders = [
   "/etc/cni/net.d",
   "/etc/containerd",
@@ -40,7 +39,7 @@ const ownFolders = [
 ] as const;
 
 /** $1: name, $2: data directory, $3: run directory; then the folders. */
-const furnish = `
+const setupScript = `
 set -e
 name=$1 data=$2 run=$3
 shift 3
@@ -56,7 +55,7 @@ for folder in "$@"; do
 done
 `;
 
-/** The words to put before a command that is to run on the node. */
+/** The command prefix that runs a command on the node. */
 export function onNode({ runDirectory }: NodeMachine): readonly string[] {
   const handle = (kind: string): string => `--${kind}=${join(runDirectory, "ns", kind)}`;
   return ["nsenter", handle("mount"), handle("uts"), handle("net"), "--"];
@@ -66,23 +65,26 @@ export function isOn({ runDirectory }: NodeMachine): boolean {
   return existsSync(join(runDirectory, "ns", "on"));
 }
 
-/** Makes the node, as after a power cut: nothing runs on it, its disk is as it was. Throws AppError `machine.command`. */
-export async function switchOn(machine: NodeMachine): Promise<void> {
+/**
+ * Creates the node as after a power cut: nothing is running, and its disk is unchanged. Throws AppError
+ * `machine.command`.
+ */
+export async function powerOn(machine: NodeMachine): Promise<void> {
   if (isOn(machine)) return;
-  await switchOff(machine);
+  await powerOff(machine);
   const { name, runDirectory, dataDirectory, network } = machine;
   const handles = join(runDirectory, "ns");
   mkdirSync(join(runDirectory, "containerd"), { recursive: true, mode: 0o711 });
   mkdirSync(handles, { recursive: true });
   mkdirSync(dataDirectory, { recursive: true });
   writeFileSync(join(dataDirectory, "resolv.conf"), nodeResolvConf());
-  // A namespace of mounts cannot be held by a file that would be copied into it.
+  // A mount namespace cannot be pinned by a file on a mount that propagates into it.
   systemCommand("mount", "--bind", handles, handles);
   systemCommand("mount", "--make-private", handles);
   for (const kind of ["mount", "uts", "net"]) writeFileSync(join(handles, kind), "");
   const unshare = ["mount", "uts", "net"].map((kind) => `--${kind}=${join(handles, kind)}`);
   const folders = ["sh", name, dataDirectory, runDirectory, ...ownFolders];
-  systemCommand("unshare", ...unshare, "--propagation", "private", "sh", "-c", furnish, ...folders);
+  systemCommand("unshare", ...unshare, "--propagation", "private", "sh", "-c", setupScript, ...folders);
   const net = join(handles, "net");
   const inside = (...words: string[]): void => systemCommand("nsenter", `--net=${net}`, "--", "ip", ...words);
   systemCommand("ip", "link", "add", network.link, "type", "veth", "peer", "name", "eth0", "netns", net);
@@ -95,8 +97,8 @@ export async function switchOn(machine: NodeMachine): Promise<void> {
   writeFileSync(join(handles, "on"), "");
 }
 
-/** Ends everything on the node and gives back what the kernel holds of it. Works on what is half made, too. */
-export async function switchOff(
+/** Kills everything on the node and releases its kernel resources. Also works on a partly created node. */
+export async function powerOff(
   { runDirectory, cgroupRoot, network }: NodeMachine,
   ending: Ending = "power-cut",
 ): Promise<void> {

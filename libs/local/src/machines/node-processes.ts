@@ -1,15 +1,15 @@
-// Finds and ends what runs on a node: processes that see its mounts (runtime, kubelet, the shims of containers), and
-// everything below its control group (the containers). Neither depends on anybody having kept a list.
+// Finds and kills the processes of a node: those in its mount namespace (runtime, kubelet, container shims) and those
+// in its cgroup (the containers). Neither needs a recorded list of processes.
 import { existsSync, readdirSync, readFileSync, rmdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** What containers have to end by themselves before they are killed. */
+/** The grace period of containers between SIGTERM and SIGKILL. */
 const graceMs = 1_000;
 const killLimitMs = 5_000;
 const cgroupMounts = "/sys/fs/cgroup";
 
-export type NodeTraces = {
+export type NodeHandles = {
   /** File that holds the node's mount namespace. */
   readonly mountHandle: string;
   readonly cgroupRoot: string;
@@ -18,7 +18,7 @@ export type NodeTraces = {
 /** `power-cut`: SIGKILL only. `shutdown`: containers get SIGTERM and a grace period first. */
 export type Ending = "power-cut" | "shutdown";
 
-export async function endProcesses(traces: NodeTraces, ending: Ending): Promise<void> {
+export async function endProcesses(traces: NodeHandles, ending: Ending): Promise<void> {
   const mounts = inodeOf(traces.mountHandle);
   const find = (): readonly number[] => processesOf(traces.cgroupRoot, mounts);
   if (find().length === 0) return;
@@ -50,7 +50,7 @@ function processesOf(cgroupRoot: string, mounts: number | undefined): readonly n
     );
 }
 
-/** Removes the node's control groups, deepest first, in every hierarchy. */
+/** Removes the node's cgroups, deepest first, in every hierarchy. */
 export function removeCgroups(cgroupRoot: string): void {
   const remove = (directory: string): void => {
     if (!existsSync(directory)) return;
@@ -59,7 +59,7 @@ export function removeCgroups(cgroupRoot: string): void {
     try {
       rmdirSync(directory);
     } catch {
-      // A process in it is still ending: the next start of the node removes it.
+      // A process in it is still exiting: the next start of the node removes it.
     }
   };
   if (!existsSync(cgroupMounts)) return;
@@ -71,7 +71,7 @@ function signal(pids: readonly number[], name: NodeJS.Signals): void {
     try {
       process.kill(pid, name);
     } catch {
-      // it has ended meanwhile
+      // it has already exited
     }
   }
 }

@@ -1,5 +1,5 @@
-// All nodes of a local cluster that run real containers: made before its processes start, taken away after they ended,
-// and also when nobody was left to do so.
+// The nodes of a local cluster that run real containers. They are created before its processes start and removed after
+// those exit, or later if the supervisor was killed.
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { AppError } from "@keelson/base";
@@ -9,7 +9,7 @@ import type { ClusterIdentity } from "../cluster-file.ts";
 import { removeBridgeForwarding } from "./bridge-forwarding.ts";
 import { removeBridge } from "./machine-bridge.ts";
 import { machineNetwork, type MachineNetwork } from "./machine-network.ts";
-import { switchOff, switchOn, type NodeMachine } from "./node-machine.ts";
+import { powerOff, powerOn, type NodeMachine } from "./node-machine.ts";
 import { removeCgroups } from "./node-processes.ts";
 
 export type RealNodes = {
@@ -17,13 +17,13 @@ export type RealNodes = {
   readonly machines: readonly NodeMachine[];
   /** Images that every node has from the start. */
   readonly images: readonly NodeImage[];
-  /** The one among them that answers HTTP with its pod's name, and its port. */
+  /** The preloaded image that responds to HTTP with its pod's name, and its port. */
   readonly sample: { readonly image: string; readonly port: number };
 };
 
 export type NodeImage = { readonly reference: string; readonly archive: string };
 
-/** The nodes of a cluster as they would be; undefined when its nodes are simulated. */
+/** Describes a cluster's nodes without creating them; undefined when they are simulated. */
 export function realNodesOf(
   identity: ClusterIdentity,
   layout: Layout,
@@ -52,20 +52,20 @@ export function realNodesOf(
   return { network, machines, images, sample: { image: web?.reference ?? "", port: 80 } };
 }
 
-/** Short, since sockets lie below it, and gone after a restart of the machine, as what it describes. */
+/** Short, because it contains sockets. Like the namespaces that it holds, it does not survive a reboot. */
 function runRoot({ token }: ClusterIdentity): string {
   return join("/run/keelson", token);
 }
 
-export async function switchOnAll(nodes: RealNodes, registryMirror: string | undefined): Promise<void> {
+export async function powerOnAll(nodes: RealNodes, registryMirror: string | undefined): Promise<void> {
   for (const machine of nodes.machines) {
     writeRuntimeConfig(nodes, machine, registryMirror);
-    await switchOn(machine);
+    await powerOn(machine);
   }
 }
 
-export async function switchOffAll({ network, machines }: RealNodes): Promise<void> {
-  await Promise.all(machines.map((machine) => switchOff(machine, "shutdown")));
+export async function powerOffAll({ network, machines }: RealNodes): Promise<void> {
+  await Promise.all(machines.map((machine) => powerOff(machine, "shutdown")));
   removeBridge(network);
   await removeBridgeForwarding(network);
   for (const machine of machines.slice(0, 1)) {
@@ -81,7 +81,7 @@ function writeRuntimeConfig({ images }: RealNodes, { dataDirectory }: NodeMachin
     throw new AppError("local.no-containers", "runc, the CNI plug-ins or the pause image are missing");
   const folder = join(dataDirectory, "etc/containerd");
   mkdirSync(join(folder, "certs.d", "_default"), { recursive: true });
-  // Containers of other users than root pass through it.
+  // Containers that do not run as root must be able to traverse it.
   chmodSync(dataDirectory, 0o711);
   writeFileSync(
     join(folder, "config.toml"),
@@ -95,12 +95,12 @@ function writeRuntimeConfig({ images }: RealNodes, { dataDirectory }: NodeMachin
   if (mirror !== undefined) writeFileSync(join(folder, "certs.d", "_default", "hosts.toml"), mirrorConfig(mirror));
 }
 
-/** Switches off what is left of a cluster's nodes in the kernel, also when its supervisor was killed. */
+/** Removes what is left of a cluster's nodes in the kernel, even if its supervisor was killed. */
 export async function clearNodes(identity: ClusterIdentity, layout: Layout): Promise<void> {
   const root = runRoot(identity);
   if (identity.options.runtime !== "containerd" || !existsSync(root)) return;
-  // There may have been more nodes than there are to be.
+  // An earlier run may have had more nodes.
   const nodes = Math.max(identity.options.nodes, ...readdirSync(root).map((name) => Number(name.replace("node-", ""))));
   const left = realNodesOf({ ...identity, options: { ...identity.options, nodes } }, layout, []);
-  if (left !== undefined) await switchOffAll(left);
+  if (left !== undefined) await powerOffAll(left);
 }

@@ -1,5 +1,5 @@
-// The registry that all pulls of a cluster go to. One on the machine's loopback is out of its nodes' reach: a relay on
-// the address that they know the machine by passes their connections on.
+// The registry mirror for all image pulls. Nodes cannot reach one on the host's loopback, so a relay on the bridge
+// address forwards their connections.
 import type { Server } from "node:net";
 import { serveFront } from "@keelson/supervisor";
 import type { MachineNetwork } from "./machine-network.ts";

@@ -1,7 +1,7 @@
-// The name servers that a node asks: those of the machine, as far as they can be reached from another network.
+// A node's resolv.conf: the host's name servers that are reachable from another network namespace.
 import { readFileSync } from "node:fs";
 
-/** The second is where systemd-resolved keeps the servers behind its own on loopback. */
+/** The second file lists the upstream servers behind systemd-resolved's loopback stub. */
 const candidates = ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"] as const;
 
 export function nodeResolvConf(read: (path: string) => string = textOf): string {
@@ -10,7 +10,7 @@ export function nodeResolvConf(read: (path: string) => string = textOf): string 
     const reachable = lines.filter((line) => !/^\s*nameserver\s+(127\.|::1)/.test(line));
     if (reachable.some((line) => /^\s*nameserver\s/.test(line))) return reachable.join("\n");
   }
-  return "# This machine names no server that its nodes could reach.\n";
+  return "# The host has no name server that its nodes can reach.\n";
 }
 
 function textOf(path: string): string {

@@ -1,5 +1,5 @@
-// Proves that a cluster keeps its history for as long as it was asked to, within a bound on the disk, and that only its store
-// forgets: its API servers leave that alone.
+// Proves that a cluster keeps its history for the requested time, within a disk limit, and that only the store compacts
+// it, not the API servers.
 import { expect, test } from "vitest";
 import { layoutOf } from "@keelson/supervisor";
 import { parseStoreUp, parseUp, type UpParse } from "../options.ts";

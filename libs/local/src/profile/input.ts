@@ -1,4 +1,4 @@
-// What the profile of a local cluster is computed from, and what its processes have in common.
+// The input of a local cluster's process profile, and the options that its processes share.
 import type { EventLogAccess, Instance, NatsUserClass } from "@keelson/components";
 import type { Layout } from "@keelson/supervisor";
 import { natsUrls } from "../cluster-addresses.ts";

@@ -11,7 +11,7 @@ import {
 } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { localDnsDomain } from "../cluster-addresses.ts";
-import { addOnCopies, ports } from "../layout.ts";
+import { addOnReplicas, ports } from "../layout.ts";
 import { onNode } from "../machines/node-machine.ts";
 import type { RealNodes } from "../machines/real-nodes.ts";
 import { numbered, onLoopback, type ProfileInput } from "./input.ts";
@@ -39,7 +39,7 @@ export function addOns(input: ProfileInput, { network }: RealNodes): readonly Pr
       httpsPort: ports.ingressHttps(options, index),
       externalIps: numbered(options.nodes, (i) => network.nodeAddress(i)),
     });
-  return [...numbered(addOnCopies, dns), ...numbered(addOnCopies, ingress)];
+  return [...numbered(addOnReplicas, dns), ...numbered(addOnReplicas, ingress)];
 }
 
 export function realNodes(input: ProfileInput, { machines, network, images }: RealNodes): readonly ProcessSpec[] {
