@@ -12,7 +12,7 @@ export type ApiserverOptions = {
   readonly serviceCidr: string;
   readonly dnsDomain: string;
   readonly storeUrls: readonly string[];
-  /** Members come and go, so it follows their list. */
+  /** Membership can change, so the API server syncs its endpoints from the member list. */
   readonly followsStoreMembers?: boolean;
   readonly storeTls: TlsFiles | undefined;
   readonly servingTls: TlsFiles;

@@ -63,7 +63,7 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
 export function environment(input: Pick<ProcessHome, "layout">): Record<string, string> {
   return {
     [ownerVariable]: input.layout.dataDir,
-    // Debian keeps programs that nodes need in folders that not everybody's PATH has.
+    // Debian installs programs that nodes need in directories that are not on every user's PATH.
     PATH: [process.env["PATH"] ?? "", "/usr/local/sbin", "/usr/sbin", "/sbin"].join(delimiter),
   };
 }

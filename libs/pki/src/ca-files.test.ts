@@ -1,5 +1,5 @@
-// Proves with real files that a cluster lives through eleven years: at every check each certificate is valid and
-// trusted, also by a program that has not reloaded the bundle yet; and that a power cut between two files is repaired.
+// Proves with real files over eleven simulated years that each certificate is always valid and trusted, even by a
+// program that has not reloaded the bundle yet, and that a power cut between two file writes is repaired.
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, connect, type TLSSocket } from "node:tls";
@@ -68,7 +68,7 @@ test("eleven years pass", async () => {
   expect(expirationsOf(certificates).authorities[0]?.endsMs).toBeGreaterThan(startMs + 16 * 365 * dayMs);
 });
 
-/** Of a time at which both CAs are trusted; the old one signs, then the new one. */
+/** Sets up a time at which both CAs are trusted; first the old one signs, then the new one. */
 async function bothTrusted(): Promise<void> {
   const nowMs = Date.now();
   await tick(nowMs - 8 * 365 * dayMs);

@@ -1,4 +1,4 @@
-// Renews a cluster's certificates for as long as it runs.
+// Renews a cluster's certificates periodically while it runs.
 
 /** Short, so that a corrected clock or a changed name takes effect soon. */
 const checkEveryMs = 60 * 1_000;

@@ -11,7 +11,7 @@ export type PkiLayout = {
   readonly serviceAccount: string;
   /** Tells the store's peers from its clients where one CA signs both. */
   readonly storePeerCommonName: string;
-  /** Who the API server is to the store. It may be a user of the store's authentication. */
+  /** The API server's identity towards the store. It may be a user in the store's authentication. */
   readonly storeClientCommonName: string;
   /** Default: the host's name. */
   readonly storeServerCommonName?: string;

@@ -36,11 +36,11 @@ export async function createCa(commonName: string, nowMs = Date.now()): Promise<
 }
 
 /**
- * A leaf certificate signed by `authority`, which it does not outlive. If `authority` holds a bundle, the issuer is the
+ * A leaf certificate signed by `ca`, which it does not outlive. If `ca` holds a bundle, the issuer is the
  * certificate that belongs to the key.
  */
-export async function issueCertificate(authority: KeyPair, subject: LeafSubject, nowMs = Date.now()): Promise<KeyPair> {
-  return (await import("./signing.ts")).issueCertificate(authority, subject, nowMs);
+export async function issueCertificate(ca: KeyPair, subject: LeafSubject, nowMs = Date.now()): Promise<KeyPair> {
+  return (await import("./signing.ts")).issueCertificate(ca, subject, nowMs);
 }
 
 /** A certificate for the name and key of `next`, signed by `old`: a path from the old CA to what the next one signs. */

@@ -1,4 +1,4 @@
-// Proves that a client is joined to one API server only, also when the first one that was asked refused.
+// Proves that a client is connected to only one API server, even when the first one refused the connection.
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo, type Server } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -10,7 +10,7 @@ const servers: Server[] = [];
 afterAll(() => servers.forEach((server) => server.close()));
 
 test("a connection goes on undisturbed after another server refused it", async () => {
-  const [closed = 0, front = 0] = await freePorts(2);
+  const [closed = 0, balancerPort = 0] = await freePorts(2);
   let connections = 0;
   const backend = createServer((socket) => {
     connections++;
@@ -21,11 +21,11 @@ test("a connection goes on undisturbed after another server refused it", async (
   const { port } = backend.address() as AddressInfo;
   servers.push(
     await serveFront(
-      front,
+      balancerPort,
       [closed, port].map((each) => ({ port: each, healthy: () => true })),
     ),
   );
-  const client = connect(front, "127.0.0.1");
+  const client = connect(balancerPort, "127.0.0.1");
   const heard: string[] = [];
   client.on("data", (chunk) => heard.push(String(chunk)));
   await once(client, "connect");

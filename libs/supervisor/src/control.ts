@@ -115,7 +115,12 @@ export function askControl(socketPath: string, method: "GET" | "POST", url: stri
       if (error instanceof AppError) reject(error);
       else if (notListening.has(error.code))
         reject(new AppError("control.not-running", "no cluster is running on this data directory", { cause: error }));
-      else reject(new AppError("control.unreachable", `cannot ask the cluster: ${messageOf(error)}`, { cause: error }));
+      else
+        reject(
+          new AppError("control.unreachable", `cannot connect to the cluster's supervisor: ${messageOf(error)}`, {
+            cause: error,
+          }),
+        );
     });
     call.end();
   });

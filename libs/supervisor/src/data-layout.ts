@@ -14,7 +14,7 @@ export type Layout = {
   readonly log: (process: string) => string;
   readonly data: (process: string) => string;
   readonly run: (name: string) => string;
-  /** A unix socket; elsewhere than `run` where that path is too long for one. */
+  /** The path of a unix socket; outside `run` when that path would be too long. */
   readonly socket: (name: string) => string;
 };
 

@@ -15,8 +15,8 @@ const machineSettings = "/etc/keelson/machine.json";
 const machineDataDir = "/var/lib/keelson";
 
 /**
- * The default data directory. An installed command may be run from anywhere, so it looks for its cluster
- * in the current folder if there is one, in that of the machine, or in the user's state folder.
+ * The default data directory. An installed command may be run from anywhere, so it uses the one in the current
+ * directory if that exists, then the machine's, then the user's state directory.
  */
 export const usualDataDir = findDataDir();
 

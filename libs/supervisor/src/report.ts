@@ -8,7 +8,7 @@ export type Role = "leader" | "standby" | "follower" | "";
 
 export type ProcessReport = ProcessState & {
   readonly role: Role;
-  /** Store revision a process has reached, where it follows the store. */
+  /** The store revision that the process has reached, if it follows the store. */
   readonly revision: number | undefined;
 };
 

@@ -84,7 +84,7 @@ test("a process waits until its dependency is ready, but not for ever", async ()
   await Promise.all([first.stop(), second.stop()]);
 });
 
-test("a process that cannot live says how it ended", async () => {
+test("a process that keeps failing reports its last exit", async () => {
   const { sample, until } = follow((onChange) => new SupervisedProcess(spec("process.exit(7)", 28991), onChange));
   sample.start();
   const state = await until(({ lastExit }) => lastExit !== undefined);
@@ -93,11 +93,11 @@ test("a process that cannot live says how it ended", async () => {
 });
 
 test("a process that refuses to start is quoted", async () => {
-  const script = 'process.stderr.write("keelson-sample: no room (disk.full)\\n"); process.exitCode = 1';
+  const script = 'process.stderr.write("keelson-sample: disk full (disk.full)\\n"); process.exitCode = 1';
   const { sample, until } = follow((onChange) => new SupervisedProcess(spec(script, 28992), onChange));
   sample.start();
   const state = await until(({ lastExit }) => lastExit !== undefined);
-  expect(state.lastExit).toBe("exit code 1: no room (disk.full)");
+  expect(state.lastExit).toBe("exit code 1: disk full (disk.full)");
   await sample.stop();
 });
 

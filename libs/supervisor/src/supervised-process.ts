@@ -1,5 +1,4 @@
-// One child process: started, watched, restarted with back-off when it dies by itself, left alone when it was
-// stopped on purpose.
+// One child process: started, probed, and restarted with back-off when it exits, unless it was stopped on purpose.
 import type { ChildProcess } from "node:child_process";
 import { journalTagOf, fatalMessage, spawnLogged } from "./logs/process-output.ts";
 import { probe } from "./probes.ts";
@@ -119,7 +118,7 @@ export class SupervisedProcess {
 
   #spawn(): void {
     const startedAt = performance.now();
-    // Its own group: Ctrl-C in the terminal reaches the supervisor only, which stops children in order.
+    // A separate process group, so that Ctrl-C reaches only the supervisor, which stops its children in order.
     const child = spawnLogged(this.spec, this.spec, true);
     this.#child = child;
     this.#lastExit = undefined;

@@ -13,13 +13,15 @@ export type Supervisor = {
   /** Starts everything, lower stages first. A process waits only briefly for its dependency, because services retry. */
   start(): void;
   /**
-   * Resolves when all wanted processes are ready. Rejects with AppError `local.not-ready` when for `timeoutMs` none more
-   * became ready, and with `local.refused` when one refuses its data again and again.
+   * Resolves when all wanted processes are ready. Rejects with AppError `local.not-ready` when no further process
+   * becomes ready for `timeoutMs`, and with `local.refused` when one repeatedly rejects its data.
    */
   allReady(timeoutMs: number): Promise<void>;
   /** One process by name; rejects with AppError `local.unknown-process`. */
   act(action: ProcessAction, name: string): Promise<void>;
-  /** Stops a process in order and starts it again, unless it is stopped meanwhile. Does not wait until it is ready. */
+  /**
+   * Stops a process gracefully and starts it again, unless it is stopped meanwhile. Does not wait until it is ready.
+   */
   restart(name: string): Promise<void>;
   /** Changes how a process is started from its next start on: another binary, other flags. */
   respec(name: string, change: (spec: ProcessSpec) => ProcessSpec): void;
@@ -151,6 +153,6 @@ function recordProcesses(file: string, states: readonly ProcessState[]): void {
     });
     renameSync(`${file}.new`, file);
   } catch {
-    // With the next change of a process it is tried again.
+    // It is retried at the next change of a process.
   }
 }

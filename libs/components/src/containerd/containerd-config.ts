@@ -4,7 +4,7 @@ export type ContainerdOptions = {
   readonly sandboxImage: string;
   readonly cniFolder: string;
   readonly runc: string;
-  /** The machine may not lower a process' chance to be killed when memory is short. */
+  /** True where the host does not allow lowering a process's OOM score. */
   readonly restrictOomScore: boolean;
   /** Default: containerd's own defaults. */
   readonly folders?: { readonly root: string; readonly state: string; readonly socket: string };
@@ -49,7 +49,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
 `;
 }
 
-/** Sends every pull to one registry, and nowhere else when it fails. */
+/** Sends every pull to one registry, with no fallback. */
 export function mirrorConfig(url: string): string {
   return `server = "${url}"
 

@@ -1,5 +1,5 @@
-// Whether this machine lets its root protect processes when memory is short (CAP_SYS_RESOURCE). Containers in
-// containers often may not; runc then fails for every pod unless containerd knows.
+// Whether root may lower OOM scores on this host (CAP_SYS_RESOURCE). Inside a container it often may not, and runc then
+// fails for every pod unless containerd is configured for that.
 import { readFileSync } from "node:fs";
 
 const capSysResource = 24n;

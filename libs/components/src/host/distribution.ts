@@ -26,7 +26,7 @@ const installers: Readonly<Record<Distribution, string>> = {
   unknown: "install",
 };
 
-/** By Debian's name, where another distribution has another. An empty name: it has no such package. */
+/** Package names that differ from Debian's. An empty name means that the distribution has no such package. */
 const packageNames: Readonly<Record<string, Partial<Record<Distribution, string>>>> = {
   "busybox-static": { fedora: "busybox", rhel: "busybox", arch: "busybox" },
   conntrack: {
@@ -65,7 +65,7 @@ export function distributionOf(osRelease: string): Distribution {
   return [...words("ID"), ...words("ID_LIKE")].flatMap((id) => families.get(id) ?? [])[0] ?? "unknown";
 }
 
-/** What to type to get these packages, which are given by Debian's names. */
+/** The install command for these packages, which are given by their Debian names. */
 export function installAdvice(distribution: Distribution, debianPackages: readonly string[]): string {
   const nameOf = (name: string): string => packageNames[name]?.[distribution] ?? name;
   const names = [...new Set(debianPackages.map(nameOf))].filter((name) => name !== "");

@@ -1,4 +1,4 @@
-// Proves that the generated configuration says what the design asks for, in every shape that is used.
+// Proves the generated configuration for every topology that is used.
 import { expect, test } from "vitest";
 import { natsConfig, type NatsConfigOptions } from "./config.ts";
 import { permissionsOf } from "./permissions.ts";

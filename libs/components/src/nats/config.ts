@@ -42,10 +42,12 @@ export type NatsRoutes = {
   readonly others?: readonly string[];
 };
 
-/** The size limit of a message: etcd's request limit of 1.5 MiB with room for keys and headers. */
+/** The size limit of a message: etcd's request limit of 1.5 MiB, plus headroom for keys and headers. */
 export const natsPayloadBytesMax = 4 * 1024 * 1024;
 
-/** A server's heap is so small that by default it is collected all the time: a third of its work, to save ten megabytes. */
+/**
+ * The server's heap is so small that default garbage collection takes a third of its CPU time to save ten megabytes.
+ */
 export const natsEnvironment = { GOGC: "400" } as const;
 
 const defaultStoreBytesMax = 8 * 1024 * 1024 * 1024;

@@ -1,4 +1,4 @@
-// The event log's servers on this machine: where the binary is.
+// Finds the nats-server binary on this machine.
 import { findProgram } from "@keelson/supervisor";
 
 /** Path of `nats-server` on PATH or beside it; undefined when there is none. */

@@ -1,4 +1,4 @@
-// Proves on a real TLS server what each class of service may do on the event log and, more important, what it may not.
+// Proves on a real TLS server what each NATS user may and may not do on the event log.
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,15 +18,15 @@ let ca = "";
 
 beforeAll(async () => {
   if (binary === "") return;
-  const authority = await createCa("test-nats-ca");
+  const caPair = await createCa("test-nats-ca");
   const usage = ["server", "client"] as const;
-  const leaf = await issueCertificate(authority, {
+  const leaf = await issueCertificate(caPair, {
     commonName: "nats",
     usage,
     dnsNames: ["localhost"],
     addresses: ["127.0.0.1"],
   });
-  ca = authority.certificate;
+  ca = caPair.certificate;
   const file = (name: string, text: string): string => {
     writeFileSync(join(directory, name), text, { mode: 0o600 });
     return join(directory, name);

@@ -4,7 +4,7 @@
 import { builtinKinds, isStored } from "@keelson/api";
 import { liveSubjectsOf } from "@keelson/eventlog";
 
-/** One user per class of service. */
+/** One NATS user per kind of component. */
 export const natsUserClasses = ["store", "apiserver", "scheduler", "controller-manager", "admin"] as const;
 
 export type NatsUserClass = (typeof natsUserClasses)[number];
@@ -14,7 +14,7 @@ export interface SubjectPermissions {
   readonly subscribe: readonly string[];
 }
 
-/** Resources the scheduler follows, as they stand in keys under /registry. */
+/** The resources that the scheduler follows, as named in keys under /registry. */
 const schedulerResources = [
   "pods", "minions", "namespaces", "services/specs", "replicasets", "controllers", "statefulsets",
   "persistentvolumes", "persistentvolumeclaims", "storageclasses", "csinodes", "csidrivers", "csistoragecapacities",

@@ -16,7 +16,7 @@ class Machine {
   view: CaView;
   leaf: Leaf;
 
-  /** `age`: days that its certificate has behind it at the beginning; machines do not renew on the same day. */
+  /** `age`: the initial age of its certificate in days, so that machines renew on different days. */
   constructor(first: KnownCa, age: number) {
     this.view = { trusted: [first], signer: first.id, next: undefined };
     this.leaf = { issuer: first.id, fromMs: -age * dayMs, toMs: (yearDays - age) * dayMs };
@@ -43,7 +43,7 @@ class Years {
   #made = 0;
 
   constructor(count: number, age = 0) {
-    const first = this.#authority(0);
+    const first = this.#newCa(0);
     this.machines = Array.from({ length: count }, (_, i) => new Machine(first, (age + 80 * i) % 240));
   }
 
@@ -51,24 +51,24 @@ class Years {
     return this.#made;
   }
 
-  #authority(nowMs: number): KnownCa {
-    return { id: `authority ${++this.#made}`, fromMs: nowMs, toMs: nowMs + caDays * dayMs };
+  #newCa(nowMs: number): KnownCa {
+    return { id: `CA ${++this.#made}`, fromMs: nowMs, toMs: nowMs + caDays * dayMs };
   }
 
-  /** A day of one machine: what its agent does when it comes up, and each hour. */
+  /** One day of a machine: what its agent does at startup and periodically. */
   #live(machine: Machine, nowMs: number): void {
     for (let hasFetched = false; ;) {
       const step = nextStep(machine.view, nowMs);
       if (step === "none" || (step === "fetch-next" && hasFetched)) break;
       const signer = machine.view.signer ?? "";
-      if (step === "fetch-next" && !this.#nextCas.has(signer)) this.#nextCas.set(signer, this.#authority(nowMs));
+      if (step === "fetch-next" && !this.#nextCas.has(signer)) this.#nextCas.set(signer, this.#newCa(nowMs));
       machine.view = afterStep(machine.view, step, nowMs, this.#nextCas.get(signer));
       hasFetched ||= step === "fetch-next";
     }
     machine.renew(nowMs);
   }
 
-  /** Lives through `days`, during which the last machine may be off for a month; returns each failure of trust. */
+  /** Simulates `days`, during which the last machine may be off for a month; returns each trust failure. */
   run(days: number, offFrom = Number.POSITIVE_INFINITY): readonly string[] {
     const problems: string[] = [];
     for (let day = 0; day < days; day++) {
@@ -97,7 +97,7 @@ describe.each([1, 3])("%i machines", (count) => {
     const years = new Years(count);
     expect(years.run(25 * yearDays).slice(0, 3)).toEqual([]);
     expect(years.made).toBe(4);
-    expect(years.machines.map(({ trusted }) => trusted)).toEqual(years.machines.map(() => ["authority 4"]));
+    expect(years.machines.map(({ trusted }) => trusted)).toEqual(years.machines.map(() => ["CA 4"]));
   });
 });
 

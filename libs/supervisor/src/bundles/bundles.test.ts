@@ -1,5 +1,5 @@
-// Proves on a small checkout that a program runs from its bundle while that is as new as the sources, that it notices nothing of
-// it, and that errors name the sources.
+// Proves on a small checkout that a program runs from its bundle while that is up to date, that it behaves the same,
+// and that stack traces point to the sources.
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,7 +36,7 @@ process.stdout.write(\`\${text} from \${import.meta.filename}\`);
 });
 afterAll(() => rmSync(checkout, { recursive: true, force: true }));
 
-/** What the program says, and where it says that it failed. */
+/** The program's output, and the location that it reports for its error. */
 function run(env: Readonly<Record<string, string>> = {}): {
   readonly out: string;
   readonly failed: string | undefined;

@@ -1,5 +1,5 @@
-// Makes a bundle of each program, in a checkout beside a record of what it was made from. No program needs one: without it, or
-// once a source has changed, Node runs the sources.
+// Builds one bundle per program and, in a checkout, a record of its sources. Bundles are optional: without one, or once
+// a source has changed, Node runs the sources.
 import { globSync, mkdirSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { SourceMap } from "node:module";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
@@ -7,7 +7,7 @@ import { type OutputChunk, type Plugin, rolldown } from "rolldown";
 import type { SourceLines } from "@keelson/adapters/telemetry";
 import { type BundleRecord, bundles, isInstalled, root, sourceEnding } from "../own-modules/bundles.ts";
 
-/** Processes may still run from earlier sets, and load the rest of them later. */
+/** Running processes may still load chunks from earlier sets. */
 const setsKept = 20;
 
 /** Packages that load native addons or data files from their own folder. Node loads them from node_modules. */
@@ -18,8 +18,8 @@ const home = dirname(bundles);
 const set = isInstalled ? bundles : join(home, `programs-${began}-${process.pid}`);
 const programs = globSync(`services/*/src/main${sourceEnding}`, { cwd: root });
 
-/** A module goes on seeing the place of its source. */
-const places: Plugin = {
+/** Keeps `import.meta` paths pointing at each module's source file. */
+const sourcePaths: Plugin = {
   name: "places-of-sources",
   transform: {
     filter: { code: "import.meta." },
@@ -44,7 +44,7 @@ const bundle = await rolldown({
   input: Object.fromEntries(programs.map((path) => [path.split("/")[1] as string, join(root, path)])),
   platform: "node",
   external: unbundled.map((name) => new RegExp(`^${name}(/|$)`)),
-  plugins: [places],
+  plugins: [sourcePaths],
 });
 const { output } = await bundle.generate({
   dir: set,
@@ -109,7 +109,7 @@ function linesOf({ code, map }: OutputChunk): SourceLines {
   return { sources: map.sources, lines };
 }
 
-/** With the manifests of the packages, which say where an import leads to, and the versions of modules from elsewhere. */
+/** Includes the package manifests, which determine how imports resolve, and the versions of third-party modules. */
 function recordOf(entry: OutputChunk): BundleRecord {
   const modules = [...chunksOf(entry)].flatMap((name) => chunks.get(name)?.moduleIds ?? []).filter(isAbsolute);
   const paths = new Set(modules.map((path) => relative(root, path)).filter((path) => !path.includes("node_modules/")));
@@ -117,13 +117,13 @@ function recordOf(entry: OutputChunk): BundleRecord {
   return {
     sources: [...paths, ...manifests, "package-lock.json"].map((path) => {
       const { mtimeMs, size } = statSync(join(root, path));
-      // Written while the bundle was made: which of the two it holds is not known.
+      // A file modified during the build may be bundled in either version, so it is recorded as stale.
       return [path, mtimeMs < began ? mtimeMs : 0, size];
     }),
   };
 }
 
-/** The new set counts from one moment to the next. */
+/** Switches to the new set atomically. */
 function publish(): void {
   symlinkSync(basename(set), `${set}.link`);
   renameSync(`${set}.link`, bundles);

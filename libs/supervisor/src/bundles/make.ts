@@ -1,11 +1,11 @@
-// Bundles for the programs of this checkout, made by a process of its own, which takes the bundler's memory with it.
+// Builds the bundles of this checkout in a child process, so that the bundler's memory is released afterwards.
 import { execFile } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { bundleOf, isInstalled, root } from "../own-modules/bundles.ts";
 
-/** Resolves when the programs of a cluster have bundles; also when none can be made, for example where nobody may write. */
+/** Resolves when the bundles are built, and also when they cannot be, for example in a read-only checkout. */
 export async function ensureBundles(): Promise<void> {
   await buildBundles().catch(() => undefined); // the programs then run from their sources
 }

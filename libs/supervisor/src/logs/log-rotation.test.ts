@@ -1,4 +1,5 @@
-// Proves that a full log is put aside while its process writes on, that nothing is lost or said twice, and that old ones go.
+// Proves that a full log is rotated while its process keeps writing, that no line is lost or duplicated, and that old
+// files are deleted.
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, statSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +9,7 @@ import { olderFiles, rotateFull } from "./log-rotation.ts";
 const folder = mkdtempSync(join(tmpdir(), "keelson-logs-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test("a full log is put aside, and whoever holds it open writes on; only few old ones stay", () => {
+test("a full log is rotated while its writer keeps it open, and only a few old files are kept", () => {
   const log = join(folder, "store-1.log");
   const bytesMax = 2_000;
   const output = openSync(log, "a");

@@ -1,5 +1,5 @@
-// Where the output of processes goes: to systemd's journal when this process' own does, each under a name of its own; else to a
-// file for each. Both go on when this process is killed.
+// Where process output goes: to the systemd journal, with one tag per process, if the supervisor's own output does;
+// otherwise to one file per process. Both keep working if the supervisor is killed.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync } from "node:fs";
 import { dirname } from "node:path";

@@ -1,25 +1,25 @@
-// Programs in few files: a process that is killed is back in half the time when Node has not five hundred modules to find,
-// read and link. libs/supervisor/src/bundles makes them.
+// Locates the bundle of a program. A killed process restarts in half the time when Node does not have to resolve, read
+// and link five hundred modules. libs/supervisor/src/bundles builds them.
 import { existsSync, readFileSync, readlinkSync, statSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 
 /** Of the checkout or, once installed, of its `dist`. */
 export const root = join(import.meta.dirname, "../../../..");
 
-/** `.ts` in a checkout, `.js` once installed: the ending of every file that is started by its path. */
+/** `.ts` in a checkout, `.js` once installed: the extension of every file that is started by its path. */
 export const sourceEnding = extname(import.meta.filename);
 /** An installed copy never changes, and has its bundles from the start. */
 export const isInstalled = sourceEnding === ".js";
 
-/** In a checkout it leads to the newest set. A set stays as it is: processes go on reading the files they started from. */
+/** In a checkout this links to the newest set. A set never changes, because running processes keep reading from it. */
 export const bundles = join(root, isInstalled ? "programs" : "node_modules/.cache/keelson/programs");
 
 /** Set by tests: a program without a current bundle fails instead of running from its sources. */
 export const requireBundlesVariable = "KEELSON_REQUIRE_BUNDLES";
 
-/** Beside each bundle of a checkout: what it was made from. */
+/** Stored next to each bundle of a checkout: the sources that it was built from. */
 export type BundleRecord = {
-  /** Path below the root, time of its last change in ms, bytes. */
+  /** Path relative to the root, modification time in ms, and size. */
   readonly sources: readonly (readonly [path: string, changedMs: number, size: number])[];
 };
 

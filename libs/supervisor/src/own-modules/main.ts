@@ -1,6 +1,6 @@
-// Loaded before the main module of a process (`--import`): runs the bundle of that program where there is one, and otherwise finds
-// our own modules without asking the file system. For every import Node looks for the file, what it links to, its package and that
-// package's type: with the five hundred modules of a process this is a third of its start.
+// Loaded before a process's main module (`--import`). It runs the program's bundle if there is one, and otherwise
+// resolves our own modules without file system calls. For every import Node checks the file, its symlinks, its package
+// and that package's type; with five hundred modules that is a third of the startup time.
 import { registerHooks, type ResolveFnOutput } from "node:module";
 import { pathToFileURL } from "node:url";
 import { bundleOf, isInstalled, requireBundlesVariable, root as rootFolder, sourceEnding } from "./bundles.ts";
@@ -14,7 +14,7 @@ function isOwn(url: string): boolean {
   return url.startsWith(root) && !url.includes("/node_modules/", root.length - 1);
 }
 
-/** Of the address of a program's main module. */
+/** Resolves the URL of a program's main module to its bundle. */
 function bundled(url: string): ResolveFnOutput | undefined {
   const [, service] = (url.startsWith(root) && program.exec(url.slice(root.length))) || [];
   if (service === undefined) return undefined;
@@ -26,11 +26,11 @@ function bundled(url: string): ResolveFnOutput | undefined {
       `${requireBundlesVariable} is set, and the bundle of ${service} is missing or older than its sources: run the tests again`,
     );
   }
-  hooks.deregister(); // the rest finds itself
+  hooks.deregister(); // the bundle needs no further hooks
   return { url: pathToFileURL(bundle).href, format: "module", shortCircuit: true };
 }
 
-/** One folder holds the packages of the workspace for all of them. */
+/** All workspace packages share one node_modules, so a result is valid for every importer. */
 const packages = new Map<string, ResolveFnOutput>();
 
 const hooks = registerHooks({
