@@ -1,11 +1,11 @@
-// Where a machine of a cluster keeps its files: where people who know kubeadm and the distribution look for them. All lie
-// below one root, so that several machines fit on one for a test.
+// The paths of a machine's files, following kubeadm and the distribution. All are under one root, so that tests can run
+// several machines on one host.
 import { join } from "node:path";
 import { type Layout, layoutOf } from "@keelson/supervisor";
 
 export type MachineFiles = {
   readonly root: string;
-  /** What this machine is in its cluster. */
+  /** The machine's role and its cluster's settings. */
   readonly settings: string;
   /** Certificates and keys, by kubeadm's names: `ca.crt`, `etcd/ca.crt`, `sa.pub` … */
   readonly pki: (name: string) => string;
@@ -15,7 +15,7 @@ export type MachineFiles = {
   readonly manifests: string;
   readonly kubelet: string;
   readonly podLogs: string;
-  /** What is gone after a restart of the machine. */
+  /** Runtime files, which do not survive a reboot. */
   readonly runtime: string;
   /** Everything that its processes write. */
   readonly layout: Layout;

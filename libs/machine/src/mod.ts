@@ -1,4 +1,4 @@
-// A machine of a cluster on several: made by `keelson init` or `keelson join`, kept by `keelson machine run`.
+// A machine of a multi-machine cluster: set up by `keelson init` or `keelson join`, and run by `keelson machine run`.
 export { type RunningMachine, runMachine } from "./agent/run-machine.ts";
 export { type JoinToken, newJoinToken, parseJoinToken, textOfToken, tokenSecret, tokenType } from "./api/join-token.ts";
 export { newCertificateKey, sharedSecret } from "./api/shared-secrets.ts";
@@ -12,7 +12,7 @@ export { packagedFolder, packagedUnit, packagedUnitText } from "./host/systemd-u
 export { initCluster, type InitRequest, initPhases, initRequest, joinLines, type Phase } from "./init/init-cluster.ts";
 export { joinCluster, joinRequest } from "./join/join-cluster.ts";
 export { leaveCluster, resetMachine } from "./leave/leave-cluster.ts";
-export { ensureShared } from "./pki/authorities.ts";
+export { ensureShared } from "./pki/shared-keys.ts";
 export { adminConfName } from "./credentials/bindings.ts";
 export { grantAdmins } from "./credentials/grant-admins.ts";
 export { createKubeconfig, listCredentials, revokeCredential } from "./credentials/user-kubeconfigs.ts";

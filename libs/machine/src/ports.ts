@@ -179,7 +179,7 @@ export function listenersOf(settings: MachineSettings, hasNatsServer: boolean): 
     .flatMap((listener) => configured(listener, settings) ?? []);
 }
 
-/** Undefined where a flag switches it off or leaves the number to the kernel. */
+/** Undefined where a flag disables it or lets the kernel choose the port. */
 function configured(listener: Listener, { apiPort, extraArgs, cluster }: MachineSettings): Listener | undefined {
   if (listener.port === ports.apiserver) return { ...listener, port: apiPort };
   if (listener.flag === undefined) return listener;

@@ -1,10 +1,10 @@
-// Proves that what the installer grants ends when it should: the certificate key, join tokens, and the bindings of earlier
-// releases. Also that its RBAC objects are repaired without undoing an administrator's choices.
+// Proves that the installer's grants expire when they should: the certificate key, join tokens, and the bindings of
+// earlier releases. Also that its RBAC objects are repaired without undoing an administrator's choices.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { keyOf, resources, type Secret } from "@keelson/api";
-import { createAuthority, issueCertificate, nodeUser, renderKubeconfig } from "@keelson/pki";
+import { createCa, issueCertificate, nodeUser, renderKubeconfig } from "@keelson/pki";
 import { createMemoryApi, createVirtualClock } from "@keelson/sim";
 import { afterAll, beforeEach, expect, test } from "vitest";
 import { allowJoining, reconcileRbac } from "../api/join-objects.ts";
@@ -17,7 +17,7 @@ import {
 } from "../api/shared-secrets.ts";
 import { createToken, deleteTokens, type TokenRequest } from "../api/token-operations.ts";
 import { machineFiles } from "../files.ts";
-import { sharedFiles } from "../pki/authorities.ts";
+import { sharedFiles } from "../pki/shared-keys.ts";
 import { removeBootstrapKubeconfig } from "./bootstrap-kubeconfig.ts";
 import { legacyBindings, ownCredentialsAnnotation, removeLegacyBindings } from "./legacy-bindings.ts";
 
@@ -94,7 +94,7 @@ test("the join token stays on a worker only while the kubelet has no valid certi
   const path = files.kubeconfig("bootstrap-kubelet");
   writeWhole(path, "token");
   expect(removeBootstrapKubeconfig(files, Date.now())).toBe(false);
-  const ca = await createAuthority("ca");
+  const ca = await createCa("ca");
   const pair = await issueCertificate(ca, { ...nodeUser("n1"), usage: ["client"] });
   const kubeconfig = renderKubeconfig({ user: "n1", servers: ["https://a:1"], ca: ca.certificate, ...pair });
   writeWhole(files.kubeconfig("kubelet"), kubeconfig);

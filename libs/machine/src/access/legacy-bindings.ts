@@ -1,5 +1,5 @@
-// Earlier releases run a node's pod network and proxy with the kubelet's credential, and bind their roles to all nodes. Those
-// bindings are deleted once every Node says that it has credentials of its own, and are never created again.
+// Earlier releases run a node's pod network and proxy with the kubelet's credential, and bind their roles to all nodes.
+// Those bindings are deleted once every Node reports that it has dedicated credentials, and are never created again.
 import { resources } from "@keelson/api";
 import type { ApiClient } from "@keelson/control";
 import { refused } from "../api/api-access.ts";

@@ -16,7 +16,7 @@ const certificates = createOwnCertificates();
 export class NetworkCertificate {
   readonly user: string;
   readonly #process: NetworkProcess;
-  /** The key that waits for its certificate. */
+  /** The private key of the pending request. */
   #key: string | undefined;
 
   constructor(process: NetworkProcess, node: string) {

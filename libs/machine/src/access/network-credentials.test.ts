@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { resources } from "@keelson/api";
-import { createAuthority, issueCertificate, nodeUser, renderKubeconfig } from "@keelson/pki";
+import { createCa, issueCertificate, nodeUser, renderKubeconfig } from "@keelson/pki";
 import { createMemoryApi, createVirtualClock } from "@keelson/sim";
 import type { ProcessState } from "@keelson/supervisor";
 import { afterAll, expect, test } from "vitest";
@@ -18,7 +18,7 @@ import { NetworkCredentials } from "./network-credentials.ts";
 const dayMs = 86_400_000;
 const files = machineFiles(mkdtempSync(`${tmpdir()}/keelson-network-`));
 afterAll(() => rmSync(files.root, { recursive: true, force: true }));
-const ca = await createAuthority("ca", Date.now() - 10 * dayMs);
+const ca = await createCa("ca", Date.now() - 10 * dayMs);
 const issue = (commonName: string, nowMs = Date.now()) =>
   issueCertificate(ca, { commonName, usage: ["client"] }, nowMs);
 

@@ -16,8 +16,8 @@ import { NetworkCertificate, type NetworkProcess } from "./network-certificate.t
 const checkEveryMs = 10_000;
 /** While something is awaited, the pause between checks doubles from this up to `checkEveryMs`. */
 const pauseMinMs = 100;
-/** After this many checks in a row, about 3 s, a request counts as not approved automatically. */
-const patientChecks = 5;
+/** After this many consecutive checks, about 3 s, a request counts as not approved automatically. */
+const autoApprovalChecks = 5;
 /** A clock that is wrong makes every new certificate look due. */
 const renewalGapMs = 10 * 60_000;
 const annotateEveryMs = 60_000;
@@ -64,7 +64,7 @@ export class NetworkCredentials {
       this.#waits = 0;
       return { againMs: checkEveryMs };
     }
-    const isLate = this.#waits >= patientChecks;
+    const isLate = this.#waits >= autoApprovalChecks;
     if (isLate) await this.#borrowKubeletCredential(client, pending);
     const warnings = (isLate ? pending : []).map(
       (process) =>
@@ -122,7 +122,7 @@ export class NetworkCredentials {
     for (const process of without) writeWhole(files.kubeconfig(process), text);
   }
 
-  /** Returns false while the Node is not registered. Checked again and again, since a Node can be deleted or restored. */
+  /** Returns false while the Node is not registered. Checked periodically, since a Node can be deleted or restored. */
   async #annotate(client: ApiClient): Promise<boolean> {
     if (performance.now() - this.#annotatedMs < annotateEveryMs) return true;
     const { name } = this.#machine.settings;

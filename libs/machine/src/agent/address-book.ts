@@ -1,5 +1,5 @@
-// Where the other control-plane machines are now, for this machine's member of the store: it knows them by addresses that may be
-// old. The file has lines as in /etc/hosts; the store reads it again when it changes.
+// The current addresses of the other control-plane machines, for the local store member, whose peer URLs may be stale.
+// The file has the format of /etc/hosts; the store reloads it when it changes.
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
 
@@ -22,7 +22,7 @@ export class AddressBook {
     return [...this.#entries.values()];
   }
 
-  /** False when it was known. */
+  /** Returns false when the entry is unchanged. */
   note(name: string, address: string): boolean {
     if (this.#entries.get(name) === address) return false;
     this.#entries.set(name, address);

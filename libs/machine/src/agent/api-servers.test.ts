@@ -1,5 +1,5 @@
-// Proves when the way to an API server is given up: at once when nobody is there, late when it only lags, and never when the others
-// lag as well or do not answer.
+// Proves when an API server is marked down: immediately when it is unreachable, later when it is only slow, and never
+// when the others are slow or unreachable too.
 import { EventEmitter } from "node:events";
 import type { Relayed } from "@keelson/supervisor";
 import { expect, test, vi } from "vitest";
@@ -47,7 +47,7 @@ test("who lags is not left for others that lag", async () => {
   expect([asked(), cut.mock.calls.length]).toEqual([1, 0]);
 });
 
-test.each(["gone", "unwell"] as const)("nobody is left while nobody else answers: %s", async (health) => {
+test.each(["gone", "unwell"] as const)("no server is marked down while no other responds: %s", async (health) => {
   const { cut, first } = serversThat([health], "unwell");
   await new Promise((resolve) => setTimeout(resolve, 50));
   expect(cut).not.toHaveBeenCalled();

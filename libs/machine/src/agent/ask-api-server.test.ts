@@ -1,19 +1,19 @@
-// Proves how a server that is not ready is told from a machine that is not there.
+// Proves that a server that is not ready is distinguished from an unreachable machine.
 import { createServer as createTcpServer, type Server } from "node:net";
 import { createServer } from "node:https";
 import { afterAll, expect, test } from "vitest";
-import { createAuthority, issueCertificate } from "@keelson/pki";
+import { createCa, issueCertificate } from "@keelson/pki";
 import { askApiServers } from "./ask-api-server.ts";
 
-const authority = await createAuthority("test");
-const leaf = await issueCertificate(authority, {
+const ca = await createCa("test");
+const leaf = await issueCertificate(ca, {
   commonName: "api",
   usage: ["server"],
   dnsNames: [],
   addresses: ["127.0.0.1"],
 });
 const servers: Server[] = [];
-const ask = askApiServers(() => authority.certificate);
+const ask = askApiServers(() => ca.certificate);
 
 afterAll(() => servers.forEach((server) => server.close()));
 
@@ -34,7 +34,7 @@ test.each([
   expect(await ask({ host: "127.0.0.1", port: await listen(server) })).toBe(health);
 });
 
-test("who takes connections and says nothing is unwell; where nobody listens, nobody is", async () => {
+test("a server that accepts connections but does not respond is unwell; a closed port is gone", async () => {
   const server = createTcpServer((socket) => socket.on("error", () => socket.destroy()).resume());
   const port = await listen(server);
   expect(await ask({ host: "127.0.0.1", port })).toBe("unwell");

@@ -1,18 +1,20 @@
-// One question to an API server: is somebody there who can answer?
+// A single health check of an API server.
 import { request } from "node:https";
 
 const answerMs = 1_000;
-/** The other machine's kernel takes connections, however busy it is. The first packet may have been lost: it is tried twice. */
+/**
+ * The remote kernel accepts connections however busy the machine is. The SYN may be lost, so there are two attempts.
+ */
 const connectMs = [100, 200] as const;
 
-/** `ready`; `unwell`: it takes connections, and does not answer in time or says that it is not ready; `gone`: nobody is there. */
+/** `unwell`: it accepts connections, but times out or reports that it is not ready. `gone`: it is unreachable. */
 export type Health = "gone" | "ready" | "unwell";
 
 type Server = { readonly host: string; readonly port: number };
 
 export type AskHealth = (server: Server) => Promise<Health>;
 
-/** `ca`: authority of their certificates (PEM), read for each question. */
+/** `ca`: the CA of the serving certificates (PEM), read for each check. */
 export function askApiServers(ca: () => string): AskHealth {
   return async (server) => {
     const health = await ask(server, ca(), connectMs[0]);

@@ -1,4 +1,5 @@
-// What runs on this machine, in the form in which `keelson status` and the commands beside it read every cluster.
+// The report of this machine's processes, in the format that `keelson status` and related commands read for every
+// cluster.
 import { type ClusterReport, type ProcessSpec, type ProcessState, reportOf } from "@keelson/supervisor";
 import type { MachineFiles } from "../files.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";

@@ -16,10 +16,10 @@ export type Peer = {
 export type DiscoveryMessage = {
   /** Hashes of the sender's CAs. One in common makes it a machine of the same cluster. */
   readonly cluster: readonly string[];
-  /** The sender wants an answer. */
+  /** The sender requests a reply. */
   readonly asks?: boolean;
   readonly machine: Peer;
-  /** Of a control plane that may run: its own. Of any other machine: the newest that it has heard of. */
+  /** A control plane that may run sends its own generation. Any other machine sends the newest that it has seen. */
   readonly generation?: GenerationRecord | undefined;
 };
 

@@ -1,5 +1,5 @@
-// Learns which API servers there are from the endpoints of the Service `kubernetes`, and keeps the list for the next start:
-// after a power cut a machine must find the others by itself.
+// Watches the endpoints of the Service `kubernetes` for the list of API servers, and saves it for the next start: after
+// a power cut a machine must find the others by itself.
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Endpoints, resources } from "@keelson/api";
@@ -23,7 +23,7 @@ export type FollowOptions = {
   /** Control planes from before a restore: remembered only while the API names them. */
   readonly formerHosts: readonly string[];
   readonly isStopped: () => boolean;
-  /** The API answered, or does so no more. */
+  /** Called when the API responds, and when it stops responding. */
   readonly onAnswer: () => void;
   readonly onSilence: () => void;
   readonly onChange: () => void;
@@ -33,7 +33,7 @@ export function apiServersFile({ layout }: MachineFiles): string {
   return layout.data("api-servers.json");
 }
 
-/** What was known when this machine was last up. */
+/** The servers that were saved when this machine was last up. */
 export function rememberedServers(file: string): readonly string[] {
   try {
     return JSON.parse(readFileSync(file, "utf8")) as readonly string[];
@@ -47,7 +47,7 @@ export async function followApiServers(options: FollowOptions): Promise<void> {
     try {
       await follow(options);
     } catch (error) {
-      if (!(error instanceof AppError)) throw error; // nobody answers yet, or the stream was cut
+      if (!(error instanceof AppError)) throw error; // no server is up yet, or the watch was closed
     }
     options.onSilence();
     await sleep(retryMs, undefined, { ref: false });
@@ -75,7 +75,7 @@ async function follow(options: FollowOptions): Promise<void> {
 
 function take(endpoints: Endpoints, { servers, file, formerHosts, onChange }: FollowOptions): void {
   const found = serversIn(endpoints);
-  // None at all is what a cluster says that is just starting.
+  // A cluster that is just starting has no endpoints yet.
   if (found.length === 0) return;
   // A server that was shut down leaves the endpoints, and may be the first one back.
   const earlier = rememberedServers(file).filter((server) => !formerHosts.includes(hostOf(server)));
@@ -83,7 +83,7 @@ function take(endpoints: Endpoints, { servers, file, formerHosts, onChange }: Fo
   try {
     writeWhole(file, `${JSON.stringify(kept)}\n`);
   } catch {
-    // A full disk must not end the agent. The next start finds the others by peer discovery.
+    // A full disk must not crash the agent. The next start finds the others by peer discovery.
   }
   if (found.toSorted().join() === servers.addresses.toSorted().join()) return;
   servers.set(found);

@@ -1,5 +1,5 @@
-// A cluster's generation as machines pass it on. It stops control planes, so it is signed: with the cluster CA's key,
-// which every machine can verify, or with the service-account key where the CA is external.
+// The cluster generation that machines exchange. It can stop control planes, so it is signed: with the cluster CA's
+// key, which every machine can verify, or with the service-account key where the CA is external.
 import { createPublicKey, sign, verify } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { writeWhole } from "@keelson/adapters/whole-file";
@@ -22,7 +22,7 @@ export function signGeneration(files: MachineFiles, settings: ClusterSettings): 
   return { ...claim, signature: sign("sha256", signedBytes(claim), key).toString("base64") };
 }
 
-/** The certificates and public keys (PEM) that can vouch for a record on this machine. */
+/** The certificates and public keys (PEM) with which this machine verifies a record. */
 export function verifyingKeys(files: MachineFiles): readonly string[] {
   const read = (name: string): string => (existsSync(files.pki(name)) ? readFileSync(files.pki(name), "utf8") : "");
   return [...certificatesIn(read("ca.crt")), read("sa.pub")].filter((pem) => pem !== "");

@@ -41,7 +41,7 @@ export async function awaitOwnAddress(
     remindAtMs += remindEveryMs;
     say(
       `waiting for the advertised address ${settings.address} to appear on an interface; ` +
-        'if it has changed for good, correct "address" in /etc/keelson/machine.json and restart the service',
+        'if it has changed permanently, correct "address" in /etc/keelson/machine.json and restart the service',
     );
   }
 }

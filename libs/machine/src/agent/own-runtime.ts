@@ -1,5 +1,5 @@
-// The container runtime that comes with a machine: a containerd with folders of its own, beside whatever the host runs for
-// others. Containers outlive it, and are taken over by the next one.
+// A machine's own container runtime: a containerd with separate directories, independent of any that the host runs.
+// Containers outlive it, and the next containerd takes them over.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
@@ -30,7 +30,7 @@ export function writeRuntimeConfig(files: MachineFiles, sandboxImage: string): v
   writeWhole(configFile, containerdConfig({ sandboxImage, cniFolder: cni, runc, restrictOomScore, folders }));
 }
 
-/** Ends a containerd whose machine's supervisor was killed. Its containers go on. */
+/** Stops a containerd whose supervisor was killed. Its containers keep running. */
 export async function stopLeftRuntime(files: MachineFiles): Promise<void> {
   const { configFile } = ownRuntimeOf(files);
   const find = (): readonly number[] =>

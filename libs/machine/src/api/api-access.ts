@@ -10,7 +10,7 @@ import type { MachineFiles } from "../files.ts";
 
 const readFile = (path: string): string => readFileSync(path, "utf8");
 
-/** By a kubeconfig; throws AppError `kubeconfig.invalid`. */
+/** Creates a client from a kubeconfig; throws AppError `kubeconfig.invalid`. */
 export function apiOf(kubeconfig: string): ApiClient {
   return clientFor(parseKubeconfig(readFile(kubeconfig), readFile));
 }
@@ -53,7 +53,7 @@ function clientFor(config: ClientConfig): ApiClient {
   return createApiClient({ http: createNodeHttpClient(), clock: createNodeClock(), config, userAgent });
 }
 
-/** On a machine that is just starting, and busy with it, an answer may take longer than a client waits. */
+/** A machine that is still starting may respond more slowly than the client's timeout. */
 const putLimitMs = 60_000;
 
 /** Creates the object, or merges it into the existing one. Throws AppError `machine.refused`. */

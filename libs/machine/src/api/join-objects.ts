@@ -1,4 +1,4 @@
-// What the API has to hold so that machines can join: who may ask for what, and how the cluster is known to strangers.
+// The API objects that joining machines need: RBAC rules, the cluster-info ConfigMap and the cluster settings.
 import {
   type ClusterRole,
   type ClusterRoleBinding,
@@ -177,7 +177,10 @@ export async function reconcileRbac(client: ApiClient): Promise<void> {
   });
 }
 
-/** How strangers find the API and learn its authority. A token's holder can tell that it is genuine: the controller manager signs it. */
+/**
+ * Publishes the API endpoint and CA for discovery. The controller manager signs it with each token, so a token's holder
+ * can verify it.
+ */
 export async function publishClusterInfo(client: ApiClient, server: string, ca: string): Promise<void> {
   const kubeconfig = stringify({
     apiVersion: "v1",
@@ -196,7 +199,7 @@ export async function publishClusterInfo(client: ApiClient, server: string, ca: 
   });
 }
 
-/** What every machine of the cluster has to know. */
+/** Publishes the settings that all machines share. */
 export async function publishSettings(client: ApiClient, cluster: ClusterSettings): Promise<void> {
   const { podSubnet, serviceSubnet, dnsDomain, clusterName, controlPlaneEndpoint, certSANs } = cluster;
   const configuration = {

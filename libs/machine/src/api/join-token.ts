@@ -1,9 +1,9 @@
-// Tokens with which machines join (kubeadm's bootstrap tokens): a Secret in kube-system that ends by itself.
+// Join tokens (kubeadm's bootstrap tokens). Each is a Secret in kube-system with an optional expiry.
 import { randomInt } from "node:crypto";
 import { resources, type Secret } from "@keelson/api";
 import { AppError } from "@keelson/base";
 
-/** The group that a joining machine is in; its rights are those of `join-objects.ts`. */
+/** The group of a joining machine; `join-objects.ts` grants its permissions. */
 export const joinGroup = "system:bootstrappers:kubeadm:default-node-token";
 
 export type JoinToken = { readonly id: string; readonly secret: string };
@@ -22,7 +22,7 @@ export function parseJoinToken(text: string): JoinToken {
   if (id !== undefined && secret !== undefined) return { id, secret };
   throw new AppError(
     "machine.bad-token",
-    `a token looks like abcdef.0123456789abcdef, not like ${JSON.stringify(text)}`,
+    `a token must have the form abcdef.0123456789abcdef, not ${JSON.stringify(text)}`,
   );
 }
 
@@ -31,7 +31,7 @@ export function textOfToken({ id, secret }: JoinToken): string {
 }
 
 export type TokenTerms = {
-  /** Undefined: for ever. */
+  /** Undefined: it never expires. */
   readonly expiresMs: number | undefined;
   readonly description: string;
   readonly groups?: readonly string[];

@@ -9,7 +9,7 @@ import { advanceCaRotations, createCa, ensureCas, signerOf } from "@keelson/pki"
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { afterAll, expect, test } from "vitest";
 import { machineFiles } from "../files.ts";
-import { caFiles } from "../pki/authorities.ts";
+import { caFiles } from "../pki/shared-keys.ts";
 import { caIn, withCa } from "../pki/trust.ts";
 import { nextCaInCluster, removeObsoleteNextCas } from "./next-ca.ts";
 import { seal } from "./sealed.ts";
@@ -19,7 +19,7 @@ const startMs = Date.UTC(2030, 0, 1);
 const folder = mkdtempSync(join(tmpdir(), "keelson-next-ca-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-/** As much of the API as is asked here. */
+/** The part of the API that these tests use. */
 function secretsOnly(): { readonly client: ApiClient; readonly secrets: Map<string, Secret> } {
   const secrets = new Map<string, Secret>();
   const failed = (code: number, reason: string): object => ({ ok: false, status: { code, reason, message: reason } });

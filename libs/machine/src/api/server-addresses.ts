@@ -1,4 +1,4 @@
-// API servers by `host:port`, as the endpoints of the Service `kubernetes` name them.
+// API server addresses (`host:port`), as listed in the endpoints of the Service `kubernetes`.
 import type { Endpoints } from "@keelson/api";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
@@ -12,12 +12,12 @@ export function hostOf(server: string): string {
   return server.slice(0, server.lastIndexOf(":")).replace(/^\[|\]$/g, "");
 }
 
-/** Where the others are, for a machine with this address. */
+/** The hosts of `servers` other than `address`. */
 export function otherHostsOf(servers: readonly string[], address: string): readonly string[] {
   return [...new Set(servers.map(hostOf))].filter((host) => host !== address);
 }
 
-/** `host:port` that leads to any API server, where the cluster has one. */
+/** The `host:port` shared by all API servers, if the cluster has one. */
 export function sharedEndpointOf({ cluster, apiPort }: MachineSettings): string | undefined {
   const endpoint = cluster.controlPlaneEndpoint ?? cluster.floatingIp;
   return endpoint === undefined || /:\d+$/.test(endpoint) ? endpoint : `${endpoint}:${apiPort}`;

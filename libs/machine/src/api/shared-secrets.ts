@@ -1,12 +1,12 @@
-// What control-plane machines hold in common, as it waits for those that join: in the Secret kube-system/kubeadm-certs,
-// encrypted with a key that only people have, and gone after two hours.
+// Passes the shared CAs and keys to joining control planes through the Secret kube-system/kubeadm-certs. It is
+// encrypted with the certificate key, which only the administrator has, and expires after two hours.
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { resources, type Secret } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
 import type { MachineFiles } from "../files.ts";
-import { sharedFiles } from "../pki/authorities.ts";
+import { sharedFiles } from "../pki/shared-keys.ts";
 import { eventually, refused } from "./api-access.ts";
 import { newJoinToken, tokenSecret } from "./join-token.ts";
 import { open, seal } from "./sealed.ts";
@@ -21,12 +21,12 @@ export function newCertificateKey(): string {
   return randomBytes(32).toString("hex");
 }
 
-/** Where people sign elsewhere, an authority has no key. */
+/** An external CA has no key file. */
 function mayLack(file: string): boolean {
   return file !== "sa.key" && file.endsWith(".key");
 }
 
-/** Names in a Secret have no slash. */
+/** A Secret's keys cannot contain a slash. */
 function secretKey(file: string): string {
   return file.replace("/", "-");
 }
@@ -41,8 +41,9 @@ export function sharedSecret(files: MachineFiles, certificateKey: string): Secre
 }
 
 /**
- * Uploads the Secret for two hours. As with kubeadm, it is owned by a bootstrap token that is good for nothing else: the token
- * cleaner deletes the token, and the garbage collector the Secret. Throws AppError `machine.bad-key` or `machine.refused`.
+ * Uploads the Secret for two hours. As with kubeadm, it is owned by a bootstrap token that has no other use: the token
+ * cleaner deletes the token, and the garbage collector the Secret. Throws AppError `machine.bad-key` or
+ * `machine.refused`.
  */
 export async function uploadCerts(
   client: ApiClient,
@@ -91,7 +92,7 @@ export async function expireSharedSecret(client: ApiClient, nowMs: number): Prom
     throw refused(`to delete ${secretPath}`, deleted.status);
 }
 
-/** The Secret's files by their names below pki/. Throws AppError `machine.bad-key` when the key does not open it. */
+/** The Secret's files by their paths under pki/. Throws AppError `machine.bad-key` when the key does not decrypt it. */
 export function readSharedSecret(secret: Secret, certificateKey: string): Readonly<Record<string, string>> {
   const key = keyOfText(certificateKey);
   const texts: Record<string, string> = {};
@@ -106,5 +107,5 @@ export function readSharedSecret(secret: Secret, certificateKey: string): Readon
 
 function keyOfText(text: string): Buffer {
   if (/^[0-9a-f]{64}$/i.test(text.trim())) return Buffer.from(text.trim(), "hex");
-  throw new AppError("machine.bad-key", "a certificate key has 64 hexadecimal digits");
+  throw new AppError("machine.bad-key", "a certificate key must have 64 hexadecimal digits");
 }

@@ -1,5 +1,5 @@
-// The agent's task for scheduled backups. Each backup is a process of its own, because the agent's event loop
-// also relays API traffic.
+// The agent's task for scheduled backups. Each backup runs in a separate process, because the agent's event loop also
+// relays API traffic.
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { formatDuration } from "@keelson/base";

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { productVersion } from "@keelson/adapters/node";
 import { type BackupManifest, fileError } from "@keelson/backup";
 import type { MachineFiles } from "../files.ts";
-import { sharedFiles } from "../pki/authorities.ts";
+import { sharedFiles } from "../pki/shared-keys.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
 /** `controlPlanes`: addresses of all members of the store. Throws AppError `backup.file-error`. */

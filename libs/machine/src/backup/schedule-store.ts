@@ -10,7 +10,7 @@ import { createEtcdClient, type EtcdClient, prefixRange, type StoreEntry } from 
 import type { Logger } from "@keelson/ports";
 import { open, seal } from "../api/sealed.ts";
 import type { MachineFiles } from "../files.ts";
-import { natsSeedFile } from "../pki/authorities.ts";
+import { natsSeedFile } from "../pki/shared-keys.ts";
 import { clientUrl } from "../processes/store.ts";
 
 export type BackupSchedule = {
@@ -65,7 +65,7 @@ export class ScheduleStore {
     }
   }
 
-  /** Undefined ends the schedule. */
+  /** Undefined disables the schedule. */
   async write(schedule: BackupSchedule | undefined): Promise<void> {
     const revision = (await this.#client.get(scheduleKey)).entry?.modRevision ?? 0;
     const isDone =
@@ -73,13 +73,13 @@ export class ScheduleStore {
         ? revision === 0 || (await this.#client.delete(scheduleKey, revision)).ok
         : await this.#put(scheduleKey, seal(Buffer.from(JSON.stringify(schedule)), this.#key), revision);
     if (!isDone)
-      throw new AppError(
-        "backup.schedule-conflict",
-        "someone else changed the schedule just now; look at it and try again",
-      );
+      throw new AppError("backup.schedule-conflict", "the schedule was changed concurrently; check it and try again");
   }
 
-  /** Before the seed is replaced. A schedule that does not open was sealed again by another control plane. */
+  /**
+   * Call before the seed is replaced. A schedule that cannot be decrypted was already re-encrypted by another control
+   * plane.
+   */
   async sealAgain(newSeed: string): Promise<void> {
     try {
       const schedule = await this.read();

@@ -1,5 +1,6 @@
-// Kubeconfigs for people. Each holds a token of its own ServiceAccount, because Kubernetes cannot revoke a certificate. A token
-// is tied to the account's UID: once the account is deleted it fails authentication, even if the name is used again.
+// Kubeconfigs for users. Each holds a token of its own ServiceAccount, because Kubernetes cannot revoke a certificate.
+// A token is tied to the account's UID: once the account is deleted it fails authentication, even if the name is used
+// again.
 import { readFileSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { type ClusterRoleBinding, type ResourceType, resources } from "@keelson/api";

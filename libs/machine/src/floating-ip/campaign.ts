@@ -7,7 +7,7 @@ import { newTenure, review, type Round } from "./tenure.ts";
 const standbyPollMs = 250;
 const renewEveryMs = 1_000;
 const retryMs = 200;
-/** A machine that cannot add the address leaves the lease to the others for so long. */
+/** A machine that cannot add the address leaves the lease to the others for this long. */
 const backOffMs = 5_000;
 
 /** Every call is bounded in time, and rejects when the store does not answer. */

@@ -8,7 +8,7 @@ import type { Health } from "../agent/ask-api-server.ts";
 export const leaseTtlSeconds = 4;
 /** The rest of the TTL is left to the kernel, whose address timer is coarse. */
 export const tenureMs = 3_400;
-/** One slow answer is no reason to cut every client's connection. */
+/** One slow response does not justify closing every client's connection. */
 const unwellProbesMax = 2;
 /** ARP is lossy: the first renewals each repeat the announcement, later ones refresh it now and then. */
 const announcements = { first: 3, every: 30 } as const;
@@ -16,7 +16,7 @@ const announcements = { first: 3, every: 30 } as const;
 export type Tenure = {
   readonly validUntilMs: number;
   readonly renewals: number;
-  /** In a row. */
+  /** Consecutive failed probes. */
   readonly unwellProbes: number;
 };
 
@@ -33,7 +33,7 @@ export type Verdict =
   | { readonly action: "retry"; readonly tenure: Tenure }
   | { readonly action: "release" };
 
-/** Of a machine that has just won the key with a lease that it asked for after `startedMs`. */
+/** The tenure of a machine that has just won the key, with a lease that it requested after `startedMs`. */
 export function newTenure(startedMs: number): Tenure {
   return { validUntilMs: startedMs + tenureMs, renewals: 0, unwellProbes: 0 };
 }

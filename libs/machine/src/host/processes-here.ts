@@ -25,6 +25,6 @@ function mountsOf(pid: number | "self"): string {
   try {
     return readlinkSync(`/proc/${pid}/ns/mnt`);
   } catch {
-    return ""; // it has ended, or is another user's
+    return ""; // it has exited, or belongs to another user
   }
 }

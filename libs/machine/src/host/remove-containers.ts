@@ -1,13 +1,13 @@
-// Ends what a machine's own runtime still runs, and gives back its mounts: containers outlive everything else.
+// Kills the containers of a machine's own runtime and unmounts their mounts, since containers outlive the runtime.
 import { readFileSync } from "node:fs";
 import { spawnSync } from "node:child_process";
 import { stopLeftRuntime } from "../agent/own-runtime.ts";
 import type { MachineFiles } from "../files.ts";
-import { endShims } from "./shims.ts";
+import { killShims } from "./shims.ts";
 
 export async function removeContainers(files: MachineFiles): Promise<void> {
   await stopLeftRuntime(files);
-  await endShims(files.runtime);
+  await killShims(files.runtime);
   const below = [files.runtime, files.kubelet, files.layout.dataDir];
   const mounts = readFileSync("/proc/self/mounts", "utf8")
     .split("\n")

@@ -1,5 +1,5 @@
-// Removes what the pod network and the proxy made on the host: links, routes, firewall rules and the CNI configuration.
-// They outlive their processes on purpose, so that a restart disturbs no pod.
+// Removes what the pod network and the proxy created on the host: links, routes, firewall rules and the CNI
+// configuration. These outlive their processes on purpose, so that a restart disturbs no pod.
 import { fileURLToPath } from "node:url";
 import { AppError } from "@keelson/base";
 import { ownModulesFlag, sourceEnding } from "@keelson/supervisor";

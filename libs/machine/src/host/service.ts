@@ -1,5 +1,5 @@
-// What keeps a machine's processes running: a service of systemd, or where there is none a process of its own that nobody
-// starts again.
+// Starts and stops a machine's agent: as a systemd service or, without systemd, as a detached process that is not
+// restarted.
 import { spawn, spawnSync } from "node:child_process";
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -20,18 +20,18 @@ import type { MachineFiles } from "../files.ts";
 import { packagedFolder, packagedUnit, unitText } from "./systemd-unit.ts";
 
 const endLimitMs = 10_000;
-/** A busy machine takes its time. */
+/** Generous, for a heavily loaded machine. */
 const readyLimitMs = 180_000;
-/** So many exits in a row are no accident. */
+/** This many consecutive exits count as a crash loop. */
 const restartsMax = 4;
 const pollMs = 100;
 export const unitName = "keelson.service";
 const unitFile = `/etc/systemd/system/${unitName}`;
 const commandLine = fileURLToPath(new URL(`../../../../services/cli/src/main${sourceEnding}`, import.meta.url));
-/** A copy beside the distribution's package, such as a checkout, is started by a unit of its own. */
+/** An installation other than the distribution's package, such as a checkout, gets its own unit. */
 const hasPackagedUnit = commandLine.startsWith(`${packagedFolder}/`) && existsSync(packagedUnit);
 
-/** Only for the whole machine: below another root there is a test. */
+/** Only when the root is `/`: any other root belongs to a test. */
 export function hasSystemd({ root }: MachineFiles): boolean {
   return root === "/" && existsSync("/run/systemd/system");
 }
@@ -46,7 +46,7 @@ export async function startService(files: MachineFiles): Promise<void> {
   let hasExited = false;
   const { supervisorLog } = files.layout;
   if (hasSystemd(files)) {
-    // After an upgrade the release may be in another place than the unit says.
+    // After an upgrade, the path in the existing unit may be stale.
     if (hasPackagedUnit) rmSync(unitFile, { force: true });
     else writeFileSync(unitFile, unitText([process.execPath, commandLine]));
     systemctl("daemon-reload");
@@ -80,7 +80,7 @@ export async function stopService(files: MachineFiles): Promise<void> {
   } catch (error) {
     if (!(error instanceof AppError && error.code === "control.not-running")) throw error;
   }
-  // The agent removes its socket last, and would take that of a successor with it.
+  // The agent removes its socket last, and would remove that of a new agent started too early.
   const deadline = performance.now() + endLimitMs;
   while (existsSync(controlSocket) && performance.now() < deadline) await sleep(pollMs);
 }
@@ -114,7 +114,7 @@ export async function awaitProcesses({ layout }: MachineFiles): Promise<void> {
   }
 }
 
-/** What does not come up on this machine, and why, as far as that is known; for the end of a message. */
+/** The processes that are not ready, with the reasons where known, to append to a message. */
 export async function whatIsMissing({ layout }: MachineFiles): Promise<string> {
   try {
     const { processes, warnings } = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;

@@ -1,12 +1,12 @@
-// Containers of one runtime, found by the shims that hold them: a shim's command line names the runtime's socket.
+// Finds the containers of one runtime through their shims: a shim's command line contains the runtime's socket.
 import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { commandOf, processesHere } from "./processes-here.ts";
 
 const endLimitMs = 10_000;
 
-/** Kills every container below shims of the runtime with its state in `folder`, then the shims. */
-export async function endShims(folder: string): Promise<void> {
+/** Kills the containers of the runtime whose state is in `folder`, then their shims. */
+export async function killShims(folder: string): Promise<void> {
   const deadline = performance.now() + endLimitMs;
   for (let shims = shimsOf(folder); shims.length > 0 && performance.now() < deadline; shims = shimsOf(folder)) {
     for (const pid of [...shims.flatMap(childrenOf), ...shims]) kill(pid);
@@ -31,7 +31,7 @@ function kill(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // it has ended meanwhile
+    // it has already exited
   }
 }
 

@@ -1,4 +1,4 @@
-// `keelson init`: makes the first machine of a cluster. Each phase can be run alone, and again.
+// `keelson init`: sets up the first machine of a cluster. Each phase is idempotent and can be run alone.
 import { readFileSync } from "node:fs";
 import { clusterIdOf, type LifecyclePorts, type Operation, rollBack, runPlan, withRollback } from "@keelson/lifecycle";
 import type { FlagValues } from "@keelson/process";
@@ -18,7 +18,7 @@ import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
 import { labelControlPlane } from "../lifecycle/api-steps.ts";
 import { lifecyclePorts, newStoreToken } from "../lifecycle/lifecycle-ports.ts";
-import { ensureShared } from "../pki/authorities.ts";
+import { ensureShared } from "../pki/shared-keys.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
@@ -36,7 +36,7 @@ export type InitRequest = {
   readonly tokenTtlMs: number;
   readonly certificateKey: string;
   readonly ignored: readonly string[];
-  /** One line per step, for people. */
+  /** Prints one line of progress per step. */
   readonly say: (phase: string, text: string) => void;
 };
 
@@ -51,7 +51,7 @@ export function initRequest(
   const endpoint = values["control-plane-endpoint"];
   const floatingIp = values["floating-ip"];
   const { name, address, apiPort } = machine;
-  // A phase that is run alone, or again, belongs to the cluster that is there.
+  // A phase that is run alone or repeated keeps the existing cluster's identity.
   const present = findSettings(files.settings)?.cluster;
   const storeToken = present?.storeToken ?? newStoreToken();
   const request: InitRequest = {
@@ -94,7 +94,7 @@ export type Phase<Request> = {
 export const initPhases: readonly Phase<InitRequest>[] = [
   {
     name: "preflight",
-    help: "look whether this machine can be a part of a cluster",
+    help: "run the preflight checks",
     run: (request) => {
       const isResumed = findSettings(request.files.settings)?.operation?.kind === "init";
       return portsOf(request, "preflight").preflight(request.settings, isResumed);
@@ -102,15 +102,18 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   },
   {
     name: "certs",
-    help: "make authorities, certificates and keys",
+    help: "generate the CAs, certificates and keys",
     run: async ({ files, settings, say }) => {
       const made = [...(await ensureShared(files)), ...(await ensureCertificates(files, settings))];
-      say("certs", made.length === 0 ? "all certificates are there" : `made ${made.join(", ")} in ${files.pki("")}`);
+      say(
+        "certs",
+        made.length === 0 ? "all certificates already exist" : `generated ${made.join(", ")} in ${files.pki("")}`,
+      );
     },
   },
   {
     name: "kubeconfig",
-    help: "write the kubeconfig files of the administrator and of each part",
+    help: "write the kubeconfig files for the administrator and the components",
     run: async ({ files, settings, say }) => {
       const made = await ensureKubeconfigs(files, settings);
       if (made.length > 0) say("kubeconfig", `wrote ${made.map((name) => `${name}.conf`).join(", ")}`);
@@ -118,7 +121,7 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   },
   {
     name: "control-plane",
-    help: "start this machine's processes and wait for the API",
+    help: "start this machine's processes and wait for the API server",
     run: async (request) => {
       const { perform } = portsOf(request, "control-plane");
       await perform({ kind: "save-settings", settings: request.settings });
@@ -129,34 +132,34 @@ export const initPhases: readonly Phase<InitRequest>[] = [
   },
   {
     name: "upload-config",
-    help: "publish the cluster's settings for machines that join",
+    help: "upload the cluster settings for joining machines",
     run: ({ files, settings }) => withAdmin(files, (client) => publishSettings(client, settings.cluster)),
   },
   {
     name: "upload-certs",
-    help: "publish, encrypted, what control-plane machines hold in common",
+    help: "upload the shared CAs and keys, encrypted, for joining control planes",
     run: ({ files, certificateKey }) =>
       withAdmin(files, (client) => uploadCerts(client, files, certificateKey, Date.now())),
   },
   {
     name: "bootstrap-token",
-    help: "make a token, and give its holders the right to join",
+    help: "create a bootstrap token and the RBAC rules for joining",
     run: ({ files, settings, token, tokenTtlMs }) =>
       withAdmin(files, async (client) => {
         const expiresMs = tokenTtlMs === 0 ? undefined : Date.now() + tokenTtlMs;
-        await put(client, tokenType, tokenSecret(token, { expiresMs, description: "made by keelson init" }));
+        await put(client, tokenType, tokenSecret(token, { expiresMs, description: "created by keelson init" }));
         await allowJoining(client);
         await publishClusterInfo(client, `https://${endpointOf(settings)}`, readFileSync(files.pki("ca.crt"), "utf8"));
       }),
   },
   {
     name: "mark-control-plane",
-    help: "label and taint the Node of this machine",
+    help: "label and taint this machine's Node",
     run: ({ files, settings }) => withAdmin(files, (client) => labelControlPlane(client, settings.name)),
   },
   {
     name: "wait-node",
-    help: "wait until the Node of this machine is Ready",
+    help: "wait until this machine's Node is Ready",
     run: (request) => portsOf(request, "wait-node").perform({ kind: "await-node-ready", name: request.settings.name }),
   },
 ];
@@ -165,7 +168,7 @@ function portsOf({ files, ignored, say }: InitRequest, phase: string): Lifecycle
   return lifecyclePorts(files, { ignored, say: (text) => say(phase, text) });
 }
 
-/** Runs `phases` as one command: it is rolled back when one fails, and can be typed again after an interruption. */
+/** Runs `phases` as one command: it is rolled back when one fails, and can be rerun after an interruption. */
 export async function initCluster(request: InitRequest, phases: readonly Phase<InitRequest>[]): Promise<void> {
   const { files, settings } = request;
   await phases.find(({ name }) => name === "preflight")?.run(request);
@@ -178,7 +181,7 @@ export async function initCluster(request: InitRequest, phases: readonly Phase<I
     return;
   }
   const operation: Operation = { kind: "init", run: "everything", checkpoint };
-  // What an interrupted attempt started may have other settings.
+  // Processes from an interrupted attempt may have different settings.
   const before = present === undefined ? [] : rollBack(present, operation);
   await runPlan(ports, { steps: [...before, { kind: "checkpoint", name: checkpoint }] });
   await withRollback(ports, rollBack(settings, operation), async () => {
@@ -194,7 +197,7 @@ export async function initCluster(request: InitRequest, phases: readonly Phase<I
 
 export type Invitation = Pick<InitRequest, "files" | "settings" | "token" | "tokenTtlMs" | "certificateKey">;
 
-/** Publishes all that further machines need to join. */
+/** Publishes everything that other machines need to join. */
 export async function publishJoinObjects(invitation: Invitation): Promise<void> {
   const names = ["upload-config", "upload-certs", "bootstrap-token"];
   const request = { ...invitation, ignored: [], say: (): void => undefined };
@@ -208,7 +211,7 @@ export function endpointOf(settings: MachineSettings): string {
 
 export type JoinLines = { readonly controlPlane: string; readonly worker: string };
 
-/** What people type on further machines. */
+/** The join commands for other machines. */
 export function joinLines(files: MachineFiles, settings: MachineSettings, token: JoinToken, key: string): JoinLines {
   const hash = authorityHash(readFileSync(files.pki("ca.crt"), "utf8"));
   const worker = `keelson join ${endpointOf(settings)} --token ${textOfToken(token)} --discovery-token-ca-cert-hash ${hash}`;

@@ -1,5 +1,5 @@
-// Proves that only who knows the token can vouch for the cluster: the signature of Kubernetes' bootstrap signer is accepted, and
-// nothing that was changed on the way.
+// Proves that cluster-info is accepted only with a signature made with the token, as Kubernetes' bootstrap signer makes
+// it, and is rejected when it was modified in transit.
 import { createHmac } from "node:crypto";
 import { expect, test } from "vitest";
 import { parseJoinToken } from "../api/join-token.ts";
@@ -13,16 +13,16 @@ function signature(text: string, key: string, header: unknown = { alg: "HS256", 
   return `${head}..${proof.digest("base64url")}`;
 }
 
-test("a signature made with the token vouches for the text", () => {
-  expect(isSigned("the authority", signature("the authority", "0123456789abcdef"), token)).toBe(true);
+test("a signature made with the token is accepted", () => {
+  expect(isSigned("the CA", signature("the CA", "0123456789abcdef"), token)).toBe(true);
 });
 
-test("another text, key, token or method does not, and no noise either", () => {
-  const good = signature("the authority", "0123456789abcdef");
-  expect(isSigned("another authority", good, token)).toBe(false);
-  expect(isSigned("the authority", signature("the authority", "fedcba9876543210"), token)).toBe(false);
-  expect(isSigned("the authority", good, parseJoinToken("ghijkl.0123456789abcdef"))).toBe(false);
-  const unsigned = signature("the authority", "0123456789abcdef", { alg: "none", kid: "abcdef" });
-  expect(isSigned("the authority", unsigned, token)).toBe(false);
+test("a different text, key, token or algorithm is rejected, and so is garbage", () => {
+  const good = signature("the CA", "0123456789abcdef");
+  expect(isSigned("another CA", good, token)).toBe(false);
+  expect(isSigned("the CA", signature("the CA", "fedcba9876543210"), token)).toBe(false);
+  expect(isSigned("the CA", good, parseJoinToken("ghijkl.0123456789abcdef"))).toBe(false);
+  const unsigned = signature("the CA", "0123456789abcdef", { alg: "none", kid: "abcdef" });
+  expect(isSigned("the CA", unsigned, token)).toBe(false);
   for (const noise of [undefined, "", "..", "a.b.c", "%%..%%"]) expect(isSigned("x", noise, token)).toBe(false);
 });

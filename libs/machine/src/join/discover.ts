@@ -1,5 +1,5 @@
-// How a stranger learns the cluster's authority from an address alone, and is sure of it: by the authority's hash, or by the
-// signature that only who knows the token can make.
+// Token-based discovery: a joining machine fetches the cluster's CA from an address, and verifies it by the CA's hash
+// or by a signature made with the bootstrap token.
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { request } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,8 +11,8 @@ import { type JoinToken, textOfToken } from "../api/join-token.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 
 const timeoutMs = 5_000;
-/** A server that has just lost its neighbour, or starts, is asked again for so long. */
-const patienceMs = 30_000;
+/** How long to retry a server that is starting or has just lost a peer. */
+const retryLimitMs = 30_000;
 const pauseMs = 500;
 const answerBytesMax = 1 << 20;
 
@@ -29,21 +29,21 @@ export async function discover(endpoint: string, token: JoinToken, hashes: reado
   const { data = {} } = await clusterInfo(endpoint);
   const text = data["kubeconfig"] ?? "";
   const server = `https://${endpoint}`;
-  const ca = authorityIn(text);
+  const ca = caInClusterInfo(text);
   const signature = data[`jws-kubeconfig-${token.id}`];
   const knowsTokenId = signature !== undefined;
   if (hashes.length > 0) {
-    // While one authority follows another there are two. Only the one that was named is believed, until a server that it vouches
-    // for says the same.
+    // During a CA rotation the bundle has two CAs. Only the pinned one is trusted, until a server verified with it
+    // returns the same bundle.
     const all = certificatesIn(ca);
     const named = all.filter((one) => hashes.some((hash) => hash.toLowerCase() === authorityHash(one)));
     if (named.length === 0)
       throw new AppError(
         "machine.not-genuine",
-        `the cluster at ${endpoint} has another authority: ${all.map(authorityHash).join(", ")}; somebody may pretend to be it`,
+        `the CA of the cluster at ${endpoint} does not match --discovery-token-ca-cert-hash: it has ${all.map(authorityHash).join(", ")}; the server may be an impostor`,
       );
     const known = await clusterInfo(endpoint, named.join("\n"));
-    return { server, ca: authorityIn(known.data?.["kubeconfig"] ?? ""), knowsTokenId };
+    return { server, ca: caInClusterInfo(known.data?.["kubeconfig"] ?? ""), knowsTokenId };
   }
   if (!isSigned(text, signature, token)) {
     throw new AppError(
@@ -54,8 +54,8 @@ export async function discover(endpoint: string, token: JoinToken, hashes: reado
   return { server, ca, knowsTokenId };
 }
 
-/** It names a cluster, but nobody who uses it. */
-function authorityIn(kubeconfig: string): string {
+/** The kubeconfig in cluster-info has a cluster entry but no user. */
+function caInClusterInfo(kubeconfig: string): string {
   const { clusters } = parseYaml(kubeconfig) as { readonly clusters?: readonly Named[] };
   const data = clusters?.[0]?.cluster?.["certificate-authority-data"] ?? "";
   return Buffer.from(data, "base64").toString("utf8");
@@ -63,7 +63,7 @@ function authorityIn(kubeconfig: string): string {
 
 type Named = { readonly cluster?: Readonly<Record<string, string>> };
 
-/** A JSON Web Signature without its content, HS256 with the token as key. */
+/** Verifies a detached JSON Web Signature: HS256 with the token as the key. */
 export function isSigned(text: string, signature: string | undefined, token: JoinToken): boolean {
   const [header = "", nothing, proof = ""] = (signature ?? "").split(".");
   if (nothing !== "" || proof === "") return false;
@@ -77,9 +77,9 @@ export function isSigned(text: string, signature: string | undefined, token: Joi
   return given.length === wanted.length && timingSafeEqual(given, wanted);
 }
 
-/** Without `ca` it is read from whoever answers, and only what is checked afterwards is believed. */
+/** Without `ca` the server is not verified, so the caller must verify the result. */
 async function clusterInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + retryLimitMs;
   for (;;) {
     try {
       return await askForInfo(endpoint, ca);
@@ -104,24 +104,24 @@ function askForInfo(endpoint: string, ca?: string): Promise<ConfigMap> {
       response.on("data", (part: Buffer) => {
         bytes += part.length;
         parts.push(part);
-        if (bytes > answerBytesMax) fail("its answer is too long");
+        if (bytes > answerBytesMax) fail("the response is too large");
       });
       response.on("end", () => {
         if (response.statusCode !== 200)
-          return fail(`it answers ${response.statusCode}`, (response.statusCode ?? 0) >= 500);
+          return fail(`it responded with status ${response.statusCode}`, (response.statusCode ?? 0) >= 500);
         const answer = parseJson(Buffer.concat(parts).toString("utf8"));
-        if (answer === undefined) fail("what answers there is no API server");
+        if (answer === undefined) fail("the server is not an API server");
         else resolve(answer as ConfigMap);
       });
     });
-    call.setTimeout(timeoutMs, () => fail("it does not answer", true));
-    call.on("error", (error) => fail(messageOf(error), isPassing(error)));
+    call.setTimeout(timeoutMs, () => fail("it does not respond", true));
+    call.on("error", (error) => fail(messageOf(error), isTransient(error)));
     call.end();
   });
 }
 
-/** Names that nobody knows and certificates that do not fit stay as they are. */
-function isPassing(error: Error & { readonly code?: string }): boolean {
+/** Unknown host names and certificate errors are permanent. */
+function isTransient(error: Error & { readonly code?: string }): boolean {
   return ["ECONNREFUSED", "ECONNRESET", "EHOSTUNREACH", "ETIMEDOUT"].includes(error.code ?? "");
 }
 
@@ -129,6 +129,6 @@ function parseJson(text: string): Readonly<Record<string, unknown>> | undefined 
   try {
     return JSON.parse(text) as Readonly<Record<string, unknown>>;
   } catch {
-    return undefined; // whoever answers may say anything
+    return undefined; // the response is untrusted and may be malformed
   }
 }

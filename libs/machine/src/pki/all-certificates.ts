@@ -5,7 +5,7 @@ import { withAdmin } from "../api/api-access.ts";
 import { nextCaInCluster, removeObsoleteNextCas } from "../api/next-ca.ts";
 import type { MachineFiles } from "../files.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { machinePki } from "./authorities.ts";
+import { machinePki } from "./shared-keys.ts";
 import { certificatesInKubeconfigs, readKubeconfig } from "./kubeconfigs.ts";
 import { certificatesInFiles } from "./machine-certificates.ts";
 import { followTrust, publishTrust } from "./trust.ts";

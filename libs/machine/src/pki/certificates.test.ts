@@ -12,7 +12,7 @@ import { externalUrl } from "../credentials/user-kubeconfigs.ts";
 import { machineFiles, type MachineFiles } from "../files.ts";
 import type { ClusterSettings, MachineSettings } from "../settings/machine-settings.ts";
 import { machineCertificates, renewAlone } from "./all-certificates.ts";
-import { ensureShared, readAuthority } from "./authorities.ts";
+import { ensureShared, readCa } from "./shared-keys.ts";
 import { adminGroups, ensureKubeconfigs } from "./kubeconfigs.ts";
 import { ensureCertificates } from "./machine-certificates.ts";
 import { kubeletCertDir, readKubeletPair, revertFutureCertificates } from "./worker-certificates.ts";
@@ -56,7 +56,7 @@ test.each([300, 3_000, 10_000, -30, -21_900])("a start with the clock off by %i 
 test("a certificate that is not yet valid is renewed", async () => {
   const [apiserver] = all();
   if (apiserver === undefined) throw new Error("no certificates");
-  apiserver.write(await issueCertificate(readAuthority(files, "cluster"), apiserver.subject, nowMs + 300 * dayMs));
+  apiserver.write(await issueCertificate(readCa(files, "cluster"), apiserver.subject, nowMs + 300 * dayMs));
   expect(await ensureCertificates(files, settings, nowMs)).toEqual(["apiserver"]);
   expect(invalidAt(nowMs)).toEqual([]);
   await expect(renew(apiserver, 0)).rejects.toThrow("the clock says 1970-01-01");
@@ -92,7 +92,7 @@ test("only super-admin.conf is in system:masters, and admin.conf keeps its group
 
 test("a worker goes back from a certificate that was signed in the future", async () => {
   const issue = async (file: string, atMs: number): Promise<string> => {
-    const pair = await issueCertificate(readAuthority(files, "cluster"), { commonName: "w", usage: ["client"] }, atMs);
+    const pair = await issueCertificate(readCa(files, "cluster"), { commonName: "w", usage: ["client"] }, atMs);
     writeWhole(join(kubeletCertDir(files), file), pair.certificate);
     return pair.certificate;
   };

@@ -16,7 +16,7 @@ import type { MachineFiles } from "../files.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { newAdminGroup, ungrantedGroupFile } from "./admin-group.ts";
-import { caFiles } from "./authorities.ts";
+import { caFiles } from "./shared-keys.ts";
 
 export type User = { readonly commonName: string; readonly organizations?: readonly string[] };
 

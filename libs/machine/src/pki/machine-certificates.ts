@@ -4,7 +4,7 @@ import type { MachineFiles } from "../files.ts";
 import { isLoopback } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { firstAddress } from "../settings/subnets.ts";
-import { machinePki } from "./authorities.ts";
+import { machinePki } from "./shared-keys.ts";
 
 export function certificatesInFiles(files: MachineFiles, settings: MachineSettings): readonly ManagedCertificate[] {
   const { name, address, cluster } = settings;
@@ -31,7 +31,7 @@ export function ensureCertificates(
   return renewDue({ authorities: [], held: certificatesInFiles(files, settings) }, nowMs);
 }
 
-/** Machines of a test share the loopback interface, and the load balancer of each stands for all API servers. */
+/** Test machines share the loopback interface, and each one's load balancer serves all API servers. */
 function loopbackAddresses(address: string): readonly string[] {
   if (!isLoopback(address)) return ["127.0.0.1", "::1"];
   const network = address.slice(0, address.lastIndexOf("."));

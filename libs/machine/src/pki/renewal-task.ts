@@ -5,7 +5,7 @@ import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { keepAdminGranted } from "../credentials/admin-task.ts";
 import { loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { machineCertificates, renewMachine } from "./all-certificates.ts";
-import { machinePki } from "./authorities.ts";
+import { machinePki } from "./shared-keys.ts";
 import { followCaRotation } from "./rotation/rotation-task.ts";
 import { revertFutureCertificates } from "./worker-certificates.ts";
 

@@ -2,7 +2,7 @@
 import { apiserverSpec, controllerManagerSpec, dnsSpec, ingressSpec, schedulerSpec } from "@keelson/components";
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { caFiles, machinePki } from "../pki/authorities.ts";
+import { caFiles, machinePki } from "../pki/shared-keys.ts";
 import { machinePorts, openAddress } from "../ports.ts";
 import { dnsAddress } from "../settings/subnets.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";

@@ -1,7 +1,7 @@
-// What the profile of a machine is computed from, and what its processes have in common.
+// The input of a machine's process profile, and the options that its processes share.
 import type { EventLogAccess, Instance, NatsUserClass, ProcessHome } from "@keelson/components";
 import type { MachineFiles } from "../files.ts";
-import { caFiles, natsSeedFile } from "../pki/authorities.ts";
+import { caFiles, natsSeedFile } from "../pki/shared-keys.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 

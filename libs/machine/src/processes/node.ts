@@ -1,4 +1,4 @@
-// What makes a machine a node: a container runtime, the pod network, the Service proxy and the kubelet.
+// The node components of a machine: the container runtime, the pod network, the Service proxy and the kubelet.
 import {
   containerdSpec,
   type Instance,
@@ -9,7 +9,7 @@ import {
 } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { ownRuntimeOf } from "../agent/own-runtime.ts";
-import { machinePki } from "../pki/authorities.ts";
+import { machinePki } from "../pki/shared-keys.ts";
 import { kubeletCertDir } from "../pki/worker-certificates.ts";
 import { machinePorts } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";

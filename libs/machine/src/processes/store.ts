@@ -3,7 +3,7 @@ import { storeSpec } from "@keelson/components";
 import { kubeadmLayout } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { peerAddressesFile } from "../agent/neighbours.ts";
-import { machinePki } from "../pki/authorities.ts";
+import { machinePki } from "../pki/shared-keys.ts";
 import { isLoopback, machinePorts } from "../ports.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
 

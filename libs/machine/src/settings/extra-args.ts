@@ -1,8 +1,8 @@
-// Flags that people give to the processes of a machine themselves: `kubelet.max-pods=250`.
+// Parses `--extra-args`, the user's own flags for a machine's processes: `kubelet.max-pods=250`.
 import { AppError } from "@keelson/base";
 import type { ExtraArgs } from "./machine-settings.ts";
 
-/** Processes that run on every machine; the flags of all others are the cluster's. */
+/** Processes whose flags are set per machine; the flags of all others are cluster-wide. */
 const ofMachine: ReadonlySet<string> = new Set(["kubelet", "kube-proxy", "pod-network"]);
 
 const ofCluster: ReadonlySet<string> = new Set([
@@ -18,7 +18,7 @@ const alsoKnown: ReadonlySet<string> = new Set(["nats", "containerd", "runtime"]
 
 export type SplitArgs = { readonly machine: ExtraArgs; readonly cluster: ExtraArgs };
 
-/** `items`: the flag's value, split at its commas; those within a value are put back. Throws AppError `cli.usage`. */
+/** `items`: the flag's value split at commas; commas inside a value are restored. Throws AppError `cli.usage`. */
 export function readExtraArgs(items: readonly string[]): SplitArgs {
   const whole: string[] = [];
   for (const item of items) {

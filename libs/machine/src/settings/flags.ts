@@ -2,22 +2,22 @@
 import type { FlagSpec } from "@keelson/process";
 import { machinePorts } from "../ports.ts";
 
-/** Of everything that acts on a machine. */
+/** Shared by every command that acts on a machine. */
 export const rootFlag = {
   root: {
     kind: "string",
     default: "/",
-    help: "folder below which all files of the machine lie; for several machines on one",
+    help: "root directory for all of the machine's files; lets several machines share one host",
   },
 } as const satisfies FlagSpec;
 
-/** What a machine is, wherever it comes into a cluster: by `init`, `join` or `restore`. */
+/** The settings of a new machine, shared by `init`, `join` and `restore`. */
 export const newMachineFlags = {
   ...rootFlag,
   "apiserver-advertise-address": {
     kind: "string",
     default: undefined,
-    help: "address at which other machines reach this one (default: that of the way out)",
+    help: "address at which other machines reach this one (default: that of the default route's interface)",
   },
   "apiserver-bind-port": {
     kind: "int",
@@ -26,44 +26,48 @@ export const newMachineFlags = {
     max: 65_535,
     help: "port of this machine's API server",
   },
-  "node-name": { kind: "string", default: undefined, help: "name of the Node (default: the host's name)" },
-  "node-labels": { kind: "list", default: [], help: "labels of the Node, name=value" },
+  "node-name": { kind: "string", default: undefined, help: "name of the Node (default: the host name)" },
+  "node-labels": { kind: "list", default: [], help: "labels for the Node, as name=value" },
   "node-taints": {
     kind: "list",
     default: [],
-    help: "taints of the Node in place of the usual ones, key=value:effect; none: it has none",
+    help: "taints for the Node instead of the default ones, as key=value:effect; none for no taints",
   },
   "cri-socket": {
     kind: "string",
     default: undefined,
-    help: "socket of the host's own container runtime (default: a containerd that comes with the machine)",
+    help: "socket of an existing container runtime (default: Keelson runs its own containerd)",
   },
   runtime: {
     kind: "string",
     default: "containerd",
     env: "KEELSON_RUNTIME",
     oneOf: ["containerd", "hollow"],
-    help: "hollow: containers are simulated",
+    help: "container runtime; hollow simulates containers",
   },
   "extra-args": {
     kind: "list",
     default: [],
-    help: "flags for processes, PROCESS.FLAG=VALUE, such as kubelet.max-pods=250",
+    help: "extra flags for components, as PROCESS.FLAG=VALUE, such as kubelet.max-pods=250",
   },
-  "ignore-preflight-errors": { kind: "list", default: [], help: "checks whose errors do not count; all: none does" },
+  "ignore-preflight-errors": {
+    kind: "list",
+    default: [],
+    help: "preflight checks whose errors are shown as warnings; all ignores every check",
+  },
 } as const satisfies FlagSpec;
 
 const machineFlags = {
   ...newMachineFlags,
-  config: { kind: "string", default: undefined, help: "configuration file of kubeadm (YAML); flags win over it" },
+  config: { kind: "string", default: undefined, help: "kubeadm configuration file (YAML); flags take precedence" },
   "certificate-key": {
     kind: "string",
     default: undefined,
-    help: "opens what control-plane machines hold in common",
+    help: "key that encrypts the uploaded control-plane CAs and keys",
   },
-  token: { kind: "string", default: undefined, help: "token with which machines join, abcdef.0123456789abcdef" },
-  "skip-phases": { kind: "list", default: [], help: "phases that are left out" },
-  "dry-run": { kind: "bool", default: false, help: "say what would be done, and change nothing" },
+  token: { kind: "string", default: undefined, help: "bootstrap token, such as abcdef.0123456789abcdef" },
+  "skip-phases": { kind: "list", default: [], help: "phases to skip" },
+  "dry-run": { kind: "bool", default: false, help: "print what would be done, and change nothing" },
   json: { kind: "bool", default: false, help: "print one JSON object instead of text" },
 } as const satisfies FlagSpec;
 
@@ -73,28 +77,32 @@ export const initFlags = {
   "control-plane-endpoint": {
     kind: "string",
     default: undefined,
-    help: "DNS name or address, with or without a port, that leads to any API server; for clients outside the cluster",
+    help: "stable DNS name or address (HOST[:PORT]) of the API servers, for clients outside the cluster",
   },
   "floating-ip": {
     kind: "string",
     default: undefined,
-    help: "a free address on the control planes' network, which one healthy control plane holds at a time",
+    help: "virtual IP for the API: an unused address in the control planes' subnet, held by one healthy control plane",
   },
   "apiserver-cert-extra-sans": {
     kind: "list",
     default: [],
-    help: "further names and addresses in the API servers' certificates",
+    help: "extra Subject Alternative Names (DNS names or addresses) for the API server certificate",
   },
-  "pod-network-cidr": { kind: "string", default: "10.244.0.0/16", help: "addresses of pods" },
-  "service-cidr": { kind: "string", default: "10.96.0.0/16", help: "addresses of Services" },
-  "service-dns-domain": { kind: "string", default: "cluster.local", help: "domain of Services" },
+  "pod-network-cidr": { kind: "string", default: "10.244.0.0/16", help: "IP address range for pods" },
+  "service-cidr": { kind: "string", default: "10.96.0.0/16", help: "IP address range for Services" },
+  "service-dns-domain": { kind: "string", default: "cluster.local", help: "DNS domain for Services" },
   history: {
     kind: "duration",
     default: 86_400_000,
-    help: "how long every state of the cluster can be read; 0 keeps all",
+    help: "how long old revisions are kept; 0 keeps all",
   },
-  "token-ttl": { kind: "duration", default: 86_400_000, help: "how long the token is good; 0: for ever" },
-  "upload-certs": { kind: "bool", default: true, help: "accepted; what control-plane machines share is always there" },
+  "token-ttl": { kind: "duration", default: 86_400_000, help: "time until the bootstrap token expires; 0 means never" },
+  "upload-certs": {
+    kind: "bool",
+    default: true,
+    help: "accepted for compatibility with kubeadm; the certificates are always uploaded",
+  },
 } as const satisfies FlagSpec;
 
 export const joinFlags = {
@@ -102,12 +110,16 @@ export const joinFlags = {
   "discovery-token-ca-cert-hash": {
     kind: "list",
     default: [],
-    help: "sha256:… of the cluster's authority: without it anybody on the way could pretend to be the cluster",
+    help: "hash of the cluster CA's public key (sha256:…), which protects discovery against impersonation",
   },
   "discovery-token-unsafe-skip-ca-verification": {
     kind: "bool",
     default: false,
     help: "join without --discovery-token-ca-cert-hash",
   },
-  "control-plane": { kind: "bool", default: false, help: "accepted; --certificate-key says the same" },
+  "control-plane": {
+    kind: "bool",
+    default: false,
+    help: "accepted for compatibility with kubeadm; --certificate-key selects the control-plane role",
+  },
 } as const satisfies FlagSpec;

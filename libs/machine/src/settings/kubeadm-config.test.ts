@@ -1,5 +1,5 @@
-// Proves that configuration files of kubeadm are read as people have them: two versions, other line ends, empty documents; and that
-// what has no meaning here is named.
+// Proves that kubeadm configuration files are read in both API versions, with CRLF and with empty documents, and that
+// ignored settings are listed.
 import { AppError } from "@keelson/base";
 import { expect, test } from "vitest";
 import { readExtraArgs } from "./extra-args.ts";

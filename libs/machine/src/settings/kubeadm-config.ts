@@ -1,6 +1,6 @@
-// Configuration files as kubeadm's users have them: InitConfiguration, ClusterConfiguration and JoinConfiguration of
-// kubeadm.k8s.io, in one file. They come out as the flags that say the same. What is in them and has no meaning here is named,
-// so that nobody believes it was done.
+// Translates a kubeadm configuration file (InitConfiguration, ClusterConfiguration and JoinConfiguration of
+// kubeadm.k8s.io) into the equivalent flags. Settings that have no effect here are listed, so that none is ignored
+// silently.
 import { AppError } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 
@@ -27,7 +27,7 @@ const taints: Reader = (value) => {
   return (value as Taint[]).map(({ key, value: own = "", effect }) => `${key}=${own}:${effect}`).join(",");
 };
 
-/** Flags for a process: a mapping until v1beta3, a list of names and values since. */
+/** Extra arguments of a component: a map up to v1beta3, and a list of names and values in later versions. */
 function flagsOf(process: string): Reader {
   return (value) => {
     if (typeof value !== "object" || value === null) return undefined;
@@ -38,8 +38,8 @@ function flagsOf(process: string): Reader {
   };
 }
 
-/** Paths within a document, and the flag that each stands for. */
-const meanings: Readonly<Record<string, Readonly<Record<string, readonly [flag: string, read: Reader]>>>> = {
+/** The flag that each path in a document maps to. */
+const flagsByPath: Readonly<Record<string, Readonly<Record<string, readonly [flag: string, read: Reader]>>>> = {
   InitConfiguration: {
     "localAPIEndpoint.advertiseAddress": ["apiserver-advertise-address", text],
     "localAPIEndpoint.bindPort": ["apiserver-bind-port", text],
@@ -86,7 +86,7 @@ const meanings: Readonly<Record<string, Readonly<Record<string, readonly [flag: 
   },
 };
 
-/** Throws AppError `machine.bad-config` for what is no configuration of kubeadm. */
+/** Throws AppError `machine.bad-config` unless `source` is a kubeadm configuration. */
 export function readKubeadmConfig(source: string): KubeadmConfig {
   const flags: Record<string, string> = {};
   const ignored: string[] = [];
@@ -95,7 +95,7 @@ export function readKubeadmConfig(source: string): KubeadmConfig {
     const document = parseDocument(part);
     if (document === undefined) continue;
     const [kind, apiVersion] = [text(document["kind"]) ?? "", text(document["apiVersion"]) ?? ""];
-    const meaning = meanings[kind];
+    const meaning = flagsByPath[kind];
     if (meaning === undefined || !apiVersion.startsWith("kubeadm.k8s.io/")) {
       ignored.push(`${kind || "a document without kind"} (${apiVersion || "no apiVersion"})`);
       continue;
@@ -117,7 +117,7 @@ export function readKubeadmConfig(source: string): KubeadmConfig {
   return { flags, ignored: [...new Set(ignored)] };
 }
 
-/** Several settings may end in one flag; each comes once for each of its parts. */
+/** Several settings may map to the same flag; their values are accumulated. */
 function add(flags: Record<string, string>, name: string, value: string): void {
   const before = flags[name];
   if (name !== "extra-args" || before === undefined) flags[name] = value;

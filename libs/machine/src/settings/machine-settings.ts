@@ -16,7 +16,7 @@ export function loadSettings(path: string): MachineSettings {
   if (!existsSync(path))
     throw new AppError(
       "machine.none",
-      `this machine is in no cluster (${path} is missing): keelson init or keelson join`,
+      `this machine is in no cluster (${path} is missing): run keelson init or keelson join`,
     );
   try {
     const settings = JSON.parse(documentText(readFileSync(path)) ?? "") as MachineSettings;

@@ -1,4 +1,4 @@
-// From words on the command line and a configuration file to what a machine is to be.
+// Builds a machine's settings from the command line and a configuration file.
 import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { ipFamily } from "@keelson/api";
@@ -49,10 +49,10 @@ function checked<Spec extends FlagSpec>(parsed: ReturnType<typeof parseFlags<Spe
   throw new AppError("cli.usage", parsed.problems.join("; "));
 }
 
-/** Control planes are kept free of other people's pods, as everywhere. */
+/** Keeps ordinary workloads off control planes, as kubeadm does. */
 const controlPlaneTaint = "node-role.kubernetes.io/control-plane=:NoSchedule";
 
-/** Everything but what the cluster decides. Throws AppError `cli.usage`. */
+/** The machine's own settings, without the cluster-wide ones. Throws AppError `cli.usage`. */
 export function machineOf(
   values: FlagValues<typeof newMachineFlags>,
   role: MachineRole,

@@ -1,4 +1,4 @@
-// `keelson reconfigure`: which settings can change after `init`, and what its flags make of a machine's settings.
+// `keelson reconfigure`: the settings that can change after `init`, and how its flags are applied to them.
 import { AppError } from "@keelson/base";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { checkClusterSettings } from "./check-settings.ts";
@@ -8,19 +8,23 @@ import type { ClusterSettings, ExtraArgs, MachineSettings } from "./machine-sett
 
 export const reconfigureFlags = {
   ...rootFlag,
-  "extra-args": { kind: "list", default: [], help: "flags to set, as PROCESS.FLAG=VALUE; other ones stay" },
-  "remove-extra-args": { kind: "list", default: [], help: "flags to remove, as PROCESS.FLAG" },
+  "extra-args": { kind: "list", default: [], help: "component flags to set, as PROCESS.FLAG=VALUE; others are kept" },
+  "remove-extra-args": { kind: "list", default: [], help: "component flags to remove, as PROCESS.FLAG" },
   "apiserver-cert-extra-sans": {
     kind: "list",
     default: [],
-    help: "replaces the extra names and addresses in the API server's certificate",
+    help: "replaces the extra Subject Alternative Names of the API server certificate",
   },
   "control-plane-endpoint": {
     kind: "string",
     default: undefined,
-    help: "DNS name or address that leads to any API server; empty removes it",
+    help: "stable DNS name or address of the API servers; empty removes it",
   },
-  "floating-ip": { kind: "string", default: undefined, help: "address that one control plane holds; empty removes it" },
+  "floating-ip": {
+    kind: "string",
+    default: undefined,
+    help: "virtual IP for the API, held by one control plane; empty removes it",
+  },
   history: { kind: "duration", default: 86_400_000, help: "how long old revisions are kept; 0 keeps all" },
   "ignore-preflight-errors": initFlags["ignore-preflight-errors"],
   "dry-run": { kind: "bool", default: false, help: "print the resulting settings, and change nothing" },

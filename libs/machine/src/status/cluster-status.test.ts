@@ -1,4 +1,4 @@
-// Proves what Nodes and their reports amount to, and that no annotation can break the reader.
+// Proves how the cluster status is derived from Nodes and their reports, and that no annotation can break the reader.
 import { expect, test } from "vitest";
 import type { Node } from "@keelson/api";
 import type { ProcessState } from "@keelson/supervisor";

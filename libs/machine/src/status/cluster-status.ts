@@ -23,7 +23,7 @@ export type QuorumStatus = {
   /** Whether the store served a linearizable read. */
   readonly hasQuorum: boolean;
   readonly voters: readonly string[];
-  /** Voters that are known to be up, and those of which it is not known. */
+  /** Voters that are known to be up, and voters whose state is unknown. */
   readonly up: readonly string[];
   readonly unknown: readonly string[];
   readonly leader: string | undefined;

@@ -12,7 +12,9 @@ test("decoding undoes encoding", () => {
   const role = fc.constantFrom("control-plane", "worker");
   const reports = fc.record({ role, address: text, version: text, notReady: texts, warnings: texts, store });
   fc.assert(
-    fc.property(reports, (report) => void expect(decodeReport(encodeReport(report))).toEqual(report)),
+    fc.property(reports, (report) => {
+      expect(decodeReport(encodeReport(report))).toEqual(report);
+    }),
     seeded,
   );
 });

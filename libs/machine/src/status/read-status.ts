@@ -8,7 +8,7 @@ import { type ClusterStatus, clusterStatusOf, isControlPlane } from "./cluster-s
 import { readUserKubeconfig } from "./user-kubeconfig.ts";
 
 const timeoutMs = 3_000;
-/** Beyond so many machines, control planes first, the Ready condition alone tells who is silent. */
+/** Beyond this many machines (control planes first), only the Ready condition is used. */
 const probesMax = 100;
 
 /** Throws AppError `kubeconfig.invalid`, `machine.refused` or `machine.not-found`. */
@@ -32,7 +32,7 @@ export async function readClusterStatus(kubeconfigs: readonly string[]): Promise
   }
 }
 
-/** The nodes, or why they cannot be had now. */
+/** The nodes, or the reason why they cannot be listed. */
 async function listNodes(client: ApiClient, resourceVersion: string | undefined): Promise<readonly Node[] | string> {
   const listed = await attempt(client.list<Node>(resources.nodes, { timeoutMs, resourceVersion, withoutOwners: true }));
   if (listed.ok) return listed.object.items;

@@ -10,12 +10,12 @@ import type { AgentContext, RunningTask } from "../agent/task.ts";
 import { apiOf } from "../api/api-access.ts";
 import { encodeReport, notReadyOf, reportAnnotation, stoppedReport, type StoreReport } from "./machine-report.ts";
 
-const lookEveryMs = 2_000;
+const checkEveryMs = 2_000;
 /** Warnings are costly to collect, and the Node may have been deleted and registered again. */
 const resyncEveryMs = 30_000;
 const apiTimeoutMs = 5_000;
 /** The API may be gone already, and the machine must still stop promptly. */
-const farewellTimeoutMs = 500;
+const finalReportTimeoutMs = 500;
 const storeCall = { timeoutMs: 3_000 } as const;
 
 export function publishMachineReport(context: AgentContext): RunningTask {
@@ -51,7 +51,7 @@ export function publishMachineReport(context: AgentContext): RunningTask {
         () => undefined,
         (error: unknown) => (isOutage(error) ? undefined : `cannot publish this machine's report: ${messageOf(error)}`),
       );
-      await sleep(lookEveryMs, undefined, { signal }).catch(() => undefined);
+      await sleep(checkEveryMs, undefined, { signal }).catch(() => undefined);
     }
     member?.close();
   };
@@ -60,7 +60,7 @@ export function publishMachineReport(context: AgentContext): RunningTask {
     warnings: () => (problem === undefined ? [] : [problem]),
     stop: async () => {
       stopping.abort();
-      await annotate(context, stoppedReport, { timeoutMs: farewellTimeoutMs }).catch(() => undefined);
+      await annotate(context, stoppedReport, { timeoutMs: finalReportTimeoutMs }).catch(() => undefined);
     },
   };
 }

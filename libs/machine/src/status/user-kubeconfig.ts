@@ -1,5 +1,5 @@
-// Reads the kubeconfig of a person's own computer: perhaps several files, with several clusters. They are merged as kubectl
-// merges them, and only the current context's cluster is kept, so that its credentials go to no other.
+// Reads a user's kubeconfig, which may be several files with several clusters. They are merged as kubectl merges them,
+// and only the current context's cluster is kept, so that its credentials are sent to no other.
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { AppError, documentText, messageOf } from "@keelson/base";

@@ -1,4 +1,4 @@
-// Asks a host's own container runtime for its version over CRI v1, as the kubelet will.
+// Requests the version of the host's container runtime over CRI v1, as the kubelet will.
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { messageOf } from "@keelson/base";
 import { criv1 } from "@keelson/wire";

@@ -1,4 +1,4 @@
-// Judges whether a host can run containers: kernel version, kernel modules, cgroups and the container runtime. Pure.
+// Checks whether a host can run containers: kernel version, kernel modules, cgroups and the container runtime. Pure.
 import { type Distribution, installAdvice } from "@keelson/components";
 import type { ContainerFacts } from "./facts.ts";
 import { fatal, type Finding, warning } from "./finding.ts";
@@ -88,7 +88,9 @@ function* checkKernel(facts: ContainerFacts, { distribution }: Host): Iterable<F
     );
 }
 
-/** False also where nothing tells. A module directory that is missing means that the kernel was upgraded since the boot. */
+/**
+ * Also false when it cannot be determined. A missing module directory means that the kernel was upgraded since boot.
+ */
 function lacksModule(
   { kernelConfig, availableModules, loadedModules }: ContainerFacts,
   name: string,

@@ -1,5 +1,6 @@
-// Judges the host firewall, and words the commands that open it for a machine. Pure. The agent opens the iptables FORWARD chain
-// itself (`pod-forwarding.ts`); input rules, firewalld and native nftables tables are the operator's to change.
+// Checks the host firewall, and generates the commands that open it for a machine. Pure. The agent opens the iptables
+// FORWARD chain itself (`pod-forwarding.ts`); input rules, firewalld and native nftables tables are left to the
+// operator.
 import { listenersOf } from "../../ports.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { forwardsPodTraffic } from "../pod-forwarding.ts";
@@ -95,7 +96,7 @@ function* checkNftables(ruleset: string, { ports, podSubnet }: Needs): Iterable<
   const commands: string[] = [];
   for (const [, table = "", body = ""] of ruleset.matchAll(/^table ((?:ip|inet) \S+) \{.*\n([^]*?)^\}/gm))
     for (const [, chain = "", rules = ""] of body.matchAll(/^\tchain (\S+) \{\n([^]*?)^\t\}/gm)) {
-      // The chains of iptables-nft, which are judged by its own listing.
+      // These chains belong to iptables-nft, and are checked through the iptables listing.
       if (table === "ip filter" && ["INPUT", "FORWARD"].includes(chain)) continue;
       const hook = /hook (input|forward) .*policy drop;/.exec(rules)?.[1];
       const insert = (match: string): number => commands.push(`nft insert rule ${table} ${chain} '${match} accept'`);

@@ -1,4 +1,4 @@
-// Judges the facts about a host against the settings it is to run with. Pure.
+// Checks the facts about a host against the settings it is to run with. Pure.
 import { ipFamily } from "@keelson/api";
 import { type Distribution, installAdvice } from "@keelson/components";
 import { isLoopback, machinePorts } from "../../ports.ts";
@@ -14,7 +14,7 @@ const mebibyte = 1024 * 1024;
 const memoryBytesMin = 1_700 * mebibyte;
 const freeBytesMin = 1_024 * mebibyte;
 const freeBytesAdvised = 5 * 1_024 * mebibyte;
-/** Before this program was written, and longer after it than a CA is valid. */
+/** A time before this program was written, or more than a CA's lifetime after that, means that the clock is wrong. */
 const plausibleTime = { fromMs: Date.UTC(2025, 0), untilMs: Date.UTC(2045, 0) } as const;
 
 const enableTimeSync: Readonly<Record<Distribution, string>> = {
@@ -51,7 +51,7 @@ function* checkInstallation(facts: HostFacts, { name, role }: MachineSettings): 
   if (existingStore !== undefined)
     yield fatal("DirAvailable", `${existingStore} has data of an earlier cluster; remove it with: keelson reset`);
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/.test(name))
-    yield fatal("Hostname", `${JSON.stringify(name)} cannot be the name of a node; give another with --node-name`);
+    yield fatal("Hostname", `${JSON.stringify(name)} is not a valid node name; set one with --node-name`);
   if (role === "control-plane" && !facts.hasNatsServer)
     yield warning(
       "NatsServer",

@@ -1,4 +1,4 @@
-// Reads the facts that the preflight checks judge. It changes nothing on the host.
+// Gathers the facts for the preflight checks. It changes nothing on the host.
 import { createSocket } from "node:dgram";
 import { existsSync, readdirSync, readFileSync, statfsSync } from "node:fs";
 import { createServer } from "node:net";

@@ -25,7 +25,7 @@ import { sharedSecretName } from "../../api/shared-secrets.ts";
 import type { MachineFiles } from "../../files.ts";
 import { loadSettings } from "../../settings/machine-settings.ts";
 import { machineCertificates } from "../all-certificates.ts";
-import { machinePki, natsUsers, readAuthority } from "../authorities.ts";
+import { machinePki, natsUsers, readCa } from "../shared-keys.ts";
 import {
   allowNodesToRead,
   listMachines,
@@ -88,7 +88,7 @@ export async function rotateMachineCas(
 
 async function begin(client: ApiClient, { files, name, skip, say }: Coordinator): Promise<void> {
   const [stored, machines] = [await readRotation(client), await listMachines(client)];
-  const oldCa = fingerprintOf(readAuthority(files, "cluster").certificate);
+  const oldCa = fingerprintOf(readCa(files, "cluster").certificate);
   const known = stored?.rotation;
   const isUnfinished =
     known !== undefined &&
@@ -185,7 +185,7 @@ async function deleteUploadedKeys(client: ApiClient): Promise<void> {
   if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete ${sharedSecretName}`, deleted.status);
 }
 
-/** A problem is text from a node, so it is quoted. */
+/** The problem text comes from a node, so it is quoted. */
 function describeWait({ machines }: Extract<RotationAction, { kind: "wait" }>): string {
   const named = machines
     .slice(0, namedMachinesMax)

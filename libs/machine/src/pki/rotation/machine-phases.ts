@@ -21,7 +21,7 @@ import type { MachineFiles } from "../../files.ts";
 import { natsConfigFile } from "../../processes/event-log.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { machineCertificates } from "../all-certificates.ts";
-import { machinePki, natsSeedFile, natsUsers } from "../authorities.ts";
+import { machinePki, natsSeedFile, natsUsers } from "../shared-keys.ts";
 import { publishTrust, writeWorkerTrust } from "../trust.ts";
 import { reissueWorkerCertificates } from "./reissue-worker.ts";
 import { openNextKeys, type OwnState, type Rotation } from "./shared-state.ts";

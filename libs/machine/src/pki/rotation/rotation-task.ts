@@ -5,7 +5,7 @@ import type { ApiClient } from "@keelson/control";
 import { certificatesIn, createEnvelopeKeys, envelopeKeyId, fingerprintOf, nextMachinePhase } from "@keelson/pki";
 import type { RunningTask } from "../../agent/task.ts";
 import { apiOf, installerKubeconfig } from "../../api/api-access.ts";
-import { machinePki } from "../authorities.ts";
+import { machinePki } from "../shared-keys.ts";
 import { poll } from "../poll.ts";
 import { runControlPlanePhase, type RotatingMachine, runWorkerPhase } from "./machine-phases.ts";
 import { type OwnState, readOwnState, readRotation, type Rotation, sendReport, writeOwnState } from "./shared-state.ts";

@@ -16,7 +16,7 @@ import {
 } from "@keelson/pki";
 import { put, refused } from "../../api/api-access.ts";
 import type { MachineFiles } from "../../files.ts";
-import { machinePki } from "../authorities.ts";
+import { machinePki } from "../shared-keys.ts";
 
 const name = "keelson-ca-rotation";
 const namespace = "kube-system";

@@ -52,7 +52,7 @@ export async function ensureShared(files: MachineFiles, nowMs = Date.now()): Pro
 }
 
 /** The CA that signs now. Throws AppError `certificate.no-authority` for an external CA. */
-export function readAuthority(files: MachineFiles, role: CaRole): KeyPair {
+export function readCa(files: MachineFiles, role: CaRole): KeyPair {
   const ca = caFiles(files, role);
   const signer = signerOf(ca);
   if (signer !== undefined) return signer;
