@@ -1,5 +1,5 @@
-// Proves that docs/machines.md and docs/backups.md work as written: their commands are typed on four machines, while a
-// client writes on one that is left alone.
+// Proves that docs/machines.md and docs/backups.md work as written: their commands run on four machines, while a client
+// writes on one that is not disturbed.
 import { spawn, spawnSync } from "node:child_process";
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,7 +24,7 @@ test.skipIf(missing !== undefined)(
     writeFileSync(command, `#!/bin/sh\nexec '${process.execPath}' '${cliMain}' "$@"\n`);
     chmodSync(command, 0o755);
     const lines = { controlPlane: "", worker: "" };
-    /** What people type: the line that was printed to them last. */
+    /** Substitutes the join command that was printed last. */
     const typed = (text: string): string =>
       text.replace(
         /^keelson join .*?(--certificate-key \S+)?( --node-name .*)?$/gm,
@@ -48,7 +48,7 @@ test.skipIf(missing !== undefined)(
       for (const { machines, text } of pages) {
         const names = machines.filter((name) => name !== "replaced");
         if (machines.includes("replaced")) {
-          // Until now everything was made; from here on machines go.
+          // The cluster is complete; the following steps remove machines.
           writing ??= spawn(process.execPath, [program, "run", "cp-3", process.execPath, writer], {
             env: { ...process.env, ...env },
             detached: true,

@@ -1,5 +1,5 @@
-// Proves that a cluster on several machines comes up with one command on each, that nobody notices when one of them is lost
-// for good, and that another takes its place under the old name.
+// Proves that a multi-machine cluster comes up with one command per machine, that clients do not notice the permanent
+// loss of one, and that a replacement can join under the old name.
 import { existsSync, readFileSync } from "node:fs";
 import { ensureShared, machineFiles } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -20,10 +20,10 @@ describe("machines", () => {
   let lines: JoinLines;
 
   beforeAll(async () => {
-    // Its authorities are so old that heirs are due.
+    // Its CAs are old enough for the next CAs to be due.
     await ensureShared(machineFiles(m1.root), Date.now() - 7 * 365 * 86_400_000);
     lines = await lab.init(m1);
-    // People type on all of them at once.
+    // All of them join at the same time.
     await Promise.all([
       lab.join(m2, lines.controlPlane),
       lab.join(m3, lines.controlPlane),
@@ -44,7 +44,7 @@ describe("machines", () => {
     expect(members.out.match(/started/g)).toHaveLength(3);
   });
 
-  test("all machines learn the same heirs of their authorities", async () => {
+  test("all machines learn the same next CAs", async () => {
     const trusted = (machine: LabMachine, name: string): string =>
       readFileSync(machineFiles(machine.root).pki(name), "utf8");
     const count = (text: string): number => text.match(/BEGIN CERTIFICATE/g)?.length ?? 0;
@@ -54,10 +54,12 @@ describe("machines", () => {
       return [ofApi, ofStore].map((texts) => `${texts.map(count).join(" ")}, ${new Set(texts).size} kind`).join("; ");
     };
     const wanted = "2 2 2 2, 1 kind; 2 2 2, 1 kind";
-    await eventually("heirs everywhere", () => Promise.resolve(known() === wanted), 90_000).catch(() => undefined);
+    await eventually("the next CAs on every machine", () => Promise.resolve(known() === wanted), 90_000).catch(
+      () => undefined,
+    );
     expect(known()).toBe(wanted);
     await lab.kubectl(m1, "create", "namespace", "late");
-    await eventually("both authorities for pods", async () => {
+    await eventually("both CAs for pods", async () => {
       const map = await lab.kubectl(m1, "get", "configmap", "kube-root-ca.crt", "-n", "late", "-o", "yaml");
       return count(map.out) === 2;
     });

@@ -1,5 +1,5 @@
-// Several machines of a cluster on this one: each has a folder for its files and an address of loopback. A power cut kills
-// everything on a machine at once; its files stay, or go with it.
+// Runs several machines of a cluster on this host, each with its own root directory and loopback address. A power cut
+// kills all processes of a machine at once; its files are kept or deleted.
 import { type ChildProcess, spawn } from "node:child_process";
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +16,9 @@ export type LabMachine = {
 
 export type JoinLines = { readonly controlPlane: string; readonly worker: string };
 
-/** `network`: the first three numbers of the machines' addresses, such as 127.9.1; tests at the same time need different ones. */
+/**
+ * `network`: the first three octets of the machines' addresses, such as 127.9.1. Concurrent tests need different ones.
+ */
 export class MachineLab {
   readonly #network: string;
   readonly #folder = temporaryDirectory("machines");
@@ -26,7 +28,10 @@ export class MachineLab {
     this.#network = network;
   }
 
-  /** `place`: last number of the address; by default that in the name. A replaced machine has the old name at another place. */
+  /**
+   * `place`: the last octet of the address; by default the number in the name. A replacement machine has the old name
+   * and a new address.
+   */
   machine(name: string, place = Number(/\d+$/.exec(name)?.[0])): LabMachine {
     const root = join(this.#folder, `${name}-${place}`);
     return {
@@ -43,7 +48,7 @@ export class MachineLab {
     return (JSON.parse(ran.out) as { readonly join: JoinLines }).join;
   }
 
-  /** With the line that `init` printed. */
+  /** Joins with the command that `init` printed. */
   async join(machine: LabMachine, line: string, ...flags: readonly string[]): Promise<void> {
     await succeed(keelson(...line.split(" ").slice(1), ...placeFlags(machine), ...flags));
   }
@@ -56,7 +61,7 @@ export class MachineLab {
     for (const pid of machines.flatMap(processesOn)) process.kill(pid, "SIGKILL");
   }
 
-  /** What its service does at the next boot. */
+  /** Starts the agent, as the service does at boot. */
   boot({ root }: LabMachine): void {
     const agent = spawn(process.execPath, [cliMain, "machine", "run", "--root", root], { stdio: "ignore" });
     this.#agents.push(agent);
@@ -79,7 +84,7 @@ async function succeed(running: Promise<Ran>): Promise<Ran> {
   return ran;
 }
 
-/** The one that would start the others again comes first. */
+/** The agent comes first, since it would restart the others. */
 function processesOn({ root, dataDir }: LabMachine): readonly number[] {
   const all = readdirSync("/proc")
     .map(Number)
@@ -93,6 +98,6 @@ function textOf(pid: number, file: "cmdline" | "environ"): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, "utf8");
   } catch {
-    return ""; // it has ended meanwhile
+    return ""; // it has already exited
   }
 }

@@ -1,5 +1,5 @@
-// `npm run machines -- up`: three control-plane machines and two workers on this one, with real containers, made by the commands
-// that people type. `npm run machines` lists what can be done to them.
+// `npm run machines -- up`: three control-plane machines and two workers on this host, with real containers, set up by
+// `keelson init` and `keelson join`. `npm run machines` lists the actions.
 import { spawn, spawnSync, type SpawnSyncReturns } from "node:child_process";
 import { existsSync, openSync } from "node:fs";
 import { resolve } from "node:path";
@@ -8,22 +8,22 @@ import { enterWorldless, labId, type RealMachine, RealMachines } from "./real-ma
 const [action = "help", ...words] = process.argv.slice(2);
 const folder = resolve(process.env["KEELSON_MACHINES"] ?? ".keelson/machines");
 const namespace = `keelson-${labId(folder)}`;
-/** The command as people get it. `KEELSON_RELEASE` names another checkout, such as that of an earlier release. */
+/** The CLI as users run it. `KEELSON_RELEASE` selects another checkout, such as that of an earlier release. */
 const release = resolve(process.env["KEELSON_RELEASE"] ?? resolve(import.meta.dirname, "../.."));
 const keelsonCommand = [process.execPath, resolve(release, "deploy/bootstrap/keelson.cjs")];
 const help = `npm run machines -- ACTION:
-  up [CONTROL-PLANES WORKERS]   makes them, and a cluster of them: by default three and two
-  list                          their names and addresses
-  run NAME COMMAND …            a command on one of them
-  keelson NAME WORDS …          the keelson command on one of them
-  on NAME [PLACE]               a new machine, in no cluster
-  cut NAME                      a power cut
-  boot NAME [SECONDS]           power on again, with a clock that is wrong by so much
-  move NAME PLACE               a power cut, and another address afterwards
-  unplug NAME, plug NAME        its network
-  lose NAME                     the machine with its disk
-  join NAME BY [PLACE]          a new machine joins, with a line that machine BY makes; cp-N become control planes
-  down                          removes them all`;
+  up [CONTROL-PLANES WORKERS]   create the machines and a cluster (default: 3 and 2)
+  list                          list their names and addresses
+  run NAME COMMAND …            run a command on a machine
+  keelson NAME ARGS …           run keelson on a machine
+  on NAME [OCTET]               create a machine that is in no cluster; OCTET selects its address
+  cut NAME                      cut its power
+  boot NAME [SECONDS]           power it on again, with its clock off by SECONDS
+  move NAME OCTET               cut its power, and boot it with another address
+  unplug NAME, plug NAME        disconnect or reconnect its network
+  lose NAME                     remove the machine and its disk
+  join NAME BY [OCTET]          join a new machine with a token from machine BY; cp-N becomes a control plane
+  down                          remove all machines`;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (enterWorldless(namespace)) await act();
@@ -38,7 +38,7 @@ async function act(): Promise<void> {
       return machines.cut(name);
     case "lose":
       return machines.lose(name);
-    case "boot": // with a clock that is wrong by so many seconds
+    case "boot": // with its clock off by this many seconds
       return boot(await machines.on(name), rest[0]);
     case "join":
       return rejoin(machines, name, rest);
@@ -95,7 +95,7 @@ async function up(machines: RealMachines, leaders: number, workers: number): Pro
   say("npm run machines -- run cp-1 kubectl --kubeconfig /etc/kubernetes/admin.conf get nodes -o wide");
 }
 
-/** What the service does at each start. */
+/** Starts the agent, as the service does at boot. */
 function boot({ name, enter }: RealMachine, clockSeconds?: string): void {
   const [command = "", ...before] = enter;
   const clock = clockSeconds === undefined ? [] : ["faketime", "--exclude-monotonic", "-f", `${clockSeconds}s`];
@@ -115,7 +115,7 @@ async function rejoin(machines: RealMachines, name: string, [by = "", place]: re
   if (joined.code !== 0) throw new Error(joined.text);
 }
 
-/** A machine that enters a cluster is told to keep its containers below its own control group. */
+/** A machine that enters a cluster is configured to keep its containers under its own cgroup. */
 function commandOn({ name }: RealMachine, args: readonly string[]): readonly string[] {
   const group = `/keelson-lab/${labId(folder)}/${name}`;
   const [first = ""] = args;

@@ -1,15 +1,15 @@
-// A client that writes all the time, and knows afterwards whether anything that was acknowledged is missing.
+// A client that writes continuously, and afterwards checks that no acknowledged write was lost.
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { parseKubeconfig } from "@keelson/control";
 
 export type Written = {
   readonly acknowledged: number;
-  /** Names of what was acknowledged and is not there. */
+  /** Names of acknowledged objects that are missing. */
   readonly lost: readonly string[];
   /** Longest time between two acknowledged writes. */
   readonly longestGapMs: number;
-  /** When it ended, since the first write. */
+  /** When that gap ended, measured from the first write. */
   readonly longestGapAtMs: number;
   readonly errors: readonly string[];
 };
@@ -28,7 +28,7 @@ export class SteadyWriter {
   #longestGap = { ms: 0, atMs: 0 };
   #stopped = false;
 
-  /** Begins at once, by the way that `kubeconfig` names. */
+  /** Starts writing immediately, to the server in `kubeconfig`. */
   constructor(kubeconfig: string) {
     const config = parseKubeconfig(readFileSync(kubeconfig, "utf8"), () => "");
     this.#server = config.servers[0] ?? "";
