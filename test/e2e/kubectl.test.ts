@@ -57,12 +57,12 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
         { object: "deployment/web", did: "created", who: "kubernetes-admin (kubectl)" },
         { object: expect.stringMatching(/^replicaset\/web-/), did: "created", who: "system:kube-controller-manager" },
         { object: pod, did: "created", because: "3 replicas wanted, 0 there: create 3" },
-        { object: pod, did: expect.stringMatching(/^placed it on node-\d$/), who: "system:kube-scheduler" },
+        { object: pod, did: expect.stringMatching(/^scheduled it to node-\d$/), who: "system:kube-scheduler" },
       ]);
       expect(steps.at(-1)?.did).toMatch(/ready$/);
       await cluster.kubectl("delete", pod);
       expect((await story()).map(({ did, who }) => `${did}: ${who}`)).toContain(
-        "asked it to end: kubernetes-admin (kubectl)",
+        "requested its deletion: kubernetes-admin (kubectl)",
       );
       await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=30s");
     });

@@ -115,7 +115,7 @@ export async function startLocalCluster(
     return eventually("every process to be ready", look, lateStartLimitMs).catch(() => undefined);
   };
   const up = await keelson("up", "--detach", "--json", "--data-dir", dataDir, ...flags);
-  const isLate = up.code !== 0 && up.err.includes("it goes on trying");
+  const isLate = up.code !== 0 && up.err.includes("the supervisor keeps retrying");
   const report = up.code === 0 ? (JSON.parse(up.out) as ClusterReport) : isLate ? await readyLater() : undefined;
   if (report === undefined) {
     const tails = spawnSync("sh", ["-c", `tail -n 5 ${dataDir}/logs/*.log`], { encoding: "utf8" }).stdout;

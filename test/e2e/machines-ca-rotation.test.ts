@@ -7,7 +7,7 @@ import { parseKubeconfig } from "@keelson/control";
 import { machineFiles } from "@keelson/machine";
 import { certificatesIn, componentUsers, isSignedBy, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readAuthority, sharedFiles } from "../../libs/machine/src/pki/authorities.ts";
+import { readCa, sharedFiles } from "../../libs/machine/src/pki/shared-keys.ts";
 import { readKubeletPair } from "../../libs/machine/src/pki/worker-certificates.ts";
 import { type LabMachine, MachineLab } from "../machines/machine-lab.ts";
 import { SteadyWriter } from "../machines/steady-writer.ts";
@@ -79,7 +79,7 @@ describe("credentials of a cluster on several machines", () => {
 
   test("the admin.conf of an earlier release is replaced by one that works at once", async () => {
     const files = machineFiles(m3.root);
-    const pair = await issueCertificate(readAuthority(files, "cluster"), {
+    const pair = await issueCertificate(readCa(files, "cluster"), {
       ...componentUsers.admin,
       usage: ["client"],
     });

@@ -49,7 +49,7 @@ test.skipIf(!onPath("systemd-notify"))("systemd is told (skipped without systemd
     )?.[1];
     expect(readFileSync(`/proc/${pid}/environ`, "utf8")).not.toContain("NOTIFY_SOCKET");
     process.kill(Number(pid), "SIGKILL");
-    await eventually("the news", async () => readFileSync(journalFile, "utf8").includes("is started again"));
+    await eventually("the news", async () => readFileSync(journalFile, "utf8").includes("is being restarted"));
     const exited = once(service, "exit");
     service.kill("SIGTERM");
     expect(await exited).toEqual([0, null]);
@@ -59,7 +59,7 @@ test.skipIf(!onPath("systemd-notify"))("systemd is told (skipped without systemd
     manager.kill();
   }
   const lines = readFileSync(journalFile, "utf8");
-  expect(lines).toContain("\n<4>store-1 ended (signal SIGKILL) and is started again\n");
+  expect(lines).toContain("\n<4>store-1 exited (signal SIGKILL) and is being restarted\n");
   expect(lines).toMatch(/\nready after [\d.]+ s, 1 processes\n/);
   expect(lines).not.toContain("\u001b");
   expect(processesOf(join(dataDir, "store"))).toEqual([]);
