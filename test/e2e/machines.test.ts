@@ -44,6 +44,17 @@ describe("machines", () => {
     expect(members.out.match(/started/g)).toHaveLength(3);
   });
 
+  test("every machine learns all API servers, although a node may not list pods", async () => {
+    const wanted = [m1, m2, m3].map(({ address }) => `${address}:6443`).join();
+    const learned = ({ dataDir }: LabMachine): string =>
+      JSON.parse(readFileSync(`${dataDir}/data/api-servers.json`, "utf8"))
+        .toSorted()
+        .join();
+    await eventually("all API servers", () => Promise.resolve([m1, worker].every((one) => learned(one) === wanted)));
+    const asNode = { ...worker, kubeconfig: machineFiles(worker.root).kubeconfig("kubelet") };
+    expect((await lab.kubectl(asNode, "get", "pods", "--all-namespaces")).err).toContain("Forbidden");
+  });
+
   test("all machines learn the same next CAs", async () => {
     const trusted = (machine: LabMachine, name: string): string =>
       readFileSync(machineFiles(machine.root).pki(name), "utf8");

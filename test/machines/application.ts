@@ -37,6 +37,7 @@ const objects = [
           {
             maxSkew: 1,
             topologyKey: "kubernetes.io/hostname",
+            nodeTaintsPolicy: "Honor",
             whenUnsatisfiable: "DoNotSchedule",
             labelSelector: { matchLabels: { app: "web" } },
           },

@@ -58,7 +58,11 @@ export async function reconfigure(
 
 /** Needs no lock: it is rejected while any other control plane runs. */
 export async function restore(ports: LifecyclePorts, source: RestoreSource): Promise<void> {
-  const machine = await ports.machine();
+  const known = await ports.machine();
+  // The store knows members that this machine has never seen as API servers.
+  const members = known.settings?.role === "control-plane" && !isSuperseded(known) ? await ports.members() : [];
+  const others = members.map(({ address }) => address).filter((address) => address !== known.settings?.address);
+  const machine = { ...known, otherControlPlanes: [...new Set([...known.otherControlPlanes, ...others])] };
   const origin = source.kind === "backup" ? source.origin : undefined;
   const survey = await ports.survey([...machine.otherControlPlanes, ...(origin?.controlPlanes ?? [])]);
   const { peerUrlOf } = ports;

@@ -90,8 +90,10 @@ const optional: ReadonlySet<string> = new Set([
 type Readable = {
   readonly name: string;
   readonly namespace: string;
-  readonly resource: "configmaps" | "secrets";
+  readonly resource: "configmaps" | "endpoints" | "secrets";
   readonly object: string;
+  /** Default: get. */
+  readonly verbs?: readonly string[];
   readonly subject: { readonly kind: "Group" | "User"; readonly name: string };
 };
 
@@ -117,16 +119,32 @@ const readable: readonly Readable[] = [
     object: sharedSecretName,
     subject: { kind: "Group", name: joinGroup },
   },
+  {
+    // Each machine's agent follows the API servers with its kubelet's credential.
+    name: "keelson:api-server-endpoints",
+    namespace: "default",
+    resource: "endpoints",
+    object: "kubernetes",
+    verbs: ["get", "list", "watch"],
+    subject: { kind: "Group", name: nodesGroup },
+  },
 ];
 
-function mayRead({ name, namespace, resource, object, subject }: Readable): readonly [Role, RoleBinding] {
+function mayRead({
+  name,
+  namespace,
+  resource,
+  object,
+  verbs = ["get"],
+  subject,
+}: Readable): readonly [Role, RoleBinding] {
   const metadata = { name, namespace };
   return [
     {
       apiVersion: `${rbac}/v1`,
       kind: "Role",
       metadata,
-      rules: [{ apiGroups: [""], resources: [resource], resourceNames: [object], verbs: ["get"] }],
+      rules: [{ apiGroups: [""], resources: [resource], resourceNames: [object], verbs: [...verbs] }],
     },
     {
       apiVersion: `${rbac}/v1`,

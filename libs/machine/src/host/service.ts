@@ -12,6 +12,7 @@ import {
   type ClusterReport,
   logPlace,
   ownModulesFlag,
+  type ProcessKind,
   type ProcessState,
   sourceEnding,
 } from "@keelson/supervisor";
@@ -96,11 +97,13 @@ function hasUnit(files: MachineFiles): boolean {
   return hasSystemd(files) && (hasPackagedUnit || existsSync(unitFile));
 }
 
-/** Throws AppError `machine.not-ready`: at once for a process that keeps exiting, else after a wait. */
-export async function awaitProcesses({ layout }: MachineFiles): Promise<void> {
+/** Those of `kinds`, or all. Throws AppError `machine.service` for one that keeps exiting, `machine.not-ready` after a wait. */
+export async function awaitProcesses({ layout }: MachineFiles, kinds?: readonly ProcessKind[]): Promise<void> {
   const deadline = performance.now() + readyLimitMs;
-  const states = (): Promise<readonly ProcessState[]> =>
-    askControl(layout.controlSocket, "GET", "/processes") as Promise<readonly ProcessState[]>;
+  const states = async (): Promise<readonly ProcessState[]> => {
+    const all = (await askControl(layout.controlSocket, "GET", "/processes")) as readonly ProcessState[];
+    return all.filter(({ kind }) => kinds?.includes(kind) ?? true);
+  };
   const first = await states();
   const keepsExiting = ({ ready, restarts, lastExit }: ProcessState, i: number): boolean =>
     !ready && lastExit !== undefined && restarts - (first[i]?.restarts ?? 0) >= restartsMax;
@@ -108,7 +111,10 @@ export async function awaitProcesses({ layout }: MachineFiles): Promise<void> {
     const isHalted =
       now.every(({ stopped }) => stopped) &&
       ((await askControl(layout.controlSocket, "GET", "/cluster")) as MachineReport).isHalted;
-    if (isHalted || now.some(keepsExiting) || performance.now() > deadline)
+    const failed = now.find(keepsExiting);
+    if (failed !== undefined)
+      throw new AppError("machine.service", `${failed.name} keeps exiting (${failed.lastExit}; ${logPlace(failed)})`);
+    if (isHalted || performance.now() > deadline)
       throw new AppError("machine.not-ready", "this machine's processes did not become ready");
     await sleep(pollMs);
   }

@@ -32,6 +32,7 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
   const { withCluster, withOwn } = inputs;
   switch (step.kind) {
     case "await-api":
+      await awaitProcesses(files, ["store", "apiserver"]);
       return awaitApi(withOwn);
     case "label-control-plane":
       return withOwn(async (client) => {
@@ -54,7 +55,7 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
 }
 
 /** Throws AppError `machine.not-ready`. */
-export async function awaitApi(withApi: WithApi): Promise<void> {
+async function awaitApi(withApi: WithApi): Promise<void> {
   await eventually("answer of the API server", readyLimitMs, () =>
     withApi(async (client) => ((await client.get(resources.namespaces, "kube-system")).ok ? true : undefined)),
   );
