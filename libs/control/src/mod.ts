@@ -1,4 +1,4 @@
-// What a controller stands on: a client of the API, local copies of objects, a loop that runs plans, and leadership.
+// Building blocks of controllers: API client, informers, reconcile loop and leader election.
 export type {
   ApiClient,
   ApiFailure,
@@ -49,4 +49,5 @@ export { createLeaderService } from "./leadership/leader-service.ts";
 export type { LeadershipWorld } from "./leadership/leader-elector.ts";
 export { createLeadership } from "./leadership/leader-elector.ts";
 export type { Publication, PublishedPort, Publisher, PublisherWorld } from "./publishing/publisher.ts";
+export { externalIpsAnnotation, publishedSlices } from "./publishing/lost-instances.ts";
 export { publish } from "./publishing/publisher.ts";

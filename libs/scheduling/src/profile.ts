@@ -7,7 +7,7 @@ import { nodeResourcesFit } from "./filters/resources-fit.ts";
 import { podTopologySpread } from "./filters/topology-spread.ts";
 import { volumeBinding, volumeRestrictions } from "./filters/volume-filters.ts";
 import { podAffinityScore } from "./scores/affinity-score.ts";
-import { discouragingTaints, imageLocality, preferredNodeAffinity } from "./scores/preference-scores.ts";
+import { taintTolerationScore, imageLocality, preferredNodeAffinity } from "./scores/preference-scores.ts";
 import { balancedAllocation, leastAllocated } from "./scores/resource-scores.ts";
 import { spread } from "./scores/spread-score.ts";
 
@@ -16,7 +16,7 @@ export type SchedulingProfile = {
   readonly schedulerName: string;
   readonly filters: readonly FilterPlugin[];
   readonly scores: readonly ScorePlugin[];
-  /** Share of a large cluster that is looked at; 0 lets the size of the cluster decide. */
+  /** Percentage of a large cluster's nodes to score; 0 derives it from the cluster's size. */
   readonly percentageOfNodesToScore: number;
 };
 
@@ -35,7 +35,7 @@ export const defaultProfile: SchedulingProfile = {
     interPodAffinity,
   ],
   scores: [
-    discouragingTaints,
+    taintTolerationScore,
     preferredNodeAffinity,
     leastAllocated,
     spread,

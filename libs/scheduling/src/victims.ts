@@ -1,17 +1,17 @@
-// What preemption found out about nodes for one class of pods: who would have to leave, or that it is no use.
+// Caches preemption results per node for one equivalence class: the victims, or that preemption cannot help.
 import type { PodDisruptionBudget } from "@keelson/api";
-import { fitted } from "./cluster/node-slots.ts";
+import { ensureLength } from "./cluster/node-slots.ts";
 import type { PodInfo } from "./cluster/pod-info.ts";
 
 export type Candidate = { readonly node: string; readonly victims: readonly PodInfo[]; readonly violations: number };
 
 export class Victims {
   readonly #candidates = new Map<number, Candidate>();
-  /** By slot: 1 where no pods can leave that would make room. */
+  /** By slot: 1 if no set of victims would let the pod fit. */
   #useless = new Uint16Array(0);
   #budgets: readonly PodDisruptionBudget[] = [];
 
-  /** Forgets everything when the budgets are not those of the last time. */
+  /** Clears the cache if the PodDisruptionBudgets have changed. */
   heed(budgets: readonly PodDisruptionBudget[]): void {
     if (this.#budgets === budgets) return;
     this.#budgets = budgets;
@@ -28,12 +28,12 @@ export class Victims {
     return this.#useless[slot] === 1;
   }
 
-  /** What was noted for the node, or what `find` finds now. */
+  /** The node's cached result, or else the result of `find`. */
   at(slot: number, find: () => Candidate | undefined): Candidate | undefined {
     const known = this.#candidates.get(slot);
     const candidate = known ?? find();
     if (candidate === undefined) {
-      this.#useless = fitted(this.#useless, slot + 1);
+      this.#useless = ensureLength(this.#useless, slot + 1);
       this.#useless[slot] = 1;
     } else if (known === undefined) this.#candidates.set(slot, candidate);
     return candidate;

@@ -1,5 +1,6 @@
-// The controller manager as a service: follows the cluster all the time, runs its controllers while it leads.
+// The controller manager service: keeps its informers running at all times, and reconciles while it is the leader.
 import { bootstrapTokens, resources, type ControllerSpec } from "@keelson/api";
+import { productVersion } from "@keelson/base";
 import {
   createDecisionLog,
   createLeaderService,
@@ -12,17 +13,17 @@ import {
 } from "@keelson/control";
 import type { HmacSha256 } from "@keelson/controllers";
 import type { CertificateAuthority } from "@keelson/ports";
-import { AccessQuestions } from "./access-questions.ts";
+import { AccessReviews } from "./access-reviews.ts";
 import type { ControllerManagerConfig } from "./config.ts";
-import { createControllers, createControllersOfEverything } from "./controllers.ts";
+import { createControllers, createAllResourceControllers } from "./controllers.ts";
 import { CustomResources } from "./custom-resources.ts";
 
 export type ControllerManagerWorld = LeaderWorld & {
-  /** PEM: whom pods trust when they talk to the API servers. */
+  /** PEM bundle with which pods verify the API servers. */
   readonly rootCa: string | (() => string);
-  /** Of the signers that can sign, by name. */
+  /** The CA of each configured signer, by signer name. */
   readonly authorities?: ReadonlyMap<string, CertificateAuthority>;
-  /** Undefined: nothing is signed with bootstrap tokens. */
+  /** If undefined, the bootstrap signer does not run. */
   readonly hmacSha256?: HmacSha256;
 };
 export type ControllerManagerService = LeaderService;
@@ -33,19 +34,19 @@ export function createControllerManagerService(
   config: ControllerManagerConfig,
 ): ControllerManagerService {
   const { clock, telemetry } = world;
-  return createLeaderService(world, config, "keelson-controller-manager/0.1.0", ({ prng, ...tools }) => {
+  return createLeaderService(world, config, `keelson-controller-manager/${productVersion}`, ({ prng, ...tools }) => {
     const controllers = createControllers(config.controllers, {
       nodes: config.nodes,
       rootCa: world.rootCa,
       signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
-      mayAsk: new AccessQuestions({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
+      mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
       autoscaling: config.autoscaling,
       nodeIpam: config.nodeIpam,
       hmacSha256: world.hmacSha256,
     });
     declare(tools.informers, controllers);
     const everything = new CustomResources(tools.informers, (custom) =>
-      createControllersOfEverything(config.controllers, custom),
+      createAllResourceControllers(config.controllers, custom),
     );
     const loops: ControlLoopWorld = {
       ...tools,
@@ -66,7 +67,7 @@ export function createControllerManagerService(
 }
 
 function declare(informers: Informers, controllers: readonly ControllerSpec[]): void {
-  // Secrets are not on the event log. What is in them nobody here needs, except of bootstrap tokens.
+  // Secrets are not on the event log. No controller needs their data, except that of bootstrap tokens.
   informers.of(resources.secrets, {
     source: "watch",
     transform: (secret) => {

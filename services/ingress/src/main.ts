@@ -1,7 +1,8 @@
 // Entry point of keelson-ingress.
 import { createNodeHttpClient } from "@keelson/adapters/http";
-import { createNodeSecrets, runMain } from "@keelson/adapters/node";
+import { createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapters/node";
 import { createNodeHttpRelay } from "@keelson/adapters/relay";
+import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
 import { ingressHelp, parseIngressConfig } from "./config.ts";
 import { createIngressService } from "./service.ts";
@@ -16,14 +17,16 @@ await runMain({
       {
         ...world,
         relay: createNodeHttpRelay(),
+        netProbe: createNodeNetProbe(),
         client: createApiClient({
           http: createNodeHttpClient({ http2: true }),
           clock: world.clock,
           config: followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.kubeconfigFile),
-          userAgent: "keelson-ingress/0.1.0",
+          userAgent: `keelson-ingress/${productVersion}`,
           preferredServer: world.entropy.bytes(1)[0],
         }),
-        instance: world.instanceName ?? `${config.advertiseAddress}-${config.httpPort}`,
+        // The instance name alone is the same on every machine.
+        instance: `${config.advertiseAddress}-${world.instanceName ?? config.httpPort}`,
         defaultCertificate:
           defaultTls === undefined
             ? undefined

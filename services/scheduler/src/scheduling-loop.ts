@@ -1,6 +1,6 @@
-// The leader's loop: pop a pod, decide, count it on its node at once, bind in the background. Decisions are made one
-// after another on the cache's present state; bindings overlap up to a bound. A failed binding takes the pod off its
-// node again and puts it back into the queue.
+// The leader's loop: pop a pod, choose a node, assume the pod there, and bind it in the background. Scheduling cycles
+// run one at a time; bindings run concurrently up to a limit. After a failed binding the pod is forgotten by the cache
+// and requeued.
 import { resources, type Pod, type PodDisruptionBudget } from "@keelson/api";
 import { AppError, AssertionFailure, messageOf, type Prng } from "@keelson/base";
 import type { Clock, Scope, Telemetry } from "@keelson/ports";
@@ -19,7 +19,7 @@ import {
 } from "@keelson/scheduling";
 import { bindPod, evictVictims, mayAct, reportUnschedulable, type BinderWorld } from "./binder.ts";
 import type { ClusterFollower } from "./cluster-follower.ts";
-import { bindingsInFlightMax, decisionsPerTurnMax, idleWaitMaxMs, reportsInFlightMax, turnMsMax } from "./limits.ts";
+import { bindingsInFlightMax, cyclesPerTurnMax, idleWaitMaxMs, reportsInFlightMax, turnMsMax } from "./limits.ts";
 import type { SchedulerMetrics } from "./metrics.ts";
 import { prepareVolumes } from "./volume-binder.ts";
 
@@ -57,7 +57,7 @@ export class SchedulingLoop {
   /** There may be something to do. */
   wake(): void {
     if (this.#wake === undefined) return;
-    const nextMs = this.#mayDecide() ? this.#options.queue.nextWakeMs() : undefined;
+    const nextMs = this.#maySchedule() ? this.#options.queue.nextWakeMs() : undefined;
     if (nextMs !== undefined && nextMs < this.#sleepsUntilMs) this.#wake();
   }
 
@@ -67,29 +67,29 @@ export class SchedulingLoop {
     let turns = 0;
     let sinceMs = clock.monoMs();
     while (!scope.stopped) {
-      const queued = this.#mayDecide() ? queue.pop(clock.monoMs()) : undefined;
+      const queued = this.#maySchedule() ? queue.pop(clock.monoMs()) : undefined;
       if (queued === undefined) {
         await this.#idle(scope);
         turns = 0;
         sinceMs = clock.monoMs();
         continue;
       }
-      this.#tryToDecide(queued, scope);
-      if (++turns < decisionsPerTurnMax && clock.monoMs() - sinceMs < turnMsMax) continue;
+      this.#tryScheduleOne(queued, scope);
+      if (++turns < cyclesPerTurnMax && clock.monoMs() - sinceMs < turnMsMax) continue;
       await new Promise<void>((resolve) => clock.soon(resolve));
       turns = 0;
       sinceMs = clock.monoMs();
     }
   }
 
-  #mayDecide(): boolean {
+  #maySchedule(): boolean {
     return mayAct(this.#options.binder) && this.#bindings < bindingsInFlightMax && this.#reports < reportsInFlightMax;
   }
 
   async #idle(scope: Scope): Promise<void> {
     const { queue, clock } = this.#options;
     const nowMs = clock.monoMs();
-    const wakeMs = this.#mayDecide() ? queue.nextWakeMs() : undefined;
+    const wakeMs = this.#maySchedule() ? queue.nextWakeMs() : undefined;
     const waitMs = wakeMs === undefined ? idleWaitMaxMs : Math.min(idleWaitMaxMs, Math.max(1, wakeMs - nowMs));
     this.#sleepsUntilMs = nowMs + waitMs;
     await new Promise<void>((resolve) => {
@@ -105,22 +105,22 @@ export class SchedulingLoop {
     this.#wake = undefined;
   }
 
-  /** One pod that the scheduler stumbles over must not keep it from all others. */
-  #tryToDecide(queued: QueuedPod, scope: Scope): void {
+  /** An error on one pod must not stop the others from being scheduled. */
+  #tryScheduleOne(queued: QueuedPod, scope: Scope): void {
     try {
-      this.#decide(queued, scope);
+      this.#scheduleOne(queued, scope);
     } catch (error) {
-      if (error instanceof AssertionFailure) throw error; // nobody knows the state any more
+      if (error instanceof AssertionFailure) throw error; // the process state can no longer be trusted
       const { clock, queue, telemetry } = this.#options;
-      telemetry.logger.log("error", "a decision failed", { pod: queued.info.key, cause: error });
+      telemetry.logger.log("error", "scheduling cycle failed", { pod: queued.info.key, cause: error });
       queue.retryLater(queued.info, clock.monoMs());
     }
   }
 
-  #decide(queued: QueuedPod, scope: Scope): void {
+  #scheduleOne(queued: QueuedPod, scope: Scope): void {
     const { clock, follower, profile, prng, metrics, queue, telemetry } = this.#options;
     const { info } = queued;
-    follower.cache.forget(info); // it may have had its place since its volumes were asked for
+    follower.cache.forget(info); // it may still be assumed from waiting for its volumes
     const startedMs = clock.monoMs();
     const parent = follower.traces.get(info.key);
     const span = telemetry.span("schedule pod", { parent, attributes: { pod: info.key, attempts: queued.attempts } });
@@ -165,7 +165,7 @@ export class SchedulingLoop {
     );
   }
 
-  /** What is to be written before the pod can start there; "awaited": others are at it; undefined: nothing is missing. */
+  /** The volume writes that the pod needs; "awaited" if binding is already in progress; undefined if all are bound. */
   #missingVolumes({ info }: QueuedPod, node: string): VolumePlan | "awaited" | undefined {
     const { cache } = this.#options.follower;
     const state = cache.node(node);
@@ -175,7 +175,7 @@ export class SchedulingLoop {
     return plan.awaited.length > 0 ? "awaited" : undefined;
   }
 
-  /** The pod keeps its place on the node until its volumes are there; then it is decided on again. */
+  /** The pod stays assumed on the node until its volumes are bound; then it is scheduled again. */
   async #prepareVolumes({ info }: QueuedPod, node: string, { scope, volumes, traceparent }: VolumeWork): Promise<void> {
     const { binder, clock, follower, queue, telemetry } = this.#options;
     for (const { claim, volume } of volumes.reserve) follower.volumes.take(volume, claim);
@@ -187,7 +187,7 @@ export class SchedulingLoop {
       queue.retryLater(info, clock.monoMs());
       return;
     }
-    // Decided on before its own writes are seen here, it would write them again.
+    // Wait until the informers show these writes, or the next cycle would repeat them.
     await untilStopped(scope, follower.volumes.reached(outcome.revisions));
     queue.again(info);
   }
@@ -224,7 +224,7 @@ export class SchedulingLoop {
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       telemetry.logger.log("warn", "cannot report an unschedulable pod", { pod: info.key, reason: messageOf(error) });
-      // No victim may have left, whose end would wake it.
+      // Possibly no victim was deleted, so no event would requeue the pod.
       queue.onEvent("pod-removed", clock.monoMs());
     }
   }
@@ -238,9 +238,9 @@ export class SchedulingLoop {
     const say = (preemption: string | undefined): string =>
       unschedulableMessage(decision.nodes, decision.rejections, preemption);
     const nominated = info.pod.status?.nominatedNodeName ?? "";
-    // A node that cannot help any more, because its kubelet died for instance, is not waited for.
+    // Do not wait for a nominated node that can no longer help, for example because its kubelet died.
     const helps = nominated !== "" && decision.rejections.get(nominated)?.resolvable === true;
-    if (helps && this.#victimsLeaving(nominated, info.priority)) {
+    if (helps && this.#victimsTerminating(nominated, info.priority)) {
       return { message: say("not eligible due to terminating pod on the nominated node."), nominated };
     }
     const budgets = informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets).list();
@@ -261,7 +261,7 @@ export class SchedulingLoop {
     return { message: say(undefined), nominated: preemption.node };
   }
 
-  #victimsLeaving(node: string, priority: number): boolean {
+  #victimsTerminating(node: string, priority: number): boolean {
     const state = this.#options.follower.cache.node(node);
     return [...(state?.pods.values() ?? [])].some(
       (other) => other.terminating && other.priority < priority && isVictim(other.pod),
@@ -285,7 +285,7 @@ export class SchedulingLoop {
   }
 }
 
-/** It leaves because the scheduler made it, not for reasons of its own that may take for ever. */
+/** Whether the pod was preempted, rather than terminating for another reason, which could take indefinitely. */
 function isVictim({ status }: Pod): boolean {
   return (status?.conditions ?? []).some(
     ({ type, reason }) => type === "DisruptionTarget" && reason === "PreemptionByScheduler",

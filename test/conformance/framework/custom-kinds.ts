@@ -1,6 +1,6 @@
-// Kinds that a test defines for itself, and their objects.
+// CRDs that a test defines for itself, and their custom resources.
 import { isGone } from "./api-operations.ts";
-import type { Trial } from "./trial.ts";
+import type { TestContext } from "./test-context.ts";
 
 export type CustomObject = {
   readonly apiVersion: string;
@@ -22,15 +22,15 @@ export type CustomKind = {
   readonly group: string;
   readonly plural: string;
   readonly kind: string;
-  /** Of its definition. */
+  /** Path of the CRD. */
   readonly path: string;
-  /** Of its objects: in the test's namespace, unless the kind has none. */
+  /** Path of its objects, in the test's namespace unless the kind is cluster-scoped. */
   objects(version: string): string;
 };
 
 export const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
-/** A served version; `properties` undefined: it takes every field. */
+/** A served version; without `properties` it preserves unknown fields. */
 export function version(name: string, storage: boolean, properties?: object, more: object = {}): Version {
   const fields = properties === undefined ? { "x-kubernetes-preserve-unknown-fields": true } : { properties };
   return { name, storage, served: true, schema: { openAPIV3Schema: { type: "object", ...fields } }, ...more };
@@ -51,42 +51,42 @@ export type DefinitionOptions = {
   readonly conversion?: object;
 };
 
-/** What is to be created for a kind whose name no other test has. */
-export function definitionOf(trial: Trial, versions: readonly Version[], options: DefinitionOptions = {}) {
+/** A CRD whose name is unique to this test. */
+export function definitionOf(context: TestContext, versions: readonly Version[], options: DefinitionOptions = {}) {
   const { word = "thing", labels = {}, group = "stable.example.com", scope = "Namespaced", ...more } = options;
-  const singular = `${trial.namespace}-${word}`;
+  const singular = `${context.namespace}-${word}`;
   const names = { singular, plural: `${singular}s`, kind: singular.replaceAll(/(^|-)./g, (at) => at.toUpperCase()) };
   return { metadata: { name: `${names.plural}.${group}`, labels }, spec: { group, scope, names, versions, ...more } };
 }
 
 /** Defines a kind, and waits until it is served. */
 export async function defineKind(
-  trial: Trial,
+  context: TestContext,
   versions: readonly Version[],
   options?: DefinitionOptions,
 ): Promise<CustomKind> {
-  const wanted = definitionOf(trial, versions, options);
+  const wanted = definitionOf(context, versions, options);
   const { group, names, scope } = wanted.spec;
   const path = `${definitions}/${wanted.metadata.name}`;
-  const definition = await trial.create<Definition>(definitions, wanted);
-  // Objects are converted while they go: whoever does that has to be there until then.
-  trial.atEnd(async () => {
-    await trial.remove(path);
-    await trial.eventually("the definition to be gone", () => isGone(trial, path), 30_000);
+  const definition = await context.create<Definition>(definitions, wanted);
+  // Deleting objects may need the conversion webhook, so it must run until the CRD is gone.
+  context.atEnd(async () => {
+    await context.remove(path);
+    await context.eventually("the definition to be gone", () => isGone(context, path), 30_000);
   });
-  const place = scope === "Cluster" ? "" : `namespaces/${trial.namespace}/`;
+  const place = scope === "Cluster" ? "" : `namespaces/${context.namespace}/`;
   const objects = (name: string): string => `/apis/${group}/${name}/${place}${names.plural}`;
-  for (const { name } of versions) await trial.eventually(`${name} to be served`, () => trial.read(objects(name)));
+  for (const { name } of versions) await context.eventually(`${name} to be served`, () => context.read(objects(name)));
   return { definition, group, plural: names.plural, kind: names.kind, path, objects };
 }
 
 /** Creates an object of the kind, in one of its versions. */
 export function createObject(
-  trial: Trial,
+  context: TestContext,
   { group, kind, objects }: CustomKind,
   at: string,
   name: string,
   fields: object,
 ): Promise<CustomObject> {
-  return trial.create(objects(at), { apiVersion: `${group}/${at}`, kind, metadata: { name }, ...fields });
+  return context.create(objects(at), { apiVersion: `${group}/${at}`, kind, metadata: { name }, ...fields });
 }

@@ -1,10 +1,10 @@
-// HTTPS servers inside the test program, for what the API server calls itself: webhooks and other API servers. They have a certificate
-// of an authority of their own, and are reached where the API server runs on this machine.
+// HTTPS servers inside the test process, for webhooks and extension API servers. Each has its own CA. The API server
+// must run on the same machine to reach them.
 import { createServer } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { Trial } from "./trial.ts";
+import type { TestContext } from "./test-context.ts";
 
 export type Asked = {
   readonly method: string;
@@ -16,7 +16,7 @@ export type Asked = {
   readonly client: string | undefined;
 };
 
-/** Undefined never answers. */
+/** Undefined makes the server hang without responding. */
 export type Answer = { readonly status?: number; readonly body: object } | undefined;
 
 export type HttpsServer = {
@@ -26,17 +26,17 @@ export type HttpsServer = {
   readonly caBundle: string;
 };
 
-/** Serves until the test ends. `clients`: PEM of the authority that clients must have their certificate from; default: nobody needs one. */
+/** Serves until the test ends. `clients` is the PEM CA of required client certificates; by default none is required. */
 export async function serveHttps(
-  trial: Trial,
+  context: TestContext,
   answer: (asked: Asked) => Answer | Promise<Answer>,
   { name = "localhost", clients }: { readonly name?: string; readonly clients?: string } = {},
 ): Promise<HttpsServer> {
   // Loaded here, because most runs need no certificate.
   const { createAuthority, issueCertificate } = await import("@keelson/local");
-  const authority = await createAuthority("conformance");
+  const ca = await createAuthority("conformance");
   const leaf = { commonName: name, addresses: ["127.0.0.1"], dnsNames: [name], usage: ["server" as const] };
-  const { certificate: cert, key } = await issueCertificate(authority, leaf);
+  const { certificate: cert, key } = await issueCertificate(ca, leaf);
   const tls = { cert, key, ...(clients !== undefined && { ca: clients, requestCert: true }) };
 
   const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -51,12 +51,12 @@ export async function serveHttps(
     respond(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  trial.atEnd(async () => {
+  context.atEnd(async () => {
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
   });
   const { port } = server.address() as AddressInfo;
-  return { url: `https://127.0.0.1:${port}`, port, caBundle: Buffer.from(authority.certificate).toString("base64") };
+  return { url: `https://127.0.0.1:${port}`, port, caBundle: Buffer.from(ca.certificate).toString("base64") };
 }
 
 async function readJson(request: IncomingMessage): Promise<unknown> {

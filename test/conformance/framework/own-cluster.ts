@@ -1,7 +1,6 @@
-// A cluster for one run of the suite: real nodes on a machine that has no way out, with the test image on each.
+// A cluster for one run of the suite: real nodes on an isolated network, with the test image on each.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { ensureImages } from "@keelson/images";
 import {
   type LocalCluster,
   startLocalCluster,
@@ -9,19 +8,20 @@ import {
   smallControlPlane,
 } from "../../e2e/local-cluster.ts";
 import { createOfflineMachine, whyNoMachine } from "../../e2e/offline-machine.ts";
+import { ensureTestImage } from "../../image/recipe.ts";
 
 export type OwnCluster = {
   readonly kubeconfig: string;
   readonly image: string;
-  /** Words before a command that is to run where the cluster can be reached. */
+  /** Command prefix for running a program where the cluster is reachable. */
   readonly enter: readonly string[];
   readonly remove: () => Promise<void>;
 };
 
-/** Tests need two nodes; the control plane does not have to be redundant for them. */
-/** One test waits until the state in which it began is forgotten. */
-const forgetful = ["--history=2m"];
+/** One test waits for its starting revision to be compacted. */
+const shortHistory = ["--history=2m"];
 
+/** Starts two nodes, which the tests need, and a control plane without redundancy. */
 export async function startOwnCluster(): Promise<OwnCluster> {
   const problem = whyNoMachine();
   if (problem !== undefined) throw new Error(`no cluster with real nodes can be started here: ${problem}`);
@@ -35,7 +35,7 @@ export async function startOwnCluster(): Promise<OwnCluster> {
   };
   try {
     cluster = await startLocalCluster(
-      [...smallControlPlane, ...forgetful, "--nodes=2", "--runtime=containerd"],
+      [...smallControlPlane, ...shortHistory, "--nodes=2", "--runtime=containerd"],
       dataDir,
       machine.enter,
     );
@@ -48,8 +48,7 @@ export async function startOwnCluster(): Promise<OwnCluster> {
 }
 
 async function importTestImage({ dataDir, report, run }: LocalCluster): Promise<string> {
-  const [image] = await ensureImages(join(dataDir, "test-images"), ["test"]);
-  if (image === undefined) throw new Error("no test image was built");
+  const image = await ensureTestImage(join(dataDir, "test-images"));
   for (const { kind, address } of report.processes) {
     if (kind !== "runtime") continue;
     const { code, err } = await run("ctr", ["-a", address, "-n", "k8s.io", "images", "import", image.archive]);

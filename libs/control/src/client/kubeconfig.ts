@@ -5,8 +5,8 @@ import { AppError, decodeBase64Loose, text as decodeText } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 
 /**
- * How to reach and whom to be. PEM texts, read at each use: they may be renewed. `servers` has at least one
- * `https://host:port`, the current one first.
+ * API server addresses and credentials. Read the PEM fields on each use, since they may be rotated. `servers` has at
+ * least one `https://host:port`, the current context's first.
  */
 export type ClientConfig = {
   readonly servers: readonly string[];
@@ -35,7 +35,7 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   if (cluster === undefined) throw invalid(`cluster "${clusterName}" is not defined`);
   const server = string(cluster["server"]);
   if (server === undefined) throw invalid(`cluster "${clusterName}" has no server`);
-  refuse(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify", "tls-server-name", "proxy-url"]);
+  rejectUnsupported(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify", "tls-server-name", "proxy-url"]);
   const ca = material(cluster, "certificate-authority", readFile);
   const servers = [server];
   for (const [name, other] of clusters) {
@@ -45,7 +45,14 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   }
   const userName = string(context["user"]);
   const user = (userName === undefined ? undefined : users.get(userName)) ?? {};
-  refuse(user, `user "${userName ?? ""}"`, ["exec", "auth-provider", "username", "password", "as", "as-groups"]);
+  rejectUnsupported(user, `user "${userName ?? ""}"`, [
+    "exec",
+    "auth-provider",
+    "username",
+    "password",
+    "as",
+    "as-groups",
+  ]);
   const tokenFile = string(user["tokenFile"]);
   return {
     servers: servers.map((address) => address.replace(/\/+$/, "")),
@@ -57,10 +64,12 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   };
 }
 
-/** What would change whom or how this process asks, and is not done here: better no request than a wrong one. */
-function refuse(fields: Fields, owner: string, names: readonly string[]): void {
-  const asked = names.filter((name) => fields[name] !== undefined && fields[name] !== false && fields[name] !== "");
-  if (asked.length > 0) throw invalid(`${owner} asks for what is not supported: ${asked.join(", ")}`);
+/** Rejects unsupported settings that would change the client's identity or connection, rather than ignoring them. */
+function rejectUnsupported(fields: Fields, owner: string, names: readonly string[]): void {
+  const unsupported = names.filter(
+    (name) => fields[name] !== undefined && fields[name] !== false && fields[name] !== "",
+  );
+  if (unsupported.length > 0) throw invalid(`${owner} uses unsupported settings: ${unsupported.join(", ")}`);
 }
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,5 +1,5 @@
-// Between the event log and informers: stored bytes to objects, and the API server's watch as the source that
-// repairs a feed with a gap.
+// Connects the event log to informers: decodes stored bytes into objects, and uses the API server's watch to fill gaps
+// in a feed.
 import {
   apiVersionOf,
   convertTo,
@@ -13,13 +13,13 @@ import { emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import type { RevisionEvent } from "@keelson/wire";
 import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } from "@keelson/feeds";
-import { withoutOwners } from "../client/field-owners.ts";
+import { withoutOwners } from "../client/managed-fields.ts";
 import { revisionPauseMs } from "./limits.ts";
 import { objectKeyOf, storageKey } from "./storage-key.ts";
-import { followWatch, keptWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
+import { followWatch, trackWhileOpen, type WatchFollower, type WatchWorld } from "./watch-stream.ts";
 
-/** Of what an API server encrypted, and of what Kubernetes' own wrote in its binary form. */
-const othersPrefixes = [utf8("k8s:enc:"), utf8("k8s\0")];
+/** Prefixes of values that are encrypted at rest, or stored in upstream's protobuf encoding. */
+const opaquePrefixes = [utf8("k8s:enc:"), utf8("k8s\0")];
 
 export type FeedChange<T> = { readonly key: ObjectKey; readonly object: T | undefined; readonly origin: ChangeOrigin };
 
@@ -45,12 +45,12 @@ export function decodeFeedEvent<T extends ObjectLike>(
   return { key, object: convertTo(object as KubeObject, type) as ObjectLike as T, origin };
 }
 
-/** What only API servers can read. */
-export function isSealed({ value }: ResourceEvent): boolean {
-  return othersPrefixes.some((prefix) => startsWithBytes(value, prefix));
+/** Whether the value is encrypted or protobuf-encoded, so that only an API server can decode it. */
+export function isOpaque({ value }: ResourceEvent): boolean {
+  return opaquePrefixes.some((prefix) => startsWithBytes(value, prefix));
 }
 
-/** Undefined for what is no object: anybody with the store's credentials can write anything under such a key. */
+/** Undefined if the value is not an object: any client of the store can write arbitrary bytes under these keys. */
 function storedObject(value: Uint8Array): ObjectLike | undefined {
   try {
     const parsed = JSON.parse(withoutOwners(text(value))) as unknown;
@@ -60,7 +60,7 @@ function storedObject(value: Uint8Array): ObjectLike | undefined {
   }
 }
 
-/** The repair source of a feed: one watch per resource, translated into revisions. Watches are in `open` while they are. */
+/** A feed's repair source: one watch per resource, grouped into revisions. Active watches are tracked in `open`. */
 export function apiRepairSource(
   world: WatchWorld,
   types: ReadonlyMap<string, ResourceType>,
@@ -69,7 +69,7 @@ export function apiRepairSource(
   return {
     open: ({ resource, after }, sink) => {
       const type = must(types.get(resource), "the feed repairs only declared resources");
-      const revisions = new WholeRevisions(world.clock, sink);
+      const revisions = new RevisionBatcher(world.clock, sink);
       const stream = followWatch(
         world,
         { type, after, selection: {} },
@@ -85,7 +85,7 @@ export function apiRepairSource(
           expired: () => sink.compacted(),
         },
       );
-      keptWhileOpen(stream, open).catch((error: unknown) => sink.failed(error));
+      trackWhileOpen(stream, open).catch((error: unknown) => sink.failed(error));
       return {
         close: () => {
           revisions.close();
@@ -96,8 +96,8 @@ export function apiRepairSource(
   };
 }
 
-/** One transaction may change several objects: their events belong into one record, or all but the first look repeated. */
-class WholeRevisions {
+/** Groups the events of one transaction into one record; otherwise all but the first would look like duplicates. */
+class RevisionBatcher {
   readonly #clock: Clock;
   readonly #sink: RepairSink;
   #events: RevisionEvent[] = [];

@@ -1,6 +1,6 @@
-// How a process outside the pod network becomes reachable as a Service: it keeps the Service there, and an EndpointSlice
-// of its own that holds its address. Instances side by side share the Service; each has its slice, under a name that
-// outlives a restart. Whatever others change or delete is put back with the next look.
+// Exposes a process outside the pod network as a Service, by maintaining the Service and an EndpointSlice with the
+// process's address. Instances share the Service; each has its own slice, whose name is stable across restarts. Changes
+// and deletions by others are reverted at the next resync.
 import {
   type EndpointSlice,
   ipFamily,
@@ -13,23 +13,24 @@ import {
 import { AppError } from "@keelson/base";
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome } from "../client/contract.ts";
-import { lookAgainMs, retryMs, withdrawTimeoutMs } from "./limits.ts";
+import { resyncMs, retryMs, withdrawTimeoutMs } from "./limits.ts";
+import { externalIpsAnnotation, type Peers, removeLostInstances } from "./lost-instances.ts";
 
 export type PublishedPort = {
   readonly name: string;
   readonly protocol: "TCP" | "UDP";
-  /** Of the Service. */
+  /** The Service port. */
   readonly port: number;
-  /** Where this process listens. */
+  /** The target port, on which this process listens. */
   readonly realPort: number;
 };
 
 export type Publication = {
   readonly namespace: string;
-  /** Of the Service. */
+  /** Name of the Service. */
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** Undefined: whatever the cluster gives it. */
+  /** If undefined, the cluster allocates one. */
   readonly clusterIp?: string | undefined;
   readonly externalIps?: readonly string[] | undefined;
   readonly ports: readonly PublishedPort[];
@@ -39,12 +40,18 @@ export type Publication = {
   readonly instance: string;
 };
 
-export type PublisherWorld = { readonly client: ApiClient; readonly clock: Clock; readonly logger: Logger };
+export type PublisherWorld = {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** With it, lost instances are removed, and this one publishes again at once if it is removed by mistake. */
+  readonly peers?: Peers | undefined;
+};
 
 export type Publisher = {
-  /** Whether the last look found everything in place. */
+  /** Whether the last resync succeeded. */
   readonly isPublished: boolean;
-  /** Takes the address back; new connections go to other instances from now on. Gives up after a moment. */
+  /** Removes this instance's endpoint, so that new connections go to other instances. Has a short timeout. */
   withdraw(): Promise<void>;
 };
 
@@ -52,6 +59,11 @@ export type Publisher = {
 export function publish(world: PublisherWorld, scope: Scope, publication: Publication): Publisher {
   const own = scope.child("publishing");
   let isPublished = false;
+  const { peers } = world;
+  const ownSlice = sliceName(publication);
+  const key = objectKey(publication.namespace, ownSlice);
+  if (peers !== undefined)
+    scope.run("lost instances", () => removeLostInstances({ ...world, ...peers }, scope, { ...publication, ownSlice }));
   own.run("publish", async () => {
     while (!own.stopped) {
       const problem = await tryToPublish(world.client, publication);
@@ -60,7 +72,10 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
       if (problem === undefined && !isPublished)
         world.logger.log("info", "published", { service: publication.name, address: publication.address });
       isPublished = problem === undefined;
-      await own.sleep(isPublished ? lookAgainMs : retryMs);
+      for (let waitedMs = 0; waitedMs < resyncMs && !own.stopped; waitedMs += retryMs) {
+        await own.sleep(retryMs);
+        if (!isPublished || (peers !== undefined && peers.slices.get(key) === undefined)) break;
+      }
     }
   });
   return {
@@ -70,12 +85,11 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
     withdraw: async () => {
       await own.stop();
       isPublished = false;
-      const key = objectKey(publication.namespace, sliceName(publication));
       try {
         await world.client.delete(resources.endpointslices, key, { timeoutMs: withdrawTimeoutMs });
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        world.logger.log("warn", "the address could not be taken back", { reason: error.message });
+        world.logger.log("warn", "failed to remove this instance's endpoint", { reason: error.message });
       }
     },
   };
@@ -99,7 +113,7 @@ async function tryToPublish(client: ApiClient, publication: Publication): Promis
   }
 }
 
-/** Instances on other machines lead there from addresses of their own, which stay. */
+/** Preserves the external IPs that instances on other machines have added. */
 async function withOthers(client: ApiClient, publication: Publication): Promise<Publication> {
   const { namespace, name, externalIps } = publication;
   if (externalIps === undefined) return publication;
@@ -108,24 +122,25 @@ async function withOthers(client: ApiClient, publication: Publication): Promise<
   return { ...publication, externalIps: [...new Set([...known, ...externalIps])] };
 }
 
-/** Creates the object, or changes it where it says something else than `wanted`; other fields stay as they are. */
+/** Creates the object, or updates the fields that differ from `wanted`. Other fields are preserved. */
 async function keep<T extends ObjectLike>(client: ApiClient, type: ResourceType<T>, wanted: T): Promise<ApiOutcome<T>> {
   const key = objectKey(wanted.metadata?.namespace, wanted.metadata?.name ?? "");
   const present = await client.get(type, key);
-  if (present.ok) return holds(present.object, wanted) ? present : client.patch(type, key, wanted, { type: "merge" });
+  if (present.ok)
+    return isSubset(present.object, wanted) ? present : client.patch(type, key, wanted, { type: "merge" });
   if (present.status.code !== 404) return present;
   const created = await client.create(type, wanted);
   // Another instance was faster.
   return !created.ok && created.status.reason === "AlreadyExists" ? client.get(type, key) : created;
 }
 
-/** Whether everything that `wanted` says is so; of lists, that each item holds what the wanted one says. */
-function holds(present: unknown, wanted: unknown): boolean {
+/** Whether `wanted` is a subset of `present`; list items are compared the same way. */
+function isSubset(present: unknown, wanted: unknown): boolean {
   if (typeof wanted !== "object" || wanted === null) return present === wanted;
   if (typeof present !== "object" || present === null) return false;
   if (Array.isArray(wanted) && (!Array.isArray(present) || present.length !== wanted.length)) return false;
   return Object.entries(wanted).every(
-    ([name, value]) => value === undefined || holds((present as Readonly<Record<string, unknown>>)[name], value),
+    ([name, value]) => value === undefined || isSubset((present as Readonly<Record<string, unknown>>)[name], value),
   );
 }
 
@@ -147,7 +162,7 @@ function sliceName({ name, instance }: Publication): string {
 }
 
 function sliceOf(publication: Publication, service: Service): EndpointSlice {
-  const { namespace, name, address, ports } = publication;
+  const { namespace, name, address, externalIps, ports } = publication;
   return {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -155,6 +170,7 @@ function sliceOf(publication: Publication, service: Service): EndpointSlice {
       namespace,
       name: sliceName(publication),
       labels: { "kubernetes.io/service-name": name, "endpointslice.kubernetes.io/managed-by": "keelson" },
+      ...(externalIps === undefined ? {} : { annotations: { [externalIpsAnnotation]: externalIps.join(",") } }),
       ownerReferences: [{ apiVersion: "v1", kind: "Service", name, uid: service.metadata.uid ?? "" }],
     },
     addressType: ipFamily(address) === 6 ? "IPv6" : "IPv4",

@@ -1,11 +1,11 @@
-// Changing the size of ReplicaSets, one write and one Event each.
+// Scales ReplicaSets, with one write and one Event each.
 import { resources, type Action, type Deployment, type ReplicaSet } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { desiredReplicas, maxReplicas, replicasAnnotations } from "./annotations.ts";
-import { isRolling, maxSurge, wantedReplicas } from "./fences.ts";
+import { isRolling, maxSurge, wantedReplicas } from "./rollout-limits.ts";
 import { active, availableOf, byAge, replicasOf, sum, type Family } from "./family.ts";
 
-/** Sets the size and notes for which size of the Deployment; undefined when both are so already. */
+/** Sets a ReplicaSet's size and replica annotations; undefined if both are already correct. */
 export function scaleTo(deployment: Deployment, set: ReplicaSet, size: number): Action | undefined {
   const before = replicasOf(set);
   const annotations = replicasAnnotations(deployment);
@@ -22,7 +22,7 @@ export function scaleTo(deployment: Deployment, set: ReplicaSet, size: number): 
   return { verb: "update", type: resources.replicasets, object, ...(before === size ? {} : { event }) };
 }
 
-/** True when the Deployment was scaled since its active ReplicaSets were. */
+/** True if the Deployment's replica count changed after its active ReplicaSets were last scaled. */
 export function wasScaled({ deployment, all }: Family): boolean {
   return active(all).some((set) => {
     const desired = desiredReplicas(set);
@@ -31,9 +31,9 @@ export function wasScaled({ deployment, all }: Family): boolean {
 }
 
 /**
- * Spreads a new size of the Deployment over its ReplicaSets without moving the rollout on. Sets whose size is right
- * already are noted to have it: otherwise the Deployment would count as just scaled for ever, and its rollout would
- * stand still.
+ * Distributes a changed replica count over the ReplicaSets without advancing the rollout. Those that already have the
+ * right size still get their annotations updated; otherwise the Deployment would look freshly scaled forever and its
+ * rollout would stall.
  */
 export function planScaling(family: Family): readonly Action[] {
   const { deployment, current, old, all } = family;
@@ -57,7 +57,7 @@ function isSaturated(deployment: Deployment, set: ReplicaSet): boolean {
   return replicasOf(set) === wanted && desiredReplicas(set) === wanted && availableOf(set) === wanted;
 }
 
-/** Each set grows or shrinks by its share; what rounding leaves over goes to the first. */
+/** Scales each ReplicaSet proportionally; the rounding remainder goes to the first. */
 function proportional(deployment: Deployment, sets: readonly ReplicaSet[]): readonly Action[] {
   const wanted = wantedReplicas(deployment);
   const allowed = wanted > 0 ? wanted + maxSurge(deployment) : 0;

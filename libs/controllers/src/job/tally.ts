@@ -1,10 +1,10 @@
-// Counting a Job's finished pods exactly once although they may be deleted at any time: each pod carries a
-// finalizer; its uid is first noted in the status as uncounted, then the finalizer goes, then the uid becomes part
-// of the count. A crash between any two of these steps loses and doubles nothing.
+// Counts a Job's finished pods exactly once, although they may be deleted at any time. Each pod has a finalizer. Its
+// UID is first recorded in status.uncountedTerminatedPods, then the finalizer is removed, then the UID is moved into
+// the count. A crash between any two steps neither loses nor double-counts a pod.
 import { keyOf, resources, viewIndex, type Action, type Job, type Pod } from "@keelson/api";
 import { controllerReferenceOf } from "../shared/owners.ts";
 import { isTerminating } from "../shared/pods.ts";
-import { judgeFailure, waitsForEnds } from "./failure-policy.ts";
+import { matchFailurePolicy, waitsForTermination } from "./failure-policy.ts";
 import { completionIndex } from "./indexes.ts";
 
 export const trackingFinalizer = "batch.kubernetes.io/job-tracking";
@@ -12,7 +12,7 @@ export const trackingFinalizer = "batch.kubernetes.io/job-tracking";
 /** Pods that hold the finalizer, by the key of the Job that they name. */
 export const trackedPods = viewIndex(resources.pods, "tracked", trackingJobs);
 
-/** The Job that is to take the finalizer off: the pod's controller or, once it has none, the one it was made by. */
+/** The Job responsible for the pod's finalizer: its controller or, for an orphan, the Job that created it. */
 export function trackingJobs(pod: Pod): readonly string[] {
   if (!isTracked(pod)) return [];
   const controller = controllerReferenceOf(pod);
@@ -27,15 +27,15 @@ export type Tally = {
   readonly failed: number;
   /** Uids for the next status. */
   readonly uncounted: { readonly succeeded: readonly string[]; readonly failed: readonly string[] };
-  /** Everything known to have ended, counted or not: what decisions are made on. */
+  /** All finished pods, counted or not. Decisions are based on these totals. */
   readonly totalSucceeded: number;
   readonly totalFailed: number;
-  /** Indexes that were completed by pods at hand. */
+  /** Indexes completed by pods that still exist. */
   readonly succeededIndexes: readonly number[];
-  /** Finalizers that may go now: their pods are noted in the stored status. */
+  /** Finalizer removals that are safe now, because the stored status records their pods. */
   readonly releases: readonly Action[];
-  /** Every finalizer that is still held: once nothing counts any more, all may go. */
-  readonly letGo: readonly Action[];
+  /** Removals of all remaining finalizers, for when the Job no longer counts pods. */
+  readonly allReleases: readonly Action[];
 };
 
 export function tallyOf(job: Job, pods: readonly Pod[]): Tally {
@@ -67,7 +67,7 @@ export function tallyOf(job: Job, pods: readonly Pod[]): Tally {
     totalFailed: counts.failed + next.failed.length,
     succeededIndexes: indexes.filter((index) => index !== undefined),
     releases,
-    letGo: [...tracked.values()].map(release),
+    allReleases: [...tracked.values()].map(release),
   };
 }
 
@@ -78,16 +78,16 @@ export function isTracked(pod: Pod): boolean {
 function resultOf(job: Job, pod: Pod): "succeeded" | "failed" | "ignored" | undefined {
   if (pod.status?.phase === "Succeeded") return "succeeded";
   if (!hasFailed(job, pod)) return undefined;
-  return pod.status?.phase === "Failed" && judgeFailure(job, pod).action === "Ignore" ? "ignored" : "failed";
+  return pod.status?.phase === "Failed" && matchFailurePolicy(job, pod).action === "Ignore" ? "ignored" : "failed";
 }
 
-/** A pod on its way out counts as failed where another one takes its place at once. */
+/** A terminating pod counts as failed if the Job replaces it immediately. */
 export function hasFailed(job: Job, pod: Pod): boolean {
   const phase = pod.status?.phase;
-  return phase === "Failed" || (phase !== "Succeeded" && isTerminating(pod) && !waitsForEnds(job));
+  return phase === "Failed" || (phase !== "Succeeded" && isTerminating(pod) && !waitsForTermination(job));
 }
 
-/** Takes the finalizer off. */
+/** Removes the tracking finalizer. */
 export function release(pod: Pod): Action {
   const { uid, resourceVersion, finalizers } = pod.metadata;
   const patch = {

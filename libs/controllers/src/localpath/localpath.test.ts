@@ -1,4 +1,4 @@
-// Proves where a local volume is made, that a claim whose node is gone is placed again, and who deletes the data.
+// Tests where a local volume is provisioned, that a claim whose node is gone is rescheduled, and who deletes the data.
 import {
   localPath,
   volumeAnnotations,
@@ -66,7 +66,7 @@ it("a volume is made where the claim's pod will run, in the directory that the n
   });
 });
 
-it("a claim whose node is gone is placed again", () => {
+it("a claim whose node is gone is rescheduled", () => {
   const made = plan(
     "d/data",
     claim({ ...asked, [selectedNode]: "gone" }),

@@ -1,6 +1,6 @@
-// Node lifecycle: a node that was not heard of for the grace period is Unknown, its pods are not ready, and taints
-// say so; the taints come off as the node recovers. Heard of means: an update of its Lease or status arrived here,
-// measured on our own monotonic clock, so that no clock of a node is trusted.
+// Node lifecycle: a node without a heartbeat for the grace period becomes Unknown, its pods are marked not ready, and
+// it is tainted until it recovers. A heartbeat is an update of its Lease or status, timed on arrival with our own
+// monotonic clock, so that no node's clock is trusted.
 import {
   formatTime,
   idlePlan,
@@ -26,28 +26,28 @@ const type = resources.nodes;
 const leaseNamespace = "kube-node-lease";
 
 export type NodeLifecycleOptions = {
-  /** Silence after which a node's state is unknown. */
+  /** Time without a heartbeat after which a node becomes Unknown. */
   readonly monitorGraceMs: number;
-  /** The same for a node that has never reported. */
+  /** The grace period for a node that has never reported. */
   readonly startupGraceMs: number;
 };
 
-/** One Node. */
+/** Reconciles one Node. */
 export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const node = view.get(type, key);
   if (node === undefined) return idlePlan();
   const leaseMs = view.seenMs(resources.leases, `${leaseNamespace}/${key}`);
-  const heardMs = Math.max(
+  const lastHeartbeatMs = Math.max(
     leaseMs ?? -Infinity,
     statusSeenMs(view, node, { context, options, hasLease: leaseMs !== undefined }),
   );
   const graceMs = readyCondition(node) === undefined ? options.startupGraceMs : options.monitorGraceMs;
-  const silentMs = context.monoMs - heardMs;
+  const silentMs = context.monoMs - lastHeartbeatMs;
   const silent = silentMs >= graceMs;
   const conditions = silent ? silentConditions(node, context.nowMs) : (node.status?.conditions ?? []);
   const nextNode: Node = { ...node, status: { ...node.status, conditions } };
   const ready = readyCondition(nextNode)?.status;
-  const lost = (ready ?? "True") === "True" ? "few" : lostShare(view, key);
+  const lost = (ready ?? "True") === "True" ? "few" : outageExtent(view, key);
   const taints = nextTaints(nextNode, context.nowMs, lost);
   const steps: (readonly Action[])[] = [];
   const changed = !sameJson(conditions, node.status?.conditions ?? []);
@@ -55,14 +55,14 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
     steps.push([{ verb: "update", type, object: nextNode, subresource: "status", event: statusEvent(node) }]);
   // The status write makes a new version; the taints follow with the next plan.
   else if (!sameTaints(taints, node.spec?.taints ?? [])) steps.push([taintPatch(node, taints)]);
-  // A kubelet that speaks says itself how its pods are, also when its node is not ready.
-  const unheard = silent ? view.by(resources.pods, "node", key).filter(isReady) : [];
+  // A responsive kubelet reports pod readiness itself, even if its node is NotReady.
+  const staleReadyPods = silent ? view.by(resources.pods, "node", key).filter(isReady) : [];
   const freshMs = (pod: Pod): number =>
     (view.seenMs(resources.pods, keyOf(pod)) ?? -Infinity) + freshReportMs - context.monoMs;
-  const pods = unheard.filter((pod) => freshMs(pod) <= 0);
+  const pods = staleReadyPods.filter((pod) => freshMs(pod) <= 0);
   if (pods.length > 0 && !changed) steps.push(pods.map((pod) => notReady(pod, context.nowMs)));
   const nextMs = Math.min(
-    silent ? Math.min(...unheard.map(freshMs).filter((ms) => ms > 0)) : graceMs - silentMs,
+    silent ? Math.min(...staleReadyPods.map(freshMs).filter((ms) => ms > 0)) : graceMs - silentMs,
     (ready ?? "True") === "True" ? Infinity : othersRecheckMs,
   );
   const wake = Number.isFinite(nextMs) ? { wakeAtMs: context.nowMs + Math.max(1, nextMs) } : {};
@@ -71,10 +71,10 @@ export function planNode(options: NodeLifecycleOptions, view: ObjectView, key: O
 }
 
 /**
- * When no node is ready, or most of a small cluster is not, it is rather the way to them that is broken: the others
- * could not carry their pods. Upstream: 55 % of at most 50 nodes, and more than two.
+ * Detects a large outage. If no node is ready, or most of a small cluster is not, a network partition is more likely
+ * and the remaining nodes could not take the pods. Upstream's threshold: 55% of at most 50 nodes, and more than two.
  */
-function lostShare(view: ObjectView, key: ObjectKey): LostShare {
+function outageExtent(view: ObjectView, key: ObjectKey): OutageExtent {
   const nodes = view.list(type);
   const isDown = (one: Node): boolean => keyOf(one) === key || !isNodeReady(one);
   if (nodes.every(isDown)) return "all";
@@ -83,7 +83,7 @@ function lostShare(view: ObjectView, key: ObjectKey): LostShare {
   return down > 2 && down / nodes.length >= 0.55 ? "most" : "few";
 }
 
-type LostShare = "few" | "most" | "all";
+type OutageExtent = "few" | "most" | "all";
 const smallClusterNodes = 50;
 
 type StatusFacts = {
@@ -93,8 +93,8 @@ type StatusFacts = {
 };
 
 /**
- * When a status of the kubelet arrived. Not every change of a node is one: where a Lease tells us more, the status
- * counts only while its heartbeat is recent, so that labels put on a dead node do not keep it alive.
+ * When the kubelet's last status arrived. If the node has a Lease, a Node update counts only while its heartbeat
+ * timestamp is recent, so that labelling a dead node does not keep it alive.
  */
 function statusSeenMs(view: ObjectView, node: Node, { context, options, hasLease }: StatusFacts): number {
   const ready = readyCondition(node);
@@ -169,7 +169,7 @@ const conditionTaints: readonly {
 ];
 const managedKeys = new Set([...conditionTaints.map(({ key }) => key), unschedulableKey]);
 
-function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[] {
+function nextTaints(node: Node, nowMs: number, lost: OutageExtent): readonly Taint[] {
   const present = node.spec?.taints ?? [];
   const wanted: Taint[] = [];
   const add = (key: string, effect: string): void => {
@@ -179,7 +179,7 @@ function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[
   for (const { condition, status, key, effects } of conditionTaints) {
     if (node.status?.conditions?.find(({ type: name }) => name === condition)?.status === status)
       for (const effect of effects) {
-        // With most nodes lost no more are emptied; those that had begun go on.
+        // During a large outage no new evictions start, but those in progress continue.
         const hasBegun = lost === "most" && present.some((taint) => taint.key === key && taint.effect === effect);
         if (effect !== "NoExecute" || lost === "few" || hasBegun) add(key, effect);
       }
@@ -188,17 +188,20 @@ function nextTaints(node: Node, nowMs: number, lost: LostShare): readonly Taint[
   // A node that has not reported yet keeps the taint its kubelet registered with.
   const reported = readyCondition(node) !== undefined;
   const others = present.filter((taint) => !managedKeys.has(taint.key) || (!reported && taint.key === notReadyKey));
-  return [...others.map((taint) => (isUndated(taint) ? { ...taint, timeAdded: formatTime(nowMs) } : taint)), ...wanted];
+  return [
+    ...others.map((taint) => (lacksTimeAdded(taint) ? { ...taint, timeAdded: formatTime(nowMs) } : taint)),
+    ...wanted,
+  ];
 }
 
-/** As `kubectl taint` sets it: without a time nobody could say how long a pod has tolerated it. */
-function isUndated({ effect, timeAdded }: Taint): boolean {
+/** A NoExecute taint without timeAdded, as `kubectl taint` sets it. tolerationSeconds needs that timestamp. */
+function lacksTimeAdded({ effect, timeAdded }: Taint): boolean {
   return effect === "NoExecute" && timeAdded === undefined;
 }
 
 function sameTaints(a: readonly Taint[], b: readonly Taint[]): boolean {
   const id = (taint: Taint): string =>
-    `${taint.key}=${taint.value ?? ""}:${taint.effect}${isUndated(taint) ? "?" : ""}`;
+    `${taint.key}=${taint.value ?? ""}:${taint.effect}${lacksTimeAdded(taint) ? "?" : ""}`;
   return sameJson([...a].map(id).sort(), [...b].map(id).sort());
 }
 
@@ -244,7 +247,9 @@ function describe(
     readonly pods: number;
   },
 ): string {
-  const heard = facts.silent ? `silent for ${Math.round(facts.silentMs / 1000)} s` : `Ready=${facts.ready ?? "?"}`;
+  const heard = facts.silent
+    ? `no heartbeat for ${Math.round(facts.silentMs / 1000)} s`
+    : `Ready=${facts.ready ?? "?"}`;
   const taints = facts.taints.map(({ key, effect }) => `${key}:${effect}`).join(" ");
   return `${node.metadata.name ?? ""} ${heard}; taints: ${taints === "" ? "none" : taints}${facts.pods > 0 ? `; ${facts.pods} pods not ready` : ""}`;
 }

@@ -1,5 +1,4 @@
-// Proves which volume a claim gets and when it has to wait, what becomes of a volume whose claim is gone, and that
-// nothing in use is removed.
+// Tests claim binding, volume reclaim, and that claims and volumes in use are not deleted.
 import {
   volumeAnnotations,
   type Action,
@@ -13,11 +12,11 @@ import {
 import { describe, expect, it } from "vitest";
 import { contextAt, tableView, type TableOptions } from "../../test/table-view.ts";
 import { podsByClaim } from "../shared/claims.ts";
-import { freeVolumes, openClaims, persistentVolumeBinder, volumesByClaim } from "./controller.ts";
+import { availableVolumes, unboundClaims, persistentVolumeBinder, volumesByClaim } from "./controller.ts";
 import { planEphemeralClaims } from "./ephemeral.ts";
 import { planClaimProtection, planVolumeProtection } from "./protection.ts";
 
-const indexes = [openClaims, volumesByClaim, freeVolumes, podsByClaim];
+const indexes = [unboundClaims, volumesByClaim, availableVolumes, podsByClaim];
 
 function claim(
   spec: PersistentVolumeClaim["spec"] = {},
@@ -230,7 +229,7 @@ describe("protection", () => {
     expect(left([leaving, user()])).toBeUndefined();
     expect(left([leaving, user({ nodeName: undefined })])).toEqual(["mine"]);
     expect(left([leaving])).toEqual(["mine"]);
-    expect(left([leaving], 6)).toBeUndefined(); // its pods may not have arrived here yet
+    expect(left([leaving], 6)).toBeUndefined(); // its pods may not be in the cache yet
     expect(left([claim()])).toEqual(["kubernetes.io/pvc-protection"]);
   });
 

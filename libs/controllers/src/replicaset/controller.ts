@@ -1,4 +1,4 @@
-// What makes a ReplicaSet worth planning: itself, its pods, and pods without a controller that it might adopt.
+// ReplicaSet controller: reconciles on changes to the ReplicaSet, its pods, and orphaned pods that it might adopt.
 import {
   type Change,
   jsonEqual,
@@ -21,21 +21,21 @@ export const replicaSetController: ControllerSpec = {
   indexes: [orphanPods],
   triggers: [
     trigger(resources.replicasets, (change) => [change.key]),
-    trigger(resources.pods, (change, view) => (isNews(change) ? podsOwners.keys(change, view) : [])),
+    trigger(resources.pods, (change, view) => (isRelevantChange(change) ? podsOwners.keys(change, view) : [])),
   ],
   plan: planReplicaSet,
 };
 
 const podsOwners = podTrigger(resources.replicasets);
 
-/** Of a pod that stays it counts whether it is there and ready, and whose it is: not, for instance, that it got a node. */
-function isNews(change: Change<Pod>): boolean {
+/** Only a pod's existence, readiness and ownership matter; being scheduled, for example, does not. */
+function isRelevantChange(change: Change<Pod>): boolean {
   if (change.kind !== "updated") return true;
-  const essence = (pod: Pod): unknown => {
+  const relevantFields = (pod: Pod): unknown => {
     const { uid, labels, ownerReferences } = pod.metadata;
     return [uid, labels, ownerReferences, isActive(pod), podCondition(pod, "Ready")];
   };
-  return !jsonEqual(essence(change.previous), essence(change.object));
+  return !jsonEqual(relevantFields(change.previous), relevantFields(change.object));
 }
 
 export const replicationController: ControllerSpec = {

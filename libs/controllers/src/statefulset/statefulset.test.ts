@@ -1,4 +1,4 @@
-// Proves that a StatefulSet that shrinks takes its pods away from the highest down, and stops when several are ill.
+// Tests that a StatefulSet scales down from the highest ordinal, and pauses when several pods are unhealthy.
 import { resources, type Plan, type Pod, type StatefulSet } from "@keelson/api";
 import { expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
@@ -50,7 +50,7 @@ it("the highest goes first, one at a time", () => {
   expect(deleted(true, true, true)).toEqual(["a/web-2"]);
 });
 
-it("one that is ill goes too, but several wait for help", () => {
+it("one unhealthy pod is deleted, but several block the scale-down", () => {
   expect(deleted(true, true, false)).toEqual(["a/web-2"]);
   expect(deleted(false, true, true)).toEqual(["a/web-2"]);
   expect(deleted(false, true, false)).toEqual([]);

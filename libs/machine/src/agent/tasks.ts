@@ -1,4 +1,7 @@
 // Every background task of a machine's agent.
+import { discardJoinToken } from "../access/bootstrap-kubeconfig.ts";
+import { keepClusterAccess } from "../access/cluster-access.ts";
+import { keepNetworkCredentials } from "../access/network-credentials.ts";
 import { runScheduledBackups } from "../backup/backup-task.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
@@ -8,6 +11,9 @@ import type { AgentTask } from "./task.ts";
 
 export const agentTasks: readonly AgentTask[] = [
   keepCertificatesRenewed,
+  keepClusterAccess,
+  keepNetworkCredentials,
+  discardJoinToken,
   keepPodsForwarded,
   holdFloatingIp,
   runScheduledBackups,

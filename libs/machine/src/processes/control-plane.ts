@@ -13,6 +13,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
   const { address, apiPort, cluster } = settings;
   const flags = {
     "etcd-servers": storeAddresses.map(clientUrl).join(","),
+    "etcd-auto-sync-interval": "5s",
     "etcd-cafile": pki("etcd/ca.crt"),
     "etcd-certfile": pki("apiserver-etcd-client.crt"),
     "etcd-keyfile": pki("apiserver-etcd-client.key"),

@@ -1,5 +1,5 @@
-// What makes a machine a node: a container runtime, the kubelet, the network of its pods, the proxy of Services. All act as
-// the node itself, with its one kubeconfig.
+// What makes a machine a node: a container runtime, the kubelet, the network of its pods, the proxy of Services. Each has its own
+// kubeconfig.
 import { join } from "node:path";
 import { environment as environmentOf, ownProcess, render } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
@@ -12,11 +12,9 @@ import { homeOf, type MachineInput } from "./home.ts";
 
 export function nodeProcesses(input: MachineInput): readonly ProcessSpec[] {
   const isSimulated = input.settings.runtime === "hollow";
-  // They need the kubelet's credentials, not its readiness: it is only ready once the pod network is.
-  const requiredFiles = [input.files.kubeconfig("kubelet")];
   return [
     ...(isSimulated ? [simulatedRuntime(input)] : hasOwnRuntime(input.settings) ? [containerd(input)] : []),
-    ...(isSimulated ? [] : [podNetwork(input), proxy(input)].map((spec) => ({ ...spec, requiredFiles }))),
+    ...(isSimulated ? [] : networkProcesses(input)),
     kubelet(input),
   ];
 }
@@ -70,10 +68,16 @@ function containerd(input: MachineInput): ProcessSpec {
   };
 }
 
+/** A worker's agent requests their credentials. The proxy stops last, so that its rules drop this machine's own endpoints. */
+function networkProcesses(input: MachineInput): readonly ProcessSpec[] {
+  const specs = [podNetwork(input), { ...proxy(input), stage: 0 }];
+  return specs.map((spec) => ({ ...spec, requiredFiles: [input.files.kubeconfig(spec.name)] }));
+}
+
 function podNetwork(input: MachineInput): ProcessSpec {
   const { files, settings } = input;
   return nodeProcess(input, "network", "pod-network", machinePorts.podNetworkHealth, {
-    kubeconfig: files.kubeconfig("kubelet"),
+    kubeconfig: files.kubeconfig("pod-network"),
     "node-name": settings.name,
     "node-ip": settings.address,
     "cluster-cidr": settings.cluster.podSubnet,
@@ -83,8 +87,9 @@ function podNetwork(input: MachineInput): ProcessSpec {
 function proxy(input: MachineInput): ProcessSpec {
   const { files, settings } = input;
   return nodeProcess(input, "proxy", "kube-proxy", machinePorts.proxyHealth, {
-    kubeconfig: files.kubeconfig("kubelet"),
+    kubeconfig: files.kubeconfig("kube-proxy"),
     "hostname-override": settings.name,
+    "reserved-ports": Object.values(machinePorts).join(","),
     "cluster-cidr": settings.cluster.podSubnet,
   });
 }

@@ -9,7 +9,7 @@ export type PolicyRule = {
   readonly nonResourceURLs?: readonly string[];
 };
 
-/** Who asks. */
+/** The authenticated user. */
 export type UserInfo = {
   readonly name: string;
   readonly uid: string;
@@ -17,7 +17,7 @@ export type UserInfo = {
   readonly extra: Readonly<Record<string, readonly string[]>>;
 };
 
-/** What is asked, as authorizers see it. */
+/** A request's authorization attributes. */
 export type Attributes = {
   readonly user: UserInfo;
   readonly verb: string;
@@ -28,26 +28,37 @@ export type Attributes = {
   readonly subresource: string;
   readonly namespace: string;
   readonly name: string;
-  /** The node whose pods alone a list or watch asks for. */
+  /** Set if a list or watch selects only the pods of this node. */
   readonly nodeName?: string | undefined;
   readonly path: string;
 };
 
-/** Asks for a resource; what is not said is empty. */
+/** Attributes of a resource request; omitted fields are empty. */
 export function resourceAttributes(
-  asked: Pick<Attributes, "user" | "verb" | "resource"> & Partial<Attributes>,
+  attributes: Pick<Attributes, "user" | "verb" | "resource"> & Partial<Attributes>,
 ): Attributes {
-  return { isResource: true, group: "", version: "", subresource: "", namespace: "", name: "", path: "", ...asked };
+  return {
+    isResource: true,
+    group: "",
+    version: "",
+    subresource: "",
+    namespace: "",
+    name: "",
+    path: "",
+    ...attributes,
+  };
 }
 
-/** True when `rule` allows what `asked` names. */
-export function ruleAllows(rule: PolicyRule, asked: Omit<Attributes, "user">): boolean {
-  if (!has(rule.verbs, asked.verb)) return false;
-  if (!asked.isResource) return (rule.nonResourceURLs ?? []).some((url) => urlMatches(url, asked.path));
+/** True when `rule` allows what `attributes` names. */
+export function ruleAllows(rule: PolicyRule, attributes: Omit<Attributes, "user">): boolean {
+  if (!has(rule.verbs, attributes.verb)) return false;
+  if (!attributes.isResource) return (rule.nonResourceURLs ?? []).some((url) => urlMatches(url, attributes.path));
   return (
-    has(rule.apiGroups, asked.group) &&
-    resourceMatches(rule.resources ?? [], asked.resource, asked.subresource) &&
-    (rule.resourceNames === undefined || rule.resourceNames.length === 0 || rule.resourceNames.includes(asked.name))
+    has(rule.apiGroups, attributes.group) &&
+    resourceMatches(rule.resources ?? [], attributes.resource, attributes.subresource) &&
+    (rule.resourceNames === undefined ||
+      rule.resourceNames.length === 0 ||
+      rule.resourceNames.includes(attributes.name))
   );
 }
 
@@ -60,7 +71,7 @@ export function* uncovered(held: readonly PolicyRule[], wanted: readonly PolicyR
   }
 }
 
-/** The first of them, or undefined when all are covered: nobody may grant what they lack. */
+/** The first uncovered permission, or undefined if there is none. Used to prevent privilege escalation. */
 export function firstUncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule | undefined {
   for (const single of uncovered(held, wanted)) return single;
   return undefined;

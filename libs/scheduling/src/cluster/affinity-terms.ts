@@ -1,24 +1,24 @@
-// Terms of pod (anti-)affinity: whom they are about, and the questions about placed pods that follow from them.
+// Pod affinity and anti-affinity terms: which pods they match, and the pod count queries derived from them.
 import { type Labels, labelsMatch, type PodAffinityTerm } from "@keelson/api";
 import type { ClusterView } from "./cluster-view.ts";
-import type { PodQuestion } from "./pod-counts.ts";
-import { podsIn } from "./crowd.ts";
+import type { PodCountQuery } from "./pod-counts.ts";
+import { podsIn } from "./pod-set.ts";
 import type { PodInfo } from "./pod-info.ts";
 
-/** A term as one of the pods that state it has it. All who state the same share its id. */
-export type StatedTerm = {
+/** A term together with one pod that declares it. Pods that declare the same term share its id. */
+export type DeclaredTerm = {
   readonly id: string;
   readonly owner: PodInfo;
   readonly term: PodAffinityTerm;
-  /** How much its owners want their like near them; undefined: they refuse it. */
+  /** Weight of the preference; undefined for required anti-affinity. */
   readonly weight: number | undefined;
 };
 
-/** A required term also counts as a weak preference for having its like near. */
+/** A required affinity term also scores as a weak preference (upstream's hardPodAffinityWeight). */
 const requiredTermWeight = 1;
 
-export function statedTerms(owner: PodInfo): readonly StatedTerm[] {
-  const stated = (term: PodAffinityTerm, weight: number | undefined): StatedTerm => ({
+export function declaredTerms(owner: PodInfo): readonly DeclaredTerm[] {
+  const stated = (term: PodAffinityTerm, weight: number | undefined): DeclaredTerm => ({
     id: JSON.stringify([weight, owner.namespace, term, ownValues(owner, term)]),
     owner,
     term,
@@ -32,7 +32,7 @@ export function statedTerms(owner: PodInfo): readonly StatedTerm[] {
   ];
 }
 
-/** Does `other` match a term that `owner` states? */
+/** Whether `other` matches a term that `owner` declares. */
 export function termMatches(owner: PodInfo, term: PodAffinityTerm, other: PodInfo, view: ClusterView): boolean {
   if (!namespaceMatches(owner, term, other.namespace, view)) return false;
   if (!labelsMatch(term.labelSelector, other.labels)) return false;
@@ -48,19 +48,19 @@ function namespaceMatches(owner: PodInfo, term: PodAffinityTerm, namespace: stri
   return term.namespaceSelector !== undefined && labelsMatch(term.namespaceSelector, labels);
 }
 
-/** Namespaces that the term names, or means by naming none. */
+/** The namespaces that the term lists, or its default when it lists none. */
 export function namespacesOf(owner: PodInfo, term: PodAffinityTerm): readonly string[] {
   const listed = term.namespaces ?? [];
   return listed.length === 0 && term.namespaceSelector === undefined ? [owner.namespace] : listed;
 }
 
-/** Where are pods that match all of the terms? */
+/** Query for pods that match all of the terms. */
 export function matchingPods(
   owner: PodInfo,
   terms: readonly PodAffinityTerm[],
   topologyKey: string,
   view: ClusterView,
-): PodQuestion {
+): PodCountQuery {
   const isAnywhere = terms.some((term) => term.namespaceSelector !== undefined);
   const values = terms.map((term) => ownValues(owner, term));
   return {
@@ -71,8 +71,8 @@ export function matchingPods(
   };
 }
 
-/** Where are pods that state the term? */
-export function statingPods({ id, owner, term }: StatedTerm): PodQuestion {
+/** Query for pods that declare the term. */
+export function declaringPods({ id, owner, term }: DeclaredTerm): PodCountQuery {
   return {
     key: `state ${id}`,
     topologyKey: term.topologyKey,
@@ -85,7 +85,7 @@ export function statingPods({ id, owner, term }: StatedTerm): PodQuestion {
   };
 }
 
-/** What the term reads of its owner's labels. */
+/** The values of the owner's labels that the term depends on. */
 function ownValues({ labels }: PodInfo, term: PodAffinityTerm): readonly (string | undefined)[] | undefined {
   if (term.matchLabelKeys === undefined && term.mismatchLabelKeys === undefined) return undefined;
   return [...(term.matchLabelKeys ?? []), ...(term.mismatchLabelKeys ?? [])].map((key) => labels[key]);

@@ -1,21 +1,20 @@
-// What the scheduler believes about the cluster: nodes with their pods as the API shows them, plus the pods it has
-// just placed and whose binding is still on its way ("assumed"). Invariant: a pod is counted on at most one node; the
-// API's word replaces the assumption.
+// The scheduler cache: nodes and their pods as the API reports them, plus assumed pods, whose binding is still in
+// flight. Invariant: a pod is counted on at most one node, and the API's state replaces an assumption.
 import { keyOf, type Labels, type Node, type ObjectKey, type Pod } from "@keelson/api";
 import { countsMax, groupsMax, podClassesMax, topologiesMax } from "../limits.ts";
 import type { PodClass } from "../pod-class.ts";
-import type { StatedTerm } from "./affinity-terms.ts";
+import type { DeclaredTerm } from "./affinity-terms.ts";
 import type { ClusterView } from "./cluster-view.ts";
-import { DecisionRoom } from "./decision-room.ts";
+import { ScratchBuffers } from "./scratch-buffers.ts";
 import { ImageIndex } from "./image-index.ts";
 import { NodeGroup } from "./node-group.ts";
 import { NodeSlots } from "./node-slots.ts";
 import { NodeState, type NodeView } from "./node-state.ts";
-import { PodCounts, type PodQuestion } from "./pod-counts.ts";
+import { PodCounts, type PodCountQuery } from "./pod-counts.ts";
 import { PodIndex } from "./pod-index.ts";
 import { podInfo, type PodInfo, renewedInfo } from "./pod-info.ts";
-import { PromisedPlaces } from "./promised-places.ts";
-import { Recent } from "./recent.ts";
+import { Nominator } from "./nominator.ts";
+import { LruCache } from "./lru-cache.ts";
 import { Topology } from "./topology.ts";
 import { noVolumes, type VolumeView } from "./volume-view.ts";
 
@@ -24,20 +23,20 @@ type Placement = { readonly node: string; readonly info: PodInfo; readonly assum
 
 export class ClusterCache implements ClusterView {
   readonly slots = new NodeSlots();
-  readonly room = new DecisionRoom();
+  readonly room = new ScratchBuffers();
   readonly #states = new Map<string, NodeState>();
   readonly #placements = new Map<ObjectKey, Placement>();
   /** Pods whose node is not known (yet), by node name. */
-  readonly #homeless = new Map<string, Map<ObjectKey, PodInfo>>();
+  readonly #podsWithoutNode = new Map<string, Map<ObjectKey, PodInfo>>();
   readonly #lookups: Lookups;
-  readonly promises = new PromisedPlaces((node) => this.#note(node));
+  readonly promises = new Nominator((node) => this.#note(node));
   readonly #pods = new PodIndex();
   readonly #images = new ImageIndex();
-  /** What was worked out about all nodes, each thing kept up to date from when it was first asked for. */
-  readonly #topologies = new Recent<Topology>(topologiesMax);
-  readonly #groups = new Recent<NodeGroup>(groupsMax);
-  readonly #counts = new Recent<PodCounts>(countsMax);
-  readonly classes = new Recent<PodClass>(podClassesMax);
+  /** Cluster-wide derived data, computed on first use and then updated incrementally. */
+  readonly #topologies = new LruCache<Topology>(topologiesMax);
+  readonly #groups = new LruCache<NodeGroup>(groupsMax);
+  readonly #counts = new LruCache<PodCounts>(countsMax);
+  readonly classes = new LruCache<PodClass>(podClassesMax);
   #namespacesChanged = 0;
   #choices = 0;
 
@@ -63,7 +62,7 @@ export class ClusterCache implements ClusterView {
     return this.#states.get(name);
   }
 
-  count(question: PodQuestion): PodCounts {
+  count(question: PodCountQuery): PodCounts {
     const { key, topologyKey, among } = question;
     const counts = this.#counts.get(key, () => {
       const present = among === undefined ? undefined : this.#pods.slotsOf(among);
@@ -79,7 +78,7 @@ export class ClusterCache implements ClusterView {
     return group;
   }
 
-  termsAbout(pod: PodInfo): readonly StatedTerm[] {
+  termsAbout(pod: PodInfo): readonly DeclaredTerm[] {
     return this.#pods.termsAbout(pod, this);
   }
 
@@ -103,7 +102,7 @@ export class ClusterCache implements ClusterView {
     return this.#namespacesChanged;
   }
 
-  /** Labels of a namespace are others than before. */
+  /** Records that a namespace's labels changed. */
   noteNamespaces(): void {
     this.#namespacesChanged++;
   }
@@ -112,12 +111,12 @@ export class ClusterCache implements ClusterView {
     return this.#lookups.volumes;
   }
 
-  /** Pods that wait for room on the node and come before this one. */
+  /** Pods nominated to the node that take precedence over this one. */
   promisedBefore(pod: PodInfo, node: string): readonly PodInfo[] {
     return this.promises.before(pod, node);
   }
 
-  /** Whether some placed pod is less important. */
+  /** Whether any scheduled pod has a lower priority. */
   anyPodBelow(priority: number): boolean {
     return this.#pods.anyBelow(priority);
   }
@@ -130,8 +129,8 @@ export class ClusterCache implements ClusterView {
     this.slots.add(state);
     this.#states.set(name, state);
     this.#images.add(state.images, state.slot);
-    for (const info of this.#homeless.get(name)?.values() ?? []) this.#count(state, info);
-    this.#homeless.delete(name);
+    for (const info of this.#podsWithoutNode.get(name)?.values() ?? []) this.#count(state, info);
+    this.#podsWithoutNode.delete(name);
   }
 
   #update(state: NodeState, node: Node): void {
@@ -146,22 +145,22 @@ export class ClusterCache implements ClusterView {
     const state = this.#states.get(name);
     if (state === undefined) return;
     for (const info of state.pods.values()) this.#pods.remove(info, state.slot);
-    if (state.pods.size > 0) this.#homeless.set(name, new Map(state.pods));
+    if (state.pods.size > 0) this.#podsWithoutNode.set(name, new Map(state.pods));
     this.#images.remove(state.images, state.slot);
     this.#states.delete(name);
     this.slots.remove(state);
   }
 
-  /** Takes the API's word for a pod that has a node and still uses it. */
+  /** Adds or updates a pod that the API reports as bound and not finished. */
   setPod(pod: Pod): void {
     const key = keyOf(pod);
     const node = pod.spec?.nodeName ?? "";
     const placement = this.#placements.get(key);
     const renewed = placement?.node === node ? renewedInfo(placement.info, pod) : undefined;
     if (renewed === undefined) return this.#place(podInfo(pod), node, false);
-    // Nothing that anybody reads is new: its status, or that it is bound.
+    // Nothing that plug-ins read has changed: only the status, or the binding was confirmed.
     this.#placements.set(key, { node, info: renewed, assumed: false });
-    (this.#states.get(node)?.pods ?? this.#homeless.get(node))?.set(key, renewed);
+    (this.#states.get(node)?.pods ?? this.#podsWithoutNode.get(node))?.set(key, renewed);
   }
 
   removePod(key: ObjectKey): void {
@@ -170,7 +169,7 @@ export class ClusterCache implements ClusterView {
     this.#placements.delete(key);
     const state = this.#states.get(placement.node);
     if (state === undefined) {
-      this.#homeless.get(placement.node)?.delete(key);
+      this.#podsWithoutNode.get(placement.node)?.delete(key);
       return;
     }
     this.#pods.remove(placement.info, state.slot);
@@ -178,14 +177,14 @@ export class ClusterCache implements ClusterView {
     this.slots.note(state.slot);
   }
 
-  /** Counts a pod on the node it was just given. */
+  /** Counts a pod on its chosen node before the binding is confirmed. */
   assume(info: PodInfo, node: string): void {
     this.#place(info, node, true);
     const state = this.#states.get(node);
     if (state !== undefined) this.slots.lastChosen[state.slot] = ++this.#choices;
   }
 
-  /** The binding failed: the pod is nowhere. Does nothing once the API has confirmed it, or another has its name. */
+  /** Undoes `assume` after a failed binding. No effect if the API confirmed the pod or another pod has its name. */
   forget(pod: PodInfo): void {
     if (this.isAssumed(pod.key, pod.uid)) this.removePod(pod.key);
   }
@@ -209,8 +208,8 @@ export class ClusterCache implements ClusterView {
     this.#placements.set(info.key, { node, info, assumed });
     const state = this.#states.get(node);
     if (state !== undefined) return this.#count(state, info);
-    const waiting = this.#homeless.get(node) ?? new Map<ObjectKey, PodInfo>();
-    this.#homeless.set(node, waiting.set(info.key, info));
+    const waiting = this.#podsWithoutNode.get(node) ?? new Map<ObjectKey, PodInfo>();
+    this.#podsWithoutNode.set(node, waiting.set(info.key, info));
   }
 
   #count(state: NodeState, info: PodInfo): void {

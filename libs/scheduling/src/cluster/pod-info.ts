@@ -1,4 +1,4 @@
-// A pod as the scheduler sees it: what plugins ask for again and again, worked out once.
+// A pod as the scheduler sees it, with the values that plug-ins need precomputed.
 import {
   controllerOf,
   jsonEqual,
@@ -15,8 +15,8 @@ import {
   type TopologySpreadConstraint,
   type Labels,
 } from "@keelson/api";
-import { type StatedTerm, statedTerms } from "./affinity-terms.ts";
-import { podRequest, podWeight, type Amounts } from "./amounts.ts";
+import { type DeclaredTerm, declaredTerms } from "./affinity-terms.ts";
+import { podRequest, podNonZeroRequest, type Amounts } from "./amounts.ts";
 
 export type HostPort = { readonly ip: string; readonly protocol: string; readonly port: number };
 export type WeightedTerm = { readonly weight: number; readonly term: PodAffinityTerm };
@@ -46,17 +46,17 @@ export type PodInfo = {
   readonly preferredAffinity: readonly WeightedTerm[];
   readonly preferredAntiAffinity: readonly WeightedTerm[];
   readonly spread: readonly TopologySpreadConstraint[];
-  /** What its (anti-)affinity says of other pods. */
-  readonly stated: readonly StatedTerm[];
+  /** The pod's affinity and anti-affinity terms. */
+  readonly stated: readonly DeclaredTerm[];
   /** Empty: any node. */
   readonly nodeName: string;
   readonly nodeSelector: Labels | undefined;
-  /** Alternatives; undefined when the pod does not ask. */
+  /** ORed terms; undefined if the pod has no required node affinity. */
   readonly requiredNodeTerms: readonly NodeSelectorTerm[] | undefined;
   readonly preferredNodeTerms: readonly PreferredSchedulingTerm[];
 };
 
-/** All that plug-ins may read of a pod when they look at one node: pods that are equal in this get equal answers. */
+/** The pod fields that per-node plug-ins may read. Pods that are equal in these form one equivalence class. */
 export type PodNeeds = Pick<
   PodInfo,
   | "priority"
@@ -70,7 +70,7 @@ export type PodNeeds = Pick<
   | "preferredNodeTerms"
 >;
 
-/** Equal for equal needs. */
+/** The key of the pod's equivalence class. */
 export function needsKey(needs: PodNeeds): string {
   return JSON.stringify([
     needs.priority,
@@ -106,7 +106,7 @@ export function podInfo(pod: Pod): PodInfo {
     terminating: typeof metadata?.deletionTimestamp === "string",
     ownerUid: controllerOf(pod)?.uid,
     request,
-    weight: podWeight(spec, request),
+    weight: podNonZeroRequest(spec, request),
     hostPorts: hostPortsOf(pod),
     claims: claimsOf(pod),
     tolerations: spec?.tolerations ?? [],
@@ -121,11 +121,11 @@ export function podInfo(pod: Pod): PodInfo {
     requiredNodeTerms: nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms,
     preferredNodeTerms: nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [],
   };
-  const statesNothing = affinity?.podAffinity === undefined && affinity?.podAntiAffinity === undefined;
-  return statesNothing ? info : { ...info, stated: statedTerms(info) };
+  const declaresNothing = affinity?.podAffinity === undefined && affinity?.podAntiAffinity === undefined;
+  return declaresNothing ? info : { ...info, stated: declaredTerms(info) };
 }
 
-/** The next version of a placed pod; undefined when something that plug-ins read of it is new. */
+/** Reuses `info` for a new version of a scheduled pod; undefined if a field that plug-ins read has changed. */
 export function renewedInfo(info: PodInfo, pod: Pod): PodInfo | undefined {
   const { metadata, spec } = pod;
   const isSame =
@@ -174,7 +174,7 @@ function hostPortsOf(pod: Pod): readonly HostPort[] {
   );
 }
 
-/** A taint as people read it in messages. */
+/** Formats a taint for messages. */
 export function taintText(taint: Taint): string {
   return `{${taint.key}: ${taint.value ?? ""}}`;
 }

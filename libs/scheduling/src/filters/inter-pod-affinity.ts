@@ -1,13 +1,13 @@
-// InterPodAffinity, the hard half: pods that must be near others, pods that must not, and placed pods that will not
-// have this one near. "Near" is an equal value of the term's topology label.
-import { matchingPods, statingPods, termMatches } from "../cluster/affinity-terms.ts";
+// The InterPodAffinity filter: the pod's required affinity and anti-affinity, and the required anti-affinity of
+// existing pods. Two nodes are in the same domain if they have the same value for the term's topology key.
+import { matchingPods, declaringPods, termMatches } from "../cluster/affinity-terms.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
 
 const name = "InterPodAffinity";
 const unmetAffinity = reject(name, "node(s) didn't match pod affinity rules", false);
 const unmetAntiAffinity = reject(name, "node(s) didn't match pod anti-affinity rules", true);
-const unwelcome = reject(name, "node(s) didn't satisfy existing pods anti-affinity rules", true);
+const existingAntiAffinity = reject(name, "node(s) didn't satisfy existing pods anti-affinity rules", true);
 
 export const interPodAffinity: FilterPlugin = {
   name,
@@ -16,11 +16,11 @@ export const interPodAffinity: FilterPlugin = {
     const { requiredAffinity, requiredAntiAffinity } = pod;
     const refusals = view.termsAbout(pod).filter(({ weight }) => weight === undefined);
     if (requiredAffinity.length + requiredAntiAffinity.length + refusals.length === 0) return undefined;
-    // Affinity is to a pod that fits the whole description.
+    // An existing pod satisfies the affinity only if it matches all terms.
     const near = requiredAffinity.map(({ topologyKey }) =>
       view.count(matchingPods(pod, requiredAffinity, topologyKey, view)),
     );
-    // The first pod of a group that wants to be near itself has to start somewhere: wherever the label is.
+    // The first pod of a group with affinity to itself may go to any node that has the topology labels.
     const isFirst =
       near.every(({ occupied }) => occupied === 0) &&
       requiredAffinity.every((term) => termMatches(pod, term, pod, view));
@@ -31,7 +31,7 @@ export const interPodAffinity: FilterPlugin = {
         counts: view.count(matchingPods(pod, [term], term.topologyKey, view)),
         rejection: unmetAntiAffinity,
       })),
-      ...refusals.map((stated) => ({ counts: view.count(statingPods(stated)), rejection: unwelcome })),
+      ...refusals.map((stated) => ({ counts: view.count(declaringPods(stated)), rejection: existingAntiAffinity })),
     ].filter(({ counts }) => counts.occupied > 0);
     return (slot) => {
       for (let i = 0; i < near.length; i++) if (!isNear(near[i] as DomainCounts, slot)) return unmetAffinity;

@@ -1,10 +1,10 @@
-// PodTopologySpread, the hard half: a placement may not make a topology domain more than maxSkew fuller than the
-// emptiest one. Domains are counted over the nodes that the pod may use.
+// The PodTopologySpread filter: scheduling a pod must not put a topology domain more than maxSkew above the emptiest
+// one. Domains are counted over the nodes that are eligible for the pod.
 import { type LabelSelector, type TopologySpreadConstraint, labelsMatch, type Labels, untolerated } from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { NodeGroup } from "../cluster/node-group.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
-import { podsIn } from "../cluster/crowd.ts";
+import { podsIn } from "../cluster/pod-set.ts";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
 import { matchesNodeAffinity } from "./node-filters.ts";
@@ -38,12 +38,12 @@ export const podTopologySpread: FilterPlugin = {
 
 type SpreadPods = {
   readonly counts: DomainCounts;
-  /** The nodes that count. */
+  /** The eligible nodes. */
   readonly group: NodeGroup;
   readonly selector: LabelSelector | undefined;
 };
 
-/** Pods that the constraint is about, by domain; those on their way out do not count. `keys`: labels that nodes need. */
+/** Counts matching pods by domain, excluding terminating ones. `keys` are the labels that eligible nodes need. */
 export function spreadPods(
   pod: PodInfo,
   constraint: TopologySpreadConstraint,
@@ -53,18 +53,18 @@ export function spreadPods(
   const { topologyKey } = constraint;
   const { namespace } = pod;
   const selector = spreadSelector(constraint, pod.labels);
-  const heedsAffinity = (constraint.nodeAffinityPolicy ?? "Honor") === "Honor";
-  const heedsTaints = (constraint.nodeTaintsPolicy ?? "Ignore") === "Honor";
+  const honorsAffinity = (constraint.nodeAffinityPolicy ?? "Honor") === "Honor";
+  const honorsTaints = (constraint.nodeTaintsPolicy ?? "Ignore") === "Honor";
   const key = JSON.stringify([
     topologyKey,
     keys.filter((other) => other !== topologyKey),
-    heedsAffinity && [pod.nodeSelector, pod.requiredNodeTerms],
-    heedsTaints && pod.tolerations,
+    honorsAffinity && [pod.nodeSelector, pod.requiredNodeTerms],
+    honorsTaints && pod.tolerations,
   ]);
   const group = view.group(key, topologyKey, (node) => {
     if (keys.some((other) => node.labels[other] === undefined)) return false;
-    if (heedsAffinity && !matchesNodeAffinity(pod, node)) return false;
-    return !heedsTaints || untolerated(node.taints, pod.tolerations, ["NoSchedule", "NoExecute"]) === undefined;
+    if (honorsAffinity && !matchesNodeAffinity(pod, node)) return false;
+    return !honorsTaints || untolerated(node.taints, pod.tolerations, ["NoSchedule", "NoExecute"]) === undefined;
   });
   const counts = view.count({
     key: `spread ${key} ${JSON.stringify([namespace, selector])}`,

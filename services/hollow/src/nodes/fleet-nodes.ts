@@ -1,4 +1,5 @@
 // The nodes of a fleet: names, addresses, and how a kubelet would describe them.
+import { productVersion } from "@keelson/base";
 import type { NodeDescription } from "@keelson/pods";
 import { AddressPool, formatAddress, parseCidr } from "../runtime/addresses.ts";
 import type { FleetConfig } from "./fleet.ts";
@@ -9,12 +10,12 @@ export type FleetNode = {
   readonly addresses: AddressPool;
 };
 
-/** All nodes share loopback, as simulated ones with kubelets do. */
+/** All nodes use the loopback address, as simulated nodes with kubelets do. */
 export const hostIp = "127.0.0.1";
 
 const blockSize = 256;
 
-/** How many nodes a range has pod addresses for. */
+/** The number of nodes that a cluster CIDR has pod CIDRs for. */
 export function nodesWithin(clusterCidr: string): number {
   const range = parseCidr(clusterCidr);
   return range === undefined || range.prefix > 24 ? 0 : 2 ** (24 - range.prefix);
@@ -43,7 +44,7 @@ export function descriptionOf({ name, podCidr }: FleetNode, { podsMax }: FleetCo
       machineId: name,
       bootId: name,
     },
-    health: { name: "hollow", version: "0.1.0", problem: undefined },
+    health: { name: "hollow", version: productVersion, problem: undefined },
     podsMax,
     capacity: {},
     labels: {},

@@ -1,5 +1,5 @@
-// What a container of the hollow runtime does, told by its pod: an annotation, an image of the test registry, or
-// its command. Everything else is a server that runs until it is stopped.
+// Determines what a hollow container does: from a pod annotation, an image of the test registry, or its command.
+// Anything else is treated as a server that runs until it is stopped.
 import { parseQuantity, quantityMilliValue, quantityValue, zeroQuantity, type Quantity } from "@keelson/api";
 import { parseDuration } from "@keelson/base";
 import { scriptLengthMax } from "../limits.ts";
@@ -21,7 +21,7 @@ export type ContainerStart = {
   readonly annotations: Readonly<Record<string, string>>;
 };
 
-/** Directions of an annotation or image, before they are a program. */
+/** Settings parsed from an annotation or an image name. */
 export type Behaviour = {
   /** Undefined: runs for ever. */
   readonly exitCode: number | undefined;
@@ -30,7 +30,7 @@ export type Behaviour = {
   readonly startError: string | undefined;
   /** Exit code of network probes. */
   readonly probeCode: number;
-  /** What it seems to use while it runs: thousandths of a CPU, bytes. */
+  /** Simulated usage while running, in millicores and bytes. */
   readonly cpuMilli: number;
   readonly memoryBytes: number;
 };
@@ -64,7 +64,7 @@ function amountOf(text: string): Quantity {
 }
 
 /** The behaviour that annotation or image ask for; undefined when the command decides. */
-export function askedBehaviour(start: ContainerStart): Behaviour | undefined {
+export function configuredBehaviour(start: ContainerStart): Behaviour | undefined {
   const annotation =
     start.annotations[behaviourAnnotation + start.name] ?? start.annotations[`${behaviourAnnotation}all`];
   if (annotation !== undefined) return parseBehaviour(annotation);
@@ -77,7 +77,7 @@ export function askedBehaviour(start: ContainerStart): Behaviour | undefined {
 
 /** The program of a container. */
 export function programOf(start: ContainerStart, world: ProgramWorld): Program {
-  const asked = askedBehaviour(start);
+  const asked = configuredBehaviour(start);
   if (asked !== undefined) {
     world.ignoresTerm = asked.ignoresTerm;
     return follow(asked);
@@ -89,7 +89,7 @@ export function programOf(start: ContainerStart, world: ProgramWorld): Program {
   return runCommandLine(words, world);
 }
 
-/** What kubelets run in place of network probes, which nothing here could answer. */
+/** The command that the kubelet execs in place of network probes, since hollow pods have no network. */
 export const networkProbeCommand = "keelson-probe";
 
 /** Runs a command line: a shell with `-c` is interpreted, anything else is one command. */

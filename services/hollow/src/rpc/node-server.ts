@@ -1,5 +1,6 @@
-// One hollow node on the wire: the CRI services of one runtime on one socket. Delays live here, state in
-// HollowRuntime. Every call first brings the runtime to the present and afterwards hands out what happened.
+// Serves one hollow node's CRI services on one socket. Delays are simulated here; state is in HollowRuntime. Every call
+// first advances the runtime to the current time, and afterwards publishes the resulting events and logs.
+import { productVersion } from "@keelson/base";
 import type { Clock, Logger, RpcRegistration, RpcSink, Scope, Timer } from "@keelson/ports";
 import { RpcError, rpcStatus, streaming, unary } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
@@ -41,7 +42,7 @@ type Subscriber = { readonly sink: RpcSink<criv1.ContainerEventResponse>; queued
 export class NodeServer {
   readonly #options: NodeServerOptions;
   readonly #subscribers = new Set<Subscriber>();
-  /** Calls to StopContainer that wait for the end. */
+  /** StopContainer calls waiting for their container to exit. */
   readonly #exits = new Map<string, (() => void)[]>();
   #timer: Timer | undefined;
 
@@ -63,9 +64,9 @@ export class NodeServer {
     const { RuntimeService } = criv1;
     return [
       unary(RuntimeService.Version, async () => ({
-        version: "0.1.0",
+        version: productVersion,
         runtimeName: "hollow",
-        runtimeVersion: "0.1.0",
+        runtimeVersion: productVersion,
         runtimeApiVersion: "v1",
       })),
       unary(RuntimeService.Status, async () => ({
@@ -218,11 +219,11 @@ export class NodeServer {
     try {
       return operation(nowMs);
     } finally {
-      this.#handOut();
+      this.#publishPending();
     }
   }
 
-  #handOut(): void {
+  #publishPending(): void {
     const { runtime, clock, writeLogs } = this.#options;
     for (const event of runtime.takeEvents()) {
       if (

@@ -1,6 +1,5 @@
-// The log of one run of a container as one sequence of bytes, although it lies in several files: those that were put aside
-// when they had grown too long (`0.log.<time>`), then the one that is being written (`0.log`). A reader that follows keeps
-// its open file to the end when that one is put aside, and goes on in the next.
+// Reads the log of one container run as a single byte stream: the rotated files (`0.log.<time>`), then the active file
+// (`0.log`). When the active file is rotated, a following reader finishes it and continues with the new one.
 import { AppError, emptyBytes } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import { LogTail } from "@keelson/pods";
@@ -11,14 +10,14 @@ export class LogFiles {
   readonly #folder: string;
   /** Name of the file that is being written. */
   readonly #current: string;
-  /** Names that are read next; undefined before anything was. The last one is the current one. */
+  /** Files still to read, ending with the active one; undefined before the first read. */
   #next: string[] | undefined;
-  /** Where the next file is begun. */
+  /** Offset at which to start reading the next file. */
   #start = 0;
   #file: DiskFile | undefined;
   #offset = 0;
-  /** Files that had been put aside when the current one was opened. */
-  #aside: readonly string[] = [];
+  /** The rotated files that existed when the active file was opened. */
+  #rotated: readonly string[] = [];
 
   constructor(disk: Disk, path: string) {
     const slash = path.lastIndexOf("/");
@@ -29,7 +28,7 @@ export class LogFiles {
 
   /** Begins with the last `lines` written lines. */
   async seekTail(lines: number): Promise<void> {
-    const names = [...(await this.#putAside()), this.#current];
+    const names = [...(await this.#listRotated()), this.#current];
     const finder = new LogTail(lines);
     const sizes: number[] = [];
     let fromEnd = lines === 0 ? 0 : undefined;
@@ -55,8 +54,8 @@ export class LogFiles {
       const piece = await this.#readOn();
       if (piece.length > 0) return piece;
       if (this.#next?.length === 0) {
-        const fresh = (await this.#putAside()).filter((name) => !this.#aside.includes(name));
-        // Until there is a new one its writer still writes to the old one.
+        const fresh = (await this.#listRotated()).filter((name) => !this.#rotated.includes(name));
+        // The runtime keeps writing to the rotated file until the new one exists.
         if (fresh.length === 0 || !(await this.#disk.exists(`${this.#folder}/${this.#current}`))) return emptyBytes;
         const last = await this.#readOn();
         if (last.length > 0) return last;
@@ -80,7 +79,7 @@ export class LogFiles {
 
   /** False when there is no file to read yet. */
   async #openNext(): Promise<boolean> {
-    const before = await this.#putAside();
+    const before = await this.#listRotated();
     this.#next ??= [...before, this.#current];
     for (const name of [...this.#next]) {
       const file = await this.#open(name);
@@ -88,10 +87,10 @@ export class LogFiles {
       this.#next.shift();
       if (file === undefined) continue;
       if (name === this.#current) {
-        this.#aside = await this.#putAside();
-        const meanwhile = this.#aside.filter((other) => !before.includes(other));
+        this.#rotated = await this.#listRotated();
+        const meanwhile = this.#rotated.filter((other) => !before.includes(other));
         if (meanwhile.length > 0) {
-          // What was to be read is one of these by now.
+          // The file that we meant to open has been rotated meanwhile.
           await file.close();
           this.#next = [...meanwhile, this.#current];
           return await this.#openNext();
@@ -105,8 +104,8 @@ export class LogFiles {
     return false;
   }
 
-  /** Oldest first: their names end with the time. */
-  async #putAside(): Promise<readonly string[]> {
+  /** Lists the rotated files, oldest first; their names end with a timestamp. */
+  async #listRotated(): Promise<readonly string[]> {
     if (!(await this.#disk.exists(this.#folder))) return [];
     return (await this.#disk.list(this.#folder)).filter((name) => name.startsWith(`${this.#current}.`));
   }
@@ -121,7 +120,7 @@ export class LogFiles {
   }
 }
 
-/** How many bytes from the end of the whole log its tail begins; undefined when that is not in this file. */
+/** The tail's offset from the end of the whole log; undefined if it does not begin in this file. */
 async function findTail(finder: LogTail, file: DiskFile, size: number): Promise<number | undefined> {
   for (let end = size; end > 0; end -= logReadBytesMax) {
     const start = Math.max(0, end - logReadBytesMax);

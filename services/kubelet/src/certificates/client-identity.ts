@@ -2,7 +2,7 @@
 // writes the kubeconfig that names it; other programs of the node use that, too. Later the certificate is renewed before it ends,
 // and one that has ended all the same is asked for as at the beginning.
 import { formatYaml } from "@keelson/api";
-import { AppError, encodeBase64, utf8 } from "@keelson/base";
+import { AppError, encodeBase64, productVersion, utf8 } from "@keelson/base";
 import { type ApiClient, type ClientConfig, createApiClient, LiveKubeconfig } from "@keelson/control";
 import type { HttpClient, Logger, OwnCertificates, OwnNames, Scope, Secrets } from "@keelson/ports";
 import { PairStore, type PairStoreWorld, readIfThere, writeWhole } from "./pair-store.ts";
@@ -91,6 +91,12 @@ export class ClientIdentity {
   /** The bootstrap credentials, read again at each use: a token that has ended is replaced in the file. */
   #wayIn(): WayIn | undefined {
     if (this.#files.bootstrapKubeconfig === undefined) return undefined;
+    // The installer removes the file once there is a certificate.
+    if (readIfThere(this.#world, this.#files.bootstrapKubeconfig) === undefined)
+      throw new AppError(
+        "kubeconfig.invalid",
+        `this node has no valid certificate and ${this.#files.bootstrapKubeconfig} is missing: join it again, or put a kubeconfig with a new bootstrap token there`,
+      );
     const config = this.#read(this.#files.bootstrapKubeconfig);
     const client = this.#clientOf(config);
     const fresh = (): ApiClient => {
@@ -110,7 +116,7 @@ export class ClientIdentity {
 
   #clientOf(config: ClientConfig): ApiClient {
     const { clock, httpClient } = this.#world;
-    return createApiClient({ http: httpClient, clock, config, userAgent: "keelson-kubelet/0.1.0" });
+    return createApiClient({ http: httpClient, clock, config, userAgent: `keelson-kubelet/${productVersion}` });
   }
 
   /** The key waits on the disk for its certificate: who starts again meanwhile asks for the same. */

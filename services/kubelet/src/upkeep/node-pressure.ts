@@ -1,5 +1,5 @@
-// Watches what the node has left. Short of disk, images that nobody uses go first; then, as when memory runs out, one pod
-// at a time is asked to leave, until the node has room again. The Node's conditions keep new pods away meanwhile.
+// Node-pressure eviction. Under disk pressure unused images are removed first. Then, as under memory pressure, pods are
+// evicted one at a time until the pressure ends. Meanwhile the Node's conditions keep new pods away.
 import { formatQuantity, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
 import {
@@ -7,7 +7,7 @@ import {
   isTerminating,
   requested,
   shortages,
-  victims,
+  rankForEviction,
   type Shortage,
   type Thresholds,
   type UsageReport,
@@ -23,7 +23,7 @@ export type NodePressureOptions = {
   readonly logger: Logger;
   readonly thresholds: Thresholds;
   readonly pods: () => readonly Pod[];
-  readonly condemn: (pod: Pod, verdict: Verdict) => void;
+  readonly evict: (pod: Pod, verdict: Verdict) => void;
   /** Removes images that nobody uses; true when there were any. */
   readonly freeImages: () => Promise<boolean>;
   readonly onChange: () => void;
@@ -33,7 +33,7 @@ export type Pressure = { readonly memory: boolean; readonly disk: boolean };
 
 export class NodePressure {
   readonly #options: NodePressureOptions;
-  /** When each was last seen, monotonic: a condition outlives its cause, or pods would come and go with it. */
+  /** Monotonic time at which each pressure was last seen. Conditions outlast their cause to prevent flapping. */
   #memoryMs = Number.NEGATIVE_INFINITY;
   #diskMs = Number.NEGATIVE_INFINITY;
 
@@ -52,14 +52,14 @@ export class NodePressure {
       await scope.sleep(pressureEveryMs);
       if (scope.stopped) return;
       try {
-        await this.#judge(await meter.measure());
+        await this.#checkThresholds(await meter.measure());
       } catch (error) {
-        logger.log("warn", "cannot tell what the node has left", { reason: messageOf(error) });
+        logger.log("warn", "failed to check the eviction thresholds", { reason: messageOf(error) });
       }
     }
   }
 
-  async #judge(report: UsageReport): Promise<void> {
+  async #checkThresholds(report: UsageReport): Promise<void> {
     const { clock, freeImages, logger, onChange, thresholds } = this.#options;
     const before = this.now;
     const short = shortages(report.node, thresholds);
@@ -69,20 +69,20 @@ export class NodePressure {
     if (disk !== undefined) this.#diskMs = clock.monoMs();
     const { now } = this;
     if (before.memory !== now.memory || before.disk !== now.disk) {
-      logger.log(now.memory || now.disk ? "warn" : "info", "the node's pressure changed", { ...now });
+      logger.log(now.memory || now.disk ? "warn" : "info", "node pressure changed", { ...now });
       onChange();
     }
-    // Room may come from the next look; one pod a round is enough.
+    // Re-measure before doing more, and evict at most one pod per round.
     if (disk !== undefined && (await freeImages())) return;
     const worst = memory ?? disk;
     if (worst !== undefined) this.#evict(report, worst);
   }
 
   #evict({ containers }: UsageReport, { signal, threshold, available }: Shortage): void {
-    const { condemn, logger, pods } = this.#options;
+    const { evict, logger, pods } = this.#options;
     const resource = signal === "memory.available" ? "memory" : "ephemeral-storage";
     const living = pods().filter((pod) => !isTerminating(pod) && !isTerminalPhase(pod.status?.phase));
-    const [victim] = victims(living, containers, resource);
+    const [victim] = rankForEviction(living, containers, resource);
     if (victim === undefined) return;
     const uses = containers
       .filter(({ pod }) => pod.uid === victim.metadata?.uid)
@@ -91,8 +91,8 @@ export class NodePressure {
         return `Container ${name} was using ${used}, request is ${amount(requested(victim, resource))}, has larger consumption of ${resource}. `;
       });
     const message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(threshold)}, available: ${amount(available)}. ${uses.join("")}`;
-    logger.log("warn", "a pod has to leave", { pod: victim.metadata?.name, resource, signal });
-    condemn(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
+    logger.log("warn", "evicting a pod", { pod: victim.metadata?.name, resource, signal });
+    evict(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
   }
 }
 

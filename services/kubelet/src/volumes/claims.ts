@@ -1,11 +1,11 @@
-// From a PersistentVolumeClaim to the place on this machine that serves it, in upstream's words when there is none yet.
+// Resolves a PersistentVolumeClaim to its path on this node. Error messages are upstream's.
 import { resources, type PersistentVolume, type PersistentVolumeClaim, type Pod } from "@keelson/api";
 import { persistentVolumeSetup, type VolumeSetup } from "@keelson/pods";
 import type { ApiClient } from "@keelson/control";
 
 type Place = VolumeSetup & { readonly kind: "path" };
 
-export async function placeOfClaim(
+export async function setupOfClaim(
   { client }: { readonly client: ApiClient },
   pod: Pod,
   { name, ephemeral }: VolumeSetup & { readonly kind: "claim" },

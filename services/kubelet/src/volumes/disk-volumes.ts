@@ -1,5 +1,5 @@
-// Volumes of pods on this machine's disk. Every step looks at what there is first, so the same call brings up a new pod,
-// goes on where a killed kubelet stopped, and brings files up to date; nothing is remembered that the disk does not say.
+// Manages pod volumes on disk. Every step first inspects what exists, so the same call sets up a new pod, resumes after
+// a killed kubelet, and updates files. The disk is the only source of truth.
 import type { Pod, ServiceAccountTokenProjection, Volume } from "@keelson/api";
 import { AppError, text, type Prng } from "@keelson/base";
 import {
@@ -18,16 +18,16 @@ import {
 import type { Clock, FileTree, Logger, Programs, Scope, Timer } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { volumeRetryMs, volumeWaitMs } from "../limits.ts";
-import { Gate } from "../pods/gate.ts";
+import { Semaphore } from "../pods/semaphore.ts";
 import { replaceFiles } from "./atomic-files.ts";
-import { placeOfClaim } from "./claims.ts";
+import { setupOfClaim } from "./claims.ts";
 import type { ContainerMounts, ContainerMountsRequest, PodVolumes, VolumeProblem } from "./contract.ts";
 import { mountOf, systemMounts } from "./cri-mounts.ts";
 import { makeDirectories } from "./directories.ts";
 import { checkHostPath } from "./host-path.ts";
 import { Mounts } from "./mounts.ts";
 import type { UsedObjects } from "./objects.ts";
-import { giveToGroup } from "./ownership.ts";
+import { applyFsGroup } from "./ownership.ts";
 import { sourceObjects } from "./source-objects.ts";
 import { PodTokens, type TokenAnswer } from "./pod-tokens.ts";
 
@@ -44,8 +44,8 @@ export type DiskVolumesWorld = {
   readonly root: string;
   readonly clusterDomain: string;
   readonly allocatable: () => Allocatable;
-  /** What kept a pod from starting is over. */
-  readonly onChance: (uid: string) => void;
+  /** Called when whatever blocked a pod's volumes is resolved. */
+  readonly onUnblocked: (uid: string) => void;
   /** A running pod's volume cannot be brought up to date. */
   readonly onProblem: (pod: Pod, problem: VolumeProblem) => void;
 };
@@ -57,8 +57,8 @@ type Known = {
   readonly tokens: PodTokens;
   /** Where each volume is on this machine. */
   readonly places: Map<string, string>;
-  /** One thing at a time per pod. */
-  readonly turns: Gate;
+  /** Serializes the operations on one pod. */
+  readonly turns: Semaphore;
   /** Its containers may start, or have. */
   ready: boolean;
   refresh: Timer | undefined;
@@ -77,7 +77,7 @@ export class DiskVolumes implements PodVolumes {
 
   prepare(pod: Pod): Promise<VolumeProblem | undefined> {
     const known = this.#know(pod);
-    return known.turns.through(async () => {
+    return known.turns.withPermit(async () => {
       if (known.ready) return undefined; // and kept up to date since
       const problem = await this.#setUpAll(known);
       known.ready = problem === undefined;
@@ -100,7 +100,7 @@ export class DiskVolumes implements PodVolumes {
       pod,
       tokens: new PodTokens(this.#world),
       places: new Map<string, string>(),
-      turns: new Gate(1),
+      turns: new Semaphore(1),
       ready: false,
       refresh: undefined,
     };
@@ -182,19 +182,22 @@ export class DiskVolumes implements PodVolumes {
         await this.release(uid);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        logger.log("warn", "what a former pod left stays for now", { uid, reason: error.message });
+        logger.log("warn", "failed to clean up an orphaned pod's directory; will retry", {
+          uid,
+          reason: error.message,
+        });
       }
     }
   }
 
-  /** Without links, as the table of mounts has it. */
+  /** The pod's directory with symlinks resolved, as it appears in the mount table. */
   async #pathOf(uid: string): Promise<string> {
     const { files, root } = this.#world;
     await makeDirectories(files, root);
     return podDirectory(await files.resolve(root), uid);
   }
 
-  /** Unmounts first: what is deleted afterwards is the pod's own. */
+  /** Unmounts first, so that only the pod's own files are deleted. */
   async #clear(directory: string): Promise<void> {
     if ((await this.#world.files.look(directory)) === undefined) return;
     await this.#mounts.clear(directory);
@@ -207,10 +210,10 @@ export class DiskVolumes implements PodVolumes {
     this.#pods.delete(uid);
     known.refresh?.cancel();
     this.#world.objects.release(uid);
-    await known.turns.through(remove);
+    await known.turns.withPermit(remove);
   }
 
-  /** Undefined: the volume is there. */
+  /** Returns an error message, or undefined on success. */
   async #setUp(known: Known, volume: Volume, podPath: string): Promise<string | undefined> {
     const { pod } = known;
     const setup = volumeSetup(pod, volume, this.#world.allocatable());
@@ -226,7 +229,7 @@ export class DiskVolumes implements PodVolumes {
         case "path":
           return await this.#usePath(known, volume, setup);
         case "claim": {
-          const place = await placeOfClaim(this.#world, pod, setup);
+          const place = await setupOfClaim(this.#world, pod, setup);
           return typeof place === "string" ? place : await this.#usePath(known, volume, place);
         }
       }
@@ -245,9 +248,9 @@ export class DiskVolumes implements PodVolumes {
     const problem = await checkHostPath(files, setup);
     if (problem !== undefined) return problem;
     const { fsGroup: gid, fsGroupChangePolicy: policy = "Always" } = pod.spec?.securityContext ?? {};
-    // Containers that use it already have it as it should be.
+    // Apply fsGroup only once, not while containers are using the volume.
     if (setup.owned && gid !== undefined && !places.has(volume.name))
-      await giveToGroup(files, setup.path, { gid, policy });
+      await applyFsGroup(files, setup.path, { gid, policy });
     places.set(volume.name, setup.path);
     return undefined;
   }
@@ -263,7 +266,7 @@ export class DiskVolumes implements PodVolumes {
     return undefined;
   }
 
-  /** The mode comes last: a directory that has it is complete, and what containers did to it since is theirs. */
+  /** The mode is set last, so it marks the directory as complete; later changes by containers are preserved. */
   async #makeOwn(setup: Own, directory: string, gid: number | undefined): Promise<void> {
     const { files } = this.#world;
     await makeDirectories(this.#world.files, directory);
@@ -309,19 +312,19 @@ export class DiskVolumes implements PodVolumes {
     }
   }
 
-  /** Objects, labels or a token are not what they were, or it is time to try again. */
+  /** Updates a pod's volumes after an object, label or token changed, or as a retry. */
   #update(uid: string): void {
     const known = this.#pods.get(uid);
     if (known === undefined) return;
     this.#world.scope.run("update volumes", () =>
-      known.turns.through(async () => {
+      known.turns.withPermit(async () => {
         if (this.#pods.get(uid) !== known) return;
         const problem = await this.#setUpAll(known);
         if (known.ready) {
           if (problem !== undefined) this.#world.onProblem(known.pod, problem);
         } else if (problem === undefined) {
           known.ready = true;
-          this.#world.onChance(uid);
+          this.#world.onUnblocked(uid);
         }
       }),
     );

@@ -1,8 +1,8 @@
-// Step: a container is made and started, with its variables, volumes and user; then its postStart hook runs.
+// Action: creates and starts a container with its environment, mounts and user, then runs its postStart hook.
 import type { Container, LifecycleHandler } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import {
-  asksForImageUser,
+  needsImageUser,
   containerConfig,
   containerFailed,
   containerStarted,
@@ -22,7 +22,7 @@ import { describeFailure } from "../../cri/rpc-words.ts";
 import { hookTimeoutMs, stopAttemptsMax } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook } from "../lifecycle-hooks.ts";
-import { note, spanOf } from "../pod-note.ts";
+import { note, spanOf } from "../pod-events.ts";
 import { fetchReferences } from "./references.ts";
 
 export type Start = PodAction & { readonly kind: "start" };
@@ -58,7 +58,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   if (problem !== undefined) return fail("CreateContainerConfigError", problem.message);
   const mounts = await volumes.mounts({ pod, container, attempt, variables, podIps });
   if (!mounts.ok) return fail("CreateContainerConfigError", mounts.message);
-  const user = asksForImageUser(pod, container)
+  const user = needsImageUser(pod, container)
     ? containerUser(pod, container, await world.runtime.imageUser(imageRef))
     : { ok: true as const, imageUid: undefined };
   if (!user.ok) return fail("CreateContainerConfigError", user.message);
@@ -107,7 +107,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
 
 type Hooked = { readonly container: Container; readonly hook: LifecycleHandler; readonly id: string };
 
-/** A container whose hook failed is stopped; whether it runs again is up to the pod's policy. */
+/** A container whose hook fails is stopped; the restart policy decides whether it runs again. */
 async function postStart(world: ExecutorWorld, host: ExecutorHost, { container, hook, id }: Hooked): Promise<void> {
   const target = { pod: host.pod, runtime: host.runtimePod(), container, containerId: id };
   const problem = await runHook(world, target, hook, hookTimeoutMs);

@@ -1,12 +1,12 @@
-// Step: a container ends politely: its preStop hook, and beside it the time until no new clients come; then its stop
-// signal, and what is left of its grace.
+// Action: stops a container gracefully. The preStop hook and the wait for traffic to drain run concurrently; then the
+// container gets its stop signal and the remaining grace period.
 import type { Pod } from "@keelson/api";
-import { isTerminating, stopAsked, stopFailed, type PodAction } from "@keelson/pods";
+import { isTerminating, stopRequested, stopFailed, type PodAction } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-words.ts";
 import { graceMinSeconds, lastClientsMaxMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook, type HookWorld } from "../lifecycle-hooks.ts";
-import { note } from "../pod-note.ts";
+import { note } from "../pod-events.ts";
 
 export type Stop = PodAction & { readonly kind: "stop" };
 
@@ -15,12 +15,12 @@ export type StopWorld = HookWorld &
     readonly runtime: Pick<ExecutorWorld["runtime"], "stopContainer">;
   };
 
-/** Does what is to be done before the end; returns the seconds that are left for the end itself. */
-async function beforeEnd(world: StopWorld, host: ExecutorHost, stop: Stop): Promise<number> {
+/** Runs the preStop hook and the drain; returns the remaining grace period in seconds. */
+async function beforeStop(world: StopWorld, host: ExecutorHost, stop: Stop): Promise<number> {
   const { graceSeconds } = stop;
   if (graceSeconds <= 0) return graceSeconds;
   const startedMs = world.clock.monoMs();
-  await Promise.all([preStop(world, host, stop), clientsGone(world, host.pod, stop)]);
+  await Promise.all([preStop(world, host, stop), waitForDrain(world, host.pod, stop)]);
   const usedSeconds = Math.floor((world.clock.monoMs() - startedMs) / 1000);
   return Math.max(Math.min(graceMinSeconds, graceSeconds), graceSeconds - usedSeconds);
 }
@@ -38,8 +38,8 @@ async function preStop(world: StopWorld, host: ExecutorHost, { container, graceS
     note(world, host, "Warning", "FailedPreStopHook", `PreStopHook failed: ${problem}`, wanted);
 }
 
-/** Only a pod that is deleted leaves its Services; sidecars end when the others have, and nobody comes any more. */
-async function clientsGone(world: StopWorld, pod: Pod, { container, graceSeconds }: Stop): Promise<void> {
+/** Waits for traffic to drain. Only a deleted pod leaves its Services, and sidecars stop after the drain anyway. */
+async function waitForDrain(world: StopWorld, pod: Pod, { container, graceSeconds }: Stop): Promise<void> {
   const isMain = pod.spec?.containers.some(({ name }) => name === container.name) === true;
   if (!isMain || !isTerminating(pod)) return;
   await world.lastClients(pod.metadata?.uid ?? "", Math.min(lastClientsMaxMs, graceSeconds * 500));
@@ -47,9 +47,9 @@ async function clientsGone(world: StopWorld, pod: Pod, { container, graceSeconds
 
 /** Returns at once; the worker is woken when the container has ended. */
 export function beginStop(world: StopWorld, host: ExecutorHost, action: Stop): void {
-  // Asked again for a shorter grace: the hook has had its turn.
+  // A repeated stop with a shorter grace period does not run the hook again.
   const isFirst = !host.memory().stopping.has(action.container.id);
-  host.setMemory(stopAsked(host.memory(), action.container.id, action));
+  host.setMemory(stopRequested(host.memory(), action.container.id, action));
   world.scope.run("stop", () => stop(world, host, action, isFirst));
 }
 
@@ -57,7 +57,7 @@ async function stop(world: StopWorld, host: ExecutorHost, action: Stop, isFirst:
   const { container } = action;
   note(world, host, "Normal", "Killing", action.message, { name: container.name });
   try {
-    const leftSeconds = isFirst ? await beforeEnd(world, host, action) : action.graceSeconds;
+    const leftSeconds = isFirst ? await beforeStop(world, host, action) : action.graceSeconds;
     await world.runtime.stopContainer(container.id, leftSeconds);
   } catch (error) {
     if (world.scope.stopped) return;
@@ -65,6 +65,6 @@ async function stop(world: StopWorld, host: ExecutorHost, action: Stop, isFirst:
     await world.scope.sleep(1_000);
     host.setMemory(stopFailed(host.memory(), container.id));
   }
-  // Forgotten only after the runtime was looked at again: until then the plan must not ask a second time.
+  // The pending stop is cleared only after a refresh, so that the plan does not request it twice.
   host.refresh();
 }

@@ -1,0 +1,30 @@
+// Reads the expiry and refresh time from a service account token, so that a restarted kubelet can reuse the tokens in
+// its pods' volumes.
+import { decodeBase64Loose, text } from "@keelson/base";
+
+export type TokenLifetime = {
+  readonly expiresMs: number;
+  /** After 80% of the token's lifetime, or one day if that is sooner. */
+  readonly refreshMs: number;
+};
+
+const lifeShare = 0.8;
+const ageMaxMs = 24 * 3_600_000;
+
+/** Undefined unless the token is a JWT with `iat` and `exp`. */
+export function tokenLifetime(token: string): TokenLifetime | undefined {
+  const claims = decodeBase64Loose(token.split(".")[1] ?? "");
+  if (claims === undefined || claims.length === 0) return undefined;
+  const { iat, exp } = times(text(claims));
+  if (iat === undefined || exp === undefined) return undefined;
+  return { expiresMs: exp * 1000, refreshMs: iat * 1000 + Math.min(ageMaxMs, (exp - iat) * 1000 * lifeShare) };
+}
+
+function times(json: string): { readonly iat?: number; readonly exp?: number } {
+  const find = (name: string): number | undefined => {
+    const found = new RegExp(`"${name}"\\s*:\\s*(\\d+)`).exec(json)?.[1];
+    return found === undefined ? undefined : Number(found);
+  };
+  const [iat, exp] = [find("iat"), find("exp")];
+  return { ...(iat === undefined ? {} : { iat }), ...(exp === undefined ? {} : { exp }) };
+}
