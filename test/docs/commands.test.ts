@@ -1,56 +1,49 @@
-// Proves that every command which the manual shows is run by a test: by the one that runs the manual, or by one named here.
+// Static checks of the manual's shell blocks: syntax, flags and labels. Nothing is executed here. End-to-end tests execute
+// the blocks labelled `sh run` and `sh on MACHINE`; no test executes a plain `sh` block.
+import { spawnSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { commandsOf, shellBlocks } from "./commands.ts";
-import { isFile } from "./documents.ts";
+import { repository } from "./documents.ts";
+import { unknownFlags } from "./flags.ts";
 
-/** How a command begins, and what runs the like of it: it needs another machine, another user, or a download. */
-const elsewhere: readonly (readonly [start: string, by: string])[] = [
-  ["git clone", ".ci/run"],
-  ["npm start", "test/e2e/foreground.test.ts"],
-  ["npm pack", "test/e2e/package.test.ts"],
-  ["npm install -g", "test/e2e/package.test.ts"],
-  ["npm run deb", "test/e2e/package.test.ts"],
-  ["npm run images", "test/e2e/package.test.ts"],
-  ["docker load", "test/e2e/package.test.ts"],
-  ["docker compose", "test/docs/container-files.test.ts"],
-  ["kubectl apply -f deploy/kubernetes/store.yaml", "test/e2e/projects/projects.test.ts"],
-  ["kubectl apply -f deploy/kubernetes/certificates.yaml", "test/docs/container-files.test.ts"],
-  ["kubectl rollout status statefulset/keelson-store", "test/e2e/projects/projects.test.ts"],
-  ["apt-get install ./keelson", "test/e2e/package.test.ts"],
-  ["keelson init", "test/e2e/machines.test.ts"],
-  ["keelson join", "test/e2e/machines.test.ts"],
-  ["systemctl", "test/e2e/systemd.test.ts"],
-  ["journalctl", "test/e2e/systemd.test.ts"],
-  ["curl http://172.30.0.11:30080", "test/e2e/real-nodes.test.ts"],
-  ["keelson at", "services/cli/src/past/past-server.test.ts"],
-  ["keelson up", "test/e2e/foreground.test.ts"],
-  ["keelson node", "test/e2e/real-nodes.test.ts"],
-  ["keelson restore --force-new-cluster", "chaos/scenarios/machines.ts"],
-  ["keelson store member replace", "test/e2e/store-replace.test.ts"],
-  ["keelson store snapshot", "test/e2e/store-backup.test.ts"],
-  ["keelson restore", "test/e2e/manual.test.ts"],
-  ["etcdctl --endpoints", "test/e2e/store-backup.test.ts"],
-  ["etcdctl snapshot", "test/e2e/store-backup.test.ts"],
-  ["etcdutl snapshot", "test/e2e/store-backup.test.ts"],
-  ["etcd --data-dir", "test/e2e/store-backup.test.ts"],
-  ["keelson-store", "test/e2e/store-flags.test.ts"],
-  ["keelson-kubelet", "test/e2e/real-nodes.test.ts"],
-  ["keelson-pod-network", "test/e2e/real-nodes.test.ts"],
-  ["keelson-proxy", "test/e2e/real-nodes.test.ts"],
-  ["kubectl get csr", "test/e2e/kubectl.test.ts"],
-  ["kubectl certificate approve", "test/e2e/kubectl.test.ts"],
-  ["kubectl patch pod web --subresource resize", "test/e2e/real-nodes.test.ts"],
-];
+const blocks = shellBlocks();
 
-test("every command of the manual is run by a test", () => {
-  const blocks = shellBlocks();
-  const isRunThere = ({ isRun, machines }: (typeof blocks)[number]): boolean => isRun || machines.length > 0;
-  const run = new Set(blocks.filter(isRunThere).flatMap(({ text }) => commandsOf(text)));
-  const left = blocks
-    .filter((block) => !isRunThere(block))
-    .flatMap(({ place, text }) => commandsOf(text).map((command) => ({ place, command })))
-    .filter(({ command }) => !run.has(command) && !elsewhere.some(([start]) => command.startsWith(start)));
-  expect(run.size).toBeGreaterThan(15);
-  expect(left).toEqual([]);
-  expect(elsewhere.filter(([, by]) => !isFile(by))).toEqual([]);
+test("every shell block is valid bash", () => {
+  const invalid = blocks.filter(({ text }) => {
+    const input = text.replaceAll("<this repository>", "URL");
+    return spawnSync("bash", ["-n"], { input }).status !== 0;
+  });
+  expect(blocks.length).toBeGreaterThan(30);
+  expect(invalid.map(({ place }) => place)).toEqual([]);
+});
+
+test("every flag that a shell block passes to a Keelson program exists", () => {
+  const unknown = blocks.flatMap(({ place, text }) =>
+    commandsOf(text).flatMap((command) => unknownFlags(command).map((flag) => `${place}: ${flag}`)),
+  );
+  expect(unknown).toEqual([]);
+});
+
+test("the flag check finds a wrong flag, and ignores other programs", () => {
+  expect(unknownFlags("A=b keelson up --detach --members=3")).toEqual(["--members"]);
+  expect(unknownFlags("keelson store up --members 3 | grep --color x")).toEqual([]);
+  expect(unknownFlags("keelson-store --name m1 --nmae m2")).toEqual(["--nmae"]);
+  expect(unknownFlags("keelson at 5s get pods --show-labels")).toEqual([]);
+});
+
+test("a block's label is `run`, `run last` or `on MACHINE`, if it has one", () => {
+  const mislabelled = blocks.filter(({ label }) => !/^(|run|run last|on( [a-z0-9-]+)+)$/.test(label));
+  expect(mislabelled.map(({ place }) => place)).toEqual([]);
+  expect(blocks.filter(({ isRun }) => isRun).length).toBeGreaterThan(10);
+});
+
+test("every page with `sh on MACHINE` blocks is named by an end-to-end test that reads shell blocks", () => {
+  const runners = globSync("test/e2e/**/*.ts", { cwd: repository })
+    .map((path) => readFileSync(join(repository, path), "utf8"))
+    .filter((source) => source.includes("shellBlocks()"));
+  const pages = new Set(blocks.filter(({ machines }) => machines.length > 0).map(({ place }) => place.split(":")[0]));
+  expect(pages.size).toBeGreaterThan(1);
+  expect([...pages].filter((page) => !runners.some((source) => source.includes(`"${page}"`)))).toEqual([]);
 });

@@ -1,15 +1,17 @@
-// The commands of the manual as data. A block that begins with "```sh run" is run by test/e2e/manual.test.ts, in the order
-// of the pages below and with one cluster; "```sh run last" after all others.
+// The manual's shell blocks as data. test/e2e/manual.test.ts executes those labelled `sh run` on one cluster, in the page
+// order below, and those labelled `sh run last` after all others.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readDocuments, repository } from "./documents.ts";
 
 export type ShellBlock = {
-  /** `docs/start.md:12`, for people who look for it. */
+  /** File and line, such as `docs/start.md:12`. */
   readonly place: string;
+  /** What follows `sh` on the opening line, such as `run last`. */
+  readonly label: string;
   readonly isRun: boolean;
   readonly isLast: boolean;
-  /** Of a cluster on several, those on which it is typed: "```sh on cp-1". A test per page runs it there. */
+  /** The machines in a label such as `sh on cp-1`. The page's own test executes the block on them. */
   readonly machines: readonly string[];
   readonly text: string;
 };
@@ -24,6 +26,7 @@ export function shellBlocks(): readonly ShellBlock[] {
     const page = readFileSync(join(repository, path), "utf8");
     return [...page.matchAll(/^```sh([^\n]*)\n([\s\S]*?)^```/gm)].map(([, label = "", text = ""], i, all) => ({
       place: `${path}:${page.slice(0, all[i]?.index).split("\n").length}`,
+      label: label.trim(),
       isRun: label.startsWith(" run"),
       isLast: label === " run last",
       machines: label.startsWith(" on ") ? label.slice(" on ".length).split(" ") : [],
@@ -33,7 +36,7 @@ export function shellBlocks(): readonly ShellBlock[] {
   return [...blocks.filter(({ isLast }) => !isLast), ...blocks.filter(({ isLast }) => isLast)];
 }
 
-/** One per command, however it is written: continued lines joined, without comments and `npx`. */
+/** A block's commands, with continued lines joined and without comments and `npx`. */
 export function commandsOf(text: string): readonly string[] {
   return text
     .replaceAll(/\\\n\s*/g, "")

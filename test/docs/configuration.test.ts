@@ -1,4 +1,4 @@
-// Proves that the manual's page of flags is that of today's programs.
+// Checks that docs/configuration.md matches the programs' flags.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

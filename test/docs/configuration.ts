@@ -1,4 +1,4 @@
-// The manual's page of all flags, made from what each program's own `--help` prints.
+// Generates docs/configuration.md from each program's `--help`.
 import { execFileSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { join } from "node:path";
@@ -7,18 +7,19 @@ import { repository } from "./documents.ts";
 
 const introduction = `# Configuration
 
-Every flag of every program, with its default. \`npm run docs\` writes this page from what \`--help\` prints.
+This page lists every flag with its default. \`npm run docs\` generates it from each program's \`--help\`.
 
-Flags are written as for Go programs: \`--name value\`, \`--name=value\`, \`-name value\`; a switch needs no value. Lists are separated
-by commas, or the flag is repeated. Durations are \`500ms\`, \`1m30s\`, \`2h\`. A name in brackets such as \`[$KEELSON_RUNTIME]\` is an
-environment variable that is read when the flag is not given. An unknown flag or a malformed value ends the program with one
-line that lists every problem.
+Flags use Go's syntax: \`--name value\`, \`--name=value\` or \`-name value\`. A boolean flag needs no value. For a list, separate the
+values with commas or repeat the flag. Durations look like \`500ms\`, \`1m30s\` or \`2h\`. A name in brackets, such as
+\`[$KEELSON_RUNTIME]\`, is an environment variable that applies when the flag is not set. With an unknown flag or an invalid value,
+the program exits and lists every problem.
 
-- \`keelson\` keeps a cluster in a data directory: \`.keelson\` in a checkout, \`~/.local/state/keelson\` for an installed copy, or
-  \`--data-dir DIR\`, which every command takes.
-- \`keelson-store\` also reads each flag as an \`ETCD_…\` variable and from \`--config-file\`. Flags of etcd that it accepts without effect
-  or refuses: \`services/store/OPERATIONS.md\`.
-- \`keelson-proxy\` reads a KubeProxyConfiguration from \`--config\`.
+- \`keelson\` keeps a local cluster in a data directory: \`.keelson\` in a checkout, \`~/.local/state/keelson\` for an installed copy,
+  or the one in \`--data-dir\`. On a machine the default is \`/var/lib/keelson\`.
+- On a machine, set a component's flags with \`--extra-args PROCESS.FLAG=VALUE\`; see [Machines](machines.md).
+- \`keelson-store\` also reads each flag from an \`ETCD_…\` variable and from \`--config-file\`. Its
+  [operations guide](../services/store/OPERATIONS.md#flags) lists the etcd flags that it ignores or rejects.
+- \`keelson-kubelet\` reads a KubeletConfiguration from \`--config\`, and \`keelson-proxy\` a KubeProxyConfiguration.
 `;
 
 type Row = { readonly name: string; readonly about: string; readonly value: string };
@@ -54,7 +55,7 @@ function rowsOf(help: string): readonly Row[] {
   });
 }
 
-/** What is only accepted for the sake of existing command lines needs no row. */
+/** Flags that are accepted only for compatibility are listed below the table. */
 function table(rows: readonly Row[]): string {
   const accepted = rows.filter(({ about }) => about === "accepted").map(({ name }) => `\`${name}\``);
   const lines = rows
@@ -69,7 +70,7 @@ function sentence(text: string): string {
   return whole.endsWith(".") ? whole : `${whole}.`;
 }
 
-/** Table cells end at a bar, and Markdown takes angle brackets for tags. */
+/** Escapes the characters that would end a table cell or start an HTML tag. */
 function escaped(text: string): string {
   return text.replaceAll("|", "\\|").replaceAll("<", "&lt;");
 }

@@ -1,11 +1,12 @@
-// Proves that the compose files and the manifest start programs of ours with flags and settings that these know, from images
-// that `npm run images` makes.
+// Checks that the compose files and the Kubernetes manifest use valid flags and settings, and the images that
+// `npm run images` builds.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseStoreConfig } from "@keelson/service-store";
 import { expect, test } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
 import { repository } from "./documents.ts";
+import { flagsOfProgram } from "./flags.ts";
 
 type Service = {
   readonly image: string;
@@ -22,14 +23,6 @@ type StatefulSet = {
 const read = (path: string): string => readFileSync(join(repository, path), "utf8");
 const { version } = JSON.parse(read("package.json")) as { readonly version: string };
 
-/** Names of flags, by program, as the manual lists them. */
-const manual = read("docs/configuration.md").split(/^## /m);
-const flagsOf = (program: string): ReadonlySet<string> => {
-  const shared = manual.find((part) => part.startsWith("Shared by all programs")) ?? "";
-  const own = manual.find((part) => part.startsWith(`${program}\n`)) ?? "";
-  return new Set([...`${own}${shared}`.matchAll(/`(--[a-z][a-z0-9-]*)`/g)].map(([, flag = ""]) => flag));
-};
-
 const composeFiles = globSync("deploy/compose/*.yaml", { cwd: repository }).sort();
 
 test.each(composeFiles)("%s", (path) => {
@@ -39,7 +32,7 @@ test.each(composeFiles)("%s", (path) => {
     const [program = "keelson-store", ...words] = command;
     const given = words.filter((word) => word.startsWith("--")).map((word) => word.replace(/=.*/, ""));
     if (program.startsWith("keelson")) {
-      const known = flagsOf(program);
+      const known = flagsOfProgram(program);
       expect(known.size, program).toBeGreaterThan(5);
       expect([name, ...given.filter((flag) => !known.has(flag))]).toEqual([name]);
     }

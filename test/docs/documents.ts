@@ -1,4 +1,4 @@
-// The repository's documents as data: what stands between backticks, what is linked, and where each document lies.
+// The repository's Markdown files as data: their inline code, code blocks, links and headings.
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -15,6 +15,10 @@ export type Document = {
   readonly lines: readonly string[];
   /** Targets of links into the repository. */
   readonly links: readonly string[];
+  /** Links into the repository that name a section, as `file#anchor` or `#anchor`. */
+  readonly sectionLinks: readonly string[];
+  /** The anchors of its headings, as GitHub derives them. */
+  readonly anchors: readonly string[];
 };
 
 const files: readonly string[] = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard"], {
@@ -39,11 +43,20 @@ export function readDocuments(): readonly Document[] {
         links: [...prose.matchAll(/\]\(([^)#]+)[^)]*\)/g)]
           .map((match) => match[1] ?? "")
           .filter((target) => !/^[a-z]+:/.test(target)),
+        sectionLinks: [...prose.matchAll(/\]\(([^):#]*#[^)]+)\)/g)].map((match) => match[1] ?? ""),
+        anchors: [...prose.matchAll(/^#+ (.*)$/gm)].map((match) => anchorOf(match[1] ?? "")),
       };
     });
 }
 
-/** What stands between backticks; a line break inside counts as a space. */
+function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+    .replaceAll(" ", "-");
+}
+
+/** Inline code. A line break inside it counts as a space. */
 function codeOf(text: string): string[] {
   return [...text.matchAll(/`([^`]+)`/g)].map((match) => (match[1] ?? "").replace(/\s+/g, " "));
 }

@@ -1,4 +1,4 @@
-// Proves that the manual's list of kinds without an effect is that of today's API server.
+// Checks that the manual's list of kinds without an effect matches the API server's.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

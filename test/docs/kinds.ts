@@ -1,10 +1,10 @@
-// The part of docs/compatibility.md about kinds that are accepted and have no effect, made from the table that the API server
-// warns by.
+// Generates the section of docs/compatibility.md about kinds that are stored but have no effect, from the table behind the
+// API server's warnings.
 import { builtinKinds, effectOf, formatApiVersion } from "@keelson/api";
 
 const heading = "## Kinds without an effect";
 
-/** The page with that part as it is today. */
+/** The page with that section up to date. */
 export function withKinds(page: string): string {
   const [before = "", after = ""] = page.split(heading);
   const next = after.indexOf("\n## ");

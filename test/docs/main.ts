@@ -1,4 +1,4 @@
-// `npm run docs`: writes the pages of the manual, and parts of them, that are generated from the sources.
+// `npm run docs`: regenerates the pages and sections of the manual that come from the sources.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { configurationPage } from "./configuration.ts";

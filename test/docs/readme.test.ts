@@ -1,5 +1,5 @@
-// Proves that documents speak of what is there: every npm script, every `keelson` sub-command, every file and folder
-// that a README names, and that every package has a README which names its files.
+// Checks that the npm scripts, `keelson` sub-commands, files and link targets in every Markdown file exist, and that every
+// package has a README.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -57,12 +57,23 @@ test("every file and folder that is named exists", () => {
   expect(named.filter(({ path, code }) => !pathExists(path, code))).toEqual([]);
 });
 
-test("every link leads somewhere", () => {
+test("every link leads to a file", () => {
   const links = documents.flatMap(({ path, links: targets }) => targets.map((target) => ({ path, target })));
   expect(links.filter(({ path, target }) => !isFile(join(dirname(path), target)))).toEqual([]);
 });
 
-test("every package says what it is, in a README", () => {
+test("every link to a section finds its heading", () => {
+  const links = documents.flatMap(({ path, sectionLinks }) => sectionLinks.map((target) => ({ path, target })));
+  const isFound = ({ path, target }: (typeof links)[number]): boolean => {
+    const [file = "", anchor = ""] = target.split("#");
+    const page = file === "" ? path : join(dirname(path), file);
+    return documents.some((document) => document.path === page && document.anchors.includes(anchor));
+  };
+  expect(links.length).toBeGreaterThan(20);
+  expect(links.filter((link) => !isFound(link))).toEqual([]);
+});
+
+test("every package has a README", () => {
   expect(packages().length).toBeGreaterThan(15);
   expect(packages().filter((path) => !isFile(`${path}/README.md`))).toEqual([]);
 });
