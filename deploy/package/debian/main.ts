@@ -10,9 +10,9 @@ import { debianArchitecture, stagePackage } from "./stage-package.ts";
 const help = `Usage: npm run deb -- [flags]
 Builds a Debian package of this checkout.
 
-  --out DIR           where it goes (default: here)
-  --compression KIND  xz, gzip, zstd or none: as dpkg-deb knows them (default: xz)
-  --built             take dist/ as it is; it was just built
+  --out DIR           output directory (default: the current one)
+  --compression KIND  xz, gzip, zstd or none (default: xz)
+  --built             use the existing dist/ instead of building it
 
 DEBFULLNAME and DEBEMAIL name the maintainer, SOURCE_DATE_EPOCH the date of its files (default: that of the last commit).
 `;
@@ -45,7 +45,7 @@ function build(): void {
   }
 }
 
-/** Seconds: what every file in the package is dated with. */
+/** The timestamp of every file in the package, in seconds. */
 function sourceDate(): string {
   const given = process.env["SOURCE_DATE_EPOCH"] ?? "";
   if (given !== "") return given;
@@ -53,7 +53,7 @@ function sourceDate(): string {
   try {
     return execFileSync("git", words, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] }).trim();
   } catch (error) {
-    throw new Error("this is no checkout of git: say in SOURCE_DATE_EPOCH when its sources were made", {
+    throw new Error("this is not a git checkout: set SOURCE_DATE_EPOCH to the date of the sources", {
       cause: error,
     });
   }

@@ -1,4 +1,4 @@
-// Random small clusters in which policies meet pods often: few names, labels and addresses.
+// Generates small clusters with few names, labels and addresses, so that policies often select pods.
 import type {
   EndpointSlice,
   LabelSelector,
@@ -11,7 +11,7 @@ import type {
 } from "@keelson/api";
 import fc from "fast-check";
 import type { Packet } from "./nft-reader.ts";
-import type { Cluster } from "./policy-judge.ts";
+import type { Cluster } from "./reference-policy.ts";
 
 const namespaceNames = ["a", "b", "c"];
 const podAddresses = ["10.1.1.2", "10.1.1.3", "10.1.1.4", "10.1.2.2", "10.1.2.3", "10.1.2.4"];
@@ -102,7 +102,7 @@ export const arbitraryCluster: fc.Arbitrary<Cluster> = fc.record({
   ]),
 });
 
-/** Every packet that can make a difference: to pods, to the world, and to the add-on by its Service. */
+/** Every relevant packet: to pods, to external addresses, and to the add-on through its Service. */
 export const everyPacket: readonly Packet[] = [...podAddresses, ...outsideAddresses].flatMap((from) =>
   [...podAddresses, ...outsideAddresses].flatMap((to) =>
     ["tcp", "udp", "sctp"].flatMap((transport) =>

@@ -21,13 +21,16 @@ export function openEventBus(
     servers,
     service,
     credentials: seedFile === undefined ? { kind: "none" } : { kind: "nkey", seed: world.readFile(seedFile).trim() },
-    tls: caFile === undefined ? undefined : authorityIn(caFile, world),
+    tls: caFile === undefined ? undefined : caReader(caFile, world),
     logger: world.telemetry.logger,
   });
 }
 
-/** Read again for each connection: authorities change while a service runs. Throws AppError `file.unreadable` now. */
-function authorityIn(caFile: string, world: Pick<World, "readFile">): { readonly caFile: string } {
+/**
+ * Read again for each connection, since the CA bundle may change at run time. Throws AppError `file.unreadable` if the
+ * first read fails.
+ */
+function caReader(caFile: string, world: Pick<World, "readFile">): { readonly caFile: string } {
   world.readFile(caFile);
   return { caFile };
 }

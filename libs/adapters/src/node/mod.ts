@@ -1,10 +1,10 @@
-// The Node process: clock, entropy, disk, telemetry and the entry point of binaries. Each folder beside this one has an entry
-// of its own, so that a process loads what it uses: libraries that it does not use take memory and time at its start.
+// The Node process: clock, entropy, disk, telemetry and the entry point of binaries. Each sibling folder has its own
+// entry, so a process spends memory and startup time only on the libraries that it uses.
 export { createNodeClock } from "./clock.ts";
 export { createNodeConnections } from "./connections.ts";
 export { createNodeDatagrams } from "./datagrams.ts";
 export { lockDirectory } from "./directory-lock.ts";
-export { requireRoom } from "./directory-room.ts";
+export { requireFreeSpace } from "./free-space.ts";
 export { createNodeDisk } from "./disk.ts";
 export { createNodeFileTree } from "./file-tree.ts";
 export { createNodeEntropy } from "./entropy.ts";
@@ -17,7 +17,8 @@ export type { BaseWorld, MainOptions, ParsedConfig } from "./run-main.ts";
 export { productVersion, runMain } from "./run-main.ts";
 export { createNodeSecrets } from "./secrets.ts";
 export { journalVariable, stderrIsJournal, takeServiceManager } from "./service-manager.ts";
-export { careForHeap } from "./heap-care.ts";
+export { startGcTuning } from "./gc-tuning.ts";
 export { createYoungCollection } from "./young-collection.ts";
 export { readTextFile } from "./text-file.ts";
 export { writeWhole } from "./whole-file.ts";
+export * from "../deprecated.ts";

@@ -1,5 +1,5 @@
-// Configuration files of Kubernetes' programs: one document with apiVersion and kind, in YAML or JSON. A file that says
-// something unknown is refused: a misspelled rule would otherwise be a rule that is not there.
+// Reads Kubernetes component configuration files: one YAML or JSON document with apiVersion and kind. Unknown fields
+// are errors, because a misspelled rule would otherwise be silently ignored.
 import { isJsonObject } from "../object/json.ts";
 import { parseYaml } from "../decode/yaml-parser.ts";
 import { ConfigFields } from "./config-fields.ts";
@@ -11,10 +11,10 @@ export type ConfigResult<T> =
   /** Each names its field. */
   | { readonly ok: false; readonly problems: readonly string[] };
 
-/** Empty documents before the first that says something are as if they were not there. */
+/** Leading empty documents are skipped. */
 const emptyDocuments = /^(?:[ \t]*(?:#[^\n]*)?\r?\n|---[ \t]*\r?\n)+/;
 
-/** Reads `source` with `read`, which asks for every field that there is. */
+/** Parses `source` with `read`, which must read every supported field. */
 export function readConfigFile<T>(
   source: string,
   expected: ConfigKind,
@@ -23,7 +23,7 @@ export function readConfigFile<T>(
   const parsed = parseYaml(source.replace(emptyDocuments, ""));
   if (!parsed.ok) return { ok: false, problems: [parsed.message] };
   if (parsed.value === null) return { ok: false, problems: ["the file is empty"] };
-  if (!isJsonObject(parsed.value)) return { ok: false, problems: ["the file holds no mapping"] };
+  if (!isJsonObject(parsed.value)) return { ok: false, problems: ["the file does not contain a mapping"] };
   const problems: string[] = [...parsed.duplicates];
   const fields = new ConfigFields(parsed.value, "", problems);
   const apiVersion = fields.required("apiVersion");
@@ -31,7 +31,7 @@ export function readConfigFile<T>(
   if (problems.length > 0) return { ok: false, problems };
   if (kind !== expected.kind || !expected.versions.some((version) => apiVersion === `${expected.group}/${version}`)) {
     const known = expected.versions.map((version) => `${expected.group}/${version}`).join(", ");
-    const problem = `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)} here: it must be ${expected.kind} of ${known}`;
+    const problem = `no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}: expected ${expected.kind} of ${known}`;
     return { ok: false, problems: [problem] };
   }
   const value = read(fields);

@@ -1,4 +1,4 @@
-// Proves that a node gets certificates for its own pod network and proxy, and no other client certificate.
+// Tests that a node gets certificates for its own pod network and proxy, and no other client certificate.
 import type { CertificateSigningRequest } from "@keelson/api";
 import { encodeBase64, utf8 } from "@keelson/base";
 import type { CertificateRequest } from "@keelson/ports";

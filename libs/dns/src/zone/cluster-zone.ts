@@ -1,11 +1,11 @@
-// The zone of a cluster, kept up from its Services and EndpointSlices. `version` changes with everything that may
-// change an answer. It says nothing about names outside the cluster's domain, except addresses that it knows.
+// The cluster's zone, maintained from Services and EndpointSlices. `version` changes whenever a response may change.
+// Outside the cluster domain it answers only reverse lookups of addresses that it knows.
 import { type EndpointSlice, type ObjectKey, objectKey, type Service, splitKey } from "@keelson/api";
 import { utf8 } from "@keelson/base";
 import { addressBytes, addressOfReverseName } from "../addresses.ts";
 import { type DnsRecord, recordType } from "../message/record.ts";
 import { labelsOf } from "../message/byte-reader.ts";
-import { absent, type Finding, nothing } from "./finding.ts";
+import { absent, type LookupResult, nothing } from "./lookup-result.ts";
 import { ReverseNames } from "./reverse-names.ts";
 import {
   findInService,
@@ -31,9 +31,9 @@ export class ClusterZone {
   readonly #domainName: string;
   readonly #serverAddresses: readonly Uint8Array[];
   readonly #services = new Map<ObjectKey, ServiceEntry>();
-  /** Services per namespace: a namespace exists in DNS while something in it has a name. */
+  /** Services per namespace: a namespace exists in DNS while it has a Service. */
   readonly #namespaces = new Map<string, number>();
-  /** Which service a slice was counted for. */
+  /** The Service that each slice belongs to. */
   readonly #slices = new Map<ObjectKey, ObjectKey>();
   readonly #reverse = new ReverseNames();
   #version = 1;
@@ -48,7 +48,7 @@ export class ClusterZone {
     return this.#version;
   }
 
-  /** Undefined: it is gone. */
+  /** `service` is undefined if it was deleted. */
   setService(key: ObjectKey, service: Service | undefined): void {
     const entry = this.#entry(key);
     const { namespace } = splitKey(key);
@@ -84,7 +84,7 @@ export class ClusterZone {
     else entry.slices.set(key, viewOfSlice(slice));
     this.#nameEndpoints(entry, key);
     this.#forget(service, entry);
-    // Behind a cluster address endpoints come and go without changing any answer.
+    // Endpoints affect responses only for headless Services.
     if (entry.service?.kind === "headless") this.#version++;
   }
 
@@ -109,7 +109,7 @@ export class ClusterZone {
     if (entry.service === undefined && entry.slices.size === 0) this.#services.delete(key);
   }
 
-  find(name: string, type: number): Finding {
+  find(name: string, type: number): LookupResult {
     const labels = labelsOf(name);
     const above = labels.length - this.#domain.length;
     if (above < 0 || this.#domain.some((label, index) => label !== labels[above + index]))
@@ -135,7 +135,7 @@ export class ClusterZone {
     }
   }
 
-  /** What says that a name, or a type of it, does not exist, and for how long that may be believed. */
+  /** The SOA record for negative responses, with the negative-caching TTL. */
   authority(): DnsRecord {
     return {
       name: this.#domainName,
@@ -153,7 +153,7 @@ export class ClusterZone {
     };
   }
 
-  #findApex(type: number): Finding {
+  #findApex(type: number): LookupResult {
     if (type === recordType.SOA) return { kind: "found", answers: [this.authority()] };
     if (type !== recordType.NS) return nothing;
     const server = `ns.dns.${this.#domainName}`;
@@ -166,7 +166,7 @@ export class ClusterZone {
     return { kind: "found", answers: [{ name: this.#domainName, ttlSeconds, data }], additionals };
   }
 
-  #findServer(inside: readonly string[], type: number): Finding {
+  #findServer(inside: readonly string[], type: number): LookupResult {
     if (inside.length === 0) return nothing;
     if (inside.length > 1 || inside[0] !== "ns") return absent;
     const answers = this.#serverAddresses
@@ -177,7 +177,7 @@ export class ClusterZone {
     return { kind: "found", answers };
   }
 
-  #findService(inside: readonly string[], type: number): Finding {
+  #findService(inside: readonly string[], type: number): LookupResult {
     const [namespace, service] = [inside.at(-1), inside.at(-2)];
     if (namespace === undefined) return nothing;
     if (service === undefined) return this.#namespaces.has(namespace) ? nothing : absent;
@@ -185,7 +185,7 @@ export class ClusterZone {
     return entry === undefined ? absent : findInService(entry, inside.slice(0, -2), type);
   }
 
-  #findAddress(name: string, labels: readonly string[], type: number): Finding {
+  #findAddress(name: string, labels: readonly string[], type: number): LookupResult {
     const address = type === recordType.PTR ? addressOfReverseName(labels) : undefined;
     const names = address === undefined ? [] : this.#reverse.get(address);
     if (names.length === 0) return { kind: "elsewhere" };
@@ -199,7 +199,7 @@ export class ClusterZone {
 }
 
 /** `10-0-0-1.namespace.pod`: the address is in the name, whether a pod has it or not (specification 2.6). */
-function findPod(inside: readonly string[], name: string, type: number): Finding {
+function findPod(inside: readonly string[], name: string, type: number): LookupResult {
   if (inside.length < 2) return nothing;
   const [text = ""] = inside;
   const address = addressBytes(text.replaceAll("-", ".")) ?? addressBytes(text.replaceAll("-", ":"));

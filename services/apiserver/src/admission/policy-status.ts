@@ -1,5 +1,5 @@
-// Writes into the status of policies what checking their expressions against types has found. Several servers may do this at
-// once: they find the same.
+// Type-checks the expressions of admission policies and writes the results to their status. Several API servers may do
+// this concurrently, because they compute the same result.
 import { typeWarnings } from "@keelson/admission";
 import { AppError, messageOf } from "@keelson/base";
 import { conflict, jsonEqual, type KubeObject, notFound, type ValidatingAdmissionPolicy } from "@keelson/api";
@@ -9,10 +9,10 @@ import type { ApiServer } from "../server.ts";
 import type { Modification } from "../storage/object-store.ts";
 
 const resource = { group: "admissionregistration.k8s.io", resource: "validatingadmissionpolicies" };
-const cause = { actor: "system:apiserver", why: "checked the types of its expressions" };
+const cause = { actor: "system:apiserver", why: "type-checked its expressions" };
 
 /** Runs until the scope stops. */
-export async function keepPolicyStatus(server: ApiServer, scope: Scope): Promise<void> {
+export async function runPolicyStatusController(server: ApiServer, scope: Scope): Promise<void> {
   let seen = -1;
   while (!scope.stopped) {
     const { lastRevision } = server.cache.collection(resource.resource);
@@ -21,13 +21,15 @@ export async function keepPolicyStatus(server: ApiServer, scope: Scope): Promise
       seen = lastRevision;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "could not write the status of policies", { cause: messageOf(error) });
+      server.world.telemetry.logger.log("warn", "failed to update the status of admission policies", {
+        cause: messageOf(error),
+      });
     }
     await scope.sleep(policyStatusEveryMs);
   }
 }
 
-/** Looks at every policy that changed since it was looked at last. */
+/** Checks every policy that changed since its last check. */
 export async function checkPolicies(server: ApiServer): Promise<void> {
   const prefix = `/registry/${resource.resource}/`;
   for (const object of server.objects.cachedBelow(prefix)) {
@@ -42,7 +44,7 @@ export async function checkPolicies(server: ApiServer): Promise<void> {
         cause,
         dryRun: false,
         missing: () => notFound(resource, name),
-        exhausted: () => conflict(resource, name, "it changed meanwhile"),
+        exhausted: () => conflict(resource, name, "the object was modified concurrently"),
       },
       ({ object: stored }): Modification => {
         const status = {

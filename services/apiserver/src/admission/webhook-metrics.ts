@@ -1,4 +1,4 @@
-// What webhooks cost and refuse, under upstream's names: the first place to look when writes are slow.
+// Admission webhook latency and rejection metrics, under upstream's names. Check them first when writes are slow.
 import type { Metrics } from "@keelson/ports";
 
 export type WebhookCallRecord = {
@@ -6,7 +6,7 @@ export type WebhookCallRecord = {
   readonly mutating: boolean;
   readonly operation: string;
   readonly elapsedMs: number;
-  /** The code that the client sees; undefined when the request goes on. */
+  /** The status code returned to the client; undefined if the request was admitted. */
   readonly refusedWith: number | undefined;
   /** True when the webhook itself failed. */
   readonly isFailure: boolean;
@@ -17,16 +17,16 @@ const buckets = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 export function webhookRecorder(metrics: Metrics): (call: WebhookCallRecord) => void {
   const seconds = metrics.histogram(
     "apiserver_admission_webhook_admission_duration_seconds",
-    "Latency of admission webhooks in seconds, by name, operation and type.",
+    "Admission webhook latency in seconds, by name, operation and type.",
     buckets,
   );
   const rejections = metrics.counter(
     "apiserver_admission_webhook_rejection_count",
-    "Requests that admission webhooks refused, or that were refused because one failed.",
+    "Number of requests rejected by an admission webhook or because a webhook call failed.",
   );
   const failedOpen = metrics.counter(
     "apiserver_admission_webhook_fail_open_count",
-    "Failures of admission webhooks that were passed over.",
+    "Number of admission webhook failures ignored because of failurePolicy Ignore.",
   );
   return ({ name, mutating, operation, elapsedMs, refusedWith, isFailure }) => {
     const type = mutating ? "admit" : "validating";

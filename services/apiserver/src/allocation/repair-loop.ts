@@ -1,4 +1,5 @@
-// Finds reserved addresses that no Service holds: a server died between reserving and storing, or while giving back.
+// Releases reserved addresses that no Service uses. They leak when an API server crashes between reserving and storing,
+// or while releasing.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import { kubernetesIp } from "../bootstrap/system-objects.ts";
@@ -15,7 +16,9 @@ export async function repairAllocations(server: ApiServer, scope: Scope): Promis
       suspects = await server.services.repair(suspects, [kubernetesIp(server)]);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "could not repair service addresses", { cause: messageOf(error) });
+      server.world.telemetry.logger.log("warn", "failed to repair Service IP and node port allocations", {
+        cause: messageOf(error),
+      });
     }
   }
 }

@@ -1,4 +1,4 @@
-// Flags that say who is believed and who decides, with upstream's names and defaults.
+// Authentication and authorization flags, with upstream's names and defaults.
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import type { OidcFlags } from "./tokens/config.ts";
 import type { TokenWebhookConfig } from "./webhook/token-webhook.ts";
@@ -10,47 +10,62 @@ export const authFlags = {
   "enable-bootstrap-token-auth": {
     kind: "bool",
     default: false,
-    help: "bearer tokens of Secrets of type bootstrap.kubernetes.io/token in kube-system are believed",
+    help: "authenticate bootstrap tokens (Secrets of type bootstrap.kubernetes.io/token in kube-system)",
   },
   "authentication-config": {
     ...path,
-    help: "AuthenticationConfiguration: issuers of tokens, and where requests may be anonymous",
+    help: "AuthenticationConfiguration file: JWT issuers, and the paths that allow anonymous requests",
   },
-  "oidc-issuer-url": { ...path, help: "issuer whose ID tokens are believed, https" },
-  "oidc-client-id": { ...path, help: "audience that its tokens must be for" },
-  "oidc-username-claim": { kind: "string", default: "sub", help: "claim that is the user's name" },
-  "oidc-username-prefix": { kind: "string", default: "", help: "before the name; default ISSUER#, - is none" },
-  "oidc-groups-claim": { kind: "string", default: "", help: "claim that holds the user's groups" },
-  "oidc-groups-prefix": { kind: "string", default: "", help: "before the name of each group" },
-  "oidc-required-claim": { kind: "list", default: [], help: "CLAIM=VALUE that a token must have" },
-  "oidc-signing-algs": { kind: "list", default: ["RS256"], help: "algorithms that a token may be signed with" },
-  "oidc-ca-file": { ...path, help: "CA of the issuer's certificate; default: the system's" },
-  "authentication-token-webhook-config-file": { ...path, help: "kubeconfig of a server that knows bearer tokens" },
+  "oidc-issuer-url": { ...path, help: "URL of the OpenID Connect issuer; must be https" },
+  "oidc-client-id": { ...path, help: "client ID that ID tokens must have as their audience" },
+  "oidc-username-claim": { kind: "string", default: "sub", help: "claim to use as the username" },
+  "oidc-username-prefix": {
+    kind: "string",
+    default: "",
+    help: "prefix for usernames; defaults to ISSUER# unless the claim is email; - disables the prefix",
+  },
+  "oidc-groups-claim": { kind: "string", default: "", help: "claim to use as the user's groups" },
+  "oidc-groups-prefix": { kind: "string", default: "", help: "prefix for group names" },
+  "oidc-required-claim": { kind: "list", default: [], help: "CLAIM=VALUE pairs that an ID token must contain" },
+  "oidc-signing-algs": { kind: "list", default: ["RS256"], help: "allowed signing algorithms" },
+  "oidc-ca-file": { ...path, help: "CA that verifies the issuer's certificate; defaults to the system's root CAs" },
+  "authentication-token-webhook-config-file": { ...path, help: "kubeconfig file of the token authentication webhook" },
   "authentication-token-webhook-version": {
     kind: "string",
     default: "v1beta1",
     oneOf: reviewVersions,
-    help: "version of TokenReview that it is sent",
+    help: "API version of the TokenReview sent to the webhook",
   },
   "authentication-token-webhook-cache-ttl": {
     kind: "duration",
     default: 120_000,
-    help: "how long its answers are good",
+    help: "how long to cache responses of the token authentication webhook",
   },
-  "authorization-config": { ...path, help: "AuthorizationConfiguration, in place of --authorization-mode" },
-  "authorization-webhook-config-file": { ...path, help: "kubeconfig of the server that the mode Webhook asks" },
+  "authorization-config": { ...path, help: "AuthorizationConfiguration file; replaces --authorization-mode" },
+  "authorization-webhook-config-file": {
+    ...path,
+    help: "kubeconfig file of the authorization webhook, for --authorization-mode=Webhook",
+  },
   "authorization-webhook-version": {
     kind: "string",
     default: "v1beta1",
     oneOf: reviewVersions,
-    help: "version of SubjectAccessReview that it is sent",
+    help: "API version of the SubjectAccessReview sent to the webhook",
   },
-  "authorization-webhook-cache-authorized-ttl": { kind: "duration", default: 300_000, help: "how long a yes is good" },
-  "authorization-webhook-cache-unauthorized-ttl": { kind: "duration", default: 30_000, help: "how long a no is good" },
+  "authorization-webhook-cache-authorized-ttl": {
+    kind: "duration",
+    default: 300_000,
+    help: "how long to cache 'authorized' responses of the webhook",
+  },
+  "authorization-webhook-cache-unauthorized-ttl": {
+    kind: "duration",
+    default: 30_000,
+    help: "how long to cache 'unauthorized' responses of the webhook",
+  },
 } as const satisfies FlagSpec;
 
 export type AuthConfig = {
-  /** Whether machines may show bootstrap tokens. */
+  /** Whether bootstrap tokens are accepted. */
   readonly bootstrapTokens: boolean;
   readonly authenticationFile: string | undefined;
   readonly oidc: OidcFlags | undefined;
@@ -66,7 +81,7 @@ export type AuthConfig = {
     | undefined;
 };
 
-/** Problems of flags that do not fit together are added to `problems`. */
+/** Adds invalid flag combinations to `problems`. */
 export function authConfigOf(
   values: FlagValues<typeof authFlags>,
   { modes, isModeGiven }: { readonly modes: readonly string[]; readonly isModeGiven: boolean },

@@ -1,4 +1,5 @@
-// Keeps the objects of priority and fairness: upstream's are there, and each FlowSchema says whether its level exists.
+// Ensures that upstream's default FlowSchemas and priority levels exist, and maintains each FlowSchema's Dangling
+// condition.
 import { AppError, messageOf } from "@keelson/base";
 import { defaultFlowSchemas, defaultPriorityLevels, schemaOf } from "@keelson/fairness";
 import { formatTime, internalError, type KubeObject } from "@keelson/api";
@@ -13,23 +14,25 @@ const levels = "/registry/prioritylevelconfigurations/";
 const schemas = "/registry/flowschemas/";
 
 /** Runs until the scope stops. */
-export async function keepFlowObjects(server: ApiServer, scope: Scope): Promise<void> {
+export async function runFlowControlController(server: ApiServer, scope: Scope): Promise<void> {
   while (!scope.stopped) {
     try {
-      await keepOnce(server);
+      await reconcileOnce(server);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       const { logger } = server.world.telemetry;
-      logger.log("warn", "could not keep the objects of priority and fairness", { cause: messageOf(error) });
+      logger.log("warn", "failed to reconcile the API Priority and Fairness configuration", {
+        cause: messageOf(error),
+      });
     }
     await scope.sleep(flowStatusEveryMs);
   }
 }
 
-export async function keepOnce(server: ApiServer): Promise<void> {
+export async function reconcileOnce(server: ApiServer): Promise<void> {
   const { objects } = server;
   const isNew = objects.cached(`${levels}exempt`) === undefined;
-  // Others than these two may be deleted for good.
+  // Only the two mandatory objects are recreated after deletion.
   const wanted = ({ metadata }: KubeObject): boolean => isNew || /^(exempt|catch-all)$/.test(metadata.name ?? "");
   for (const [prefix, defaults] of [
     [levels, defaultPriorityLevels],
@@ -43,10 +46,10 @@ export async function keepOnce(server: ApiServer): Promise<void> {
       }),
     );
   }
-  for (const schema of objects.cachedBelow(schemas)) await sayWhetherItDangles(server, schema);
+  for (const schema of objects.cachedBelow(schemas)) await updateDanglingCondition(server, schema);
 }
 
-async function sayWhetherItDangles(server: ApiServer, schema: KubeObject): Promise<void> {
+async function updateDanglingCondition(server: ApiServer, schema: KubeObject): Promise<void> {
   const { level, name } = schemaOf(schema);
   const isThere = server.objects.cached(`${levels}${level}`) !== undefined;
   const what = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
@@ -67,8 +70,8 @@ async function sayWhetherItDangles(server: ApiServer, schema: KubeObject): Promi
     {
       cause: systemCause,
       dryRun: false,
-      missing: () => internalError("the FlowSchema is gone"),
-      exhausted: () => internalError("the FlowSchema keeps changing"),
+      missing: () => internalError("the FlowSchema was deleted"),
+      exhausted: () => internalError("the FlowSchema keeps being modified"),
     },
     ({ object }): Modification => {
       if (said(object)) return { kind: "keep" };

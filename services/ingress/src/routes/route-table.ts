@@ -1,9 +1,9 @@
-// Which backend a request belongs to. Precedence is upstream's: a whole host before a wildcard before none; in a host the
-// longest path, and of equal ones Exact before Prefix; of equal rules that of the older Ingress.
+// Maps a request to its backend, with upstream's precedence: an exact host, then a wildcard, then no host; within a
+// host the longest path, and Exact before Prefix; among equal rules the oldest Ingress.
 import { type Ingress, type IngressBackend, keyOf, objectKey, type ObjectKey } from "@keelson/api";
 
 export type Backend = {
-  /** Of the Service. */
+  /** The Service's key. */
   readonly service: ObjectKey;
   /** Number or name of the Service's port. */
   readonly port: number | string;
@@ -13,14 +13,14 @@ export type Route = {
   /** Without a slash at its end, unless it is exact. */
   readonly path: string;
   readonly isExact: boolean;
-  /** Undefined: something that is no Service. */
+  /** Undefined for a resource backend. */
   readonly backend: Backend | undefined;
-  /** Requests without TLS are sent to the same address with TLS. */
-  readonly isSecureOnly: boolean;
+  /** HTTP requests are redirected to HTTPS. */
+  readonly redirectsToHttps: boolean;
 };
 
-/** Annotation of an Ingress that sends plain requests to HTTPS. */
-export const secureOnlyAnnotation = "ingress.keelson.dev/ssl-redirect";
+/** The Ingress annotation that redirects HTTP to HTTPS. */
+export const sslRedirectAnnotation = "ingress.keelson.dev/ssl-redirect";
 
 export class RouteTable {
   readonly #hosts = new Map<string, Route[]>();
@@ -29,7 +29,7 @@ export class RouteTable {
   /** `ingresses`: all of one class. */
   constructor(ingresses: readonly Ingress[]) {
     for (const ingress of ingresses.toSorted(byAge)) {
-      const isSecureOnly = ingress.metadata.annotations?.[secureOnlyAnnotation] === "true";
+      const redirectsToHttps = ingress.metadata.annotations?.[sslRedirectAnnotation] === "true";
       for (const { host = "", http } of ingress.spec?.rules ?? []) {
         const routes = this.#hosts.get(host.toLowerCase()) ?? [];
         this.#hosts.set(host.toLowerCase(), routes);
@@ -39,17 +39,17 @@ export class RouteTable {
         for (const { path = "/", pathType, backend } of paths) {
           const isExact = pathType === "Exact";
           const shown = isExact ? path : path.replace(/\/+$/, "");
-          routes.push({ path: shown, isExact, backend: backendOf(ingress, backend), isSecureOnly });
+          routes.push({ path: shown, isExact, backend: backendOf(ingress, backend), redirectsToHttps });
         }
       }
       const usual = ingress.spec?.defaultBackend;
       if (usual !== undefined)
-        this.#fallback ??= { path: "", isExact: false, backend: backendOf(ingress, usual), isSecureOnly };
+        this.#fallback ??= { path: "", isExact: false, backend: backendOf(ingress, usual), redirectsToHttps };
     }
     for (const routes of this.#hosts.values()) routes.sort(byPrecedence);
   }
 
-  /** `host` as the client sent it, `path` without the query. Undefined: nobody has asked for such requests. */
+  /** `host` as the client sent it, `path` without the query. Undefined if no route matches. */
   find(host: string, path: string): Route | undefined {
     const name = host.toLowerCase().replace(/:\d+$/, "").replace(/\.$/, "");
     const dot = name.indexOf(".");

@@ -1,13 +1,13 @@
-// Forwards by itself, for nodes without any packet filter: slower, endpoints see the node as their client, and Services
-// rest while the proxy does.
+// The userspace mode, for nodes without a packet filter. It is slower, endpoints see the node as the client, and
+// Services are down while the proxy is.
 import { AppError } from "@keelson/base";
 import { coversAddress, type Family, type Forward } from "@keelson/netrules";
 import type { Clock, Connections, Datagrams, Programs } from "@keelson/ports";
 import type { Forwarder } from "../forwarder.ts";
-import { doorsOf } from "./doors.ts";
-import { lookAtAddresses, setAddresses, type NodeAddresses } from "./own-link.ts";
-import { TcpDoor } from "./tcp-door.ts";
-import { UdpDoor } from "./udp-door.ts";
+import { frontendsOf } from "./frontends.ts";
+import { readAddresses, setAddresses, type NodeAddresses } from "./dummy-link.ts";
+import { TcpProxy } from "./tcp-proxy.ts";
+import { UdpProxy } from "./udp-proxy.ts";
 
 export type UserspaceWorld = {
   readonly clock: Clock;
@@ -21,9 +21,9 @@ export class UserspaceForwarder implements Forwarder {
   readonly #world: UserspaceWorld;
   readonly #services = new Map<string, readonly Forward[]>();
   /** By protocol and address. */
-  readonly #doors = new Map<string, TcpDoor | UdpDoor>();
+  readonly #frontends = new Map<string, TcpProxy | UdpProxy>();
   #nodePortCidrs: readonly string[] | undefined;
-  /** What the node had at the last write; undefined when something changed since. */
+  /** The node's addresses at the last write; undefined if something changed since. */
   #addresses: string | undefined;
 
   constructor(world: UserspaceWorld) {
@@ -42,30 +42,31 @@ export class UserspaceForwarder implements Forwarder {
     this.#addresses = undefined;
   }
 
-  /** Address by address: one that another program has is told, and the others are opened all the same. */
+  /** Not atomic: an address that another program uses is reported, and the others are still opened. */
   async write(): Promise<void> {
     if (this.#addresses !== undefined) return;
     const { programs } = this.#world;
-    const before = await lookAtAddresses(programs);
+    const before = await readAddresses(programs);
     const forwards = [...this.#services.values()].flat();
     await setAddresses(programs, before, [
       ...new Set(forwards.flatMap(({ clusterIp, externalIps }) => [clusterIp, ...externalIps])),
     ]);
-    const doors = doorsOf(forwards, { 4: this.#answering(before, 4), 6: this.#answering(before, 6) });
-    for (const [id, open] of this.#doors)
-      if (!doors.has(id)) {
-        open.shut();
-        this.#doors.delete(id);
+    const frontends = frontendsOf(forwards, { 4: this.#answering(before, 4), 6: this.#answering(before, 6) });
+    for (const [id, open] of this.#frontends)
+      if (!frontends.has(id)) {
+        open.stopListening();
+        this.#frontends.delete(id);
       }
     const problems: AppError[] = [];
-    for (const [id, door] of doors) {
-      const present = this.#doors.get(id);
-      if (present !== undefined) present.lead(door);
+    for (const [id, frontend] of frontends) {
+      const present = this.#frontends.get(id);
+      if (present !== undefined) present.setFrontend(frontend);
       else {
-        const made = door.protocol === "TCP" ? new TcpDoor(this.#world, door) : new UdpDoor(this.#world, door);
+        const made =
+          frontend.protocol === "TCP" ? new TcpProxy(this.#world, frontend) : new UdpProxy(this.#world, frontend);
         try {
           await made.open();
-          this.#doors.set(id, made);
+          this.#frontends.set(id, made);
         } catch (error) {
           if (!(error instanceof AppError)) throw error;
           problems.push(error);
@@ -74,15 +75,15 @@ export class UserspaceForwarder implements Forwarder {
     }
     if (problems[0] !== undefined)
       throw new AppError("proxy.refused", problems[0].message, { retryable: true, cause: problems[0] });
-    this.#addresses = JSON.stringify(await lookAtAddresses(programs));
+    this.#addresses = JSON.stringify(await readAddresses(programs));
   }
 
   async check(): Promise<boolean> {
-    if (JSON.stringify(await lookAtAddresses(this.#world.programs)) !== this.#addresses) this.#addresses = undefined;
+    if (JSON.stringify(await readAddresses(this.#world.programs)) !== this.#addresses) this.#addresses = undefined;
     return this.#addresses !== undefined;
   }
 
-  /** The node's addresses that answer node ports. */
+  /** The node's addresses that serve node ports. */
   #answering({ node }: NodeAddresses, family: Family): readonly string[] {
     const cidrs = this.#nodePortCidrs;
     return cidrs === undefined ? node[family] : node[family].filter((address) => coversAddress(cidrs, address, family));

@@ -1,4 +1,4 @@
-// Proves when a kubelet renews its certificates, how it asks for them, and that those who follow the file find whole pairs.
+// Proves when and how a kubelet renews its certificates, and that readers of the file always find a matching pair.
 import { mkdtempSync, readlinkSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import {
@@ -16,7 +16,7 @@ import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/s
 import { beforeAll, expect, test } from "vitest";
 import { PairStore } from "./pair-store.ts";
 import { renewalMs } from "./renewal.ts";
-import { askForCertificate } from "./signing-request.ts";
+import { requestCertificate } from "./signing-request.ts";
 
 const names: OwnNames = {
   commonName: "system:node:n1",
@@ -25,7 +25,7 @@ const names: OwnNames = {
   addresses: ["fd00::1"],
 };
 const certificates = createOwnCertificates();
-// What it loads at first use comes in real time.
+// Load the lazy imports now, since that takes real time.
 beforeAll(async () => void (await certificates.request(names, certificates.newKey())));
 const newClock = () => createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
 
@@ -48,7 +48,7 @@ test("a request waits for its approval, and one that starts again finds it", asy
     key: certificates.newKey(),
   };
   const ask = () =>
-    askForCertificate({ certificates, logger: silentTelemetry.logger, scope, client: () => api }, order);
+    requestCertificate({ certificates, logger: silentTelemetry.logger, scope, client: () => api }, order);
   const both = Promise.all([ask(), ask()]);
   await clock.advance(10_000);
   const listed = await api.list<CertificateSigningRequest>(resources.certificatesigningrequests);

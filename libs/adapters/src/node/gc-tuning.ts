@@ -1,0 +1,50 @@
+// GC tuning: samples the heap periodically and applies the decisions of heap-policy.ts to V8.
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap-policy.ts";
+
+const buffersApart = "--no-external-memory-accounted-in-global-limit";
+const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
+  // Four times the live size is the largest growth that V8 would choose by itself.
+  small: ["--heap-growing-percent=300", "--no-memory-reducer-favors-memory", buffersApart],
+  medium: ["--heap-growing-percent=0", "--memory-reducer-favors-memory", buffersApart],
+  large: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", "--external-memory-accounted-in-global-limit"],
+};
+
+/** Runs for the life of the process. Call it after startup, because changing V8 flags invalidates the compile cache. */
+export function startGcTuning(): void {
+  const policy = new HeapPolicy();
+  let before = process.cpuUsage();
+  let told: HeapSize = "small";
+  tell(told);
+  const lookAfter = (passedMs: number): void => void setTimeout(look, passedMs, passedMs).unref();
+  const look = (passedMs: number): void => {
+    const { system, user } = process.cpuUsage(before);
+    const { size, giveBack, nextMs } = policy.look({ ...sizes(), passedMs, busyMs: (user + system) / 1_000 });
+    if (size !== told) tell((told = size));
+    if (giveBack) collect();
+    before = process.cpuUsage();
+    lookAfter(nextMs);
+  };
+  lookAfter(busySampleMs);
+}
+
+function tell(size: HeapSize): void {
+  for (const flag of flagsOf[size]) setFlagsFromString(flag);
+}
+
+function sizes(): Pick<HeapSample, "oldBytes" | "heldBytes"> {
+  const heap = getHeapStatistics();
+  const young = getHeapSpaceStatistics().find(({ space_name }) => space_name === "new_space");
+  return {
+    oldBytes: heap.used_heap_size - (young?.space_used_size ?? 0),
+    heldBytes: heap.total_physical_size + heap.external_memory,
+  };
+}
+
+/** A full collection that also returns memory to the OS. */
+function collect(): void {
+  setFlagsFromString("--expose-gc");
+  const gc = runInNewContext("gc") as (options: { readonly type: "major"; readonly flavor: "last-resort" }) => void;
+  gc({ type: "major", flavor: "last-resort" });
+}

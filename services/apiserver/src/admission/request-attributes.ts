@@ -1,0 +1,36 @@
+// The admission attributes of a request other than its objects: the user, the options, and the collections for warnings
+// and audit annotations.
+import type { JsonObject } from "@keelson/api";
+import type { RequestContext } from "../http/request-context.ts";
+import { requestTimeoutMs } from "../limits.ts";
+import type { AdmissionRequest } from "./admission.ts";
+
+export type RequestAttributes = Pick<
+  AdmissionRequest,
+  "user" | "dryRun" | "options" | "warnings" | "annotations" | "deadlineMs"
+>;
+
+type RequestOptions = {
+  readonly dryRun: boolean;
+  readonly fieldManager?: string;
+  readonly fieldValidation?: string;
+  readonly force?: boolean;
+  readonly gracePeriodSeconds?: number | undefined;
+  readonly propagationPolicy?: string | undefined;
+};
+
+export function requestAttributesOf(context: RequestContext, kind: string, given: RequestOptions): RequestAttributes {
+  const { fieldManager = "", fieldValidation, gracePeriodSeconds, propagationPolicy } = given;
+  const options: JsonObject = {
+    kind,
+    apiVersion: "meta.k8s.io/v1",
+    ...(given.dryRun ? { dryRun: ["All"] } : {}),
+    ...(fieldManager === "" ? {} : { fieldManager }),
+    ...(fieldValidation === undefined ? {} : { fieldValidation }),
+    ...(given.force === true ? { force: true } : {}),
+    ...(gracePeriodSeconds === undefined ? {} : { gracePeriodSeconds }),
+    ...(propagationPolicy === undefined ? {} : { propagationPolicy }),
+  };
+  const { user, warnings, annotations, startedMonoMs } = context;
+  return { user, dryRun: given.dryRun, options, warnings, annotations, deadlineMs: startedMonoMs + requestTimeoutMs };
+}

@@ -1,0 +1,87 @@
+// Checks the availability of remote APIServices, periodically and soon after an APIService or its Service changes. Each
+// is checked independently, so that a hanging server does not delay the others.
+import { AppError, messageOf } from "@keelson/base";
+import type { Scope } from "@keelson/ports";
+import { availableRecheckMs, unavailableRecheckMs } from "./limits.ts";
+import type { ApiServer } from "../server.ts";
+import { type Availability, checkApi, writeAvailability } from "./availability.ts";
+import { LocalApis } from "./local-apis.ts";
+import type { RemoteApi } from "./remote-apis.ts";
+
+/** Interval for detecting changes. */
+const pollIntervalMs = 1_000;
+
+type Known = {
+  /** Fingerprint of the checked configuration. A change triggers an immediate check. */
+  readonly fingerprint: string;
+  readonly checkedMs: number;
+  readonly isAvailable: boolean;
+  /** The server's last discovery response, kept while the server is unavailable. */
+  readonly resources: unknown;
+};
+
+/** Runs until the scope stops. */
+export async function runAggregationController(server: ApiServer, scope: Scope): Promise<void> {
+  const known = new Map<string, Known>();
+  const busy = new Set<string>();
+  const local = new LocalApis(server);
+  /** Publishes the servers' resources in discovery. */
+  const publishDiscovery = (): void => {
+    const said = server.aggregation.apis.all().flatMap((api) => {
+      const resources = known.get(api.name)?.resources;
+      return resources === undefined ? [] : [[api.name, { api, resources }] as const];
+    });
+    server.aggregation.kinds.replace(new Map(said));
+  };
+  while (!scope.stopped) {
+    await attempt(server, "local APIServices", () => local.keep());
+    const apis = server.aggregation.apis.all();
+    for (const name of known.keys()) if (!apis.some((api) => api.name === name)) known.delete(name);
+    for (const api of apis) {
+      if (busy.has(api.name) || !isDue(server, api, known.get(api.name))) continue;
+      busy.add(api.name);
+      scope.run(`check ${api.name}`, async () => {
+        try {
+          const found = await checkApi(server, api);
+          known.set(api.name, knownFrom(server, api, found, known.get(api.name)));
+          // Update discovery first: a client that waits for the condition must find the resources there.
+          publishDiscovery();
+          await attempt(server, api.name, () => writeAvailability(server, api, found));
+        } finally {
+          busy.delete(api.name);
+        }
+      });
+    }
+    publishDiscovery();
+    await scope.sleep(pollIntervalMs);
+  }
+}
+
+function isDue({ world }: ApiServer, api: RemoteApi, known: Known | undefined): boolean {
+  if (known === undefined || known.fingerprint !== fingerprintOf(api)) return true;
+  const pauseMs = known.isAvailable ? availableRecheckMs : unavailableRecheckMs;
+  return world.clock.monoMs() - known.checkedMs >= pauseMs;
+}
+
+function knownFrom({ world }: ApiServer, api: RemoteApi, found: Availability, before: Known | undefined): Known {
+  return {
+    fingerprint: fingerprintOf(api),
+    checkedMs: world.clock.monoMs(),
+    isAvailable: found.isAvailable,
+    resources: found.resources ?? before?.resources,
+  };
+}
+
+/** A failed write is retried in the next round. */
+async function attempt(server: ApiServer, what: string, write: () => Promise<void>): Promise<void> {
+  try {
+    await write();
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    server.world.telemetry.logger.log("warn", "not written", { what, reason: messageOf(error) });
+  }
+}
+
+function fingerprintOf({ isAvailable: _isAvailable, ...api }: RemoteApi): string {
+  return JSON.stringify(api);
+}

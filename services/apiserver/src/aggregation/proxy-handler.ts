@@ -1,0 +1,112 @@
+// Proxies requests to aggregated API servers, with the user's identity in front-proxy headers. The user has already
+// been authenticated and authorized, and their credentials are not forwarded.
+import { serviceUnavailable, tooManyRequests } from "@keelson/api";
+import { AppError, messageOf, utf8 } from "@keelson/base";
+import type { HttpHeaders } from "@keelson/ports";
+import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
+import type { UserInfo } from "@keelson/rest";
+import { type Answer, answerFailure } from "../http/answer.ts";
+import type { RequestContext } from "../http/request-context.ts";
+import { requestTimeoutMs } from "../limits.ts";
+import type { ApiServer } from "../server.ts";
+import type { RemoteApi } from "./remote-apis.ts";
+import type { Connection } from "./remote-servers.ts";
+
+/** The text that kubectl prints for a 503. */
+const unable = "the server is currently unable to handle the request";
+
+export async function proxyToAggregated(server: ApiServer, context: RequestContext, api: RemoteApi): Promise<Answer> {
+  if (!api.isAvailable) return answerFailure(serviceUnavailable(unable));
+  const { telemetry } = server.world;
+  const { servers } = server.aggregation;
+  // Limit pending requests, so that a hanging server cannot use up this server's capacity.
+  const answered = servers.wait(api);
+  if (answered === undefined)
+    return answerFailure(tooManyRequests(`too many requests are waiting for ${api.name}, please try again later`, 1));
+  try {
+    return await servers.use(api, (connection) => send(server, context, { connection, answered }));
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    telemetry.logger.log("warn", "an aggregated API server is not responding", {
+      api: api.name,
+      reason: messageOf(error),
+    });
+    return answerFailure(serviceUnavailable(`error trying to reach service: ${messageOf(error)}`));
+  } finally {
+    answered();
+  }
+}
+
+type ProxyExchange = {
+  readonly connection: Connection;
+  /** Called when the response headers arrive. The body may be streamed for a long time. */
+  readonly answered: () => void;
+};
+
+async function send(
+  { world: { clock } }: ApiServer,
+  context: RequestContext,
+  { connection: { origin, host }, answered }: ProxyExchange,
+): Promise<Answer> {
+  const { request, response, info } = context;
+  const target = request.query === "" ? request.path : `${request.path}?${request.query}`;
+  const headers: HttpHeaders = { ...headersFor(context), host };
+  const repeated = userHeaders(context.user);
+  if (response.switchProtocols !== undefined) {
+    await proxyUpgrade({ origin, target, request, response, headers, repeated, clock });
+    return { kind: "streamed" };
+  }
+  const hasBody = headers["content-length"] !== undefined || request.headers["transfer-encoding"] !== undefined;
+  const body = hasBody ? { pieces: request.pieces() } : {};
+  const leftMs = context.startedMonoMs + requestTimeoutMs - clock.monoMs();
+  const timeoutMs = Math.max(1, leftMs - marginMs);
+  const upstream = await origin.request({ method: request.method, target, headers, repeated, timeoutMs, ...body });
+  answered();
+  // Every request except a watch is cancelled before its own deadline.
+  const timer = info.verb === "watch" ? undefined : clock.after(timeoutMs, () => upstream.cancel());
+  try {
+    await proxyResponse(upstream, response, { "audit-id": context.auditId });
+  } finally {
+    timer?.cancel();
+  }
+  return { kind: "streamed" };
+}
+
+/** Safety margin before the request's deadline. */
+const marginMs = 1_000;
+
+/** Headers that are never forwarded: credentials, and those that only this server may set. */
+const ownHeaders = /^(authorization$|host$|impersonate-|x-remote-|sec-websocket-|x-forwarded-)/;
+
+function headersFor({ request }: RequestContext): HttpHeaders {
+  const kept = Object.entries(withoutHopByHopHeaders(request.headers)).filter(([name]) => !ownHeaders.test(name));
+  const before = request.headers["x-forwarded-for"];
+  return {
+    ...Object.fromEntries(kept),
+    "x-forwarded-for": before === undefined ? request.remoteAddress : `${before}, ${request.remoteAddress}`,
+    "x-forwarded-host": request.headers["host"] ?? "",
+    "x-forwarded-proto": "https",
+    "x-forwarded-uri": request.path,
+  };
+}
+
+/** One header per value, because receivers do not split lists. */
+export function userHeaders({ name, uid, groups, extra }: UserInfo): Readonly<Record<string, readonly string[]>> {
+  const extras = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escapedKey(key)}`, values] as const);
+  return {
+    "x-remote-user": [name],
+    ...(uid === "" ? {} : { "x-remote-uid": [uid] }),
+    ...(groups.length === 0 ? {} : { "x-remote-group": groups }),
+    ...Object.fromEntries(extras),
+  };
+}
+
+/** Keys such as `authentication.kubernetes.io/pod-name` contain characters that are invalid in header names. */
+function escapedKey(key: string): string {
+  return [...utf8(key)]
+    .map((byte) => {
+      const char = String.fromCharCode(byte);
+      return /[\w!#$&'*+.^`|~-]/.test(char) ? char : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+    })
+    .join("");
+}

@@ -1,0 +1,56 @@
+// Creates the transformer for --encryption-provider-config and reloads it, so that keys can be rotated by editing the
+// file.
+import { AppError, messageOf } from "@keelson/base";
+import type { Scope } from "@keelson/ports";
+import { encryptionReloadMs } from "../limits.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { type EncryptedResources, readEncryptionConfig } from "./config.ts";
+import { Transformer } from "./transformer.ts";
+
+export type EncryptionFlags = { readonly configFile: string | undefined; readonly reload: boolean };
+
+/** Undefined without a configuration. Throws AppError `file.invalid` for an invalid one. */
+export function createTransformer(
+  world: ApiserverWorld,
+  { configFile, reload }: EncryptionFlags,
+): Transformer | undefined {
+  const { ciphers, files, telemetry, scope } = world;
+  if (configFile === undefined || files === undefined || ciphers === undefined) return undefined;
+  const read = (source: string): readonly EncryptedResources[] => {
+    const config = readEncryptionConfig(source);
+    if (config.ok) return config.value;
+    throw new AppError("file.invalid", `error while parsing file ${configFile}: ${config.problems.join("; ")}`);
+  };
+  let source = files.readFile(configFile);
+  const transformer = new Transformer(read(source), {
+    ...world,
+    ciphers,
+    rpcClient: world.kmsClient ?? world.rpcClient,
+  });
+  const reloads = telemetry.metrics.counter(
+    "apiserver_encryption_config_controller_automatic_reloads_total",
+    "Number of successful and failed reloads of the encryption configuration.",
+  );
+  const follow = async (own: Scope): Promise<void> => {
+    while (!own.stopped) {
+      await own.sleep(encryptionReloadMs);
+      if (own.stopped) return;
+      try {
+        const fresh = files.readFile(configFile);
+        if (fresh === source) continue;
+        source = fresh;
+        transformer.use(read(fresh));
+        reloads.add(1, { status: "success" });
+        telemetry.logger.log("info", "loaded new encryption configuration", { file: configFile });
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        reloads.add(1, { status: "failure" });
+        telemetry.logger.log("error", "failed to reload the encryption configuration; keeping the previous one", {
+          cause: messageOf(error),
+        });
+      }
+    }
+  };
+  if (reload) scope.run("encryption configuration", follow);
+  return transformer;
+}

@@ -1,0 +1,115 @@
+// The transformer: selects the providers for each key from the EncryptionConfiguration, and encrypts and decrypts
+// values. The configuration can be replaced at any time.
+import { AppError, startsWithBytes, text } from "@keelson/base";
+import { builtinKinds, storagePrefix } from "@keelson/api";
+import { resourceOfKey } from "@keelson/wire";
+import { utf8 } from "@keelson/base";
+import type { EncryptedResources } from "./config.ts";
+import { KmsV2, type KmsTools } from "./kms-provider.ts";
+import { identityProvider, keyedProvider, type Decrypted, type Provider, encryptedPrefix } from "./provider.ts";
+
+type Rule = { readonly resources: readonly string[]; readonly providers: readonly Provider[] };
+
+export class Transformer {
+  readonly #tools: KmsTools;
+  #rules: readonly Rule[] = [];
+  /** Providers by the resource's name in the store. */
+  #chosen = new Map<string, readonly Provider[]>();
+  #plugins = new Map<string, KmsV2>();
+
+  constructor(config: readonly EncryptedResources[], tools: KmsTools) {
+    this.#tools = tools;
+    this.use(config);
+  }
+
+  /** Switches to this configuration. */
+  use(config: readonly EncryptedResources[]): void {
+    const before = this.#plugins;
+    this.#plugins = new Map();
+    this.#rules = config.map(({ resources, providers }) => ({
+      resources,
+      providers: providers.map((provider) => {
+        if (provider.kind === "identity") return identityProvider;
+        if (provider.kind !== "kms") return keyedProvider(provider, this.#tools);
+        // An unchanged plugin keeps its cache of decrypted seeds.
+        const id = JSON.stringify(provider);
+        const plugin = before.get(id) ?? new KmsV2(provider, this.#tools);
+        this.#plugins.set(id, plugin);
+        return plugin;
+      }),
+    }));
+    this.#chosen = new Map();
+    for (const [id, plugin] of before) if (!this.#plugins.has(id)) plugin.close();
+  }
+
+  encrypt(key: Uint8Array, value: Uint8Array): Uint8Array | Promise<Uint8Array> {
+    return this.#providersOf(key)[0]?.encrypt(key, value) ?? value;
+  }
+
+  /**
+   * Returns the plaintext. Fails with `store.sealed` if no provider can decrypt the value, and with a retryable error
+   * if a KMS plugin does not respond.
+   */
+  decrypt(key: Uint8Array, value: Uint8Array): Decrypted | Promise<Decrypted> {
+    const providers = this.#providersOf(key);
+    // Most values are not encrypted and need not be.
+    if (providers.length === 0 && !startsWithBytes(value, encryptedPrefix)) return { value, isStale: false };
+    const fitting = providers.flatMap((provider, index) =>
+      startsWithBytes(value, provider.prefix) ? [{ provider, isOld: index > 0 }] : [],
+    );
+    for (const { provider, isOld } of fitting) {
+      const decrypted = provider.decrypt(key, value);
+      if (decrypted instanceof Promise)
+        return decrypted.then((found) => {
+          if (found === undefined) throw sealed(key);
+          return { value: found.value, isStale: found.isStale || isOld };
+        });
+      if (decrypted !== undefined) return { value: decrypted.value, isStale: decrypted.isStale || isOld };
+    }
+    // The value was written before encryption was enabled, and the configuration has no identity provider.
+    throw sealed(key);
+  }
+
+  #providersOf(key: Uint8Array): readonly Provider[] {
+    const stored = resourceOfKey(key);
+    let providers = this.#chosen.get(stored);
+    if (providers === undefined) {
+      providers = this.#choose(namesOf(stored));
+      this.#chosen.set(stored, providers);
+    }
+    return providers;
+  }
+
+  /** The providers configured for the resource itself, else for its group, else for all resources. */
+  #choose(names: readonly GroupResource[]): readonly Provider[] {
+    const patterns = [
+      names.map(({ group, resource }) => (group === "" ? resource : `${resource}.${group}`)),
+      names.map(({ group }) => `*.${group}`),
+      names.length === 0 ? [] : ["*.*"],
+    ];
+    for (const wanted of patterns) {
+      const rules = this.#rules.filter(({ resources }) => resources.some((name) => wanted.includes(name)));
+      if (rules.length > 0) return rules.flatMap(({ providers }) => providers);
+    }
+    return [];
+  }
+}
+
+function sealed(key: Uint8Array): AppError {
+  return new AppError("store.sealed", `unable to transform key ${JSON.stringify(text(key))}: no matching prefix found`);
+}
+
+type GroupResource = { readonly group: string; readonly resource: string };
+
+const builtins: ReadonlyMap<string, readonly GroupResource[]> = Map.groupBy(
+  builtinKinds.all.filter(({ keyPrefix }) => keyPrefix !== ""),
+  (kind) => resourceOfKey(utf8(`${storagePrefix(kind)}x`)),
+);
+
+/** The API names of a stored resource; empty for keys that are not API objects. */
+function namesOf(stored: string): readonly GroupResource[] {
+  const known = builtins.get(stored);
+  if (known !== undefined) return known;
+  const [group = "", resource = ""] = stored.split("/");
+  return group.includes(".") && resource !== "" ? [{ group, resource }] : [];
+}

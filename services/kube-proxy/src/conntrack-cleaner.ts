@@ -1,0 +1,87 @@
+// Deletes stale conntrack entries after a rule change: UDP flows, and TCP connection attempts that got no reply. The
+// client's next packet then goes to a current endpoint. Established TCP connections are left alone, because an endpoint
+// may leave its Service and still serve them. Needs the `conntrack` program.
+import { AppError, messageOf } from "@keelson/base";
+import { staleFlows, type Flow, type Forward } from "@keelson/netrules";
+import type { Logger, Programs } from "@keelson/ports";
+import { flowsDeletedMax } from "./limits.ts";
+import type { ForwardChanges } from "./service-view.ts";
+
+type Change = { readonly before: readonly Forward[]; readonly now: readonly Forward[] };
+
+const kinds = [
+  { protocol: "UDP", words: ["-p", "udp"], concerns: () => true },
+  { protocol: "TCP", words: ["-p", "tcp", "--state", "SYN_SENT"], concerns: losesEndpoints },
+] as const;
+
+export class ConntrackCleaner {
+  readonly #programs: Programs;
+  readonly #logger: Logger;
+  /** By Service, as the rules have them. */
+  readonly #forwards = new Map<string, readonly Forward[]>();
+  /** Changes since the last cleanup. */
+  #changes: Change[] = [];
+  #isPossible = true;
+
+  constructor(programs: Programs, logger: Logger) {
+    this.#programs = programs;
+    this.#logger = logger;
+  }
+
+  /** Records changes whose rules are about to be written. */
+  note(changes: ForwardChanges): void {
+    for (const [service, now] of changes) {
+      this.#changes.push({ before: this.#forwards.get(service) ?? [], now });
+      if (now.length === 0) this.#forwards.delete(service);
+      else this.#forwards.set(service, now);
+    }
+  }
+
+  /** To be called once the rules are written. */
+  async clean(): Promise<void> {
+    const changes = this.#changes;
+    this.#changes = [];
+    if (!this.#isPossible) return;
+    try {
+      for (const { protocol, words, concerns } of kinds) {
+        const own = changes.map((change) => only(change, protocol)).filter(concerns);
+        if (own.some(({ before, now }) => before.length + now.length > 0)) await this.#forgetStale(words, own);
+      }
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      this.#isPossible = error.code !== "program.missing";
+      this.#logger.log("warn", "failed to delete stale conntrack entries", { reason: messageOf(error) });
+    }
+  }
+
+  async #forgetStale(words: readonly string[], changes: readonly Change[]): Promise<void> {
+    const gone = changes.flatMap(({ before }) => before);
+    const forwards = changes.flatMap(({ now }) => now);
+    for (const family of [4, 6] as const) {
+      if (![...gone, ...forwards].some((forward) => forward.family === family)) continue;
+      const { stdout } = await this.#programs.run("conntrack", ["-L", ...words, "-f", `ipv${family}`]);
+      for (const flow of staleFlows(stdout, forwards, gone).slice(0, flowsDeletedMax)) await this.#forget(words, flow);
+    }
+  }
+
+  async #forget(words: readonly string[], { family, address, port, endpoint, endpointPort }: Flow): Promise<void> {
+    const [to, from] = [`--orig-port-dst=${port}`, `--reply-port-src=${endpointPort}`];
+    const flow = ["--orig-dst", address, to, "--reply-src", endpoint, from];
+    // It exits with 1 if no entry matches.
+    await this.#programs.run("conntrack", ["-D", ...words, "-f", `ipv${family}`, ...flow]);
+  }
+}
+
+function only({ before, now }: Change, protocol: Forward["protocol"]): Change {
+  const isOwn = (forward: Forward): boolean => forward.protocol === protocol;
+  return { before: before.filter(isOwn), now: now.filter(isOwn) };
+}
+
+function losesEndpoints({ before, now }: Change): boolean {
+  const left = new Set(now.flatMap(endpointsOf));
+  return before.flatMap(endpointsOf).some((endpoint) => !left.has(endpoint));
+}
+
+function endpointsOf({ everywhere, here }: Forward): readonly string[] {
+  return [...everywhere, ...here].map(({ address, port }) => `${address} ${port}`);
+}
