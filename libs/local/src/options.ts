@@ -63,7 +63,7 @@ export const upFlags = {
     kind: "string",
     default: undefined,
     env: "OTEL_EXPORTER_OTLP_ENDPOINT",
-    help: "export traces to this OTLP/HTTP base URL",
+    help: "export traces, metrics and logs to this OTLP/HTTP base URL",
   },
   json: { kind: "bool", default: false, help: "print one JSON object instead of text" },
 } as const satisfies FlagSpec;
