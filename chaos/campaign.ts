@@ -111,7 +111,7 @@ async function attempt(
     verdict: judge(result, problem, starvation),
     problem: problem?.message,
     tookMs: performance.now() - fromMs,
-    page: result === undefined || options.reportDir === undefined ? undefined : pageOf(scenario, round),
+    page: result === undefined || options.reportDir === undefined ? undefined : reportPathOf(scenario, round),
   };
   publish(options, run, context);
   return run;
@@ -160,7 +160,7 @@ function publish(options: CampaignOptions, run: Run, context: RunContext): void 
   writeFileSync(join(options.reportDir, run.page.replace(/html$/, "json")), `${JSON.stringify(json, null, 1)}\n`);
 }
 
-function pageOf(scenario: Scenario, round: number): string {
+function reportPathOf(scenario: Scenario, round: number): string {
   return round === 1 ? `${scenario.name}.html` : `${scenario.name}.round-${round}.html`;
 }
 

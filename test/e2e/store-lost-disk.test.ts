@@ -68,7 +68,7 @@ describe("a member whose data directory is gone", () => {
     await put(other, "two are enough");
   }, 180_000);
 
-  it("is replaced as well when its log rotted, which it says and refuses", async () => {
+  it("is replaced as well when its WAL is corrupt, which it reports at its start", async () => {
     const leader = await store.leader();
     const victim = [1, 2, 3].find((member) => member !== leader && member !== renewed) ?? (leader % 3) + 1;
     const { members } = await retried(() => store.channel(leader).unary(Cluster.MemberList, {}));

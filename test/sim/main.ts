@@ -38,7 +38,7 @@ if (values.help) {
   process.exit(0);
 }
 
-/** Below this many seeds some dimension may be missing by chance. */
+/** Below this many seeds a dimension may randomly be missing. */
 const wholeBatch = 200;
 const world = await loadWorld(values.world);
 const how: SeedHow = {

@@ -4,7 +4,7 @@ import { fstatSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { careForHeap, requireRoom, takeServiceManager } from "@keelson/adapters/node";
+import { requireFreeSpace, startGcTuning, takeServiceManager } from "@keelson/adapters/node";
 import { AppError, messageOf } from "@keelson/base";
 import {
   askControl,
@@ -64,7 +64,7 @@ async function run(parsed: UpParse, words: readonly string[], context: CommandCo
       `a cluster already runs on ${dataDir}; see: keelson status --data-dir ${parsed.request.dataDir}`,
     );
   }
-  requireRoom(dataDir, freeBytesMin);
+  requireFreeSpace(dataDir, freeBytesMin);
   return parsed.request.detach
     ? detached(parsed.request, dataDir, words, context)
     : foreground(parsed.request, dataDir, context);
@@ -116,7 +116,7 @@ async function foreground(request: UpRequest, dataDir: string, context: CommandC
   }
   if (stopping) return end;
   progress.done();
-  careForHeap();
+  startGcTuning();
   const report = (await askControl(layout.controlSocket, "GET", "/cluster")) as ClusterReport;
   const tookMs = performance.now() - started;
   if (request.json) context.out(`${JSON.stringify(jsonOf(report, request), null, 2)}\n`);
