@@ -38,7 +38,6 @@ export type ApiStep =
   /** Gives the Node its role, and the machine's admin.conf its rights. */
   | { readonly kind: "label-control-plane"; readonly name: string }
   | { readonly kind: "await-node-ready"; readonly name: string }
-  /** Also revokes that machine's admin.conf. */
   | { readonly kind: "delete-node"; readonly name: string }
   | { readonly kind: "publish-settings"; readonly settings: MachineSettings }
   /** All that joining machines need: settings, a token, its rights, the CA and the encrypted keys. */

@@ -5,9 +5,7 @@ import type { ApiClient } from "@keelson/control";
 import type { ApiStep, MachineSettings, NodeFacts } from "@keelson/lifecycle";
 import { eventually, refused } from "../api/api-access.ts";
 import { publishSettings } from "../api/join-objects.ts";
-import { adminConfName } from "../credentials/bindings.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
-import { revokeCredential } from "../credentials/user-kubeconfigs.ts";
 import type { MachineFiles } from "../files.ts";
 import { awaitProcesses } from "../host/service.ts";
 import { notifyNodes } from "./survey.ts";
@@ -103,7 +101,6 @@ async function deleteNode(client: ApiClient, name: string): Promise<void> {
   const node = await client.get(resources.nodes, name);
   const deleted = await client.delete(resources.nodes, name);
   if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${name}`, deleted.status);
-  await revokeCredential(client, adminConfName(name));
   // Or pods could not reach ports 80 and 443 of the next host with this address. It is no reason to fail.
   const address = node.ok ? addressOf(node.object) : undefined;
   const ingress = await client.get(resources.services, ingressService);
