@@ -80,6 +80,7 @@ export function clusterIdOf({ id, storeToken }: Pick<ClusterSettings, "id" | "st
   return id ?? storeToken;
 }
 
-export function withoutOperation({ operation: _, ...settings }: MachineSettings): MachineSettings {
-  return settings;
+export function withoutOperation(settings: MachineSettings): MachineSettings {
+  const { operation: _, ...rest } = settings;
+  return rest;
 }

@@ -3,7 +3,13 @@
 import type { MachineFacts } from "../facts.ts";
 import { type Generation, generationOf, nextGenerationNumber } from "../generation.ts";
 import { type Plan, reject, type Rejection, rollBack, save, type Step } from "../plan.ts";
-import { type ClusterSettings, clusterIdOf, type MachineSettings, type Operation } from "../settings.ts";
+import {
+  type ClusterSettings,
+  clusterIdOf,
+  type MachineSettings,
+  type Operation,
+  withoutOperation,
+} from "../settings.ts";
 import { unfinished } from "./rejections.ts";
 
 export type RestoreSource =
@@ -105,7 +111,7 @@ function baseOf(previous: MachineSettings | undefined, { machine, source }: Rest
 
 function nextGeneration(base: MachineSettings, facts: RestoreFacts): MachineSettings {
   const { machine, source, generations, nowMs, newToken, peerUrlOf } = facts;
-  const { operation: _, ...settings } = base;
+  const settings = withoutOperation(base);
   const { name, address, apiPort, cluster } = settings;
   const origin = source.kind === "backup" ? source.origin : undefined;
   const known = [...[cluster, origin?.cluster ?? cluster].map(generationOf), machine.newestGeneration, ...generations];
