@@ -1,7 +1,10 @@
 // `keelson leave` and `keelson reset` on a real machine. The decisions are in `@keelson/lifecycle`.
+import { rmSync } from "node:fs";
+import { AppError, messageOf } from "@keelson/base";
 import { leave, reset } from "@keelson/lifecycle";
 import type { MachineFiles } from "../files.ts";
 import { lifecyclePorts } from "../lifecycle/lifecycle-ports.ts";
+import { findSettings } from "../settings/machine-settings.ts";
 
 export type Say = (text: string) => void;
 
@@ -11,6 +14,14 @@ export function leaveCluster(files: MachineFiles, say: Say, name?: string): Prom
 }
 
 /** Leaves, and removes everything that `init` or `join` brought. `isForced`: also when the cluster cannot be told. */
-export function resetMachine(files: MachineFiles, say: Say, isForced = false): Promise<void> {
-  return reset(lifecyclePorts(files, { say }), isForced);
+export async function resetMachine(files: MachineFiles, say: Say, isForced = false): Promise<void> {
+  try {
+    findSettings(files.settings);
+  } catch (error) {
+    // Without them it is unknown whether the cluster needs this machine.
+    if (!isForced)
+      throw new AppError("machine.bad-settings", `${messageOf(error)}; --force resets this machine regardless`);
+    rmSync(files.settings);
+  }
+  await reset(lifecyclePorts(files, { say }), isForced);
 }

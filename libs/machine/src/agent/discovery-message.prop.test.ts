@@ -1,0 +1,48 @@
+// Proves that discovery messages survive a round trip, and that no datagram throws or smuggles text into a file.
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { decodeMessage, encodeMessage } from "./discovery-message.ts";
+
+const runs = { seed: 26, numRuns: 500 };
+const name = fc.stringMatching(/^[a-z0-9][a-z0-9.-]{0,40}$/);
+const generation = fc.record({ cluster: name, number: fc.nat(), token: name, signature: fc.base64String() });
+const message = fc
+  .tuple(name, fc.ipV4(), fc.option(fc.integer({ min: 1, max: 65_535 })), fc.option(generation), fc.boolean())
+  .map(([own, address, port, record, asks]) => ({
+    cluster: ["sha256:00"],
+    machine: { name: own, address, ...(port !== null && { apiServer: `${address}:${port}` }) },
+    ...(record !== null && { generation: { ...record } }),
+    ...(asks && { asks }),
+  }));
+
+test("a message comes back as it was sent", () => {
+  fc.assert(
+    fc.property(message, (sent) => void expect(decodeMessage(encodeMessage(sent))).toEqual(sent)),
+    runs,
+  );
+});
+
+test("any bytes, and any JSON, are rejected without an exception", () => {
+  const datagram = fc.oneof(
+    fc.uint8Array(),
+    fc.json().map((text) => Buffer.from(text)),
+  );
+  fc.assert(
+    fc.property(datagram, (bytes) => void expect(decodeMessage(bytes)).toBeUndefined()),
+    runs,
+  );
+});
+
+test("whatever a field holds, what is accepted is safe in a hosts file and in a URL", () => {
+  const field = fc.constantFrom("name", "address", "apiServer");
+  const value = fc.oneof(fc.jsonValue(), fc.constantFrom("a b", "a\n10.0.0.9 b", "10.0.0.1:1/x", '10.0.0.1"'));
+  fc.assert(
+    fc.property(message, field, value, (sent, key, odd) => {
+      const changed = { v: 1, ...sent, machine: { ...sent.machine, [key]: odd } };
+      const machine = decodeMessage(Buffer.from(JSON.stringify(changed)))?.machine;
+      if (machine === undefined) return;
+      expect(`${machine.address} ${machine.name} ${machine.apiServer ?? ""}`).toMatch(/^[\d.]+ [a-z0-9.-]+ [\d.:]*$/);
+    }),
+    runs,
+  );
+});
