@@ -100,7 +100,7 @@ test("the last of three says that the others are missing, and reads what it has"
   const { kvs } = await last.unary(KV.Range, { key, serializable: true });
   expect(kvs.map(({ value }) => text(value))).toEqual(["of three"]);
   expect(store.logOf(3)).toMatch(/"slow request".*"failure":"etcdserver: no leader"/);
-  for (let i = 0; i < 60 && !store.logOf(3).includes("--force-new-cluster"); i++) await sleep(250);
+  for (let i = 0; i < 60 && !store.logOf(3).includes('"away"'); i++) await sleep(250);
   expect(store.logOf(3)).toMatch(/"away":\["m1 [^"]*","m2 [^"]*"\].*--force-new-cluster/);
 });
 
