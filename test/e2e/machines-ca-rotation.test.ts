@@ -99,7 +99,7 @@ describe("credentials of a cluster on several machines", () => {
     copyFileSync(machineFiles(m1.root).kubeconfig("super-admin"), oldAdmin);
     const oldToken = save("old-token.conf", await create("before"));
     const hadServingCertificate = readKubeletPair(machineFiles(worker.root), "kubelet-server") !== undefined;
-    const backups = ["backup", "schedule", "--root", m3.root];
+    const backups = ["backup", "schedule", "--data-dir", m3.dataDir];
     expect(await keelson(...backups, "--every=24h", "--to", join(m3.root, "backups"))).toMatchObject({ code: 0 });
     const first = new SteadyWriter(m2.kubeconfig);
     lab.powerCut(lost);
