@@ -58,9 +58,10 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   if (problem !== undefined) return fail("CreateContainerConfigError", problem.message);
   const mounts = await volumes.mounts({ pod, container, attempt, variables, podIps });
   if (!mounts.ok) return fail("CreateContainerConfigError", mounts.message);
-  const user = needsImageUser(pod, container)
-    ? containerUser(pod, container, await world.runtime.imageUser(imageRef))
-    : { ok: true as const, imageUid: undefined };
+  const imageUser = needsImageUser(pod, container)
+    ? await world.runtime.imageUser(imageRef)
+    : { uid: undefined, username: "" };
+  const user = containerUser(pod, container, imageUser);
   if (!user.ok) return fail("CreateContainerConfigError", user.message);
   const target = targetContainer(pod, container);
   const targetId = target === undefined ? undefined : runningContainer(host.runtimePod(), target)?.id;

@@ -1,0 +1,20 @@
+// Tests what a pod's worker starts and reports over time. Virtual time.
+import type { Container, PodSpec } from "@keelson/api";
+import { expect, test } from "vitest";
+import { WorkerNode } from "../../test/worker-node.ts";
+
+const main: Container = { name: "main", image: "web:1" };
+const nodeWith = (spec: Partial<PodSpec>): WorkerNode => new WorkerNode({ containers: [main], ...spec });
+
+test.each<Partial<PodSpec>>([
+  { securityContext: { runAsNonRoot: true, runAsUser: 0 } },
+  { securityContext: { runAsNonRoot: true }, containers: [{ ...main, securityContext: { runAsUser: 0 } }] },
+  { securityContext: { runAsUser: 0 }, containers: [{ ...main, securityContext: { runAsNonRoot: true } }] },
+])("runAsNonRoot keeps UID 0 from running: %j", async (spec) => {
+  const node = await nodeWith(spec).start();
+  expect(node.containers).toEqual([]);
+  expect(node.pod.status?.containerStatuses?.[0]?.state?.waiting).toMatchObject({
+    reason: "CreateContainerConfigError",
+    message: expect.stringContaining("runAsUser breaks non-root policy") as string,
+  });
+});

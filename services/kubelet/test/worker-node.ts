@@ -1,0 +1,169 @@
+// Runs one pod's worker on virtual time, against an in-memory runtime and an API that stores the pod's status.
+import type { Pod, PodSpec, PodStatus } from "@keelson/api";
+import type { Init } from "@keelson/base";
+import {
+  containerHashAnnotation,
+  noDns,
+  unsupportedReason,
+  type ImageUser,
+  type RuntimeContainer,
+  type RuntimeSandbox,
+} from "@keelson/pods";
+import { createScope } from "@keelson/process";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
+import type { criv1 } from "@keelson/wire";
+import { noCgroups } from "../src/cgroups/contract.ts";
+import { PodWorker, type WorkerWorld } from "../src/pods/pod-worker.ts";
+import { Semaphore } from "../src/pods/semaphore.ts";
+
+export class WorkerNode {
+  readonly clock = createVirtualClock(async () => {
+    for (let i = 0; i < 3; i++) await new Promise<void>((resolve) => setImmediate(resolve));
+  });
+  /** The pod in the API. */
+  pod: Pod;
+  sandboxes: readonly RuntimeSandbox[] = [];
+  containers: readonly RuntimeContainer[] = [];
+  imageUser: ImageUser = { uid: undefined, username: "" };
+  /** Returns the exit code of a probe or hook. */
+  exec: (command: string) => Promise<number> = () => Promise.resolve(0);
+  /** Sandbox starts and stops, and container starts, in order. */
+  readonly history: string[] = [];
+  readonly configs: Init<criv1.ContainerConfig>[] = [];
+  readonly statuses: PodStatus[] = [];
+  #worker: PodWorker | undefined;
+  #stop: (() => Promise<void>) | undefined;
+
+  constructor(spec: PodSpec) {
+    this.pod = { metadata: { name: "p", namespace: "d", uid: "u" }, spec };
+  }
+
+  /** Starts a kubelet with no memory, in place of the running one. */
+  async start(): Promise<this> {
+    await this.#stop?.();
+    const scope = createScope("test", {
+      clock: this.clock,
+      onFailure: (_path, error) => {
+        throw error;
+      },
+    });
+    const worker = new PodWorker(this.#world(scope), "u", this.pod, undefined);
+    this.#worker = worker;
+    this.#stop = () => scope.stop();
+    scope.run("pod", (own) => worker.run(own));
+    await this.clock.advance(1_000);
+    return this;
+  }
+
+  async update(change: Partial<Pod>): Promise<void> {
+    this.pod = { ...this.pod, ...change };
+    this.#worker?.update(this.pod);
+    await this.clock.advance(1_000);
+  }
+
+  /** Ends a running container with exit code 1. */
+  async crash(name: string): Promise<void> {
+    this.#exit(this.containers.find((container) => container.name === name)?.id);
+    await this.update({});
+  }
+
+  condition(type: string): string | undefined {
+    return this.pod.status?.conditions?.find((condition) => condition.type === type)?.status;
+  }
+
+  #exit(id: string | undefined): void {
+    this.#change(id, { phase: "exited", exitCode: 1, finishedMs: this.clock.wallMs() });
+  }
+
+  #change(id: string | undefined, change: Partial<RuntimeContainer>): void {
+    this.containers = this.containers.map((one) => (one.id === id ? { ...one, ...change } : one));
+  }
+
+  #runtime(): object {
+    return {
+      imageRef: (image: string) => image,
+      imageUser: () => this.imageUser,
+      runSandbox: ({ metadata }: Init<criv1.PodSandboxConfig>) => {
+        const attempt = metadata?.attempt ?? 0;
+        this.sandboxes = [{ id: `s${attempt}`, attempt, ready: true, createdMs: 0, ips: [] }, ...this.sandboxes];
+        this.history.push(`run s${attempt}`);
+      },
+      stopSandbox: (id: string) => {
+        this.sandboxes = this.sandboxes.map((one) => (one.id === id ? { ...one, ready: false } : one));
+        this.history.push(`stop ${id}`);
+      },
+      removeSandbox: (id: string) => (this.sandboxes = this.sandboxes.filter((one) => one.id !== id)),
+      createContainer: (sandboxId: string, config: Init<criv1.ContainerConfig>) => {
+        const { name = "", attempt = 0 } = config.metadata ?? {};
+        const created: RuntimeContainer = {
+          id: `${name}-${attempt}`, sandboxId, name, attempt, phase: "created", createdMs: 0, startedMs: 0, finishedMs: 0,
+          exitCode: 0, reason: "", message: "", image: "", imageId: "", specHash: config.annotations?.[containerHashAnnotation] ?? "",
+        }; // prettier-ignore
+        this.containers = [created, ...this.containers];
+        this.configs.push(config);
+        return created.id;
+      },
+      startContainer: (id: string) => {
+        this.#change(id, { phase: "running", startedMs: this.clock.wallMs() });
+        this.history.push(`start ${id}`);
+      },
+      stopContainer: (id: string) => this.#exit(id),
+      removeContainer: (id: string) => (this.containers = this.containers.filter((one) => one.id !== id)),
+      execSync: async (_id: string, command: readonly string[]) => {
+        const exitCode = await this.exec(command.join(" "));
+        return { stdout: new Uint8Array(0), stderr: new Uint8Array(0), exitCode };
+      },
+    };
+  }
+
+  /** Merges conditions by type, as a strategic merge patch does. */
+  #patchStatus(status: PodStatus): object {
+    const written = status.conditions ?? [];
+    const others = (this.pod.status?.conditions ?? []).filter(({ type }) => !written.some((one) => one.type === type));
+    this.pod = { ...this.pod, status: { ...status, conditions: [...written, ...others] } };
+    this.statuses.push(status);
+    this.#worker?.update(this.pod);
+    return { ok: true, object: this.pod };
+  }
+
+  /** Has only the parts that a worker calls. */
+  #world(scope: object): WorkerWorld {
+    const nothing = (): undefined => undefined;
+    const executor = {
+      runtime: this.#runtime(),
+      client: {
+        patch: (_type: unknown, _key: string, patch: { status: PodStatus }) => this.#patchStatus(patch.status),
+      },
+      clock: this.clock,
+      telemetry: silentTelemetry,
+      events: { record: nothing },
+      scope,
+      volumes: {
+        prepare: nothing,
+        adopt: nothing,
+        changed: nothing,
+        retire: nothing,
+        mounts: () => ({ ok: true, mounts: [] }),
+      },
+      cgroups: noCgroups,
+      unsupportedReason,
+      services: () => [],
+      allocatable: () => ({}),
+      hostIps: [],
+      sandboxes: { logRoot: "", dns: { servers: [], domain: "cluster.local" } },
+      nodeDns: () => noDns,
+      memoryCapacityBytes: 2 ** 30,
+    };
+    const get = () => ({ uid: "u", namespace: "d", name: "p", sandboxes: this.sandboxes, containers: this.containers });
+    return {
+      executor,
+      cache: { get, refresh: nothing },
+      work: new Semaphore(1),
+      runtimeName: "test",
+      hostIps: [],
+      admit: nothing,
+      otherPods: () => [],
+      apiPodOf: (pod: Pod) => pod,
+    } as unknown as WorkerWorld;
+  }
+}
