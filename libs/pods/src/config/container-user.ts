@@ -6,7 +6,7 @@ import type { Container, Pod } from "@keelson/api";
 export type ImageUser = { readonly uid: number | undefined; readonly username: string };
 
 export type ContainerUser =
-  | { readonly ok: true; readonly imageUid: number | undefined }
+  | { readonly ok: true; readonly imageUid: number | undefined; readonly imageUsername?: string }
   | { readonly ok: false; readonly message: string };
 
 /** Whether the image's user must be looked up before the container can be created. */
@@ -29,7 +29,10 @@ export function containerUser(pod: Pod, container: Container, image: ImageUser):
     if (image.uid === undefined)
       return fail(`image has non-numeric user (${image.username}), cannot verify user is non-root`);
   }
-  return { ok: true, imageUid: image.uid };
+  if (image.uid === undefined && image.username !== "")
+    return { ok: true, imageUid: undefined, imageUsername: image.username };
+  // An image that names no user runs as root.
+  return { ok: true, imageUid: image.uid ?? 0 };
 }
 
 function identityOf(

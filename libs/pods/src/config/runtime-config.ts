@@ -123,6 +123,8 @@ export type ContainerConfigInput = {
   readonly targetId?: string | undefined;
   /** The image's UID, needed if the pod sets only runAsGroup: runtimes reject a group without a user. */
   readonly imageUid?: number | undefined;
+  /** In place of `imageUid`, if the image gives its user by name. */
+  readonly imageUsername?: string | undefined;
 };
 
 export function containerConfig(input: ContainerConfigInput): Init<criv1.ContainerConfig> {
@@ -206,6 +208,7 @@ function securityOf({
   pod,
   container,
   imageUid,
+  imageUsername = "",
   targetId,
 }: ContainerConfigInput): Init<criv1.LinuxContainerSecurityContext> {
   const own = container.securityContext ?? {};
@@ -227,6 +230,7 @@ function securityOf({
       ...(targetId === undefined ? {} : { pid: criv1.NamespaceMode.TARGET, targetId }),
     },
     ...(user === undefined ? {} : { runAsUser: { value: BigInt(user) } }),
+    ...(user === undefined && group !== undefined ? { runAsUsername: imageUsername } : {}),
     ...(group === undefined ? {} : { runAsGroup: { value: BigInt(group) } }),
     supplementalGroups: [
       ...(shared.fsGroup === undefined ? [] : [shared.fsGroup]),

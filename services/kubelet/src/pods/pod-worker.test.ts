@@ -18,3 +18,14 @@ test.each<Partial<PodSpec>>([
     message: expect.stringContaining("runAsUser breaks non-root policy") as string,
   });
 });
+
+test.each([
+  [{ uid: undefined, username: "" }, { runAsUser: { value: 0n } }],
+  [{ uid: undefined, username: "nobody" }, { runAsUsername: "nobody" }],
+  [{ uid: 5, username: "" }, { runAsUser: { value: 5n } }],
+])("runAsGroup alone runs as the image's user %j", async (imageUser, user) => {
+  const node = nodeWith({ securityContext: { runAsGroup: 0 } });
+  node.imageUser = imageUser;
+  await node.start();
+  expect(node.configs[0]?.linux?.securityContext).toMatchObject({ ...user, runAsGroup: { value: 0n } });
+});

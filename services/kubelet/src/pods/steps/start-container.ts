@@ -78,6 +78,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     mounts: mounts.mounts,
     memoryCapacityBytes: world.memoryCapacityBytes,
     imageUid: user.imageUid,
+    imageUsername: user.imageUsername,
     targetId,
   });
   const span = spanOf(world, host, "start container", container);
