@@ -27,6 +27,7 @@ export { registryCredentials } from "./config/registry-credentials.ts";
 export type { ContainerConfigInput, SandboxConfigInput } from "./config/runtime-config.ts";
 export { containerConfig, linuxResources, sandboxConfig } from "./config/runtime-config.ts";
 export { serviceVariables } from "./config/service-variables.ts";
+export { sysctlPatternProblem, sysctlVerdict } from "./config/sysctls.ts";
 export { LogLines, TailFinder } from "./logs/log-lines.ts";
 export type { LogOptions, LogOptionsResult } from "./logs/log-options.ts";
 export { parseLogOptions } from "./logs/log-options.ts";

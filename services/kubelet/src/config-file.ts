@@ -11,6 +11,7 @@ export type ConfigFileResult = {
 /** Fields whose value is that of a flag. */
 const flagOf: Readonly<Record<string, string>> = {
   address: "address",
+  allowedUnsafeSysctls: "allowed-unsafe-sysctls",
   cgroupDriver: "cgroup-driver",
   cgroupRoot: "cgroup-root",
   clusterDNS: "cluster-dns",

@@ -69,6 +69,14 @@ swapBehavior: LimitedSwap
     expect(parsed.ok === false && parsed.problems).toHaveLength(4);
   });
 
+  it("allow only namespaced sysctls", () => {
+    const parse = (list: string) => parseKubeletConfig(["--kubeconfig=/k", `--allowed-unsafe-sysctls=${list}`], {});
+    expect(parse("net.*,kernel.sem")).toMatchObject({ config: { allowedUnsafeSysctls: ["net.*", "kernel.sem"] } });
+    expect(parse("vm.*")).toMatchObject({
+      problems: ['--allowed-unsafe-sysctls: "vm.*" is not known to be namespaced'],
+    });
+  });
+
   it("that are unknown are named", () => {
     expect(parseKubeletConfig(["--kubeconfig=/k", "--wrong=1"], {})).toEqual({
       ok: false,

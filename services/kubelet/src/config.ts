@@ -1,7 +1,13 @@
 // Flags of keelson-kubelet, with upstream's names where they have the same meaning.
 import { parseQuantity, quantityValue } from "@keelson/api";
 import { messageOf } from "@keelson/base";
-import { defaultThresholds, parseThresholds, type CgroupDriver, type Thresholds } from "@keelson/pods";
+import {
+  defaultThresholds,
+  parseThresholds,
+  sysctlPatternProblem,
+  type CgroupDriver,
+  type Thresholds,
+} from "@keelson/pods";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { type ConfigFileResult, readKubeletConfiguration } from "./config-file.ts";
@@ -89,6 +95,11 @@ const spec = {
     kind: "string",
     default: undefined,
     help: "directory of static pod manifests, one pod per file; they run even without an API server",
+  },
+  "allowed-unsafe-sysctls": {
+    kind: "list",
+    default: [],
+    help: "unsafe sysctls that pods may set, as names or as prefixes followed by *",
   },
   "eviction-hard": {
     kind: "list",
@@ -186,6 +197,7 @@ export type KubeletConfig = {
   readonly resolvConf: string;
   readonly podLogsDir: string;
   readonly rootDir: string;
+  readonly allowedUnsafeSysctls: readonly string[];
   readonly thresholds: Thresholds;
   /** Shares of the disk from 0 to 1. */
   readonly imageDisk: { readonly high: number; readonly low: number };
@@ -239,6 +251,8 @@ export function parseKubeletConfig(
     problems.push("--tls-cert-file and --tls-private-key-file must be set together");
   const thresholds = parseThresholds(values["eviction-hard"]);
   if (!thresholds.ok) problems.push(...thresholds.problems.map((problem) => `--eviction-hard: ${problem}`));
+  for (const problem of values["allowed-unsafe-sysctls"].flatMap((pattern) => sysctlPatternProblem(pattern) ?? []))
+    problems.push(`--allowed-unsafe-sysctls: ${problem}`);
   const logSize = parseQuantity(values["container-log-max-size"]);
   if (logSize === undefined) problems.push("--container-log-max-size must be a size such as 10Mi");
   if (values["image-gc-low-threshold"] >= values["image-gc-high-threshold"])
@@ -273,6 +287,7 @@ export function parseKubeletConfig(
       resolvConf: values["resolv-conf"],
       podLogsDir: values["pod-logs-dir"],
       manifestFolder: values["pod-manifest-path"]?.replace(/(?<=.)\/+$/, ""),
+      allowedUnsafeSysctls: values["allowed-unsafe-sysctls"],
       thresholds: thresholds.thresholds,
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },

@@ -245,6 +245,7 @@ class Kubelet implements KubeletService {
         cgroups: { driver: cgroupDriver, root: this.#config.cgroupRoot },
         dns: { servers: this.#config.clusterDns, domain: this.#config.clusterDomain },
       },
+      allowedUnsafeSysctls: this.#config.allowedUnsafeSysctls,
       memoryCapacityBytes: machine.memoryBytes,
     };
     const work = new Semaphore(podsAtWorkMax);

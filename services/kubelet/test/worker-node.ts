@@ -147,6 +147,7 @@ export class WorkerNode {
       },
       cgroups: noCgroups,
       unsupportedReason,
+      allowedUnsafeSysctls: [],
       services: () => [],
       allocatable: () => ({}),
       hostIps: [],

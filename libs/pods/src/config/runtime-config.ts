@@ -10,6 +10,7 @@ import { resourcesText } from "../resources/resize.ts";
 import { cgroupParent, type Cgroups } from "./cgroup-parent.ts";
 import { noDns, podDns, type DnsSettings, type PodDnsInput } from "./pod-dns.ts";
 import { kernelHostname } from "./pod-hostname.ts";
+import { dottedSysctl } from "./sysctls.ts";
 import { expandReferences } from "./environment.ts";
 import {
   containerHashAnnotation,
@@ -71,7 +72,7 @@ export function sandboxConfig({
         ...seLinuxOf(pod.spec?.securityContext?.seLinuxOptions),
       },
       sysctls: Object.fromEntries(
-        (pod.spec?.securityContext?.sysctls ?? []).map((sysctl) => [sysctl.name, sysctl.value]),
+        (pod.spec?.securityContext?.sysctls ?? []).map((sysctl) => [dottedSysctl(sysctl.name), sysctl.value]),
       ),
     },
   };

@@ -24,6 +24,7 @@ export type ExecutorWorld = {
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
+  readonly allowedUnsafeSysctls: readonly string[];
   /** ConfigMaps and Secrets of the node's pods. */
   readonly objects: UsedObjects;
   /** All Services, once they are known. */

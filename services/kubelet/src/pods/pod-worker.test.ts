@@ -29,3 +29,9 @@ test.each([
   await node.start();
   expect(node.configs[0]?.linux?.securityContext).toMatchObject({ ...user, runAsGroup: { value: 0n } });
 });
+
+test("a pod with an unsafe sysctl fails without a sandbox", async () => {
+  const node = await nodeWith({ securityContext: { sysctls: [{ name: "kernel.msgmax", value: "65536" }] } }).start();
+  expect(node.history).toEqual([]);
+  expect(node.pod.status).toMatchObject({ phase: "Failed", reason: "SysctlForbidden" });
+});

@@ -4,10 +4,12 @@ import { AppError } from "@keelson/base";
 import {
   initContainers,
   mainContainers,
+  markedFailed,
   podRejected,
   sandboxConfig,
   sandboxFailed,
   sandboxStarted,
+  sysctlVerdict,
 } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
@@ -15,6 +17,12 @@ import { note, spanOf } from "../pod-events.ts";
 
 export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attempt: number): Promise<void> {
   const { pod } = host;
+  // Checked for every sandbox, so that it also holds for static pods and after the allow-list has shrunk.
+  const forbidden = sysctlVerdict(pod, world.allowedUnsafeSysctls);
+  if (forbidden !== undefined) {
+    note(world, host, "Warning", forbidden.reason, forbidden.told ?? forbidden.message);
+    return host.setMemory(markedFailed(host.memory(), forbidden));
+  }
   if (attempt > 0)
     note(world, host, "Normal", "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
   const refusal = world.unsupportedReason(pod);
