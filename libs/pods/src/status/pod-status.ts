@@ -21,7 +21,7 @@ import {
   restartsAfter,
 } from "../pod-spec.ts";
 import { isResizing, type ResizeVerdict } from "../resources/resize.ts";
-import { currentSandbox, activeContainers, type RuntimePod } from "../runtime-view.ts";
+import { currentSandbox, activeContainers, newestContainer, type RuntimePod } from "../runtime-view.ts";
 import { containerStatus, type StatusInput } from "./container-status.ts";
 
 export type PodStatusInput = {
@@ -39,7 +39,6 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const { pod, runtime, memory, nowMs, hostIps } = input;
   const initial: StatusInput = { ...input, ending: isTerminating(pod) && activeContainers(runtime).length === 0 };
   const initStatuses = initContainers(pod).map((container) => containerStatus(initial, container));
-  const initialized = isInitialized(pod, initStatuses);
   const statuses = mainContainers(pod).map((container) => containerStatus(initial, container));
   const deadline = activeDeadlineMs(input);
   const ephemeral = ephemeralContainers(pod).map((container) => containerStatus(initial, container));
@@ -61,7 +60,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
     ...(verdict !== undefined && phase === "Failed" && !isTerminalPhase(stated)
       ? { reason: verdict.reason, message: verdict.message }
       : statedReason(pod)),
-    conditions: conditionsOf(input, { phase, initStatuses, statuses, initialized }),
+    conditions: conditionsOf(input, { phase, initStatuses, statuses }),
     ...(hostIps[0] === undefined ? {} : { hostIP: hostIps[0], hostIPs: hostIps.map((ip) => ({ ip })) }),
     ...(ips[0] === undefined ? {} : { podIP: ips[0], podIPs: ips.map((ip) => ({ ip })) }),
     startTime: formatTime(startMs(pod, memory)),
@@ -92,11 +91,17 @@ function podIps({ pod, runtime, hostIps }: PodStatusInput): readonly string[] {
   return known.length > 0 ? known : (pod.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-function isInitialized(pod: Pod, statuses: readonly ContainerStatus[]): boolean {
-  return initContainers(pod).every((container, i) => {
-    const status = statuses[i];
-    return isSidecar(container) ? status?.started === true : status?.state?.terminated?.exitCode === 0;
-  });
+/** Names of the init containers that the pod still waits for; none once a main container exists in its sandbox. */
+function incompleteInit({ pod, runtime }: PodStatusInput, { phase, initStatuses }: Facts): readonly string[] {
+  const sandboxId = runtime.sandboxes[0]?.id;
+  const mainBegan = mainContainers(pod).some(({ name }) => newestContainer(runtime, name, sandboxId) !== undefined);
+  if (mainBegan || phase === "Succeeded") return [];
+  return initContainers(pod)
+    .filter((container, i) => {
+      const status = initStatuses[i];
+      return isSidecar(container) ? status?.started !== true : status?.state?.terminated?.exitCode !== 0;
+    })
+    .map(({ name }) => name);
 }
 
 function phaseOf(
@@ -150,7 +155,6 @@ type Facts = {
   readonly phase: string;
   readonly initStatuses: readonly ContainerStatus[];
   readonly statuses: readonly ContainerStatus[];
-  readonly initialized: boolean;
 };
 
 /** Sets the kubelet's conditions and preserves the others (PodScheduled, readiness gates). */
@@ -158,11 +162,12 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
   const { pod, runtime } = input;
   const { verdict } = input.memory;
   const over = isTerminalPhase(facts.phase);
-  const ready = readyOf(facts);
+  const ready = readyOf(pod, facts);
+  const incomplete = incompleteInit(input, facts);
   const hasNetwork = currentSandbox(runtime) !== undefined;
   const own: readonly Omit<PodCondition, "lastTransitionTime">[] = [
     { type: "PodReadyToStartContainers", status: hasNetwork ? "True" : "False" },
-    facts.initialized
+    incomplete.length === 0
       ? {
           type: "Initialized",
           status: "True",
@@ -172,7 +177,7 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
           type: "Initialized",
           status: "False",
           reason: "ContainersNotInitialized",
-          message: `containers with incomplete status: [${incomplete(initContainers(pod), facts.initStatuses)}]`,
+          message: `containers with incomplete status: [${incomplete.join(" ")}]`,
         },
     gateReady(pod, ready),
     { type: "ContainersReady", ...ready },
@@ -198,10 +203,11 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
 
 type Readiness = { readonly status: string; readonly reason?: string; readonly message?: string };
 
-function readyOf({ phase, statuses }: Facts): Readiness {
+function readyOf(pod: Pod, { phase, initStatuses, statuses }: Facts): Readiness {
   if (phase === "Succeeded") return { status: "False", reason: "PodCompleted" };
   if (phase === "Failed") return { status: "False", reason: "PodFailed" };
-  const unready = statuses.filter((status) => !status.ready).map((status) => status.name);
+  const sidecars = initContainers(pod).flatMap((container, i) => (isSidecar(container) ? (initStatuses[i] ?? []) : []));
+  const unready = [...sidecars, ...statuses].filter((status) => !status.ready).map((status) => status.name);
   if (unready.length === 0) return { status: "True" };
   return {
     status: "False",
@@ -220,13 +226,6 @@ function gateReady(pod: Pod, containers: Readiness): Omit<PodCondition, "lastTra
     ({ conditionType }) => `corresponding condition of pod readiness gate "${conditionType}" does not exist.`,
   );
   return { type: "Ready", status: "False", reason: "ReadinessGatesNotReady", message: names.join(", ") };
-}
-
-function incomplete(containers: readonly Container[], statuses: readonly ContainerStatus[]): string {
-  return containers
-    .filter((_, i) => statuses[i]?.state?.terminated?.exitCode !== 0)
-    .map(({ name }) => name)
-    .join(" ");
 }
 
 function withTransition(

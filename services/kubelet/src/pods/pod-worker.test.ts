@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { WorkerNode } from "../../test/worker-node.ts";
 
 const main: Container = { name: "main", image: "web:1" };
+const sidecar: Container = { name: "side", image: "proxy:1", restartPolicy: "Always" };
 const nodeWith = (spec: Partial<PodSpec>): WorkerNode => new WorkerNode({ containers: [main], ...spec });
 
 test.each<Partial<PodSpec>>([
@@ -34,4 +35,14 @@ test("a pod with an unsafe sysctl fails without a sandbox", async () => {
   const node = await nodeWith({ securityContext: { sysctls: [{ name: "kernel.msgmax", value: "65536" }] } }).start();
   expect(node.history).toEqual([]);
   expect(node.pod.status).toMatchObject({ phase: "Failed", reason: "SysctlForbidden" });
+});
+
+test("a crashing sidecar makes its pod unready, but not uninitialized", async () => {
+  const node = await nodeWith({ initContainers: [sidecar] }).start();
+  const conditions = () => ["Initialized", "ContainersReady", "Ready"].map((type) => node.condition(type));
+  await node.crash("side");
+  await node.crash("side");
+  expect(conditions()).toEqual(["True", "False", "False"]);
+  await node.clock.advance(11_000);
+  expect(conditions()).toEqual(["True", "True", "True"]);
 });
