@@ -217,15 +217,13 @@ function readyOf(pod: Pod, { phase, initStatuses, statuses }: Facts): Readiness 
 }
 
 function gateReady(pod: Pod, containers: Readiness): Omit<PodCondition, "lastTransitionTime"> {
-  const gates = pod.spec?.readinessGates ?? [];
-  const closed = gates.filter(
-    ({ conditionType }) => pod.status?.conditions?.find(({ type }) => type === conditionType)?.status !== "True",
-  );
+  const closed = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
+    const status = pod.status?.conditions?.find(({ type }) => type === conditionType)?.status;
+    if (status === undefined) return `corresponding condition of pod readiness gate "${conditionType}" does not exist.`;
+    return status === "True" ? [] : `the status of pod readiness gate "${conditionType}" is not "True", but ${status}`;
+  });
   if (containers.status !== "True" || closed.length === 0) return { type: "Ready", ...containers };
-  const names = closed.map(
-    ({ conditionType }) => `corresponding condition of pod readiness gate "${conditionType}" does not exist.`,
-  );
-  return { type: "Ready", status: "False", reason: "ReadinessGatesNotReady", message: names.join(", ") };
+  return { type: "Ready", status: "False", reason: "ReadinessGatesNotReady", message: closed.join(", ") };
 }
 
 function withTransition(

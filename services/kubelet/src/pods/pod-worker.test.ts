@@ -46,3 +46,14 @@ test("a crashing sidecar makes its pod unready, but not uninitialized", async ()
   await node.clock.advance(11_000);
   expect(conditions()).toEqual(["True", "True", "True"]);
 });
+
+test("Ready follows a readiness gate in both directions", async () => {
+  const node = await nodeWith({ readinessGates: [{ conditionType: "gate" }] }).start();
+  expect(node.condition("Ready")).toBe("False");
+  for (const status of ["False", "True", "False", "True", undefined]) {
+    const others = (node.pod.status?.conditions ?? []).filter(({ type }) => type !== "gate");
+    const conditions = status === undefined ? others : [...others, { type: "gate", status }];
+    await node.update({ status: { ...node.pod.status, conditions } });
+    expect(node.condition("Ready")).toBe(status ?? "False");
+  }
+});

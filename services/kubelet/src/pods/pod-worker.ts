@@ -32,7 +32,7 @@ import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
-import { StatusWriter } from "./status-writer.ts";
+import { ownConditions, StatusWriter } from "./status-writer.ts";
 
 export type WorkerWorld = {
   readonly executor: ExecutorWorld;
@@ -208,7 +208,8 @@ export class PodWorker implements ExecutorHost {
   #current(pod: Pod): Pod {
     const reported = this.#writer.reported;
     if (reported === undefined) return pod;
-    const own = reported.conditions ?? [];
+    // Other writers' conditions, such as readiness gates, always come from the API.
+    const own = (reported.conditions ?? []).filter(({ type }) => ownConditions.has(type));
     const foreign = (pod.status?.conditions ?? []).filter(
       ({ type }) => !own.some((condition) => condition.type === type),
     );

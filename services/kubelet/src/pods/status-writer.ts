@@ -14,7 +14,8 @@ export type StatusWriterOptions = {
   readonly logger: Logger;
 };
 
-const ownConditions: ReadonlySet<string> = new Set([
+/** The condition types that the kubelet writes. */
+export const ownConditions: ReadonlySet<string> = new Set([
   "PodReadyToStartContainers",
   "Initialized",
   "Ready",
