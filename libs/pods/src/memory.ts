@@ -58,6 +58,8 @@ export type Verdict = {
   readonly isDisruption?: boolean;
 };
 
+export type PostStartState = "running" | "failed";
+
 export type PodMemory = {
   readonly verdict: Verdict | undefined;
   /** When this kubelet accepted the pod. */
@@ -73,6 +75,8 @@ export type PodMemory = {
   readonly restarting: ReadonlySet<string>;
   /** By container id. */
   readonly probes: ReadonlyMap<string, ProbeView>;
+  /** The postStart hook of a container's latest run, by container name, until it has succeeded. */
+  readonly postStarts: ReadonlyMap<string, { readonly containerId: string; readonly state: PostStartState }>;
   /** Serialized requests and limits of containers resized since their creation, by container ID. */
   readonly resized: ReadonlyMap<string, string>;
 };
@@ -88,6 +92,7 @@ export function newMemory(acceptedMs: number): PodMemory {
     stopping: new Map(),
     restarting: new Set(),
     probes: new Map(),
+    postStarts: new Map(),
     resized: new Map(),
   };
 }
@@ -153,6 +158,24 @@ export function containerStarted(
   const forgotten = before === undefined || replacedFinishedMs - before.finishedMs > crashBackoffResetMs;
   const delayMs = forgotten ? crashBackoffMinMs : Math.min(crashBackoffMaxMs, before.delayMs * 2);
   return { ...next, restarts: set(memory.restarts, container, { delayMs, finishedMs: replacedFinishedMs }) };
+}
+
+type Run = { readonly id: string; readonly name: string };
+
+/** Undefined if the run has no postStart hook, or the hook has succeeded. */
+export function postStartState(memory: PodMemory, { id, name }: Run): PostStartState | undefined {
+  const hook = memory.postStarts.get(name);
+  return hook?.containerId === id ? hook.state : undefined;
+}
+
+export function postStartBegan(memory: PodMemory, { id, name }: Run): PodMemory {
+  return { ...memory, postStarts: set(memory.postStarts, name, { containerId: id, state: "running" }) };
+}
+
+export function postStartEnded(memory: PodMemory, run: Run, outcome: "succeeded" | "failed"): PodMemory {
+  if (postStartState(memory, run) === undefined) return memory; // the container has been restarted since
+  if (outcome === "succeeded") return { ...memory, postStarts: without(memory.postStarts, run.name) };
+  return { ...memory, postStarts: set(memory.postStarts, run.name, { containerId: run.id, state: "failed" }) };
 }
 
 export function containerFailed(

@@ -65,10 +65,8 @@ export const transitionalStatusMs = 250;
 export const nodeImagesMax = 50;
 /** Minimum grace period after the preStop hook, however long that took. */
 export const graceMinSeconds = 2;
-/** A postStart hook that takes longer has failed. */
-export const hookTimeoutMs = 120_000;
-/** Attempts to stop a container whose postStart hook failed. */
-export const stopAttemptsMax = 5;
+/** A postStart hook that takes longer has failed. Upstream has no limit; this one only ends calls that hang. */
+export const hookTimeoutMs = 86_400_000;
 /** Retry interval after a failed read of a ConfigMap or Secret. */
 export const objectRetryMs = 2_000;
 /** Retry interval after a failed update of a volume's files. */

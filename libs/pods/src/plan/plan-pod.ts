@@ -4,7 +4,7 @@
 import type { Container, Pod } from "@keelson/api";
 import { deadContainersKept, resizeRetryMs } from "../limits.ts";
 import { isPermanentlyTerminated } from "../ended.ts";
-import { imageState, setupRetryAtMs, type PodMemory } from "../memory.ts";
+import { imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
 import {
   ephemeralContainers,
   graceSeconds,
@@ -28,6 +28,7 @@ import {
   type RuntimePod,
   type RuntimeSandbox,
 } from "../runtime-view.ts";
+import { holdsLaterContainers } from "./start-order.ts";
 
 export type PodAction =
   | { readonly kind: "run-sandbox"; readonly attempt: number }
@@ -198,7 +199,12 @@ function planRun(input: PlanInput): PodPlan {
   }
   const steps: Step[] = [{ actions: removeDeadContainers(runtime) }];
   const initialized = planInit(input, sandbox, steps);
-  if (initialized) for (const container of mainContainers(pod)) steps.push(planContainer(input, sandbox, container));
+  let isHeld = false;
+  for (const container of initialized ? mainContainers(pod) : []) {
+    const step = planContainer(input, sandbox, container);
+    steps.push(isHeld ? { ...step, actions: step.actions.filter(({ kind }) => kind !== "start") } : step);
+    isHeld ||= holdsLaterContainers(input, container, step.actions);
+  }
   for (const container of ephemeralContainers(pod)) steps.push(planContainer(input, sandbox, container));
   const wakes = steps.flatMap((step) => step.wakeAtMs ?? []).filter((at) => at > nowMs);
   return {
@@ -252,6 +258,7 @@ function planInit(input: PlanInput, sandbox: RuntimeSandbox, steps: Step[]): boo
       steps.push(planContainer(input, sandbox, container));
       const started =
         newest?.phase === "running" &&
+        postStartState(memory, newest) === undefined &&
         (container.startupProbe === undefined || memory.probes.get(newest.id)?.started === true);
       if (!started && !mainBegan) return false;
       continue;
@@ -331,6 +338,7 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
   // Restart regardless of the restart policy, since the new definition has not run yet.
   if (running.specHash !== "" && running.specHash !== specHash(container))
     return stop("definition changed", podGraceSeconds, true);
+  if (postStartState(memory, running) === "failed") return stop("failed postStart hook", podGraceSeconds, false);
   const failed = memory.probes.get(running.id)?.failedLiveness;
   if (failed === undefined) {
     const resize = resizeOf(memory, container, running);

@@ -9,7 +9,7 @@ import {
 } from "@keelson/api";
 import { pullErrorShownMs } from "../limits.ts";
 import { isPermanentlyTerminated } from "../ended.ts";
-import { imageState, setupRetryAtMs, type PodMemory } from "../memory.ts";
+import { imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
 import { isSidecar, podLabel } from "../pod-spec.ts";
 import { actualResources } from "../resources/resize.ts";
 import { restartAtMs } from "../restart-backoff.ts";
@@ -113,7 +113,10 @@ function waitingState(
   newest: RuntimeContainer | undefined,
 ): Waiting | undefined {
   const { memory, nowMs, pod, runtime } = input;
-  if (newest?.phase === "running" || newest?.phase === "unknown") return undefined;
+  if (newest?.phase === "unknown") return undefined;
+  // A container counts as running only once its postStart hook has succeeded.
+  if (newest?.phase === "running")
+    return postStartState(memory, newest) === undefined ? undefined : { reason: firstReason(pod) };
   const sandbox = currentSandbox(runtime);
   // Init containers run again in a new sandbox; other finished containers stay finished.
   const isThere = !isInit(pod, container) || sandbox === undefined || newest?.sandboxId === sandbox.id;

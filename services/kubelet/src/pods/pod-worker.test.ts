@@ -57,3 +57,34 @@ test("Ready follows a readiness gate in both directions", async () => {
     expect(node.condition("Ready")).toBe(status ?? "False");
   }
 });
+
+const command = (name: string) => ({ exec: { command: [name] } });
+const hooked = { lifecycle: { postStart: { sleep: { seconds: 200 } } }, livenessProbe: command("live") };
+
+test.each<[string, Partial<PodSpec>]>([
+  ["a sidecar", { initContainers: [{ ...sidecar, ...hooked }] }],
+  ["an earlier container", { containers: [{ name: "side", image: "proxy:1", ...hooked }, main] }],
+])("the next container, probes and readiness wait for the postStart hook of %s", async (_what, spec) => {
+  const node = nodeWith(spec);
+  let probes = 0;
+  node.exec = () => {
+    probes++;
+    return Promise.resolve(0);
+  };
+  await node.start();
+  await node.clock.advance(190_000);
+  expect([node.history, probes, node.pod.status?.phase]).toEqual([["run s0", "start side-0"], 0, "Pending"]);
+  await node.clock.advance(10_000);
+  expect([node.history.at(-1), probes, node.condition("Ready")]).toEqual(["start main-0", 1, "True"]);
+});
+
+test("a container whose postStart hook fails is stopped, and is never ready", async () => {
+  const node = nodeWith({ restartPolicy: "Never", containers: [{ ...main, lifecycle: { postStart: command("no") } }] });
+  const hook = Promise.withResolvers<number>();
+  node.exec = () => hook.promise;
+  await node.start();
+  hook.resolve(1);
+  await node.clock.advance(1_000);
+  expect(node.pod.status?.phase).toBe("Failed");
+  expect(node.statuses.filter(({ containerStatuses }) => containerStatuses?.[0]?.ready)).toEqual([]);
+});

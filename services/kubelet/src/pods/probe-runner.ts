@@ -6,6 +6,7 @@ import { RpcError, rpcStatus, type Scope } from "@keelson/ports";
 import {
   afterProbe,
   initialProbeState,
+  postStartState,
   probed,
   probesOf,
   wantsRestart,
@@ -37,7 +38,7 @@ export class ProbeRunner {
     this.#host = host;
   }
 
-  /** Starts the loops of containers that began to run. */
+  /** Starts the loops of containers that began to run and have finished their postStart hook. */
   follow(scope: Scope): void {
     const { spec } = this.#host.pod;
     for (const id of this.#loops)
@@ -48,6 +49,7 @@ export class ProbeRunner {
           .runtimePod()
           .containers.find((item) => item.name === container.name && item.phase === "running");
         if (running === undefined || this.#loops.has(`${running.id}/${kind}`)) continue;
+        if (postStartState(this.#memory(), running) !== undefined) continue;
         const id = `${running.id}/${kind}`;
         this.#loops.add(id);
         scope.run("probe", () => this.#loop(scope, { container, running, kind, probe }));

@@ -8,8 +8,9 @@ import {
   containerStarted,
   containerUser,
   environmentOf,
-  graceSeconds,
   isStatic,
+  postStartBegan,
+  postStartEnded,
   runningContainer,
   sandboxConfig,
   serviceVariables,
@@ -18,8 +19,7 @@ import {
   type PodAction,
   type References,
 } from "@keelson/pods";
-import { describeFailure } from "../../cri/rpc-errors.ts";
-import { hookTimeoutMs, stopAttemptsMax } from "../../limits.ts";
+import { hookTimeoutMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook } from "../lifecycle-hooks.ts";
 import { note, spanOf } from "../pod-events.ts";
@@ -104,25 +104,21 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   note(world, host, "Normal", "Started", `Started container ${container.name}`, container);
   host.setMemory(containerStarted(host.memory(), container.name, action.replacesFinishedMs));
   const hook = container.lifecycle?.postStart;
-  if (hook !== undefined) world.scope.run("post start", () => postStart(world, host, { container, hook, id: created }));
+  if (hook === undefined) return;
+  host.setMemory(postStartBegan(host.memory(), { id: created, name: container.name }));
+  world.scope.run("post start", () => postStart(world, host, { container, hook, id: created }));
 }
 
 type Hooked = { readonly container: Container; readonly hook: LifecycleHandler; readonly id: string };
 
-/** A container whose hook fails is stopped; the restart policy decides whether it runs again. */
+/** The plan stops a container whose hook has failed; the restart policy decides whether it runs again. */
 async function postStart(world: ExecutorWorld, host: ExecutorHost, { container, hook, id }: Hooked): Promise<void> {
   const target = { pod: host.pod, runtime: host.runtimePod(), container, containerId: id };
   const problem = await runHook(world, target, hook, hookTimeoutMs);
-  if (problem === undefined || world.scope.stopped) return;
-  note(world, host, "Warning", "FailedPostStartHook", `PostStartHook failed: ${problem}`, container);
-  for (let attempt = 0; attempt < stopAttemptsMax; attempt++) {
-    try {
-      await world.runtime.stopContainer(id, graceSeconds(host.pod));
-      return host.refresh();
-    } catch (error) {
-      if (world.scope.stopped) return;
-      note(world, host, "Warning", "FailedKillPod", `error killing pod: ${describeFailure(error)}`);
-      await world.scope.sleep(1_000);
-    }
-  }
+  if (world.scope.stopped) return;
+  if (problem !== undefined)
+    note(world, host, "Warning", "FailedPostStartHook", `PostStartHook failed: ${problem}`, container);
+  const outcome = problem === undefined ? "succeeded" : "failed";
+  host.setMemory(postStartEnded(host.memory(), { id, name: container.name }, outcome));
+  host.wake();
 }
