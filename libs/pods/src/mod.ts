@@ -58,6 +58,7 @@ export type { Machine, NodeDescription, RuntimeHealth } from "./node/node-object
 export { newNode, nodeAnnotations, nodeLabels, nodeStatus, statusDiffers, statusPatch } from "./node/node-object.ts";
 export type { PlanInput, PodAction, PodPlan } from "./plan/plan-pod.ts";
 export { planPod, planRemoval, startMs } from "./plan/plan-pod.ts";
+export { adoptedProbes } from "./probe/adopted-probes.ts";
 export type { ProbeKind, ProbeState } from "./probe/probe-state.ts";
 export { afterProbe, initialProbeState, probePort, probesOf, wantsRestart } from "./probe/probe-state.ts";
 export {

@@ -88,3 +88,20 @@ test("a container whose postStart hook fails is stopped, and is never ready", as
   expect(node.pod.status?.phase).toBe("Failed");
   expect(node.statuses.filter(({ containerStatuses }) => containerStatuses?.[0]?.ready)).toEqual([]);
 });
+
+test("a kubelet restart keeps probe results, until the probes say otherwise", async () => {
+  const startupProbe = { ...command("startup"), failureThreshold: 1 };
+  const readinessProbe = { ...command("ready"), periodSeconds: 1, successThreshold: 3 };
+  const node = await nodeWith({ containers: [{ ...main, startupProbe, readinessProbe }] }).start();
+  await node.clock.advance(5_000);
+  expect(node.condition("Ready")).toBe("True");
+  const written = node.statuses.length;
+  node.exec = (name) => Promise.resolve(name === "startup" ? 1 : 0);
+  await node.start();
+  await node.clock.advance(5_000);
+  expect(node.history).toEqual(["run s0", "start main-0"]);
+  expect(node.statuses.slice(written).filter(({ containerStatuses }) => !containerStatuses?.[0]?.ready)).toEqual([]);
+  node.exec = () => Promise.resolve(1);
+  await node.clock.advance(4_000);
+  expect(node.condition("Ready")).toBe("False");
+});

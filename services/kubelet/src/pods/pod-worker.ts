@@ -4,6 +4,7 @@ import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keel
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
+  adoptedProbes,
   markedFailed,
   graceSeconds,
   isResizing,
@@ -140,6 +141,7 @@ export class PodWorker implements ExecutorHost {
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
       this.#world.executor.volumes.adopt(this.#pod);
+    this.#memory = adoptedProbes(this.#memory, this.#world.apiPodOf(this.pod) ?? this.pod, this.runtimePod());
     while (!scope.stopped) {
       this.#woken = false;
       const runtime = this.runtimePod();

@@ -60,7 +60,11 @@ export class ProbeRunner {
   async #loop(scope: Scope, target: Target): Promise<void> {
     const { clock } = this.#world;
     const { kind, probe, running } = target;
+    // An adopted container keeps its earlier results.
+    const { ready, started } = this.#memory().probes.get(running.id) ?? {};
+    if (kind === "startup" && started === true) return;
     let state = initialProbeState(kind);
+    if (kind === "readiness" && ready === true) state = { ...state, passing: true };
     const firstMs = running.startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
     await scope.sleep(Math.max(0, firstMs - clock.wallMs()));
     while (!scope.stopped && this.#isRunning(running.id)) {
