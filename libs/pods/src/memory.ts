@@ -69,6 +69,8 @@ export type PodMemory = {
   readonly restarts: ReadonlyMap<string, RestartBackoff>;
   readonly setup: ReadonlyMap<string, SetupFailure>;
   readonly sandbox: SetupFailure | undefined;
+  /** IDs of sandboxes that this kubelet has stopped. One that died by itself still holds its address and host ports. */
+  readonly stoppedSandboxes: ReadonlySet<string>;
   /** Requested stops by container ID, with the pod's grace period in seconds at the time. */
   readonly stopping: ReadonlyMap<string, number>;
   /** Ids of containers that were stopped to be started again. */
@@ -89,6 +91,7 @@ export function newMemory(acceptedMs: number): PodMemory {
     restarts: new Map(),
     setup: new Map(),
     sandbox: undefined,
+    stoppedSandboxes: new Set(),
     stopping: new Map(),
     restarting: new Set(),
     probes: new Map(),
@@ -203,6 +206,12 @@ export function startFailed(
 
 export function sandboxStarted(memory: PodMemory): PodMemory {
   return { ...memory, sandbox: undefined };
+}
+
+/** Also forgets the sandboxes that have been removed. */
+export function sandboxStopped(memory: PodMemory, sandboxId: string, runtime: RuntimePod): PodMemory {
+  const earlier = runtime.sandboxes.map(({ id }) => id).filter((id) => memory.stoppedSandboxes.has(id));
+  return { ...memory, stoppedSandboxes: new Set([...earlier, sandboxId]) };
 }
 
 export function sandboxFailed(

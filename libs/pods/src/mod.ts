@@ -49,6 +49,7 @@ export {
   pullStarted,
   sandboxFailed,
   sandboxStarted,
+  sandboxStopped,
   settled,
   startFailed,
   stopRequested,

@@ -207,7 +207,7 @@ const rows: readonly Row[] = [
   {
     what: "a lost sandbox is replaced, with its containers",
     runtime: runtime([{ ...sandbox, ready: false }], [dead(137)]),
-    does: ["run-sandbox 1"],
+    does: ["stop-sandbox s0", "run-sandbox 1"],
   },
   {
     what: "containers of a lost sandbox are stopped first",
@@ -218,7 +218,7 @@ const rows: readonly Row[] = [
     what: "and are on their way back, not at their end",
     runtime: runtime([{ ...sandbox, ready: false }], [dead(0, { attempt: 1 })]),
     memory: stopRequested(restarted, "c0", { podGraceSeconds: 30, restarts: true }),
-    does: ["run-sandbox 1"],
+    does: ["stop-sandbox s0", "run-sandbox 1"],
     phase: "Running",
     shows: "ContainerCreating",
   },

@@ -127,13 +127,15 @@ function planEnd(input: PlanInput, why: string): PodPlan {
   const { runtime, memory } = input;
   const ending = stopAll(runtime, memory, endingOf(input));
   if (ending !== undefined) return { actions: ending, wakeAtMs: undefined, finished: false, why };
-  const sandboxes = runtime.sandboxes.filter(({ ready }) => ready);
-  return {
-    actions: sandboxes.map(({ id }) => ({ kind: "stop-sandbox", sandboxId: id })),
-    wakeAtMs: undefined,
-    finished: sandboxes.length === 0,
-    why,
-  };
+  const actions = stopSandboxes(input);
+  return { actions, wakeAtMs: undefined, finished: actions.length === 0, why };
+}
+
+/** Includes dead sandboxes, whose network is released only by a stop. */
+function stopSandboxes({ runtime, memory }: PlanInput): readonly PodAction[] {
+  return runtime.sandboxes
+    .filter(({ id, ready }) => ready || !memory.stoppedSandboxes.has(id))
+    .map(({ id }) => ({ kind: "stop-sandbox", sandboxId: id }));
 }
 
 type Ending = {
@@ -239,7 +241,7 @@ function planSandbox(input: PlanInput): PodPlan {
     return { actions: [], wakeAtMs: retryAtMs, finished: false, why: "the sandbox could not be set up; waiting" };
   const attempt = (runtime.sandboxes[0]?.attempt ?? -1) + 1;
   return {
-    actions: [{ kind: "run-sandbox", attempt }],
+    actions: [...stopSandboxes(input), { kind: "run-sandbox", attempt }],
     wakeAtMs: undefined,
     finished: false,
     why: "the pod has no sandbox",

@@ -1,6 +1,6 @@
 // Executes a pod plan's actions through CRI. Each action records its result in the worker's memory and as Events. Pulls
 // and stops are slow, so they run in the background and wake the worker when they finish.
-import { pullStarted, type PodAction } from "@keelson/pods";
+import { pullStarted, sandboxStopped, type PodAction } from "@keelson/pods";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { pullImage } from "./steps/pull-image.ts";
 import { resizeContainer } from "./steps/resize-container.ts";
@@ -14,7 +14,8 @@ export async function executeAction(world: ExecutorWorld, host: ExecutorHost, ac
     case "run-sandbox":
       return await runSandbox(world, host, action.attempt);
     case "stop-sandbox":
-      return await world.runtime.stopSandbox(action.sandboxId);
+      await world.runtime.stopSandbox(action.sandboxId);
+      return host.setMemory(sandboxStopped(host.memory(), action.sandboxId, host.runtimePod()));
     case "remove-sandbox":
       return await world.runtime.removeSandbox(action.sandboxId);
     case "remove-container":

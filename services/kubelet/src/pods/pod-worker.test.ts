@@ -105,3 +105,14 @@ test("a kubelet restart keeps probe results, until the probes say otherwise", as
   await node.clock.advance(4_000);
   expect(node.condition("Ready")).toBe("False");
 });
+
+test.each([
+  ["Always", ["stop s0", "run s1", "start main-1"]],
+  ["Never", ["stop s0"]],
+])("a sandbox that died is stopped once, with restartPolicy %s", async (restartPolicy, history) => {
+  const node = await nodeWith({ restartPolicy }).start();
+  node.sandboxes = node.sandboxes.map((sandbox) => ({ ...sandbox, ready: false }));
+  await node.crash("main");
+  await node.update({});
+  expect(node.history.slice(2)).toEqual(history);
+});
