@@ -32,6 +32,7 @@ export { LogLines, TailFinder } from "./logs/log-lines.ts";
 export type { LogOptions, LogOptionsResult } from "./logs/log-options.ts";
 export { parseLogOptions } from "./logs/log-options.ts";
 export { LogTail } from "./logs/log-tail.ts";
+export { previousAttempt } from "./logs/previous-run.ts";
 export type { ImageState, PodMemory, ProbeView, SetupFailure, Verdict } from "./memory.ts";
 export {
   markedFailed,

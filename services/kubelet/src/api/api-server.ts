@@ -20,6 +20,7 @@ import {
   newestContainer,
   parseLogOptions,
   podLogDirectory,
+  previousAttempt,
   resourceMetrics,
   statsSummary,
   type RuntimePod,
@@ -152,16 +153,16 @@ async function logs(
 ): Promise<void> {
   const pod = podNamed(options, namespace, name);
   const uid = pod?.metadata?.uid;
-  if (uid === undefined) return fail(response, 404, "NotFound", `pod "${name}" not found`);
+  if (pod === undefined || uid === undefined) return fail(response, 404, "NotFound", `pod "${name}" not found`);
   const parsed = parseLogOptions(queryOf(request.query), options.clock.wallMs());
   if (!parsed.ok) return fail(response, 400, "BadRequest", parsed.problem);
   const newest = newestContainer(options.runtimePod(uid), container);
-  const attempt = (newest?.attempt ?? 0) - (parsed.options.previous ? 1 : 0);
-  if (parsed.options.previous && (newest === undefined || attempt < 0)) {
+  const attempt = parsed.options.previous ? newest && previousAttempt(pod, newest) : (newest?.attempt ?? 0);
+  if (attempt === undefined) {
     return fail(response, 400, "BadRequest", `previous terminated container "${container}" in pod "${name}" not found`);
   }
   if (newest === undefined) {
-    const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
+    const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
     const reason = statuses.find((status) => status.name === container)?.state?.waiting?.reason ?? "ContainerCreating";
     return fail(
       response,
