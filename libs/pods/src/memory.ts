@@ -1,5 +1,6 @@
 // A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
 // results. It is plain data with one function per transition. Losing it in a kubelet restart only resets the backoffs.
+import type { Container, Pod } from "@keelson/api";
 import {
   crashBackoffResetMs,
   crashBackoffMaxMs,
@@ -9,6 +10,7 @@ import {
   setupRetryMaxMs,
   setupRetryMinMs,
 } from "./limits.ts";
+import { initContainers, mainContainers } from "./pod-spec.ts";
 import type { RuntimePod } from "./runtime-view.ts";
 
 /** `image` is the name that the container's spec had. */
@@ -161,6 +163,18 @@ export function containerStarted(
   const forgotten = before === undefined || replacedFinishedMs - before.finishedMs > crashBackoffResetMs;
   const delayMs = forgotten ? crashBackoffMinMs : Math.min(crashBackoffMaxMs, before.delayMs * 2);
   return { ...next, restarts: set(memory.restarts, container, { delayMs, finishedMs: replacedFinishedMs }) };
+}
+
+/** Drops the backoffs of containers whose image has changed, since the new image has not failed yet. */
+export function specUpdated(memory: PodMemory, before: Pod, after: Pod): PodMemory {
+  const all = (pod: Pod): readonly Container[] => [...initContainers(pod), ...mainContainers(pod)];
+  const earlier = all(before);
+  return all(after)
+    .filter(({ image }, i) => image !== earlier[i]?.image)
+    .reduce(
+      (known, { name }) => ({ ...known, restarts: without(known.restarts, name), setup: without(known.setup, name) }),
+      memory,
+    );
 }
 
 type Run = { readonly id: string; readonly name: string };

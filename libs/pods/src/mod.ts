@@ -52,6 +52,7 @@ export {
   sandboxStarted,
   sandboxStopped,
   settled,
+  specUpdated,
   startFailed,
   stopRequested,
   stopFailed,

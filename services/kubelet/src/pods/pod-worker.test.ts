@@ -116,3 +116,13 @@ test.each([
   await node.update({});
   expect(node.history.slice(2)).toEqual(history);
 });
+
+test("a new image does not wait out the old one's backoff", async () => {
+  const node = await nodeWith({}).start();
+  await node.crash("main");
+  await node.crash("main");
+  await node.update({ spec: { containers: [{ ...main }] } });
+  expect(node.history.at(-1)).toBe("start main-1");
+  await node.update({ spec: { containers: [{ ...main, image: "web:2" }] } });
+  expect(node.history.at(-1)).toBe("start main-2");
+});

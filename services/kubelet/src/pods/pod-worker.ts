@@ -18,6 +18,7 @@ import {
   resizeVerdict,
   sandboxStarted,
   settled,
+  specUpdated,
   waitsChangeMs,
   type PodAction,
   type PodMemory,
@@ -89,6 +90,7 @@ export class PodWorker implements ExecutorHost {
     this.#pod = pod;
     if (pod === undefined) this.#writer.gone();
     else {
+      this.#memory = specUpdated(this.#memory, this.#lastPod ?? pod, pod);
       this.#lastPod = pod;
       this.#world.executor.volumes.changed(pod);
     }
