@@ -8,7 +8,7 @@ type Place = VolumeSetup & { readonly kind: "path" };
 export async function setupOfClaim(
   { client }: { readonly client: ApiClient },
   pod: Pod,
-  { name, ephemeral }: VolumeSetup & { readonly kind: "claim" },
+  { name, ephemeral, isInUse }: VolumeSetup & { readonly kind: "claim"; readonly isInUse: boolean },
 ): Promise<Place | string> {
   const namespace = pod.metadata?.namespace ?? "";
   const refuse = (why: string): string => `error processing PVC ${namespace}/${name}: ${why}`;
@@ -22,7 +22,8 @@ export async function setupOfClaim(
     return refuse(
       `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata?.name} (pod is not owner)`,
     );
-  if (metadata.deletionTimestamp !== undefined) return refuse("PVC is being deleted");
+  // The claim's protection finalizer keeps it for as long as a pod that uses it exists.
+  if (metadata.deletionTimestamp !== undefined && !isInUse) return refuse("PVC is being deleted");
   const volumeName = spec?.volumeName ?? "";
   if (status?.phase !== "Bound" || volumeName === "") return refuse("PVC is not bound");
   const volume = await client.get<PersistentVolume>(resources.persistentvolumes, volumeName);

@@ -233,3 +233,22 @@ test("a pod that waits for its claim starts soon after it is bound", async () =>
   expect(await machine.files.look("/var/data")).toBeDefined();
   await scope.stop();
 });
+
+test("a claim that is being deleted serves a pod that has run, but no new pod", async () => {
+  const { api, machine, start } = await setUp();
+  const metadata = { name: "mine", namespace: "shop", finalizers: ["kubernetes.io/pvc-protection"] };
+  await api.create(resources.persistentvolumeclaims, { metadata, spec: { volumeName: "pv" } });
+  const bound = { status: { phase: "Bound" } };
+  await api.patch(resources.persistentvolumeclaims, "shop/mine", bound, { type: "merge", subresource: "status" });
+  const claim = await api.get(resources.persistentvolumeclaims, "shop/mine");
+  const spec = { local: { path: "/var/data" }, claimRef: { uid: claim.ok ? claim.object.metadata?.uid : undefined } };
+  await api.create(resources.persistentvolumes, { metadata: { name: "pv" }, spec });
+  await machine.files.makeDirectory("/var/data", 0o755);
+  await api.delete(resources.persistentvolumeclaims, "shop/mine");
+  const { volumes, scope } = start();
+  const pod = podWith([{ name: "data", persistentVolumeClaim: { claimName: "mine" } }]);
+  expect((await volumes.prepare(pod))?.message).toContain("PVC is being deleted");
+  const ran = { name: "main", containerID: "containerd://1", image: "", imageID: "", ready: false, restartCount: 0 };
+  expect(await volumes.prepare({ ...pod, status: { containerStatuses: [ran] } })).toBeUndefined();
+  await scope.stop();
+});

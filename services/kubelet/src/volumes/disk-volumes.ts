@@ -229,7 +229,8 @@ export class DiskVolumes implements PodVolumes {
         case "path":
           return await this.#usePath(known, volume, setup);
         case "claim": {
-          const place = await setupOfClaim(this.#world, pod, setup);
+          const isInUse = known.places.has(volume.name) || hasRun(pod);
+          const place = await setupOfClaim(this.#world, pod, { ...setup, isInUse });
           return typeof place === "string" ? place : await this.#usePath(known, volume, place);
         }
       }
@@ -342,4 +343,10 @@ export class DiskVolumes implements PodVolumes {
 
 function uidOf(pod: Pod): string {
   return pod.metadata?.uid ?? "";
+}
+
+/** Whether a container of the pod has been created, possibly before the node restarted. */
+function hasRun({ status }: Pod): boolean {
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  return statuses.some(({ containerID = "" }) => containerID !== "");
 }
