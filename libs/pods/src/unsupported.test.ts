@@ -12,10 +12,8 @@ test.each<[Partial<PodSpec>, string | undefined]>([
   [{ hostUsers: false }, "spec.hostUsers: false"],
   [{ os: { name: "windows" } }, "spec.os.name: windows"],
   [{ resourceClaims: [{ name: "card" }] }, "spec.resourceClaims"],
-  [
-    { containers: [container, { ...container, securityContext: { windowsOptions: {} } }] },
-    "spec.containers[1].securityContext.windowsOptions",
-  ],
+  [{ securityContext: { windowsOptions: { runAsUserName: "ContainerUser" } } }, undefined],
+  [{ containers: [{ ...container, securityContext: { windowsOptions: { hostProcess: false } } }] }, undefined],
   [
     { containers: [{ ...container, env: [{ name: "A", valueFrom: { fileKeyRef: file } }] }] },
     "spec.containers[0].env[0].valueFrom.fileKeyRef",

@@ -1,5 +1,5 @@
 // Pod fields that the kubelet does not support. A pod that sets one is rejected with the field's name, rather than run
-// without it.
+// without it. `windowsOptions` are not among them: by definition they apply only on Windows nodes.
 import type { Container, Pod } from "@keelson/api";
 import { initContainers, mainContainers } from "./pod-spec.ts";
 
@@ -16,7 +16,6 @@ function unsupportedField(pod: Pod): string | undefined {
   if (resourceClaims.length > 0) return "spec.resourceClaims";
   if (securityContext?.supplementalGroupsPolicy === "Strict")
     return "spec.securityContext.supplementalGroupsPolicy: Strict";
-  if (securityContext?.windowsOptions !== undefined) return "spec.securityContext.windowsOptions";
   const lists = { containers: mainContainers(pod), initContainers: initContainers(pod) };
   for (const [list, containers] of Object.entries(lists))
     for (const [index, container] of containers.entries()) {
@@ -26,8 +25,7 @@ function unsupportedField(pod: Pod): string | undefined {
   return undefined;
 }
 
-function unsupportedInContainer({ env = [], restartPolicyRules = [], securityContext }: Container): string | undefined {
-  if (securityContext?.windowsOptions !== undefined) return "securityContext.windowsOptions";
+function unsupportedInContainer({ env = [], restartPolicyRules = [] }: Container): string | undefined {
   const variable = env.findIndex(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined);
   if (variable >= 0) return `env[${variable}].valueFrom.fileKeyRef`;
   const rule = restartPolicyRules.findIndex(({ action }) => action !== "Restart");
