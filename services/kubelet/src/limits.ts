@@ -29,6 +29,8 @@ export const imagesEveryMs = 300_000;
 export const imageAgeMinMs = 120_000;
 /** Interval between checks for logs to rotate. */
 export const logsEveryMs = 10_000;
+/** Interval between checks for containers whose log link must be made or removed. */
+export const logLinksEveryMs = 500;
 /** Maximum number of parallel image pulls. */
 export const parallelPullsMax = 8;
 /** Pods that do runtime work at the same time. */

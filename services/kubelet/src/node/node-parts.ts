@@ -28,6 +28,7 @@ import { simulatedUsage } from "../stats/simulated-usage.ts";
 import { UsageMeter } from "../stats/usage-meter.ts";
 import { ImageCollector } from "../upkeep/image-collector.ts";
 import { removePodCgroups } from "../upkeep/pod-cgroups.ts";
+import { keepLogLinks } from "../upkeep/log-links.ts";
 import { rotateLogs } from "../upkeep/log-rotation.ts";
 import { NodePressure, type Pressure } from "../upkeep/node-pressure.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
@@ -189,6 +190,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
         cache.uids().includes(uid) || world.pods().some(({ metadata }) => metadata?.uid === uid);
       scope.run("pod cgroups", (own) => removePodCgroups({ ...world, root: config.cgroupRoot, isKnown }, own));
       const rotation = { runtime, files, clock, logger, logRoot: config.podLogsDir, ...config.containerLogs };
+      scope.run("log links", (own) => keepLogLinks({ ...rotation, pods: runtimePods }, own));
       scope.run("log rotation", (own) => rotateLogs({ ...rotation, pods: runtimePods }, own));
     },
   };
