@@ -135,4 +135,6 @@ export type { ContainerUsage, NodeUsage, FilesystemUsage, Usage, UsageReport } f
 export type { PressureSignal, Shortage, Thresholds } from "./pressure/thresholds.ts";
 export { defaultThresholds, parseThresholds, shortages } from "./pressure/thresholds.ts";
 export { requested, rankForEviction } from "./pressure/eviction-order.ts";
+export type { StorageUsage } from "./pressure/storage-limits.ts";
+export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
 export * from "./deprecated.ts";

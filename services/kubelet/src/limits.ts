@@ -22,6 +22,8 @@ export const manifestBytesMax = 1024 * 1024;
 export const usageFreshMs = 5_000;
 /** Interval between checks of the eviction thresholds. */
 export const pressureEveryMs = 10_000;
+/** Timeout for measuring one pod's logs and emptyDir volumes. */
+export const diskUsageTimeoutMs = 120_000;
 /** How long a pressure condition persists after its threshold was last crossed. */
 export const pressureHoldMs = 300_000;
 /** Interval of image garbage collection, and the minimum age of a collected image. */

@@ -9,24 +9,25 @@ const criticalPriority = 2_000_000_000;
 
 export type Resource = "memory" | "ephemeral-storage";
 
+export function isEvictable(pod: Pod): boolean {
+  return !isStatic(pod) && (pod.spec?.priority ?? 0) < criticalPriority;
+}
+
 /** Pods in eviction order. */
 export function rankForEviction(
   pods: readonly Pod[],
   usage: readonly ContainerUsage[],
   resource: Resource,
 ): readonly Pod[] {
-  const ranked = pods
-    .filter((pod) => !isStatic(pod) && (pod.spec?.priority ?? 0) < criticalPriority)
-    .map((pod) => {
-      const used = usage
-        .filter((container) => container.pod.uid === pod.metadata?.uid)
-        .reduce(
-          (total, { workingSetBytes, writtenBytes }) =>
-            total + (resource === "memory" ? workingSetBytes : writtenBytes),
-          0,
-        );
-      return { pod, beyond: used - requested(pod, resource), priority: pod.spec?.priority ?? 0 };
-    });
+  const ranked = pods.filter(isEvictable).map((pod) => {
+    const used = usage
+      .filter((container) => container.pod.uid === pod.metadata?.uid)
+      .reduce(
+        (total, { workingSetBytes, writtenBytes }) => total + (resource === "memory" ? workingSetBytes : writtenBytes),
+        0,
+      );
+    return { pod, beyond: used - requested(pod, resource), priority: pod.spec?.priority ?? 0 };
+  });
   return ranked
     .sort((a, b) => Number(b.beyond > 0) - Number(a.beyond > 0) || a.priority - b.priority || b.beyond - a.beyond)
     .map(({ pod }) => pod);

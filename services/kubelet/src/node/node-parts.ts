@@ -31,6 +31,7 @@ import { removePodCgroups } from "../upkeep/pod-cgroups.ts";
 import { keepLogLinks } from "../upkeep/log-links.ts";
 import { rotateLogs } from "../upkeep/log-rotation.ts";
 import { NodePressure, type Pressure } from "../upkeep/node-pressure.ts";
+import { enforceStorageLimits } from "../upkeep/storage-limits.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import { DiskVolumes } from "../volumes/disk-volumes.ts";
 import { followLocalVolumes } from "../volumes/local-volumes.ts";
@@ -184,6 +185,8 @@ export function realNode(world: RealNodeWorld): NodeParts {
     sharesMachine: false,
     start: (scope) => {
       scope.run("node pressure", (own) => pressure.follow(own));
+      const storage = { ...world, meter, logger, rootDir: config.rootDir, logRoot: config.podLogsDir };
+      scope.run("storage limits", (own) => enforceStorageLimits(storage, own));
       scope.run("local volumes", (own) => followLocalVolumes({ ...world, logger, directory: localVolumes }, own));
       scope.run("image collector", (own) => collector.follow(own));
       const isKnown = (uid: string) =>
