@@ -314,7 +314,7 @@ class Kubelet implements KubeletService {
       machine: this.#world.machine,
       health: this.#health,
       podsMax,
-      capacity,
+      capacity: { ...(await this.#parts?.capacity()), ...capacity },
       labels,
       taints,
       podCidr,

@@ -38,6 +38,7 @@ import { followLocalVolumes } from "../volumes/local-volumes.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
 import { createSimulatedVolumes } from "../volumes/simulated-volumes.ts";
 import { nodeDns } from "./node-dns.ts";
+import { storageCapacity } from "./storage-capacity.ts";
 
 export type NodeParts = {
   readonly volumes: PodVolumes;
@@ -52,6 +53,8 @@ export type NodeParts = {
   readonly services: () => Promise<readonly Service[]>;
   /** The node's current DNS settings. */
   readonly nodeDns: () => Promise<DnsSettings>;
+  /** Measured capacity beyond CPU and memory. */
+  readonly capacity: () => Promise<Readonly<Record<string, string>>>;
   readonly pressure: () => Pressure;
   readonly usage: () => Promise<UsageReport>;
   /** Several nodes run on this machine, so they must not use the fixed per-node ports. */
@@ -85,6 +88,7 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
     lastClients: () => Promise.resolve(),
     services: () => Promise.resolve([]),
     nodeDns: () => Promise.resolve(noDns),
+    capacity: () => Promise.resolve({}),
     pressure: () => ({ memory: false, disk: false }),
     usage: () => meter.measure(),
     sharesMachine: true,
@@ -180,6 +184,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
       return services.list();
     },
     nodeDns: () => nodeDns(files, config.resolvConf),
+    capacity: storageCapacity(files, config.rootDir, logger),
     pressure: () => pressure.now,
     usage: () => meter.measure(),
     sharesMachine: false,
