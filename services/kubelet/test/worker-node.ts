@@ -1,6 +1,6 @@
 // Runs one pod's worker on virtual time, against an in-memory runtime and an API that stores the pod's status.
 import type { Pod, PodSpec, PodStatus } from "@keelson/api";
-import type { Init } from "@keelson/base";
+import type { Clock, Telemetry } from "@keelson/ports";
 import {
   containerHashAnnotation,
   noDns,
@@ -10,16 +10,16 @@ import {
   type RuntimeSandbox,
 } from "@keelson/pods";
 import { createScope } from "@keelson/process";
-import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import type { criv1 } from "@keelson/wire";
 import { noCgroups } from "../src/cgroups/contract.ts";
 import { PodWorker, type WorkerWorld } from "../src/pods/pod-worker.ts";
 import { Semaphore } from "../src/pods/semaphore.ts";
 
+type TestClock = Clock & { advance(ms: number): Promise<unknown> };
+
 export class WorkerNode {
-  readonly clock = createVirtualClock(async () => {
-    for (let i = 0; i < 3; i++) await new Promise<void>((resolve) => setImmediate(resolve));
-  });
+  readonly clock: TestClock;
+  readonly #telemetry: Telemetry;
   /** The pod in the API. */
   pod: Pod;
   sandboxes: readonly RuntimeSandbox[] = [];
@@ -29,12 +29,14 @@ export class WorkerNode {
   exec: (command: string) => Promise<number> = () => Promise.resolve(0);
   /** Sandbox starts and stops, and container starts, in order. */
   readonly history: string[] = [];
-  readonly configs: Init<criv1.ContainerConfig>[] = [];
+  readonly configs: criv1.ContainerConfig[] = [];
   readonly statuses: PodStatus[] = [];
   #worker: PodWorker | undefined;
   #stop: (() => Promise<void>) | undefined;
 
-  constructor(spec: PodSpec) {
+  constructor(spec: PodSpec, world: { readonly clock: TestClock; readonly telemetry: Telemetry }) {
+    this.clock = world.clock;
+    this.#telemetry = world.telemetry;
     this.pod = { metadata: { name: "p", namespace: "d", uid: "u" }, spec };
   }
 
@@ -83,7 +85,7 @@ export class WorkerNode {
     return {
       imageRef: (image: string) => image,
       imageUser: () => this.imageUser,
-      runSandbox: ({ metadata }: Init<criv1.PodSandboxConfig>) => {
+      runSandbox: ({ metadata }: criv1.PodSandboxConfig) => {
         const attempt = metadata?.attempt ?? 0;
         this.sandboxes = [{ id: `s${attempt}`, attempt, ready: true, createdMs: 0, ips: [] }, ...this.sandboxes];
         this.history.push(`run s${attempt}`);
@@ -93,11 +95,11 @@ export class WorkerNode {
         this.history.push(`stop ${id}`);
       },
       removeSandbox: (id: string) => (this.sandboxes = this.sandboxes.filter((one) => one.id !== id)),
-      createContainer: (sandboxId: string, config: Init<criv1.ContainerConfig>) => {
+      createContainer: (sandboxId: string, config: criv1.ContainerConfig) => {
         const { name = "", attempt = 0 } = config.metadata ?? {};
         const created: RuntimeContainer = {
           id: `${name}-${attempt}`, sandboxId, name, attempt, phase: "created", createdMs: 0, startedMs: 0, finishedMs: 0,
-          exitCode: 0, reason: "", message: "", image: "", imageId: "", specHash: config.annotations?.[containerHashAnnotation] ?? "",
+          exitCode: 0, reason: "", message: "", image: "", imageId: "", specHash: config.annotations[containerHashAnnotation] ?? "",
         }; // prettier-ignore
         this.containers = [created, ...this.containers];
         this.configs.push(config);
@@ -135,7 +137,7 @@ export class WorkerNode {
         patch: (_type: unknown, _key: string, patch: { status: PodStatus }) => this.#patchStatus(patch.status),
       },
       clock: this.clock,
-      telemetry: silentTelemetry,
+      telemetry: this.#telemetry,
       events: { record: nothing },
       scope,
       volumes: {

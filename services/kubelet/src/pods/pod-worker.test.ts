@@ -1,11 +1,18 @@
 // Tests what a pod's worker starts and reports over time. Virtual time.
 import type { Container, PodSpec } from "@keelson/api";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { expect, test } from "vitest";
 import { WorkerNode } from "../../test/worker-node.ts";
 
 const main: Container = { name: "main", image: "web:1" };
 const sidecar: Container = { name: "side", image: "proxy:1", restartPolicy: "Always" };
-const nodeWith = (spec: Partial<PodSpec>): WorkerNode => new WorkerNode({ containers: [main], ...spec });
+
+function nodeWith(spec: Partial<PodSpec>): WorkerNode {
+  const clock = createVirtualClock(async () => {
+    for (let i = 0; i < 3; i++) await new Promise<void>((resolve) => setImmediate(resolve));
+  });
+  return new WorkerNode({ containers: [main], ...spec }, { clock, telemetry: silentTelemetry });
+}
 
 test.each<Partial<PodSpec>>([
   { securityContext: { runAsNonRoot: true, runAsUser: 0 } },
