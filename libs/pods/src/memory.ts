@@ -1,5 +1,5 @@
 // A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
-// results. It is plain data with one function per transition. Losing it in a kubelet restart only resets the backoffs.
+// results. It is plain data with one function per transition. A kubelet restart loses it, which resets the backoffs.
 import type { Container, Pod } from "@keelson/api";
 import {
   crashBackoffResetMs,
