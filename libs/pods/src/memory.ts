@@ -1,5 +1,6 @@
 // A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
-// results. It is plain data with one function per transition. Losing it in a kubelet restart only resets the backoffs.
+// results. It is plain data with one function per transition. A kubelet restart loses it, which resets the backoffs.
+import type { Container, Pod } from "@keelson/api";
 import {
   crashBackoffResetMs,
   crashBackoffMaxMs,
@@ -9,6 +10,7 @@ import {
   setupRetryMaxMs,
   setupRetryMinMs,
 } from "./limits.ts";
+import { initContainers, mainContainers } from "./pod-spec.ts";
 import type { RuntimePod } from "./runtime-view.ts";
 
 /** `image` is the name that the container's spec had. */
@@ -58,6 +60,8 @@ export type Verdict = {
   readonly isDisruption?: boolean;
 };
 
+export type PostStartState = "running" | "failed";
+
 export type PodMemory = {
   readonly verdict: Verdict | undefined;
   /** When this kubelet accepted the pod. */
@@ -67,12 +71,16 @@ export type PodMemory = {
   readonly restarts: ReadonlyMap<string, RestartBackoff>;
   readonly setup: ReadonlyMap<string, SetupFailure>;
   readonly sandbox: SetupFailure | undefined;
+  /** IDs of sandboxes that this kubelet has stopped. One that died by itself still holds its address and host ports. */
+  readonly stoppedSandboxes: ReadonlySet<string>;
   /** Requested stops by container ID, with the pod's grace period in seconds at the time. */
   readonly stopping: ReadonlyMap<string, number>;
   /** Ids of containers that were stopped to be started again. */
   readonly restarting: ReadonlySet<string>;
   /** By container id. */
   readonly probes: ReadonlyMap<string, ProbeView>;
+  /** The postStart hook of a container's latest run, by container name, until it has succeeded. */
+  readonly postStarts: ReadonlyMap<string, { readonly containerId: string; readonly state: PostStartState }>;
   /** Serialized requests and limits of containers resized since their creation, by container ID. */
   readonly resized: ReadonlyMap<string, string>;
 };
@@ -85,9 +93,11 @@ export function newMemory(acceptedMs: number): PodMemory {
     restarts: new Map(),
     setup: new Map(),
     sandbox: undefined,
+    stoppedSandboxes: new Set(),
     stopping: new Map(),
     restarting: new Set(),
     probes: new Map(),
+    postStarts: new Map(),
     resized: new Map(),
   };
 }
@@ -155,6 +165,36 @@ export function containerStarted(
   return { ...next, restarts: set(memory.restarts, container, { delayMs, finishedMs: replacedFinishedMs }) };
 }
 
+/** Drops the backoffs of containers whose image has changed, since the new image has not failed yet. */
+export function specUpdated(memory: PodMemory, before: Pod, after: Pod): PodMemory {
+  const all = (pod: Pod): readonly Container[] => [...initContainers(pod), ...mainContainers(pod)];
+  const earlier = all(before);
+  return all(after)
+    .filter(({ image }, i) => image !== earlier[i]?.image)
+    .reduce(
+      (known, { name }) => ({ ...known, restarts: without(known.restarts, name), setup: without(known.setup, name) }),
+      memory,
+    );
+}
+
+type Run = { readonly id: string; readonly name: string };
+
+/** Undefined if the run has no postStart hook, or the hook has succeeded. */
+export function postStartState(memory: PodMemory, { id, name }: Run): PostStartState | undefined {
+  const hook = memory.postStarts.get(name);
+  return hook?.containerId === id ? hook.state : undefined;
+}
+
+export function postStartBegan(memory: PodMemory, { id, name }: Run): PodMemory {
+  return { ...memory, postStarts: set(memory.postStarts, name, { containerId: id, state: "running" }) };
+}
+
+export function postStartEnded(memory: PodMemory, run: Run, outcome: "succeeded" | "failed"): PodMemory {
+  if (postStartState(memory, run) === undefined) return memory; // the container has been restarted since
+  if (outcome === "succeeded") return { ...memory, postStarts: without(memory.postStarts, run.name) };
+  return { ...memory, postStarts: set(memory.postStarts, run.name, { containerId: run.id, state: "failed" }) };
+}
+
 export function containerFailed(
   memory: PodMemory,
   container: string,
@@ -180,6 +220,12 @@ export function startFailed(
 
 export function sandboxStarted(memory: PodMemory): PodMemory {
   return { ...memory, sandbox: undefined };
+}
+
+/** Also forgets the sandboxes that have been removed. */
+export function sandboxStopped(memory: PodMemory, sandboxId: string, runtime: RuntimePod): PodMemory {
+  const earlier = runtime.sandboxes.map(({ id }) => id).filter((id) => memory.stoppedSandboxes.has(id));
+  return { ...memory, stoppedSandboxes: new Set([...earlier, sandboxId]) };
 }
 
 export function sandboxFailed(

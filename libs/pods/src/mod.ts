@@ -27,10 +27,12 @@ export { registryCredentials } from "./config/registry-credentials.ts";
 export type { ContainerConfigInput, SandboxConfigInput } from "./config/runtime-config.ts";
 export { containerConfig, linuxResources, sandboxConfig } from "./config/runtime-config.ts";
 export { serviceVariables } from "./config/service-variables.ts";
+export { sysctlPatternProblem, sysctlVerdict } from "./config/sysctls.ts";
 export { LogLines, TailFinder } from "./logs/log-lines.ts";
 export type { LogOptions, LogOptionsResult } from "./logs/log-options.ts";
 export { parseLogOptions } from "./logs/log-options.ts";
 export { LogTail } from "./logs/log-tail.ts";
+export { previousAttempt } from "./logs/previous-run.ts";
 export type { ImageState, PodMemory, ProbeView, SetupFailure, Verdict } from "./memory.ts";
 export {
   markedFailed,
@@ -39,13 +41,18 @@ export {
   containerStarted,
   newMemory,
   podRejected,
+  postStartBegan,
+  postStartEnded,
+  postStartState,
   probed,
   pullDone,
   pullFailed,
   pullStarted,
   sandboxFailed,
   sandboxStarted,
+  sandboxStopped,
   settled,
+  specUpdated,
   startFailed,
   stopRequested,
   stopFailed,
@@ -54,6 +61,7 @@ export type { Machine, NodeDescription, RuntimeHealth } from "./node/node-object
 export { newNode, nodeAnnotations, nodeLabels, nodeStatus, statusDiffers, statusPatch } from "./node/node-object.ts";
 export type { PlanInput, PodAction, PodPlan } from "./plan/plan-pod.ts";
 export { planPod, planRemoval, startMs } from "./plan/plan-pod.ts";
+export { adoptedProbes } from "./probe/adopted-probes.ts";
 export type { ProbeKind, ProbeState } from "./probe/probe-state.ts";
 export { afterProbe, initialProbeState, probePort, probesOf, wantsRestart } from "./probe/probe-state.ts";
 export {
@@ -127,4 +135,6 @@ export type { ContainerUsage, NodeUsage, FilesystemUsage, Usage, UsageReport } f
 export type { PressureSignal, Shortage, Thresholds } from "./pressure/thresholds.ts";
 export { defaultThresholds, parseThresholds, shortages } from "./pressure/thresholds.ts";
 export { requested, rankForEviction } from "./pressure/eviction-order.ts";
+export type { StorageUsage } from "./pressure/storage-limits.ts";
+export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
 export * from "./deprecated.ts";

@@ -22,6 +22,8 @@ export const manifestBytesMax = 1024 * 1024;
 export const usageFreshMs = 5_000;
 /** Interval between checks of the eviction thresholds. */
 export const pressureEveryMs = 10_000;
+/** Timeout for measuring one pod's logs and emptyDir volumes. */
+export const diskUsageTimeoutMs = 120_000;
 /** How long a pressure condition persists after its threshold was last crossed. */
 export const pressureHoldMs = 300_000;
 /** Interval of image garbage collection, and the minimum age of a collected image. */
@@ -29,6 +31,8 @@ export const imagesEveryMs = 300_000;
 export const imageAgeMinMs = 120_000;
 /** Interval between checks for logs to rotate. */
 export const logsEveryMs = 10_000;
+/** Interval between checks for containers whose log link must be made or removed. */
+export const logLinksEveryMs = 500;
 /** Maximum number of parallel image pulls. */
 export const parallelPullsMax = 8;
 /** Pods that do runtime work at the same time. */
@@ -65,10 +69,8 @@ export const transitionalStatusMs = 250;
 export const nodeImagesMax = 50;
 /** Minimum grace period after the preStop hook, however long that took. */
 export const graceMinSeconds = 2;
-/** A postStart hook that takes longer has failed. */
-export const hookTimeoutMs = 120_000;
-/** Attempts to stop a container whose postStart hook failed. */
-export const stopAttemptsMax = 5;
+/** A postStart hook that takes longer has failed. Upstream has no limit; this one only ends calls that hang. */
+export const hookTimeoutMs = 86_400_000;
 /** Retry interval after a failed read of a ConfigMap or Secret. */
 export const objectRetryMs = 2_000;
 /** Retry interval after a failed update of a volume's files. */

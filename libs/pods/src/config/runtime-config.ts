@@ -10,6 +10,7 @@ import { resourcesText } from "../resources/resize.ts";
 import { cgroupParent, type Cgroups } from "./cgroup-parent.ts";
 import { noDns, podDns, type DnsSettings, type PodDnsInput } from "./pod-dns.ts";
 import { kernelHostname } from "./pod-hostname.ts";
+import { dottedSysctl } from "./sysctls.ts";
 import { expandReferences } from "./environment.ts";
 import {
   containerHashAnnotation,
@@ -71,7 +72,7 @@ export function sandboxConfig({
         ...seLinuxOf(pod.spec?.securityContext?.seLinuxOptions),
       },
       sysctls: Object.fromEntries(
-        (pod.spec?.securityContext?.sysctls ?? []).map((sysctl) => [sysctl.name, sysctl.value]),
+        (pod.spec?.securityContext?.sysctls ?? []).map((sysctl) => [dottedSysctl(sysctl.name), sysctl.value]),
       ),
     },
   };
@@ -123,6 +124,8 @@ export type ContainerConfigInput = {
   readonly targetId?: string | undefined;
   /** The image's UID, needed if the pod sets only runAsGroup: runtimes reject a group without a user. */
   readonly imageUid?: number | undefined;
+  /** In place of `imageUid`, if the image gives its user by name. */
+  readonly imageUsername?: string | undefined;
 };
 
 export function containerConfig(input: ContainerConfigInput): Init<criv1.ContainerConfig> {
@@ -206,6 +209,7 @@ function securityOf({
   pod,
   container,
   imageUid,
+  imageUsername = "",
   targetId,
 }: ContainerConfigInput): Init<criv1.LinuxContainerSecurityContext> {
   const own = container.securityContext ?? {};
@@ -227,6 +231,7 @@ function securityOf({
       ...(targetId === undefined ? {} : { pid: criv1.NamespaceMode.TARGET, targetId }),
     },
     ...(user === undefined ? {} : { runAsUser: { value: BigInt(user) } }),
+    ...(user === undefined && group !== undefined ? { runAsUsername: imageUsername } : {}),
     ...(group === undefined ? {} : { runAsGroup: { value: BigInt(group) } }),
     supplementalGroups: [
       ...(shared.fsGroup === undefined ? [] : [shared.fsGroup]),

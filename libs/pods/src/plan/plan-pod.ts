@@ -4,7 +4,7 @@
 import type { Container, Pod } from "@keelson/api";
 import { deadContainersKept, resizeRetryMs } from "../limits.ts";
 import { isPermanentlyTerminated } from "../ended.ts";
-import { imageState, setupRetryAtMs, type PodMemory } from "../memory.ts";
+import { imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
 import {
   ephemeralContainers,
   graceSeconds,
@@ -28,6 +28,7 @@ import {
   type RuntimePod,
   type RuntimeSandbox,
 } from "../runtime-view.ts";
+import { holdsLaterContainers } from "./start-order.ts";
 
 export type PodAction =
   | { readonly kind: "run-sandbox"; readonly attempt: number }
@@ -126,13 +127,15 @@ function planEnd(input: PlanInput, why: string): PodPlan {
   const { runtime, memory } = input;
   const ending = stopAll(runtime, memory, endingOf(input));
   if (ending !== undefined) return { actions: ending, wakeAtMs: undefined, finished: false, why };
-  const sandboxes = runtime.sandboxes.filter(({ ready }) => ready);
-  return {
-    actions: sandboxes.map(({ id }) => ({ kind: "stop-sandbox", sandboxId: id })),
-    wakeAtMs: undefined,
-    finished: sandboxes.length === 0,
-    why,
-  };
+  const actions = stopSandboxes(input);
+  return { actions, wakeAtMs: undefined, finished: actions.length === 0, why };
+}
+
+/** Includes dead sandboxes, whose network is released only by a stop. */
+function stopSandboxes({ runtime, memory }: PlanInput): readonly PodAction[] {
+  return runtime.sandboxes
+    .filter(({ id, ready }) => ready || !memory.stoppedSandboxes.has(id))
+    .map(({ id }) => ({ kind: "stop-sandbox", sandboxId: id }));
 }
 
 type Ending = {
@@ -198,7 +201,12 @@ function planRun(input: PlanInput): PodPlan {
   }
   const steps: Step[] = [{ actions: removeDeadContainers(runtime) }];
   const initialized = planInit(input, sandbox, steps);
-  if (initialized) for (const container of mainContainers(pod)) steps.push(planContainer(input, sandbox, container));
+  let isHeld = false;
+  for (const container of initialized ? mainContainers(pod) : []) {
+    const step = planContainer(input, sandbox, container);
+    steps.push(isHeld ? { ...step, actions: step.actions.filter(({ kind }) => kind !== "start") } : step);
+    isHeld ||= holdsLaterContainers(input, container, step.actions);
+  }
   for (const container of ephemeralContainers(pod)) steps.push(planContainer(input, sandbox, container));
   const wakes = steps.flatMap((step) => step.wakeAtMs ?? []).filter((at) => at > nowMs);
   return {
@@ -233,7 +241,7 @@ function planSandbox(input: PlanInput): PodPlan {
     return { actions: [], wakeAtMs: retryAtMs, finished: false, why: "the sandbox could not be set up; waiting" };
   const attempt = (runtime.sandboxes[0]?.attempt ?? -1) + 1;
   return {
-    actions: [{ kind: "run-sandbox", attempt }],
+    actions: [...stopSandboxes(input), { kind: "run-sandbox", attempt }],
     wakeAtMs: undefined,
     finished: false,
     why: "the pod has no sandbox",
@@ -252,6 +260,7 @@ function planInit(input: PlanInput, sandbox: RuntimeSandbox, steps: Step[]): boo
       steps.push(planContainer(input, sandbox, container));
       const started =
         newest?.phase === "running" &&
+        postStartState(memory, newest) === undefined &&
         (container.startupProbe === undefined || memory.probes.get(newest.id)?.started === true);
       if (!started && !mainBegan) return false;
       continue;
@@ -331,6 +340,7 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
   // Restart regardless of the restart policy, since the new definition has not run yet.
   if (running.specHash !== "" && running.specHash !== specHash(container))
     return stop("definition changed", podGraceSeconds, true);
+  if (postStartState(memory, running) === "failed") return stop("failed postStart hook", podGraceSeconds, false);
   const failed = memory.probes.get(running.id)?.failedLiveness;
   if (failed === undefined) {
     const resize = resizeOf(memory, container, running);

@@ -28,14 +28,17 @@ import { simulatedUsage } from "../stats/simulated-usage.ts";
 import { UsageMeter } from "../stats/usage-meter.ts";
 import { ImageCollector } from "../upkeep/image-collector.ts";
 import { removePodCgroups } from "../upkeep/pod-cgroups.ts";
+import { keepLogLinks } from "../upkeep/log-links.ts";
 import { rotateLogs } from "../upkeep/log-rotation.ts";
 import { NodePressure, type Pressure } from "../upkeep/node-pressure.ts";
+import { enforceStorageLimits } from "../upkeep/storage-limits.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import { DiskVolumes } from "../volumes/disk-volumes.ts";
 import { followLocalVolumes } from "../volumes/local-volumes.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
 import { createSimulatedVolumes } from "../volumes/simulated-volumes.ts";
 import { nodeDns } from "./node-dns.ts";
+import { storageCapacity } from "./storage-capacity.ts";
 
 export type NodeParts = {
   readonly volumes: PodVolumes;
@@ -50,6 +53,8 @@ export type NodeParts = {
   readonly services: () => Promise<readonly Service[]>;
   /** The node's current DNS settings. */
   readonly nodeDns: () => Promise<DnsSettings>;
+  /** Measured capacity beyond CPU and memory. */
+  readonly capacity: () => Promise<Readonly<Record<string, string>>>;
   readonly pressure: () => Pressure;
   readonly usage: () => Promise<UsageReport>;
   /** Several nodes run on this machine, so they must not use the fixed per-node ports. */
@@ -83,6 +88,7 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
     lastClients: () => Promise.resolve(),
     services: () => Promise.resolve([]),
     nodeDns: () => Promise.resolve(noDns),
+    capacity: () => Promise.resolve({}),
     pressure: () => ({ memory: false, disk: false }),
     usage: () => meter.measure(),
     sharesMachine: true,
@@ -178,17 +184,21 @@ export function realNode(world: RealNodeWorld): NodeParts {
       return services.list();
     },
     nodeDns: () => nodeDns(files, config.resolvConf),
+    capacity: storageCapacity(files, config.rootDir, logger),
     pressure: () => pressure.now,
     usage: () => meter.measure(),
     sharesMachine: false,
     start: (scope) => {
       scope.run("node pressure", (own) => pressure.follow(own));
+      const storage = { ...world, meter, logger, rootDir: config.rootDir, logRoot: config.podLogsDir };
+      scope.run("storage limits", (own) => enforceStorageLimits(storage, own));
       scope.run("local volumes", (own) => followLocalVolumes({ ...world, logger, directory: localVolumes }, own));
       scope.run("image collector", (own) => collector.follow(own));
       const isKnown = (uid: string) =>
         cache.uids().includes(uid) || world.pods().some(({ metadata }) => metadata?.uid === uid);
       scope.run("pod cgroups", (own) => removePodCgroups({ ...world, root: config.cgroupRoot, isKnown }, own));
       const rotation = { runtime, files, clock, logger, logRoot: config.podLogsDir, ...config.containerLogs };
+      scope.run("log links", (own) => keepLogLinks({ ...rotation, pods: runtimePods }, own));
       scope.run("log rotation", (own) => rotateLogs({ ...rotation, pods: runtimePods }, own));
     },
   };

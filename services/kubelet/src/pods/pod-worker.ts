@@ -4,6 +4,7 @@ import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keel
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
+  adoptedProbes,
   markedFailed,
   graceSeconds,
   isResizing,
@@ -17,6 +18,7 @@ import {
   resizeVerdict,
   sandboxStarted,
   settled,
+  specUpdated,
   waitsChangeMs,
   type PodAction,
   type PodMemory,
@@ -32,7 +34,7 @@ import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
-import { StatusWriter } from "./status-writer.ts";
+import { ownConditions, StatusWriter } from "./status-writer.ts";
 
 export type WorkerWorld = {
   readonly executor: ExecutorWorld;
@@ -88,6 +90,7 @@ export class PodWorker implements ExecutorHost {
     this.#pod = pod;
     if (pod === undefined) this.#writer.gone();
     else {
+      this.#memory = specUpdated(this.#memory, this.#lastPod ?? pod, pod);
       this.#lastPod = pod;
       this.#world.executor.volumes.changed(pod);
     }
@@ -140,6 +143,7 @@ export class PodWorker implements ExecutorHost {
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
       this.#world.executor.volumes.adopt(this.#pod);
+    this.#memory = adoptedProbes(this.#memory, this.#world.apiPodOf(this.pod) ?? this.pod, this.runtimePod());
     while (!scope.stopped) {
       this.#woken = false;
       const runtime = this.runtimePod();
@@ -208,7 +212,8 @@ export class PodWorker implements ExecutorHost {
   #current(pod: Pod): Pod {
     const reported = this.#writer.reported;
     if (reported === undefined) return pod;
-    const own = reported.conditions ?? [];
+    // Other writers' conditions, such as readiness gates, always come from the API.
+    const own = (reported.conditions ?? []).filter(({ type }) => ownConditions.has(type));
     const foreign = (pod.status?.conditions ?? []).filter(
       ({ type }) => !own.some((condition) => condition.type === type),
     );

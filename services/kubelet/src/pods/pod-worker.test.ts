@@ -1,0 +1,135 @@
+// Tests what a pod's worker starts and reports over time. Virtual time.
+import type { Container, PodSpec } from "@keelson/api";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { expect, test } from "vitest";
+import { WorkerNode } from "../../test/worker-node.ts";
+
+const main: Container = { name: "main", image: "web:1" };
+const sidecar: Container = { name: "side", image: "proxy:1", restartPolicy: "Always" };
+
+function nodeWith(spec: Partial<PodSpec>): WorkerNode {
+  const clock = createVirtualClock(async () => {
+    for (let i = 0; i < 3; i++) await new Promise<void>((resolve) => setImmediate(resolve));
+  });
+  return new WorkerNode({ containers: [main], ...spec }, { clock, telemetry: silentTelemetry });
+}
+
+test.each<Partial<PodSpec>>([
+  { securityContext: { runAsNonRoot: true, runAsUser: 0 } },
+  { securityContext: { runAsNonRoot: true }, containers: [{ ...main, securityContext: { runAsUser: 0 } }] },
+  { securityContext: { runAsUser: 0 }, containers: [{ ...main, securityContext: { runAsNonRoot: true } }] },
+])("runAsNonRoot keeps UID 0 from running: %j", async (spec) => {
+  const node = await nodeWith(spec).start();
+  expect(node.containers).toEqual([]);
+  expect(node.pod.status?.containerStatuses?.[0]?.state?.waiting).toMatchObject({
+    reason: "CreateContainerConfigError",
+    message: expect.stringContaining("runAsUser breaks non-root policy") as string,
+  });
+});
+
+test.each([
+  [{ uid: undefined, username: "" }, { runAsUser: { value: 0n } }],
+  [{ uid: undefined, username: "nobody" }, { runAsUsername: "nobody" }],
+  [{ uid: 5, username: "" }, { runAsUser: { value: 5n } }],
+])("runAsGroup alone runs as the image's user %j", async (imageUser, user) => {
+  const node = nodeWith({ securityContext: { runAsGroup: 0 } });
+  node.imageUser = imageUser;
+  await node.start();
+  expect(node.configs[0]?.linux?.securityContext).toMatchObject({ ...user, runAsGroup: { value: 0n } });
+});
+
+test("a pod with an unsafe sysctl fails without a sandbox", async () => {
+  const node = await nodeWith({ securityContext: { sysctls: [{ name: "kernel.msgmax", value: "65536" }] } }).start();
+  expect(node.history).toEqual([]);
+  expect(node.pod.status).toMatchObject({ phase: "Failed", reason: "SysctlForbidden" });
+});
+
+test("a crashing sidecar makes its pod unready, but not uninitialized", async () => {
+  const node = await nodeWith({ initContainers: [sidecar] }).start();
+  const conditions = () => ["Initialized", "ContainersReady", "Ready"].map((type) => node.condition(type));
+  await node.crash("side");
+  await node.crash("side");
+  expect(conditions()).toEqual(["True", "False", "False"]);
+  await node.clock.advance(11_000);
+  expect(conditions()).toEqual(["True", "True", "True"]);
+});
+
+test("Ready follows a readiness gate in both directions", async () => {
+  const node = await nodeWith({ readinessGates: [{ conditionType: "gate" }] }).start();
+  expect(node.condition("Ready")).toBe("False");
+  for (const status of ["False", "True", "False", "True", undefined]) {
+    const others = (node.pod.status?.conditions ?? []).filter(({ type }) => type !== "gate");
+    const conditions = status === undefined ? others : [...others, { type: "gate", status }];
+    await node.update({ status: { ...node.pod.status, conditions } });
+    expect(node.condition("Ready")).toBe(status ?? "False");
+  }
+});
+
+const command = (name: string) => ({ exec: { command: [name] } });
+const hooked = { lifecycle: { postStart: { sleep: { seconds: 200 } } }, livenessProbe: command("live") };
+
+test.each<[string, Partial<PodSpec>]>([
+  ["a sidecar", { initContainers: [{ ...sidecar, ...hooked }] }],
+  ["an earlier container", { containers: [{ name: "side", image: "proxy:1", ...hooked }, main] }],
+])("the next container, probes and readiness wait for the postStart hook of %s", async (_what, spec) => {
+  const node = nodeWith(spec);
+  let probes = 0;
+  node.exec = () => {
+    probes++;
+    return Promise.resolve(0);
+  };
+  await node.start();
+  await node.clock.advance(190_000);
+  expect([node.history, probes, node.pod.status?.phase]).toEqual([["run s0", "start side-0"], 0, "Pending"]);
+  await node.clock.advance(10_000);
+  expect([node.history.at(-1), probes, node.condition("Ready")]).toEqual(["start main-0", 1, "True"]);
+});
+
+test("a container whose postStart hook fails is stopped, and is never ready", async () => {
+  const node = nodeWith({ restartPolicy: "Never", containers: [{ ...main, lifecycle: { postStart: command("no") } }] });
+  const hook = Promise.withResolvers<number>();
+  node.exec = () => hook.promise;
+  await node.start();
+  hook.resolve(1);
+  await node.clock.advance(1_000);
+  expect(node.pod.status?.phase).toBe("Failed");
+  expect(node.statuses.filter(({ containerStatuses }) => containerStatuses?.[0]?.ready)).toEqual([]);
+});
+
+test("a kubelet restart keeps probe results, until the probes say otherwise", async () => {
+  const startupProbe = { ...command("startup"), failureThreshold: 1 };
+  const readinessProbe = { ...command("ready"), periodSeconds: 1, successThreshold: 3 };
+  const node = await nodeWith({ containers: [{ ...main, startupProbe, readinessProbe }] }).start();
+  await node.clock.advance(5_000);
+  expect(node.condition("Ready")).toBe("True");
+  const written = node.statuses.length;
+  node.exec = (name) => Promise.resolve(name === "startup" ? 1 : 0);
+  await node.start();
+  await node.clock.advance(5_000);
+  expect(node.history).toEqual(["run s0", "start main-0"]);
+  expect(node.statuses.slice(written).filter(({ containerStatuses }) => !containerStatuses?.[0]?.ready)).toEqual([]);
+  node.exec = () => Promise.resolve(1);
+  await node.clock.advance(4_000);
+  expect(node.condition("Ready")).toBe("False");
+});
+
+test.each([
+  ["Always", ["stop s0", "run s1", "start main-1"]],
+  ["Never", ["stop s0"]],
+])("a sandbox that died is stopped once, with restartPolicy %s", async (restartPolicy, history) => {
+  const node = await nodeWith({ restartPolicy }).start();
+  node.sandboxes = node.sandboxes.map((sandbox) => ({ ...sandbox, ready: false }));
+  await node.crash("main");
+  await node.update({});
+  expect(node.history.slice(2)).toEqual(history);
+});
+
+test("a new image does not wait out the old one's backoff", async () => {
+  const node = await nodeWith({}).start();
+  await node.crash("main");
+  await node.crash("main");
+  await node.update({ spec: { containers: [{ ...main }] } });
+  expect(node.history.at(-1)).toBe("start main-1");
+  await node.update({ spec: { containers: [{ ...main, image: "web:2" }] } });
+  expect(node.history.at(-1)).toBe("start main-2");
+});
