@@ -63,6 +63,16 @@ test("a worker borrows the kubelet's credential until its own are signed", async
   for (const [process, certificate] of signed)
     expect(readKubeconfig(files.kubeconfig(process))?.certificate).toBe(certificate);
   expect([await annotation(), acted]).toEqual(["true", ["stop kube-proxy", "start kube-proxy"]]);
+
+  // A CA rotation gives the kubelet a new certificate, however recently the others were issued.
+  const rotated = await issue(nodeUser("w1").commonName, Date.now() + 2_000);
+  writeWhole(
+    files.kubeconfig("kubelet"),
+    renderKubeconfig({ user: "w1", servers: ["https://a:1"], ca: ca.certificate, ...rotated }),
+  );
+  await reconcile();
+  const afterwards = await api.list(type);
+  expect(afterwards.ok && afterwards.object.items.length).toBe(4);
 });
 
 test("a certificate is due late in its life, before it, and after the kubelet's was renewed", async () => {

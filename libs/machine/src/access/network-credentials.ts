@@ -18,7 +18,7 @@ const checkEveryMs = 10_000;
 const pauseMinMs = 100;
 /** After this many consecutive checks, about 3 s, a request counts as not approved automatically. */
 const autoApprovalChecks = 5;
-/** A clock that is wrong makes every new certificate look due. */
+/** A wrong clock makes every new certificate look due. A new kubelet certificate, as in a CA rotation, ends the wait. */
 const renewalGapMs = 10 * 60_000;
 const annotateEveryMs = 60_000;
 
@@ -44,7 +44,7 @@ export class NetworkCredentials {
   readonly #machine: Machine;
   /** Empty on a control plane, which issues its own certificates. */
   readonly #certificates: ReadonlyMap<NetworkProcess, NetworkCertificate>;
-  readonly #issuedMs = new Map<NetworkProcess, number>();
+  readonly #issued = new Map<NetworkProcess, { readonly atMs: number; readonly kubeletCertificate: string }>();
   #annotatedMs = Number.NEGATIVE_INFINITY;
   #waits = 0;
 
@@ -91,12 +91,13 @@ export class NetworkCredentials {
     if (isUsable) write({ certificate, key });
     const kubeletCertificate = readKubeconfig(files.kubeconfig("kubelet"))?.certificate ?? "";
     if (!own.isDue(certificate, kubeletCertificate, Date.now())) return true;
-    const isFresh = performance.now() - (this.#issuedMs.get(process) ?? Number.NEGATIVE_INFINITY) < renewalGapMs;
+    const issued = this.#issued.get(process);
+    const isFresh = issued?.kubeletCertificate === kubeletCertificate && performance.now() - issued.atMs < renewalGapMs;
     if (isFresh && certificate !== "") return true;
     const pair = await own.request(client);
     if (pair === undefined || signal.aborted) return false;
     write(pair);
-    this.#issuedMs.set(process, performance.now());
+    this.#issued.set(process, { atMs: performance.now(), kubeletCertificate });
     if (certificate !== "" && !isUsable) await this.#restart(process, signal);
     return true;
   }
