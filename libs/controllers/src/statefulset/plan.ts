@@ -19,6 +19,7 @@ import { availableAtMs, isFinished, isReady, isTerminating } from "../shared/pod
 import { claimRevisions, planHistory, revisionHashLabel, templateOf, type History } from "../shared/revisions.ts";
 import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
+import { hasDoomedClaim, retentionPatches } from "./claims.ts";
 import { creationOf, deletionOf, ordinalOf } from "./pods.ts";
 
 const type = resources.statefulsets;
@@ -42,7 +43,10 @@ export function planStatefulSet(view: ObjectView, key: ObjectKey, context: PlanC
     (pod) => ordinalOf(set, pod) !== undefined || controllerReferenceOf(pod)?.uid === set.metadata.uid,
   );
   const claims = claim({ ownerType: type, owner: set, selector: set.spec.selector, type: resources.pods, candidates });
-  if (isTerminating(set)) return idlePlan("is being deleted: creates no pods");
+  const byOrdinal = new Map(claims.mine.map((pod) => [ordinalOf(set, pod) ?? -1, pod]));
+  const patches = retentionPatches(view, set, byOrdinal);
+  const retention = patches.length === 0 ? [] : [patches];
+  if (isTerminating(set)) return { steps: retention, why: "is being deleted: creates no pods" };
   const claimed = [...claims.actions, ...claimRevisions(view, type, set)];
   if (claimed.length > 0) return { steps: [claimed], why: `${claimed.length} pods or revisions to adopt or release` };
   const live = new Set([
@@ -64,13 +68,16 @@ export function planStatefulSet(view: ObjectView, key: ObjectKey, context: PlanC
     view,
     set,
     nowMs: context.nowMs,
-    byOrdinal: new Map(claims.mine.map((pod) => [ordinalOf(set, pod) ?? -1, pod])),
+    byOrdinal,
     history,
     currentRevision: (set.status?.currentRevision ?? "") === "" ? history.name : (set.status?.currentRevision ?? ""),
     first: set.spec.ordinals?.start ?? 0,
     replicas: set.spec.replicas ?? 1,
   };
-  const { steps, why } = nextSteps(facts);
+  const next = nextSteps(facts);
+  // Claims get their owners before a pod is deleted; the pod stays if that fails.
+  const steps = [...retention, ...next.steps];
+  const why = patches.length > 0 ? `${patches.length} claims to bring in line with the retention policy` : next.why;
   const status = nextStatus(facts);
   const write = withStatus(statusUpdate(type, set, status));
   const idle = steps.length === 0 && write.status === undefined;
@@ -85,6 +92,10 @@ function nextSteps(facts: Facts): Steps {
   const steps: (readonly Action[])[] = [];
   for (let ordinal = first; ordinal < first + replicas; ordinal++) {
     const pod = byOrdinal.get(ordinal);
+    if (pod === undefined && hasDoomedClaim(facts.view, set, ordinal)) {
+      if (ordered) return { steps, why: `waits for the old claims of ordinal ${ordinal} to be deleted` };
+      continue;
+    }
     const next = stepFor(facts, ordinal, pod);
     if (next.length > 0) steps.push(...next);
     else if (ordered && pod !== undefined && !isUp(facts, pod))

@@ -3,15 +3,14 @@ import {
   resources,
   type Action,
   type ObjectView,
-  type PersistentVolumeClaim,
   type Pod,
   type PodTemplateSpec,
   type StatefulSet,
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { podFromTemplate } from "../shared/pod-from-template.ts";
-import { controllerReference } from "../shared/owners.ts";
 import { revisionHashLabel } from "../shared/revisions.ts";
+import { claimOf } from "./claims.ts";
 
 const type = resources.statefulsets;
 const podNameLabel = "statefulset.kubernetes.io/pod-name";
@@ -99,23 +98,5 @@ export function deletionOf(set: StatefulSet, pod: Pod): Action {
     key: `${namespace}/${name}`,
     uid,
     event: eventAbout(type, set, { reason: "SuccessfulDelete", message }),
-  };
-}
-
-function claimOf(set: StatefulSet, template: PersistentVolumeClaim, pod: string): PersistentVolumeClaim {
-  const deletesWithSet = set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted === "Delete";
-  return {
-    apiVersion: "v1",
-    kind: "PersistentVolumeClaim",
-    metadata: {
-      ...template.metadata,
-      name: `${template.metadata.name ?? ""}-${pod}`,
-      namespace: set.metadata.namespace ?? "",
-      labels: { ...template.metadata.labels, ...set.spec?.selector.matchLabels },
-      ...(deletesWithSet
-        ? { ownerReferences: [{ ...controllerReference(type, set), blockOwnerDeletion: false }] }
-        : {}),
-    },
-    ...(template.spec === undefined ? {} : { spec: template.spec }),
   };
 }
