@@ -1,26 +1,18 @@
 // Copies bytes between two connections until both are closed, with backpressure in both directions.
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock } from "@keelson/ports";
-
-/** After one side has finished or disconnected, the other has this long to finish. */
-export const lingerMs = 10_000;
+import { Linger } from "./linger.ts";
 
 /** Resolves once both connections are closed, whichever ended or failed first. */
-export async function relay(a: ByteStream, b: ByteStream, clock: Clock): Promise<void> {
-  const cut = (): void => {
-    a.cut();
-    b.cut();
-  };
-  const both = [copy(a, b), copy(b, a)];
-  await Promise.race(both);
-  const timer = clock.after(lingerMs, cut);
-  await Promise.all(both);
-  timer.cancel();
+export function relay(client: ByteStream, server: ByteStream, clock: Clock): Promise<void> {
+  const linger = new Linger(client, server);
+  const directions = [copy(client, server, () => server.drained()), copy(server, client, () => linger.clientDrained())];
+  return linger.finished(directions, clock);
 }
 
-async function copy(from: ByteStream, to: ByteStream): Promise<void> {
+async function copy(from: ByteStream, to: ByteStream, drained: () => Promise<void>): Promise<void> {
   try {
-    for await (const chunk of from.incoming) if (!to.write(chunk)) await to.drained();
+    for await (const chunk of from.incoming) if (!to.write(chunk)) await drained();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
   }

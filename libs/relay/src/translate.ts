@@ -2,7 +2,7 @@
 import { AppError } from "@keelson/base";
 import type { ByteStream, Clock } from "@keelson/ports";
 import type { Translator } from "@keelson/streams";
-import { lingerMs } from "./relay.ts";
+import { Linger } from "./linger.ts";
 
 export type Translation = {
   readonly client: ByteStream;
@@ -14,26 +14,22 @@ export type Translation = {
 /** Resolves once both connections are closed. */
 export async function translate(translation: Translation): Promise<void> {
   const { client, server, clock } = translation;
-  const cut = (): void => {
-    client.cut();
-    server.cut();
-  };
   const ready = Promise.withResolvers<void>();
   send(translation, ready.resolve);
-  const both = [readServer(translation, ready.resolve), ready.promise.then(() => readClient(translation))];
-  await Promise.race(both);
-  const timer = clock.after(lingerMs, cut);
-  await Promise.all(both);
-  timer.cancel();
-  cut();
+  const linger = new Linger(client, server);
+  const fromServer = readServer(translation, linger, ready.resolve);
+  const fromClient = ready.promise.then(() => readClient(translation));
+  await linger.finished([fromServer, fromClient], clock);
+  client.end();
+  server.cut();
 }
 
-async function readServer(translation: Translation, onReady: () => void): Promise<void> {
-  const { client, server, translator } = translation;
+async function readServer(translation: Translation, linger: Linger, onReady: () => void): Promise<void> {
+  const { server, translator } = translation;
   // Wait only for the client: a program that does not read its input may still produce output.
   for await (const chunk of untilDisconnect(server)) {
     translator.fromServer(chunk);
-    if (!send(translation, onReady).client) await client.drained();
+    if (!send(translation, onReady).client) await linger.clientDrained();
   }
   translator.serverEnded();
   send(translation, onReady);
