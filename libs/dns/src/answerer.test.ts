@@ -174,3 +174,16 @@ test("an answer that is too long keeps what fits and says so; over TCP it is who
   const whole = answerer.answer(new Uint8Array(query), "stream") as Uint8Array;
   expect(packet.decode(Buffer.from(whole)).answers?.length).toBe(200);
 });
+
+test("the endpoints of a Service with a cluster IP have names, which follow the endpoints", () => {
+  const { zone, answerer } = cluster();
+  const addressOf = (name: string): readonly string[] =>
+    told(ask(answerer, `${name}.default.${inCluster}`, "A").answers);
+  expect(addressOf("web-0.web")).toEqual([]);
+  zone.setSlice(...slice("web", [{ address: "10.244.7.2", hostname: "web-0" }, { address: "10.244.7.3" }]));
+  expect(addressOf("web-0.web")).toEqual(["A 10.244.7.2"]);
+  expect(addressOf("10-244-7-3.web")).toEqual(["A 10.244.7.3"]);
+  expect(addressOf("web")).toEqual(["A 10.96.0.7"]);
+  zone.setSlice(...slice("web", [{ address: "10.244.7.2", hostname: "web-0", ready: false }]));
+  expect(addressOf("web-0.web")).toEqual([]);
+});

@@ -84,13 +84,12 @@ export class ClusterZone {
     else entry.slices.set(key, viewOfSlice(slice));
     this.#nameEndpoints(entry, key);
     this.#forget(service, entry);
-    // Endpoints affect responses only for headless Services.
-    if (entry.service?.kind === "headless") this.#version++;
+    if (entry.service !== undefined) this.#version++;
   }
 
   #nameEndpoints(entry: ServiceEntry, key: ObjectKey): void {
     const slice = entry.slices.get(key);
-    const endpoints = slice === undefined ? [] : publishedEndpoints(entry, slice);
+    const endpoints = slice === undefined || entry.service?.kind !== "headless" ? [] : publishedEndpoints(entry, slice);
     const names = endpoints.map(({ address, hostname }) => ({ address, name: `${hostname}.${entry.name}` }));
     this.#reverse.set(`endpoints ${key}`, names);
   }

@@ -65,8 +65,9 @@ export function viewOfSlice(slice: EndpointSlice): SliceView {
 
 export function publishedEndpoints(entry: ServiceEntry, slice: SliceView): readonly EndpointView[] {
   const { service } = entry;
-  if (service?.kind !== "headless") return [];
-  return service.isUnreadyPublished ? slice.endpoints : slice.endpoints.filter(({ isReady }) => isReady);
+  if (service === undefined || service.kind === "external") return [];
+  const isUnreadyPublished = service.kind === "headless" && service.isUnreadyPublished;
+  return isUnreadyPublished ? slice.endpoints : slice.endpoints.filter(({ isReady }) => isReady);
 }
 
 /** `above`: the labels before the Service's name; empty for that name itself. */
@@ -94,8 +95,9 @@ export function findInService(entry: ServiceEntry, above: readonly string[], typ
     if (found.kind === "absent") return absent;
     return port !== undefined && type === recordType.SRV ? found : nothing;
   }
-  if (above.length > 1 || service.kind !== "headless") return absent;
-  const named = targets.filter(({ hostname }) => hostname === first);
+  if (above.length > 1) return absent;
+  // As in CoreDNS, the endpoints of a Service with a cluster IP have names too.
+  const named = endpointTargetsOf(entry).filter(({ hostname }) => hostname === first);
   return named.length === 0
     ? absent
     : addressRecords(
@@ -119,12 +121,16 @@ type Target = {
 };
 
 function targetsOf(entry: ServiceEntry): readonly Target[] {
-  const { service, slices } = entry;
+  const { service } = entry;
   if (service?.kind === "cluster")
     return service.addresses.map((address) => ({ address, hostname: undefined, ports: service.ports }));
+  return endpointTargetsOf(entry);
+}
+
+function endpointTargetsOf(entry: ServiceEntry): readonly Target[] {
   // While a pod moves from one slice to another it is in both.
   const targets = new Map<string, Target>();
-  for (const slice of slices.values()) {
+  for (const slice of entry.slices.values()) {
     for (const { address, hostname } of publishedEndpoints(entry, slice)) {
       const id = `${addressText(address)}/${hostname}`;
       const ports = [...(targets.get(id)?.ports ?? []), ...slice.ports];
