@@ -14,6 +14,7 @@ import type {
   HttpOrigin,
   HttpUpgrade,
 } from "@keelson/ports";
+import { acceptBareLineFeeds } from "./bare-line-feeds.ts";
 import { byteStreamOf } from "./byte-stream.ts";
 import { Http2Origin } from "./http2-origin.ts";
 import { clientIdleMs, clientSocketsMax, clientTimeoutMs, streamKeepAliveMs } from "./limits.ts";
@@ -108,7 +109,7 @@ function send(start: typeof httpRequest, base: RequestOptions, request: HttpClie
       socket.setKeepAlive(true, streamKeepAliveMs);
       resolve({ switched: true, headers: flattenHeaders(incoming.headers), stream: byteStreamOf(socket, head) });
     });
-    outgoing.on("socket", (socket) => socket.setTimeout(0));
+    outgoing.on("socket", (socket) => acceptBareLineFeeds(socket.setTimeout(0)));
     if (pieces === undefined) outgoing.end(body);
     // The caller learns of a failure from the response, or from its absence.
     else pipeline(Readable.from(pieces, { objectMode: false }), outgoing).catch(() => undefined);
