@@ -1,6 +1,6 @@
 // Proves with real packets that pods of two nodes reach whom they should and nobody else: two machines with the real
 // service on each, pods made by the CNI plug-ins that it configures, an API server in memory.
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeClock, createNodeDisk, createNodeEntropy } from "@keelson/adapters";
@@ -110,6 +110,28 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     expect(await far.place.ask(web.address, 80)).toBe(`web saw ${far.address}`);
   });
 
+  it("closes a new pod from its first packet, and opens it by the runtime's record if no policy selects it", async () => {
+    await apply({ podSelector: { matchLabels: { app: "locked" } }, policyTypes: ["Ingress", "Egress"] });
+    const chain = ["list", "chain", "ip", "keelson-pods", "ingress"];
+    await eventually(async () => (await n1.place.programs.run("nft", chain)).code, 0);
+    const reach = async (one: TestPod): Promise<readonly string[]> => {
+      const asked = [one.place.tryToAsk(internet, 80), far.place.tryToAsk(one.address, 80)];
+      return (await Promise.all(asked)).map((answer) => answer.split(" ")[0] ?? "");
+    };
+    const [locked, free, unseen] = [await sandbox("locked"), await sandbox("free"), await sandbox("unseen")];
+    expect(await reach(locked)).toEqual(["silence", "silence"]);
+    // No address reaches the API, and `unseen` is not in the API at all.
+    for (const one of [locked, free]) {
+      const metadata = { namespace: "default", name: one.name, labels: { app: one.name } };
+      const made = await api.create(resources.pods, { metadata, spec: { nodeName: "n1", containers: [] } });
+      cacheResult(one, "default", made.ok ? (made.object.metadata?.uid ?? "") : "");
+    }
+    cacheResult(unseen, "without-policies", "1");
+    await eventually(() => reach(free), ["outside", "free"]);
+    await eventually(() => reach(unseen), ["outside", "unseen"]);
+    expect(await reach(locked)).toEqual(["silence", "silence"]);
+  });
+
   it("leads a port of the node to its pod", async () => {
     const mapped = await pod(n1, "mapped", {}, [{ hostPort: 8080, containerPort: 80, protocol: "tcp" }]);
     expect(await outside.ask(n1.address, 8080)).toBe("mapped saw 172.30.99.1");
@@ -202,7 +224,7 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
         clusterCidrs: ["10.99.0.0/16"],
         cniConfDir: join(folder, name),
         cniBinDir: cniFolder,
-        cniDataDir: join(folder, `${name}-data`),
+        cniDataDir: join(folder, `${name}-data`, "networks"),
         mode: "auto",
         cleanup: false,
       },
@@ -230,6 +252,23 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     await api.create(resources.pods, object);
     await own.listen(name, 80);
     return { place: own, name, address };
+  }
+
+  /** A pod of `n1` that is connected and listens, and of which nobody has been told. */
+  async function sandbox(name: string): Promise<TestPod> {
+    const own = place(name);
+    const address = await addPod(n1.place, own, join(folder, "n1", "10-keelson.conflist"));
+    await own.listen(name, 80);
+    return { place: own, name, address };
+  }
+
+  /** As the runtime of `n1` does after a CNI call. */
+  function cacheResult({ name, address }: TestPod, namespace: string, uid: string): void {
+    const results = join(folder, "n1-data", "results");
+    const cniArgs = Object.entries({ K8S_POD_NAMESPACE: namespace, K8S_POD_NAME: name, K8S_POD_UID: uid });
+    const cached = { kind: "cniCacheV1", cniArgs, result: { ips: [{ address: `${address}/24` }] } };
+    mkdirSync(results, { recursive: true });
+    writeFileSync(join(results, `keelson-${name}-eth0`), JSON.stringify(cached));
   }
 
   async function apply(spec: NetworkPolicySpec): Promise<void> {

@@ -108,6 +108,7 @@ export class NftReader {
   #holds(operand: readonly string[], value: string): boolean {
     const [first = ""] = operand;
     if (first.startsWith("@")) return this.#sets.get(first.slice(1))?.has(value) ?? refuse(first);
+    if (first.endsWith(".0/24")) return value.startsWith(first.slice(0, -"0/24".length));
     if (first !== "{") return first === value;
     const ranges = operand.slice(1, -1).map((range) => range.replace(",", "").split("-").map(sortable));
     return ranges.some(([low = "", high = low]) => low <= sortable(value) && sortable(value) <= high);

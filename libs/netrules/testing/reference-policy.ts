@@ -27,6 +27,11 @@ export type Cluster = {
 export function mayPass(cluster: Cluster, packet: Packet): boolean {
   const source = podAt(cluster, packet.from);
   const target = podAt(cluster, packet.to);
+  // A pod address without a known pod may be that of a new pod, which any policy may select.
+  const isClosed = (direction: "Ingress" | "Egress", address: string): boolean =>
+    address.startsWith("10.1.") && cluster.policies.some((policy) => covers(policy, direction));
+  if (source === undefined && isClosed("Egress", packet.from)) return false;
+  if (target === undefined && isClosed("Ingress", packet.to)) return false;
   if (source !== undefined && source === target) return true;
   // An add-on can be a policy's peer, but no policy applies to it.
   const isBound = (pod: Pod | undefined): pod is Pod => pod !== undefined && cluster.pods.includes(pod);
@@ -44,14 +49,17 @@ function podAt({ pods, services, slices }: Cluster, address: string): Pod | unde
   return pods.find(({ status, spec }) => status?.podIP === address && spec?.hostNetwork !== true);
 }
 
+/** "If this field is not specified, it will default based on the existence of ingress or egress rules" */
+function covers({ spec }: NetworkPolicy, direction: "Ingress" | "Egress"): boolean {
+  return spec?.policyTypes?.includes(direction) ?? (direction === "Ingress" || (spec?.egress ?? []).length > 0);
+}
+
 function isAllowed(direction: "Ingress" | "Egress", pod: Pod, about: Case): boolean {
   const applying = about.cluster.policies.filter(
     ({ metadata, spec }) =>
       metadata.namespace === pod.metadata?.namespace &&
       selectorMatches(selectorOf(spec?.podSelector), pod.metadata?.labels) &&
-      // "If this field is not specified, it will default based on the existence of ingress or egress rules"
-      (spec?.policyTypes?.includes(direction) ??
-        (direction === "Ingress" || (spec?.egress !== undefined && spec.egress.length > 0))),
+      covers({ metadata, spec }, direction),
   );
   if (applying.length === 0) return true;
   return applying.some(({ metadata, spec }) => {

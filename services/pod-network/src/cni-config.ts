@@ -3,6 +3,7 @@
 // bridge module.
 
 export const cniFileName = "10-keelson.conflist";
+export const cniNetworkName = "keelson";
 
 export type CniOptions = {
   /** `10.244.1.0/24`. */
@@ -15,7 +16,7 @@ export type CniOptions = {
 export function cniConfig({ podCidr, mtu, dataDir }: CniOptions): string {
   const config = {
     cniVersion: "0.4.0",
-    name: "keelson",
+    name: cniNetworkName,
     plugins: [
       {
         type: "ptp",

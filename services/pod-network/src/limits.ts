@@ -10,3 +10,5 @@ export const retryMinMs = 250;
 export const batchMs = 20;
 /** Interval of full rewrites of the table, needed because the periodic check does not compare set elements. */
 export const rewriteMs = 10 * 60_000;
+/** Interval of the check for new pod sandboxes while a NetworkPolicy exists. A new pod is closed until it is found. */
+export const sandboxPollMs = 50;

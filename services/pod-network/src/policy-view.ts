@@ -1,6 +1,7 @@
 // Watches NetworkPolicies and the objects they select: all pods, namespaces and add-ons. Those are watched only once a
 // policy exists, so that otherwise no node has to cache every pod.
 import {
+  objectKey,
   resources,
   type Container,
   type EndpointSlice,
@@ -12,9 +13,15 @@ import {
 } from "@keelson/api";
 import { addOnsOf, policyPodOf, rulesOfPolicy, type PolicyPod, type PolicyRules } from "@keelson/netrules";
 import type { Informer, Informers } from "@keelson/control";
+import type { Sandbox } from "./machine/sandboxes.ts";
 import { differs } from "./node.ts";
 
-export type KnownPolicies = { readonly policies: readonly PolicyRules[]; readonly pods: readonly PolicyPod[] };
+export type KnownPolicies = {
+  readonly policies: readonly PolicyRules[];
+  readonly pods: readonly PolicyPod[];
+  /** Addresses of local pods that the API has not shown, in namespaces without a policy. */
+  readonly unselected: readonly string[];
+};
 
 type Subjects = {
   readonly pods: Informer<Pod>;
@@ -40,15 +47,28 @@ export class PolicyView {
     this.#policies.onChange(() => this.#compileAgain());
   }
 
-  /** Undefined until the informers have synced. */
-  get(): KnownPolicies | undefined {
+  get hasPolicies(): boolean {
+    return this.#policies.size > 0;
+  }
+
+  /** Undefined until the informers have synced. A sandbox of this node overrides what the API says of its address. */
+  get(nodeName: string, sandboxes: readonly Sandbox[]): KnownPolicies | undefined {
     if (!this.#policies.synced) return undefined;
-    if (this.#policies.size === 0) return { policies: [], pods: [] };
+    if (this.#policies.size === 0) return { policies: [], pods: [], unselected: [] };
     const { pods, namespaces, services, slices } = (this.#subjects ??= this.#follow());
     if (![pods, namespaces, services, slices].every(({ synced }) => synced)) return undefined;
     this.#rules ??= this.#policies.list().flatMap((policy) => rulesOfPolicy(policy, namespaces.list()));
     const addOns = addOnsOf(services.list(), slices.list());
-    return { policies: this.#rules, pods: [...latestAtEachAddress(pods.list()), ...addOns] };
+    const byAddress = latestAtEachAddress(pods.list());
+    const guarded = new Set(this.#policies.list().map(({ metadata }) => metadata.namespace));
+    const unselected: string[] = [];
+    for (const sandbox of withOwnAddress(sandboxes)) {
+      const pod = podOfSandbox(sandbox, pods.get(objectKey(sandbox.namespace, sandbox.name)));
+      if (pod !== undefined) byAddress.set(sandbox.address, { ...pod, nodeName });
+      else byAddress.delete(sandbox.address);
+      if (pod === undefined && !guarded.has(sandbox.namespace)) unselected.push(sandbox.address);
+    }
+    return { policies: this.#rules, pods: [...byAddress.values(), ...addOns], unselected };
   }
 
   #follow(): Subjects {
@@ -60,7 +80,8 @@ export class PolicyView {
       slices: this.#informers.of<EndpointSlice>(resources.endpointslices, ofAddOns),
     };
     subjects.pods.onChange((change) => {
-      if (differs(change, ({ metadata, spec, status }) => [metadata?.labels, spec, status])) this.#onChange();
+      if (differs(change, ({ metadata, spec, status }) => [metadata?.uid, metadata?.labels, spec, status]))
+        this.#onChange();
     });
     subjects.namespaces.onChange(() => this.#compileAgain());
     subjects.services.onChange(this.#onChange);
@@ -77,13 +98,25 @@ export class PolicyView {
 }
 
 /** An address may be reused before the termination of its previous pod has been observed. */
-function latestAtEachAddress(pods: readonly Pod[]): readonly PolicyPod[] {
+function latestAtEachAddress(pods: readonly Pod[]): Map<string, PolicyPod> {
   const latest = new Map<string, PolicyPod>();
   for (const pod of pods) {
     const own = policyPodOf(pod);
     if (own !== undefined && own.created >= (latest.get(own.address)?.created ?? "")) latest.set(own.address, own);
   }
-  return [...latest.values()];
+  return latest;
+}
+
+/** Leaves out sandboxes that share an address, because one of them is stale. */
+function withOwnAddress(sandboxes: readonly Sandbox[]): readonly Sandbox[] {
+  const byAddress = Map.groupBy(sandboxes, ({ address }) => address);
+  return sandboxes.filter(({ address }) => byAddress.get(address)?.length === 1);
+}
+
+/** `named`: the pod of the sandbox's name. A mirror pod has another UID than its sandbox, and matches by address. */
+function podOfSandbox({ uid, address }: Sandbox, named: Pod | undefined): PolicyPod | undefined {
+  if (named === undefined || (named.metadata?.uid !== uid && named.status?.podIP !== address)) return undefined;
+  return policyPodOf({ ...named, status: { phase: named.status?.phase, podIP: address } });
 }
 
 function usedFieldsOfPod({ metadata, spec, status }: Pod): Pod {

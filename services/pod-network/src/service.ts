@@ -9,9 +9,11 @@ import { createInformers, type ApiClient, type Informer, type Informers } from "
 import type { Service } from "@keelson/process";
 import { cniConfig, cniFileName } from "./cni-config.ts";
 import type { PodNetworkConfig } from "./config.ts";
+import { sandboxPollMs } from "./limits.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
 import { setRoutes, wantedRoutes } from "./machine/routes.ts";
 import { run } from "./machine/run.ts";
+import { Sandboxes } from "./machine/sandboxes.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
 import { replaceFile } from "./machine/whole-file.ts";
 import { differs, usedFieldsOfNode, firstAddress, nodeAddress, otherNodes, podCidrOf, type OtherNode } from "./node.ts";
@@ -45,6 +47,7 @@ class PodNetwork implements Service {
   readonly #informers: Informers;
   readonly #nodes: Informer<Node>;
   readonly #policies: PolicyView;
+  readonly #sandboxes: Sandboxes;
   readonly #filter: PacketFilter;
   readonly #routes: Reconciler;
   readonly #rules: Reconciler;
@@ -58,6 +61,7 @@ class PodNetwork implements Service {
     this.#nodeName = config.nodeName ?? world.hostname.toLowerCase();
     this.#informers = createInformers({ client, clock, prng: createPrng(toHex(entropy.bytes(8))), logger });
     this.#filter = new PacketFilter(programs, clock);
+    this.#sandboxes = new Sandboxes(world.disk, config.cniDataDir);
     const common = { clock, logger };
     this.#routes = new Reconciler({ ...common, what: "routes to other nodes", step: () => this.#keepRoutes() });
     this.#rules = new Reconciler({ ...common, what: "pod packet filter", step: () => this.#keepFilter() });
@@ -88,6 +92,10 @@ class PodNetwork implements Service {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
       for (const one of this.#reconcilers()) scope.run("reconcile", () => one.run(scope));
+      while (!scope.stopped) {
+        if (this.#policies.hasPolicies && (await this.#sandboxes.refresh())) this.#rules.wake();
+        await scope.sleep(sandboxPollMs);
+      }
     });
     return Promise.resolve();
   }
@@ -142,7 +150,7 @@ class PodNetwork implements Service {
   async #keepFilter(): Promise<void> {
     const { programs } = this.#world;
     const podCidr = this.#podCidr();
-    const known = this.#policies.get();
+    const known = this.#policies.get(this.#nodeName, this.#sandboxes.list());
     if (known === undefined)
       throw new AppError("cluster.unknown", "the pods that NetworkPolicies select have not been synced yet");
     const { clusterCidrs } = this.#config;

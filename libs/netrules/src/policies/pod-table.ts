@@ -4,6 +4,9 @@
 // For a packet between two nodes, the sender's node enforces egress policies and the receiver's node ingress policies.
 // The two directions are separate base chains on the forward hook, because "accept" ends only its own chain. Both see
 // packets after Service DNAT. Traffic between a node and its own pods is not forwarded, so policies never apply to it.
+//
+// While any policy covers a direction, an address of this node's pod CIDR is closed in that direction until its pod is
+// known. A new pod therefore cannot send or receive before its policies are in place.
 import { formatAddress, formatRange, rangeOfCidr, mergeRanges } from "./ipv4-ranges.ts";
 import type { NftChain, NftTable } from "./nft-table.ts";
 import type { PolicyPod } from "./policy-pod.ts";
@@ -18,13 +21,16 @@ export type PodNetworkView = {
   readonly policies: readonly PolicyRules[];
   /** The pods of the whole cluster, one per address, and its add-ons. */
   readonly pods: readonly PolicyPod[];
+  /** Addresses of this node's pods that are missing from `pods` and that no policy can select. */
+  readonly unselected?: readonly string[];
 };
 
 const multicast = "224.0.0.0/4";
 const addressType = "type ipv4_addr;";
 
 /** The whole table for a state of the cluster. */
-export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: PodNetworkView): NftTable {
+export function podTable(view: PodNetworkView): NftTable {
+  const { nodeName, podCidr, clusterCidrs, policies, pods, unselected = [] } = view;
   const table = new TableDraft();
   table.set("inside", `${addressType} flags interval;`);
   const inside = mergeRanges([...clusterCidrs, podCidr, multicast].flatMap((cidr) => rangeOfCidr(cidr) ?? []));
@@ -38,11 +44,13 @@ export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: Po
     hook: "type filter hook prerouting priority raw; policy accept;",
     rules: [`iifname "veth*" fib saddr . iif oif missing counter drop`],
   });
+  if (policies.length === 0) return table;
   const local = pods.filter((pod) => pod.nodeName === nodeName);
   const active = policies
     .map((policy) => ({ policy, selected: local.filter((pod) => isInGroup(policy.selected, pod)) }))
     .filter(({ selected }) => selected.length > 0);
-  if (active.length === 0) return table;
+  table.set("known", addressType);
+  for (const address of [...local.map((pod) => pod.address), ...unselected]) table.add("known", address);
   table.set("self", "type ipv4_addr . ipv4_addr;");
   table.set(addOnSet, addressType);
   for (const { address, isAddOn } of pods) if (isAddOn) table.add(addOnSet, address);
@@ -56,25 +64,26 @@ export function podTable({ nodeName, podCidr, clusterCidrs, policies, pods }: Po
     table.chains.set(policy.name, { rules: policy.rules });
   }
   for (const direction of ["egress", "ingress"] as const) {
+    if (policies.every((policy) => policy.direction !== direction)) continue;
     const own = active.filter(({ policy }) => policy.direction === direction);
-    if (own.length === 0) continue;
     const isolated = `isolated/${direction}`;
     table.set(isolated, addressType);
     for (const { selected } of own) for (const { address } of selected) table.add(isolated, address);
     const names = own.map(({ policy }) => policy.name);
-    table.chains.set(direction, directionChain(direction, isolated, names));
+    table.chains.set(direction, directionChain(direction, podCidr, names));
   }
   return table;
 }
 
-/** The base chain of one direction. Traffic of an isolated pod is dropped unless one of its policies accepts it. */
-function directionChain(direction: Direction, isolated: string, policies: readonly string[]): NftChain {
+/** The base chain of one direction. Traffic of an isolated or unknown pod is dropped unless one of its policies accepts it. */
+function directionChain(direction: Direction, podCidr: string, policies: readonly string[]): NftChain {
   const own = direction === "ingress" ? "ip daddr" : "ip saddr";
   return {
     hook: `type filter hook forward priority filter${direction === "ingress" ? " + 1" : ""}; policy accept;`,
     rules: [
       "ct state established,related accept",
-      `${own} != @${isolated} accept`,
+      `${own} != @isolated/${direction} ${own} != ${podCidr} accept`,
+      `${own} != @isolated/${direction} ${own} @known accept`,
       "ip saddr . ip daddr @self accept",
       ...policies.map((policy) => `${own} @${policy} jump ${policy}`),
       "counter drop",

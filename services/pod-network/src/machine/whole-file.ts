@@ -5,7 +5,7 @@ import type { Disk } from "@keelson/ports";
 const fileBytesMax = 1024 * 1024;
 
 /** Undefined when there is no such file. */
-async function readFile(disk: Disk, path: string): Promise<string | undefined> {
+export async function readFile(disk: Disk, path: string): Promise<string | undefined> {
   try {
     const file = await disk.open(path);
     try {

@@ -1,0 +1,78 @@
+// The addresses of this node's pod sandboxes, from the results that the container runtime caches for each CNI call. A
+// result is written before the pod's first container starts, and does not depend on the API server.
+import { ipFamily } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import type { Disk } from "@keelson/ports";
+import { cniNetworkName } from "../cni-config.ts";
+import { readFile } from "./whole-file.ts";
+
+export type Sandbox = {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  /** IPv4. */
+  readonly address: string;
+};
+
+export class Sandboxes {
+  readonly #disk: Disk;
+  readonly #directory: string;
+  /** By file name. A file belongs to one sandbox and does not change. */
+  readonly #byFile = new Map<string, Sandbox>();
+
+  /** The cache is the directory `results` beside `cniDataDir`, as in `/var/lib/cni`. */
+  constructor(disk: Disk, cniDataDir: string) {
+    this.#disk = disk;
+    this.#directory = cniDataDir.replace(/[^/]+\/*$/, "results");
+  }
+
+  list(): readonly Sandbox[] {
+    return [...this.#byFile.values()];
+  }
+
+  /** True if a sandbox was added or removed. */
+  async refresh(): Promise<boolean> {
+    const listed = await unlessUnreadable(this.#disk.list(this.#directory));
+    const files = new Set(listed?.filter((file) => file.startsWith(`${cniNetworkName}-`)));
+    let isChanged = false;
+    for (const file of this.#byFile.keys()) if (!files.has(file)) isChanged = this.#byFile.delete(file);
+    for (const file of files) {
+      if (this.#byFile.has(file)) continue;
+      const sandbox = parseResult((await unlessUnreadable(readFile(this.#disk, `${this.#directory}/${file}`))) ?? "");
+      if (sandbox === undefined) continue;
+      this.#byFile.set(file, sandbox);
+      isChanged = true;
+    }
+    return isChanged;
+  }
+}
+
+/** Without the cache, addresses are still learned from the API. */
+async function unlessUnreadable<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof AppError) return undefined;
+    throw error;
+  }
+}
+
+/** The fields of libcni's `cniCacheV1` that are used. */
+type CachedResult = {
+  readonly cniArgs: readonly (readonly [string, string])[];
+  readonly result: { readonly ips: readonly { readonly address: string }[] };
+};
+
+/** Undefined for a file that is still being written or has another format. */
+function parseResult(text: string): Sandbox | undefined {
+  try {
+    const { cniArgs, result } = JSON.parse(text) as CachedResult;
+    const args = new Map(cniArgs);
+    const [namespace, name, uid = ""] = ["NAMESPACE", "NAME", "UID"].map((key) => args.get(`K8S_POD_${key}`));
+    const address = result.ips.map((ip) => ip.address.split("/")[0] ?? "").find((ip) => ipFamily(ip) === 4);
+    if (namespace === undefined || name === undefined || address === undefined) return undefined;
+    return { namespace, name, uid, address };
+  } catch {
+    return undefined;
+  }
+}
