@@ -87,7 +87,7 @@ type Replica = {
 
 function wantedOwners(set: StatefulSet, { ordinal, pod, ours }: Replica): readonly OwnerReferenceLike[] {
   const { persistentVolumeClaimRetentionPolicy: policy, ordinals, replicas = 1 } = set.spec ?? {};
-  // Without a pod, or once the set is being deleted, a policy change can spare a claim but not condemn it.
+  // Without a pod, or once the set is being deleted, references are only removed, never added.
   if (pod === undefined || isTerminating(set))
     return ours.filter(({ kind }) => (kind === "Pod" ? policy?.whenScaled : policy?.whenDeleted) === "Delete");
   const first = ordinals?.start ?? 0;
