@@ -22,13 +22,8 @@ export function isUpgradeRequest({ headers }: IncomingMessage): boolean {
 
 export function serveUpgrades(server: Server, handler: HttpHandler): void {
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    socket.on("error", () => undefined);
-    socket.setTimeout(0);
-    socket.setKeepAlive(true, streamKeepAliveMs);
-    const raw = new ServerResponse(request);
-    raw.shouldKeepAlive = false;
-    raw.assignSocket(socket);
-    raw.once("finish", () => socket.end());
+    const raw = responseOn(request, socket);
+    if (raw === undefined) return;
     const response = wrapResponse(raw, true, (headers) => {
       raw.detachSocket(socket);
       socket.write(switchingHead(request, headers));
@@ -38,6 +33,26 @@ export function serveUpgrades(server: Server, handler: HttpHandler): void {
       socket.destroy(),
     );
   });
+}
+
+/**
+ * The response to an upgrade request, which closes the connection when it ends. If the request was pipelined behind one
+ * that is still being answered, the connection is closed at once and there is no response.
+ */
+export function responseOn(request: IncomingMessage, socket: Socket): InstanceType<typeof ServerResponse> | undefined {
+  socket.on("error", () => undefined);
+  socket.setTimeout(0);
+  socket.setKeepAlive(true, streamKeepAliveMs);
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  try {
+    response.assignSocket(socket);
+  } catch {
+    socket.destroy();
+    return undefined;
+  }
+  response.once("finish", () => socket.end());
+  return response;
 }
 
 async function* noPieces(): AsyncGenerator<Uint8Array> {}

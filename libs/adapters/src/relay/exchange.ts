@@ -1,4 +1,5 @@
 // Proxies one request to a backend and its response back. Bodies are piped, with back-pressure in both directions.
+// Node throws for a message that it cannot send; in an event handler that would end the process, so it is caught here.
 import {
   type Agent,
   type ClientRequest,
@@ -7,12 +8,15 @@ import {
   type ServerResponse,
 } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
+import { request as startSecureRequest } from "node:https";
 import type { Socket } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
 import { emptyBytes } from "@keelson/base";
 import type { HttpHeaders, Passed, RelayExchange, RelayTarget } from "@keelson/ports";
+import { acceptBareLineFeeds } from "../http/bare-line-feeds.ts";
 import { flattenHeaders } from "../http/request.ts";
-import { splitAddress } from "../node/health-server.ts";
+import { connectionTo } from "./backend-connection.ts";
+import { GrpcCall } from "./grpc.ts";
 import { byName, hasBody, passedHeaders } from "./headers.ts";
 
 export type ClientSide = {
@@ -20,7 +24,7 @@ export type ClientSide = {
   readonly response: ServerResponse | Http2ServerResponse;
   /** For an upgrade request: its socket, and the bytes that arrived after the request. */
   readonly upgrade: { readonly socket: Duplex; readonly head: Uint8Array } | undefined;
-  readonly pool: Agent;
+  readonly pools: Readonly<Record<"http" | "https", Agent>>;
 };
 
 /** Idempotent methods, which may be retried when it is unknown whether they arrived (RFC 9110, section 9.2.2). */
@@ -57,57 +61,115 @@ export class NodeRelayExchange implements RelayExchange {
     const isOpen = this.#hasBody && !request.complete && !("stream" in request);
     const body = new TextEncoder().encode(text);
     const own = { "content-type": "text/plain; charset=utf-8", "content-length": String(body.length) };
-    (response as ServerResponse).writeHead(status, { ...own, ...(isOpen ? { connection: "close" } : {}), ...headers });
-    (response as ServerResponse).end(this.method === "HEAD" ? emptyBytes : body);
+    try {
+      (response as ServerResponse).writeHead(status, {
+        ...own,
+        ...(isOpen ? { connection: "close" } : {}),
+        ...headers,
+      });
+      (response as ServerResponse).end(this.method === "HEAD" ? emptyBytes : body);
+    } catch {
+      response.destroy();
+    }
   }
 
-  pass(to: RelayTarget): Promise<Passed> {
-    const { request, response, upgrade, pool } = this.#client;
-    if (response.destroyed) return Promise.resolve({ kind: "done", status: 0 });
-    const [host, port] = splitAddress(to.address);
+  async pass(to: RelayTarget): Promise<Passed> {
+    const { request, response } = this.#client;
+    if (this.#isClientGone()) return { kind: "done", status: 0 };
+    if (to.protocol === "grpc" || to.protocol === "grpcs") {
+      if (!("stream" in request && "stream" in response)) return { kind: "failed", reason: "bad-request" };
+      return await new GrpcCall(request, response, to).pass(this.headers["host"] ?? "");
+    }
     // A backend may close an idle connection while a request is in transit, so a request that cannot be retried gets a
     // new connection.
-    const isRepeatable = !this.#hasBody && upgrade === undefined && repeatable.has(this.method);
-    const outgoing = startRequest({
-      host,
-      port,
-      method: this.method,
-      path: this.target,
-      headers: this.#headersFor(to),
-      setHost: false,
-      agent: isRepeatable ? pool : false,
+    const isRepeatable = !this.#hasBody && this.#client.upgrade === undefined && repeatable.has(this.method);
+    const outgoing = this.#start(to, isRepeatable);
+    if (outgoing === undefined) return { kind: "failed", reason: "bad-request" };
+    const { promise, resolve } = Promise.withResolvers<Passed>();
+    const attempt = new Attempt(outgoing, to, resolve);
+    const guarded = (backend: { destroy(): unknown }, send: () => void): void => {
+      attempt.answered();
+      try {
+        send();
+      } catch {
+        backend.destroy();
+        response.destroy();
+        resolve({ kind: "cut", status: 502 });
+      }
+    };
+    outgoing.on("socket", (socket) => {
+      acceptBareLineFeeds(socket);
+      attempt.onConnected(socket, () => this.#sendBody(outgoing, to, attempt));
     });
-    return new Promise((resolve) => {
-      const attempt = new Attempt(outgoing, to, resolve);
-      outgoing.on("socket", (socket) => attempt.onConnected(socket, () => this.#sendBody(outgoing, to, attempt)));
-      outgoing.on("response", (answer) => {
-        attempt.answered();
-        sendAnswer(answer, response, request.httpVersionMajor, (error) => {
-          const status = answer.statusCode ?? 0;
-          resolve(
-            error === undefined || error === null || request.destroyed
-              ? { kind: "done", status }
-              : { kind: "cut", status },
-          );
-        });
-      });
-      outgoing.on("upgrade", (answer, socket, head) => {
-        attempt.answered();
-        if (upgrade === undefined) return void socket.destroy(); // the client asked for no upgrade
-        splice(upgrade, { answer, socket, head }, () => resolve({ kind: "done", status: 101 }));
-      });
-      outgoing.on("error", (error: NodeJS.ErrnoException) => attempt.failed(error, isRepeatable));
-      response.once("close", () => {
-        if (response.writableFinished || upgrade !== undefined) return;
-        outgoing.destroy();
-        resolve({ kind: "done", status: 0 });
-      });
+    outgoing.on("response", (answer) => guarded(outgoing, () => this.#sendAnswer(answer, resolve)));
+    outgoing.on("upgrade", (answer, socket, head) => {
+      socket.on("error", () => undefined); // the pipes report it
+      guarded(socket, () => this.#switchProtocols({ answer, socket, head }, resolve));
     });
+    outgoing.on("error", (error: NodeJS.ErrnoException) => attempt.failed(error, isRepeatable));
+    const onClose = (): void => {
+      if (attempt.isSwitched) return;
+      outgoing.destroy();
+      resolve({ kind: "done", status: response.headersSent ? response.statusCode : 0 });
+    };
+    // A response that waits behind a pipelined request has no socket yet, and is not told when that closes.
+    const client = "stream" in request ? request.stream : request.socket;
+    client.setMaxListeners(0).once("close", onClose);
+    const passed = await promise;
+    client.removeListener("close", onClose);
+    return passed;
+  }
+
+  #isClientGone(): boolean {
+    const { request } = this.#client;
+    return "stream" in request ? request.stream.destroyed : request.socket.destroyed;
+  }
+
+  /** Undefined if HTTP/1.1 cannot express the request. */
+  #start(to: RelayTarget, isPooled: boolean): ClientRequest | undefined {
+    const scheme = to.protocol === "https" ? "https" : "http";
+    try {
+      return (scheme === "https" ? startSecureRequest : startRequest)({
+        ...connectionTo(to),
+        method: this.method,
+        path: to.target ?? this.target,
+        headers: this.#headersFor(to),
+        setHost: false,
+        agent: isPooled ? this.#client.pools[scheme] : false,
+      });
+    } catch {
+      return undefined;
+    }
+  }
+
+  #sendAnswer(answer: IncomingMessage, resolve: (passed: Passed) => void): void {
+    const { request, response } = this.#client;
+    const status = answer.statusCode ?? 0;
+    // Node's HTTP/2 server sends no status above 599.
+    if (status < 200 || ("stream" in response && status > 599)) {
+      answer.destroy();
+      return resolve({ kind: "failed", reason: "bad-response" });
+    }
+    const headers = passedHeaders(answer);
+    if ("stream" in response) response.writeHead(status, byName(headers));
+    else response.writeHead(status, answer.statusMessage?.replaceAll(/[^ -~]/g, ""), headers);
+    pipeline(answer, response as ServerResponse, (error) =>
+      resolve({ kind: error === undefined || error === null || request.destroyed ? "done" : "cut", status }),
+    );
+  }
+
+  #switchProtocols(server: ServerSide, resolve: (passed: Passed) => void): void {
+    const { upgrade } = this.#client;
+    if (upgrade !== undefined) return splice(upgrade, server, () => resolve({ kind: "done", status: 101 }));
+    server.socket.destroy();
+    resolve({ kind: "failed", reason: "bad-response" });
   }
 
   #headersFor(to: RelayTarget): string[] {
     const { request, upgrade } = this.#client;
-    const lines = passedHeaders(request as IncomingMessage, { host: this.headers["host"] ?? "", ...to.headers });
+    const { host = "", cookie } = this.headers;
+    // HTTP/2 splits cookies into several fields; HTTP/1.1 allows one (RFC 9113, section 8.2.3).
+    const lines = passedHeaders(request, { host, ...(cookie === undefined ? {} : { cookie }), ...to.headers });
     if (upgrade !== undefined) lines.push("connection", "Upgrade", "upgrade", this.headers["upgrade"] ?? "");
     else if (this.#hasBody && this.headers["content-length"] === undefined) lines.push("transfer-encoding", "chunked");
     return lines;
@@ -134,11 +196,14 @@ class Attempt {
   #timer: NodeJS.Timeout | undefined;
   #isConnected = false;
   #isAnswered = false;
+  /** The backend has accepted an upgrade, and the connection no longer belongs to the request. */
+  isSwitched = false;
 
   constructor(outgoing: ClientRequest, to: RelayTarget, resolve: (passed: Passed) => void) {
     this.#outgoing = outgoing;
     this.#to = to;
     this.#resolve = resolve;
+    outgoing.on("upgrade", () => (this.isSwitched = true));
     outgoing.on("finish", () => {
       if (!this.#isAnswered) this.#timer = setTimeout(() => this.giveUp("silent"), to.answerTimeoutMs);
     });
@@ -176,19 +241,6 @@ class Attempt {
     if (this.#isConnected && !isRepeatable) this.#resolve({ kind: "failed", reason: "disconnected" });
     else this.#resolve({ kind: "unreached", reason: error.code ?? error.message });
   }
-}
-
-function sendAnswer(
-  answer: IncomingMessage,
-  response: ClientSide["response"],
-  httpVersionMajor: number,
-  done: (error: Error | null | undefined) => void,
-): void {
-  const headers = passedHeaders(answer);
-  const status = answer.statusCode ?? 502;
-  if (httpVersionMajor === 1) (response as ServerResponse).writeHead(status, answer.statusMessage, headers);
-  else (response as Http2ServerResponse).writeHead(status, byName(headers));
-  pipeline(answer, response as ServerResponse, done);
 }
 
 type ServerSide = { readonly answer: IncomingMessage; readonly socket: Duplex; readonly head: Uint8Array };

@@ -15,13 +15,32 @@ const hopByHop = new Set([
   "upgrade",
   // Node's server has already handled it.
   "expect",
+  "http2-settings",
+]);
+
+/** Fields that are not lists. Of several, an HTTP/2 peer gets the first, as from nginx. */
+const singletons = new Set([
+  "age",
+  "content-disposition",
+  "content-length",
+  "content-location",
+  "content-range",
+  "content-type",
+  "date",
+  "etag",
+  "expires",
+  "last-modified",
+  "location",
+  "retry-after",
+  "server",
 ]);
 
 type Message = Pick<IncomingMessage, "headers" | "rawHeaders">;
 
 /** Returns name, value, name, value…; `replaced` overrides the message's headers with these lower-case names. */
 export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHeaders = {}): string[] {
-  const named = headers.connection?.toLowerCase().split(/\s*,\s*/) ?? [];
+  // Without its length, a body would be read as the next message.
+  const named = (headers.connection?.toLowerCase().split(/\s*,\s*/) ?? []).filter((name) => name !== "content-length");
   const passed: string[] = [];
   for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
     const [name = "", value = ""] = [rawHeaders[at], rawHeaders[at + 1]];
@@ -33,13 +52,15 @@ export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHe
   return passed;
 }
 
-/** The same as an object, which is what HTTP/2 takes. */
+/** The same as an object, which is what HTTP/2 takes. Node rejects most repeated fields there, so they are merged. */
 export function byName(lines: readonly string[]): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = Object.create(null) as Record<string, string | string[]>;
   for (let at = 0; at + 1 < lines.length; at += 2) {
     const [name, value] = [(lines[at] as string).toLowerCase(), lines[at + 1] as string];
     const present = headers[name];
-    headers[name] = present === undefined ? value : [present, value].flat();
+    if (present === undefined) headers[name] = value;
+    else if (name === "set-cookie") headers[name] = [present, value].flat();
+    else if (!singletons.has(name)) headers[name] = [present, value].join(name === "cookie" ? "; " : ", ");
   }
   return headers;
 }

@@ -1,41 +1,45 @@
 // The HttpRelay port (a reverse proxy) over Node's HTTP servers and client.
-import { Agent, createServer, type IncomingMessage, ServerResponse } from "node:http";
+import { Agent, createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from "node:http2";
+import { Agent as SecureAgent } from "node:https";
 import type { Server, Socket } from "node:net";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { HttpRelay, RelayExchange, RelayListenOptions, ServerCertificate } from "@keelson/ports";
 import { listenOn } from "../http/listener.ts";
-import { headerBytesMax, headersTimeoutMs, keepAliveTimeoutMs, streamKeepAliveMs } from "../http/limits.ts";
+import { headerBytesMax, headersTimeoutMs, keepAliveTimeoutMs } from "../http/limits.ts";
 import { http2Bounds } from "../http/server.ts";
-import { isUpgradeRequest } from "../http/upgrade.ts";
-import { NodeRelayExchange } from "./exchange.ts";
+import { isUpgradeRequest, responseOn } from "../http/upgrade.ts";
+import { type ClientSide, NodeRelayExchange } from "./exchange.ts";
 import { idleServerConnectionMs, idleServerConnectionsMax } from "./limits.ts";
 
 type Handler = (exchange: RelayExchange) => Promise<void>;
 
 export function createNodeHttpRelay(): HttpRelay {
-  const pool = new Agent({
+  const pooling = {
     keepAlive: true,
     maxFreeSockets: idleServerConnectionsMax,
     timeout: idleServerConnectionMs,
     scheduling: "lifo",
-  });
+  } as const;
+  const pools = { http: new Agent(pooling), https: new SecureAgent(pooling) };
   return {
     listen: async (options, handler) => {
-      const server = build(options, pool, handler);
+      const server = build(options, pools, handler);
       server.maxConnections = options.connectionsMax;
       return listenOn(server, options.address);
     },
-    close: () => pool.destroy(),
+    close: () => {
+      for (const pool of Object.values(pools)) pool.destroy();
+    },
   };
 }
 
-function build(options: RelayListenOptions, pool: Agent, handler: Handler): Server {
+function build(options: RelayListenOptions, pools: ClientSide["pools"], handler: Handler): Server {
   const serve = (
     request: IncomingMessage | Http2ServerRequest,
     response: ServerResponse | Http2ServerResponse,
   ): void => {
-    run(new NodeRelayExchange({ request, response, upgrade: undefined, pool }), handler);
+    run(new NodeRelayExchange({ request, response, upgrade: undefined, pools }), handler);
   };
   const { certificateFor } = options;
   const server =
@@ -46,14 +50,9 @@ function build(options: RelayListenOptions, pool: Agent, handler: Handler): Serv
           serve,
         );
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
-    socket.on("error", () => undefined);
-    socket.setTimeout(0);
-    socket.setKeepAlive(true, streamKeepAliveMs);
-    const response = new ServerResponse(request);
-    response.shouldKeepAlive = false;
-    response.assignSocket(socket);
-    response.once("finish", () => socket.end());
-    run(new NodeRelayExchange({ request, response, upgrade: { socket, head }, pool }), handler);
+    const response = responseOn(request, socket);
+    if (response !== undefined)
+      run(new NodeRelayExchange({ request, response, upgrade: { socket, head }, pools }), handler);
   });
   server.on("sessionError", () => undefined);
   server.on("tlsClientError", () => undefined);
