@@ -1,15 +1,29 @@
 // Proxies one request to a pod. It is retried on another pod only if no pod has received it, or if it is safe to
 // repeat.
-import type { Clock, Counter, Histogram, HttpHeaders, Metrics, Passed, RelayExchange } from "@keelson/ports";
+import { ipFamily } from "@keelson/api";
+import type {
+  Clock,
+  Counter,
+  Histogram,
+  HttpHeaders,
+  Metrics,
+  Passed,
+  RelayExchange,
+  RelayTarget,
+} from "@keelson/ports";
 import { answerTimeoutMs, attemptsMax, connectTimeoutMs, requestsMax } from "./limits.ts";
-import type { Endpoints } from "./routes/endpoints.ts";
+import { type Endpoints, isExternalAddress } from "./routes/endpoints.ts";
+import { normalizePath, rewrite } from "./routes/paths.ts";
 import type { Route } from "./routes/route-table.ts";
+import { admits } from "./routes/source-ranges.ts";
 
 export type RequestProxyWorld = {
   readonly clock: Clock;
   readonly metrics: Metrics;
-  readonly endpoints: Endpoints;
+  readonly endpoints: Pick<Endpoints, "inTurn" | "avoid">;
   readonly find: (host: string, path: string) => Route | undefined;
+  /** True for a node that forwards ports 80 and 443 here, and may replace the client's address with its own. */
+  readonly isForwardingNode: (address: string) => boolean;
   readonly bodyBytesMax: number;
 };
 
@@ -52,25 +66,47 @@ export class RequestProxy {
   async #route(exchange: RelayExchange, scheme: Scheme): Promise<number> {
     if (this.#open > requestsMax) return refuse(exchange, 503, "too many requests", { "retry-after": "1" });
     const host = exchange.headers["host"] ?? "";
-    const [path = ""] = exchange.target.split("?", 1);
-    if (!path.startsWith("/")) return refuse(exchange, 400, "the request target must be a path");
+    const [, rawPath, query] = /^(\/[^?#]*)(?:\?(.*))?$/s.exec(exchange.target) ?? [];
+    if (rawPath === undefined) return refuse(exchange, 400, "the request target must be a path");
+    const path = normalizePath(rawPath);
     const route = this.#world.find(host, path);
     if (route === undefined) return refuse(exchange, 404, "404 page not found");
+    const refused = this.#checkAccess(exchange, route);
+    if (refused !== undefined) return refused;
     if (route.redirectsToHttps && scheme === "http") {
       const location = `https://${host.replace(/:\d+$/, "")}${exchange.target}`;
       return refuse(exchange, 308, "use HTTPS", { location });
     }
     const length = Number(exchange.headers["content-length"] ?? 0);
     if (length > this.#world.bodyBytesMax) return refuse(exchange, 413, "the request body is too large");
-    return this.#offer(exchange, route, forwarded(exchange, host, scheme));
+    const { rewriteTarget = route.path, protocol } = route.annotations;
+    const isRewritten = route.pattern !== undefined && rewriteTarget !== route.path;
+    const target = isRewritten ? rewrite(route.pattern, rewriteTarget, { path, query }) : undefined;
+    return this.#offer(exchange, route, { protocol, target, headers: forwarded(exchange, host, scheme) });
   }
 
-  async #offer(exchange: RelayExchange, { backend }: Route, headers: HttpHeaders): Promise<number> {
+  /** The status with which the request was rejected, if it was. */
+  #checkAccess(exchange: RelayExchange, { annotations }: Route): number | undefined {
+    if (annotations.isClosed) return refuse(exchange, 503, "the Ingress has an unsupported setting; see its Events");
+    if (annotations.allowed === undefined && annotations.denied.length === 0) return undefined;
+    const address = clientAddress(exchange);
+    const isHidden = ipFamily(address) === undefined || this.#world.isForwardingNode(address);
+    if (admits(annotations, isHidden ? undefined : address)) return undefined;
+    const reason = isHidden ? "is hidden behind a node's; connect to the ingress's own port" : "is not allowed";
+    return refuse(exchange, 403, `the client's address ${reason}`);
+  }
+
+  async #offer(
+    exchange: RelayExchange,
+    { backend }: Route,
+    sent: Pick<RelayTarget, "protocol" | "target" | "headers">,
+  ): Promise<number> {
     const { bodyBytesMax, endpoints } = this.#world;
     const addresses = backend === undefined ? [] : endpoints.inTurn(backend);
     if (addresses.length === 0) return refuse(exchange, 503, "the service has no ready endpoints");
+    const to = { ...sent, connectTimeoutMs, answerTimeoutMs, bodyBytesMax, mayResolveTo: isExternalAddress };
     for (const address of addresses.slice(0, attemptsMax)) {
-      const passed = await exchange.pass({ address, headers, connectTimeoutMs, answerTimeoutMs, bodyBytesMax });
+      const passed = await exchange.pass({ ...to, address });
       if (passed.kind !== "unreached") return settle(exchange, passed);
       endpoints.avoid(address);
     }
@@ -85,6 +121,10 @@ function settle(exchange: RelayExchange, passed: Exclude<Passed, { kind: "unreac
       return refuse(exchange, 504, "the backend timed out");
     case "disconnected":
       return refuse(exchange, 502, "the backend closed the connection");
+    case "bad-request":
+      return refuse(exchange, 400, "the request cannot be sent in the backend's protocol");
+    case "bad-response":
+      return refuse(exchange, 502, "the backend's response is invalid");
     case "body-too-large":
       return refuse(exchange, 413, "the request body is too large");
   }
@@ -96,8 +136,8 @@ function refuse(exchange: RelayExchange, status: number, text: string, headers?:
 }
 
 /** The X-Forwarded-* and X-Real-IP headers. The client's own values are untrusted and are replaced. */
-function forwarded({ remoteAddress }: RelayExchange, host: string, scheme: Scheme): HttpHeaders {
-  const address = remoteAddress.replace(/^::ffff:/, "");
+function forwarded(exchange: RelayExchange, host: string, scheme: Scheme): HttpHeaders {
+  const address = clientAddress(exchange);
   return {
     "x-forwarded-for": address,
     "x-forwarded-host": host,
@@ -105,4 +145,8 @@ function forwarded({ remoteAddress }: RelayExchange, host: string, scheme: Schem
     "x-forwarded-proto": scheme,
     "x-real-ip": address,
   };
+}
+
+function clientAddress({ remoteAddress }: RelayExchange): string {
+  return remoteAddress.replace(/^::ffff:/, "");
 }

@@ -205,3 +205,47 @@ test("the address of an instance leaves the status with its EndpointSlice", asyn
   await api.delete(resources.endpointslices, "kube-system/ingress-two");
   await expect.poll(status, { timeout: 10_000 }).toEqual(["192.0.2.1"]);
 });
+
+test("an annotation that cannot be enforced closes the Ingress, with an Event", async () => {
+  const { api, service } = await start();
+  await startPod(
+    api,
+    "web-1",
+    createServer((_, response) => response.end()),
+  );
+  const status = async (): Promise<number> => (await send(service, { path: "/app" })).status;
+  await expect.poll(status).toBe(200);
+  const annotations = { "nginx.ingress.kubernetes.io/auth-url": "http://auth" };
+  await api.patch(resources.ingresses, "default/web", { metadata: { annotations } }, { type: "merge" });
+  await expect.poll(status).toBe(503);
+  await expect
+    .poll(async () => JSON.stringify(await api.list(resources.events)))
+    .toContain("auth-url is not supported");
+});
+
+test("an ExternalName leads to a Service of the cluster, but not to the host's loopback", async () => {
+  const { api, service } = await start();
+  const pod = await startPod(
+    api,
+    "web-1",
+    createServer((_, response) => response.end()),
+  );
+  const cases = [
+    ["cluster", "web.default.svc.cluster.local", 80, 200],
+    ["name", "localhost", (pod.address() as AddressInfo).port, 502],
+    ["address", "127.0.0.1", (pod.address() as AddressInfo).port, 503],
+  ] as const;
+  for (const [name, externalName, number, status] of cases) {
+    await api.create(resources.services, { metadata: metadata(name), spec: { type: "ExternalName", externalName } });
+    const paths = [{ path: `/${name}`, pathType: "Prefix", backend: { service: { name, port: { number } } } }];
+    await api.create(resources.ingresses, { metadata: metadata(name), spec: { rules: [{ http: { paths } }] } });
+    await expect.poll(async () => (await send(service, { path: `/${name}` })).status).toBe(status);
+  }
+});
+
+test("a Secret of any type is a source of certificates, and nothing else of it is kept", async () => {
+  const { api, service } = await start();
+  const data = { "tls.crt": "YQ==", "tls.key": "Yg==" };
+  await api.create(resources.secrets, { metadata: metadata("tls"), type: "Opaque", data: { ...data, more: "Yw==" } });
+  await expect.poll(() => service.informers.of(resources.secrets).get("default/tls")?.data).toEqual(data);
+});

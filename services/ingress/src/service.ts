@@ -4,6 +4,7 @@ import {
   type EndpointSlice,
   type Ingress,
   type IngressClass,
+  objectKey,
   resources,
   type Secret,
   type Service as ServiceObject,
@@ -22,6 +23,7 @@ import type {
 } from "@keelson/ports";
 import {
   type ApiClient,
+  createEventRecorder,
   createInformers,
   type Informer,
   type Informers,
@@ -29,11 +31,12 @@ import {
   type Publisher,
 } from "@keelson/control";
 import type { Service } from "@keelson/process";
+import { AnnotationEvents } from "./annotation-events.ts";
 import type { IngressConfig } from "./config.ts";
 import { RequestProxy, type Scheme } from "./request-proxy.ts";
 import { ensureClass, isOurs } from "./ingress-class.ts";
 import { connectionsMax, drainMs, shutdownDelayMs, statusRetryMs } from "./limits.ts";
-import { Certificates } from "./routes/certificates.ts";
+import { Certificates, usedFieldsOfSecret } from "./routes/certificates.ts";
 import { byService, Endpoints, serviceOfSlice } from "./routes/endpoints.ts";
 import { RouteTable } from "./routes/route-table.ts";
 import { ingressService, type ServedAddresses, servedAddresses } from "./served-addresses.ts";
@@ -88,21 +91,29 @@ class IngressServer implements IngressService {
     this.informers = createInformers({ client, clock, prng, logger: telemetry.logger });
     this.#ingresses = this.informers.of<Ingress>(resources.ingresses);
     this.#classes = this.informers.of<IngressClass>(resources.ingressclasses);
-    this.#secrets = this.informers.of<Secret>(resources.secrets, { fieldSelector: "type=kubernetes.io/tls" });
+    this.#secrets = this.informers.of<Secret>(resources.secrets, { transform: usedFieldsOfSecret });
     const services = this.informers.of<ServiceObject>(resources.services);
     this.#slices = this.informers.of<EndpointSlice>(resources.endpointslices, {
       indexes: { [byService]: serviceOfSlice },
     });
-    for (const informer of [this.#ingresses, this.#classes, this.#secrets] as const)
+    for (const informer of [this.#ingresses, this.#classes] as const)
       (informer as Informer<Ingress>).onChange(() => {
         this.#routes = undefined;
         this.#certificates = undefined;
       });
+    this.#secrets.onChange(({ object, previous }) => {
+      if ((object?.data ?? previous?.data) !== undefined) this.#certificates = undefined;
+    });
     this.#proxy = new RequestProxy({
       clock,
       metrics: telemetry.metrics,
       endpoints: new Endpoints(services, this.#slices, clock),
       find: (host, path) => (this.#routes ??= new RouteTable(this.#ours())).find(host, path),
+      isForwardingNode: (address) =>
+        [
+          config.externalIps,
+          services.get(objectKey(ingressService.namespace, ingressService.name))?.spec?.externalIPs,
+        ].some((addresses) => addresses?.includes(address)),
       bodyBytesMax: config.bodyBytesMax,
     });
   }
@@ -123,6 +134,7 @@ class IngressServer implements IngressService {
     await this.#listen("https", httpsPort);
     this.#publisher = this.#publish();
     this.#keepClassAndStatuses();
+    this.#reportProblems();
   }
 
   async stop(): Promise<void> {
@@ -191,6 +203,21 @@ class IngressServer implements IngressService {
     this.#classes.onChange(statuses.wake);
     this.#slices.onChange(({ key }) => {
       if (key.startsWith(`${ingressService.namespace}/${ingressService.name}-`)) statuses.wake();
+    });
+  }
+
+  #reportProblems(): void {
+    const { client, clock, entropy, scope, telemetry } = this.#world;
+    const prng = createPrng(toHex(entropy.bytes(8)));
+    const events = new AnnotationEvents(createEventRecorder({ client, clock, prng, scope, logger: telemetry.logger }));
+    const reportAll = (): void => {
+      for (const ingress of this.#ours()) events.report(ingress);
+    };
+    reportAll();
+    this.#classes.onChange(reportAll);
+    this.#ingresses.onChange(({ key, object }) => {
+      if (object !== undefined && isOurs(object, this.#classes.list())) events.report(object);
+      else events.forget(key);
     });
   }
 

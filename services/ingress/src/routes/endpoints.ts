@@ -1,5 +1,12 @@
 // Round-robin load balancing over the endpoints of a Service port.
-import type { EndpointSlice, ObjectKey, Service, ServicePort } from "@keelson/api";
+import {
+  type EndpointSlice,
+  objectKey,
+  type ObjectKey,
+  type Service,
+  type ServicePort,
+  specialRangeOf,
+} from "@keelson/api";
 import type { Clock } from "@keelson/ports";
 import type { Informer } from "@keelson/control";
 import { avoidMs } from "../limits.ts";
@@ -11,6 +18,11 @@ export const byService = "service";
 export function serviceOfSlice({ metadata }: EndpointSlice): readonly ObjectKey[] {
   const name = metadata.labels?.["kubernetes.io/service-name"];
   return name === undefined ? [] : [`${metadata.namespace ?? ""}/${name}`];
+}
+
+/** False for loopback, link-local and unspecified addresses, which an ExternalName must not expose. */
+export function isExternalAddress(address: string): boolean {
+  return specialRangeOf(address) === undefined;
 }
 
 type Group = { readonly addresses: readonly string[]; turn: number };
@@ -35,7 +47,19 @@ export class Endpoints {
   }
 
   /** `host:port` of each endpoint, in the order to try; empty if the Service, the port or endpoints are missing. */
-  inTurn({ service, port }: Backend): readonly string[] {
+  inTurn(backend: Backend): readonly string[] {
+    const { type, externalName = "", ports } = this.#services.get(backend.service)?.spec ?? {};
+    if (type !== "ExternalName") return this.#podsInTurn(backend);
+    const port =
+      typeof backend.port === "number" ? backend.port : ports?.find(({ name }) => name === backend.port)?.port;
+    if (port === undefined || !isExternalAddress(externalName)) return [];
+    // This process does not use the cluster's DNS.
+    const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc(\.|$)/.exec(externalName) ?? [];
+    if (name === undefined) return [`${externalName}:${port}`];
+    return this.#podsInTurn({ service: objectKey(namespace, name), port });
+  }
+
+  #podsInTurn({ service, port }: Backend): readonly string[] {
     const { addresses, turn } = this.#group(service, port);
     if (addresses.length < 2) return addresses;
     const inTurn = [...addresses.slice(turn), ...addresses.slice(0, turn)];

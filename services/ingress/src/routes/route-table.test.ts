@@ -72,3 +72,14 @@ test("the default backend takes what no rule does; without one there is no route
     port: "web",
   });
 });
+
+test("a default backend serves its own hosts, and no host of another namespace", () => {
+  const defaultBackend = { service: { name: "usual", port: { number: 80 } } };
+  const metadata = { name: "other", namespace: "other" };
+  const shop = ingress("shop", "shop.example", [["/x", "Prefix", "x"]]);
+  const blog = ingress("blog", "blog.example", [["/x", "Prefix", "x"]], { metadata, spec: { defaultBackend } });
+  const served = (ingresses: readonly Ingress[]): readonly (string | undefined)[] =>
+    ["shop", "blog", "new"].map((name) => new RouteTable(ingresses).find(`${name}.example`, "/y")?.backend?.service);
+  expect(served([shop, blog])).toEqual([undefined, "other/usual", undefined]);
+  expect(served([shop, { metadata, spec: { defaultBackend } }])).toEqual([undefined, "other/usual", "other/usual"]);
+});

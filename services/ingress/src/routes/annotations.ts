@@ -1,0 +1,113 @@
+// Reads an Ingress's annotations, including those of ingress-nginx. None of those is ignored silently: each one that is
+// unsupported or invalid is reported, and if it may restrict access, the Ingress serves no request at all.
+import type { Ingress } from "@keelson/api";
+import type { RelayTarget } from "@keelson/ports";
+import { parseRanges } from "./source-ranges.ts";
+
+/** The Ingress annotation that redirects HTTP to HTTPS. */
+const sslRedirectAnnotation = "ingress.keelson.dev/ssl-redirect";
+
+/** ingress-nginx's prefix, and the one of its early releases. */
+const nginxPrefix = /^(nginx\.)?ingress\.kubernetes\.io\//;
+
+export type Annotations = {
+  /** When HTTP requests are redirected to HTTPS. */
+  readonly redirect: "never" | "with-tls" | "always";
+  readonly protocol: NonNullable<RelayTarget["protocol"]>;
+  /** CIDRs. Undefined allows every client. */
+  readonly allowed: readonly string[] | undefined;
+  readonly denied: readonly string[];
+  readonly usesRegex: boolean;
+  readonly rewriteTarget: string | undefined;
+  /** A canary's rules are left out, since they would take all traffic instead of a share. */
+  readonly isCanary: boolean;
+  /** Every request gets 503. */
+  readonly isClosed: boolean;
+  /** One sentence for each annotation that has no effect. */
+  readonly problems: readonly string[];
+};
+
+/** The settings that a value stands for; undefined if the value is not supported. */
+type Reader = (value: string) => Partial<Annotations> | undefined;
+
+const protocols = ["http", "https", "grpc", "grpcs"] as const;
+
+const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
+  ["ssl-redirect", (value) => whenTrue(value, { redirect: "with-tls" })],
+  ["force-ssl-redirect", (value) => whenTrue(value, { redirect: "always" })],
+  ["use-regex", (value) => whenTrue(value, { usesRegex: true })],
+  ["rewrite-target", readRewriteTarget],
+  ["backend-protocol", readProtocol],
+  ["allowlist-source-range", readAllowed],
+  ["whitelist-source-range", readAllowed],
+  ["denylist-source-range", readDenied],
+]);
+
+/** Annotations that authenticate or filter requests, or may do so. */
+const restricting = /^auth-|snippet$|modsecurity|owasp|^ssl-passthrough$|^proxy-ssl-(secret|verify)$|^secure-/;
+
+export function readAnnotations({ metadata }: Ingress): Annotations {
+  const all = metadata.annotations ?? {};
+  let read: Annotations = {
+    redirect: "never",
+    protocol: "http",
+    allowed: undefined,
+    denied: [],
+    usesRegex: false,
+    rewriteTarget: undefined,
+    isCanary: false,
+    isClosed: false,
+    problems: [],
+  };
+  // In reverse order, so that `force-ssl-redirect` overrides `ssl-redirect`, and `allowlist-` overrides `whitelist-`.
+  for (const key of Object.keys(all).sort().reverse())
+    if (nginxPrefix.test(key)) read = { ...read, ...readOne(key, (all[key] ?? "").trim(), read.problems) };
+  return all[sslRedirectAnnotation] === "true" ? { ...read, redirect: "always" } : read;
+}
+
+function readOne(key: string, value: string, earlier: readonly string[]): Partial<Annotations> {
+  const name = key.replace(nginxPrefix, "");
+  const reader = readers.get(name);
+  const settings = reader?.(value);
+  if (settings !== undefined) return settings;
+  const subject = reader === undefined ? `annotation ${key}` : `the value of annotation ${key}`;
+  const report = (effect: string): readonly string[] => [...earlier, `${subject} is not supported; ${effect}`];
+  if (name === "canary" && booleanOf(value) === true)
+    return { isCanary: true, problems: report("this Ingress receives no requests") };
+  const isOff = booleanOf(value) === false || value === "off";
+  if (reader !== undefined || (restricting.test(name) && !isOff))
+    return { isClosed: true, problems: report("every request to this Ingress gets 503") };
+  return { problems: report("it has no effect") };
+}
+
+/** As Go's `strconv.ParseBool`. */
+function booleanOf(value: string): boolean | undefined {
+  if (/^(1|t|true)$/i.test(value)) return true;
+  return /^(0|f|false)$/i.test(value) ? false : undefined;
+}
+
+function whenTrue(value: string, settings: Partial<Annotations>): Partial<Annotations> | undefined {
+  const isTrue = booleanOf(value);
+  return isTrue === undefined ? undefined : isTrue ? settings : {};
+}
+
+/** A path with `$1` to `$9`; nginx's variables and redirects to a URL are not supported. */
+function readRewriteTarget(value: string): Partial<Annotations> | undefined {
+  const isPath = /^(\/|\$[1-9])[!-~]*$/.test(value) && !/\$(?![1-9])/.test(value);
+  return isPath ? { rewriteTarget: value, usesRegex: true } : undefined;
+}
+
+function readProtocol(value: string): Partial<Annotations> | undefined {
+  const protocol = protocols.find((one) => one === value.toLowerCase());
+  return protocol && { protocol };
+}
+
+function readAllowed(value: string): Partial<Annotations> | undefined {
+  const allowed = parseRanges(value);
+  return allowed && { allowed };
+}
+
+function readDenied(value: string): Partial<Annotations> | undefined {
+  const denied = parseRanges(value);
+  return denied && { denied };
+}

@@ -1,0 +1,50 @@
+// Request paths as routes see them, regular expressions in Ingress paths, and `rewrite-target`.
+import { RE2JS } from "re2js";
+
+/**
+ * Decodes percent escapes to one character per byte, merges slashes and resolves `.` and `..`, as nginx does. Otherwise
+ * `/%61dmin` would pass a rule for `/admin` by, and reach the same backend through a rule for `/`.
+ */
+export function normalizePath(path: string): string {
+  if (!/%|\/[/.]/.test(path)) return path;
+  const decoded = path.replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
+    String.fromCodePoint(Number.parseInt(hex, 16)),
+  );
+  const segments: string[] = [];
+  for (const segment of decoded.split("/")) {
+    if (segment === "..") segments.pop();
+    else if (segment !== "" && segment !== ".") segments.push(segment);
+  }
+  return `/${[...segments, ...(/\/\.{0,2}$/.test(decoded) ? [""] : [])].join("/")}`;
+}
+
+/** Matches at the start of a path and in any letter case, in linear time. Undefined if RE2 rejects the expression. */
+export function compilePath(expression: string): RE2JS | undefined {
+  try {
+    return RE2JS.compile(`^${expression}`, RE2JS.CASE_INSENSITIVE | RE2JS.DOTALL);
+  } catch {
+    return undefined;
+  }
+}
+
+/** `template` with `$1` to `$9` replaced by the groups of `pattern` in the normalized `path`, and the client's query. */
+export function rewrite(pattern: RE2JS, template: string, { path, query }: PathAndQuery): string {
+  const match = pattern.matcher(path);
+  const groups = match.find() ? match.groupCount() : 0;
+  const target = template.replaceAll(/\$([1-9])/g, (_, digit: string) =>
+    escape(Number(digit) <= groups ? (match.group(Number(digit)) ?? "") : ""),
+  );
+  const rooted = target.startsWith("/") ? target : `/${target}`;
+  // As in nginx, a question mark at the end drops the client's query.
+  if (rooted.endsWith("?")) return rooted.slice(0, -1);
+  return query === undefined ? rooted : `${rooted}${rooted.includes("?") ? "&" : "?"}${query}`;
+}
+
+type PathAndQuery = { readonly path: string; readonly query: string | undefined };
+
+function escape(bytes: string): string {
+  return bytes.replaceAll(
+    /[^\w!$&'()*+,./:;=@~-]/g,
+    (byte) => `%${(byte.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(2, "0")}`,
+  );
+}
