@@ -73,7 +73,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/replication/test": { layer: 6, libraries: ["vitest"] },
   "libs/control/test": { layer: 6, libraries: ["vitest"] },
   // Certificates for its tests.
-  "libs/adapters/test": { layer: 6, libraries: ["@peculiar/x509", "reflect-metadata"] },
+  "libs/adapters/test": { layer: 6, libraries: [/^node:/, "@peculiar/x509", "reflect-metadata", "vitest"] },
   "libs/sim": { layer: 4 },
   // What `keelson up` and `keelson init` share. Like the adapters, they use Node directly.
   "libs/supervisor": {
@@ -95,6 +95,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   services: { layer: 5 },
   // Real packets through its rules.
   "services/kube-proxy/proof": { layer: 6, libraries: [/^node:/, "vitest"] },
+  "services/ingress": { layer: 5, libraries: ["re2js"] },
   "services/cli": { layer: 6, libraries: [/^node:/] },
   "deploy/images": { layer: 6, libraries: [/^node:/] },
   "libs/local": { layer: 6, libraries: [/^node:/] },

@@ -17,8 +17,14 @@ export interface RelayExchange {
 }
 
 export type RelayTarget = {
-  /** `host:port`, plain HTTP/1.1. */
+  /** `host:port`. */
   readonly address: string;
+  /** By default `http`. The backend's certificate is not verified. gRPC needs a client that speaks HTTP/2. */
+  readonly protocol?: "http" | "https" | "grpc" | "grpcs";
+  /** Replaces the client's path and query. */
+  readonly target?: string | undefined;
+  /** If the host is a name: which of its IP addresses may be used. By default none. */
+  readonly mayResolveTo?: (address: string) => boolean;
   /** Replace the client's headers of the same names. */
   readonly headers: HttpHeaders;
   /** Timeout for connecting to the backend. */
@@ -35,7 +41,10 @@ export type Passed =
   /** The backend never received the request, or it is safe to repeat: it can be retried on another backend. */
   | { readonly kind: "unreached"; readonly reason: string }
   /** Nothing was sent to the client yet. The backend may have acted on the request. */
-  | { readonly kind: "failed"; readonly reason: "silent" | "disconnected" | "body-too-large" }
+  | {
+      readonly kind: "failed";
+      readonly reason: "silent" | "disconnected" | "body-too-large" | "bad-request" | "bad-response";
+    }
   /** The response was aborted midway, which the client sees on its connection. */
   | { readonly kind: "cut"; readonly status: number };
 

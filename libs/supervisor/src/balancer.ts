@@ -7,6 +7,8 @@ import { AppError, messageOf } from "@keelson/base";
 /** For the first round over all backends. If none connects in time, a second round uses the longer timeout. */
 const quickConnectMs = 300;
 const connectTimeoutMs = 2_000;
+/** Idle time before TCP keepalive probes start on a connection that waits for its client to close. */
+const keepAliveMs = 30_000;
 
 export type Backend = {
   /** Default: loopback. */
@@ -77,7 +79,11 @@ function relay(client: Socket, [attempt, ...rest]: readonly Attempt[]): void {
       client.destroy();
       upstream.destroy();
     };
-    upstream.on("error", cut).on("close", cut);
+    upstream.on("error", cut).on("close", () => {
+      if (!upstream.readableEnded) cut();
+    });
+    // After a clean end the client closes first. Otherwise its next ping would discard the output that it has not read.
+    upstream.once("end", () => client.unpipe(upstream).resume().setKeepAlive(true, keepAliveMs).unref());
     client.on("close", cut);
     backend.onConnection?.({ client, upstream, cut });
     client.pipe(upstream).pipe(client);

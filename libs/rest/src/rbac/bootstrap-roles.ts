@@ -212,6 +212,7 @@ const componentRoles: readonly BootstrapRole[] = [
   {
     name: "system:ingress",
     rules: [
+      events,
       on("list watch", "core", "secrets services"),
       on("list watch", "discovery.k8s.io", "endpointslices"),
       on("create list watch", "networking.k8s.io", "ingressclasses"),
