@@ -17,7 +17,9 @@ const message = fc
 
 test("a message comes back as it was sent", () => {
   fc.assert(
-    fc.property(message, (sent) => void expect(decodeMessage(encodeMessage(sent))).toEqual(sent)),
+    fc.property(message, (sent) => {
+      expect(decodeMessage(encodeMessage(sent))).toEqual(sent);
+    }),
     runs,
   );
 });
@@ -28,7 +30,9 @@ test("any bytes, and any JSON, are rejected without an exception", () => {
     fc.json().map((text) => Buffer.from(text)),
   );
   fc.assert(
-    fc.property(datagram, (bytes) => void expect(decodeMessage(bytes)).toBeUndefined()),
+    fc.property(datagram, (bytes) => {
+      expect(decodeMessage(bytes)).toBeUndefined();
+    }),
     runs,
   );
 });
