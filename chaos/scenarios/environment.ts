@@ -79,7 +79,7 @@ export const environmentScenarios: readonly StoreScenario[] = [
     starts: "store",
     store: { skewedClock: true },
     fault: "one wall clock is an hour ahead, one an hour behind, and the leader dies again and again",
-    invariant: "leases last as long as they were granted for, whoever leads: writes continue",
+    invariant: "leases last as long as they were granted for, across leader changes: writes continue",
     objectiveMs: 1_000,
     objective: gapOfWrites,
     seconds: 12,

@@ -216,7 +216,7 @@ function applyLeaseRevoke(context: Context, request: etcdserverpb.LeaseRevokeReq
   return answer({ op: "leaseRevoke", message: {} });
 }
 
-/** Fences a stale leader: the deadline is checked in log order, whoever proposed the expiry. */
+/** Fences a stale leader: the deadline is checked in log order, whichever member proposed the expiry. */
 function applyLeaseExpire(context: Context, request: storepb.LeaseExpire): Outcome<ApplyResponse> {
   const lease = context.state.leases.get(request.id);
   if (lease === undefined || lease.deadlineMs > context.clusterTimeMs)

@@ -68,7 +68,7 @@ test("three machines have one next CA, also the one that was off", async () => {
   expect(secrets.size).toBe(0);
 });
 
-test("a next CA that somebody else put there is not taken", async () => {
+test("a next CA written by an untrusted client is rejected", async () => {
   const { client, secrets } = secretsOnly();
   const files = machineAt("m4");
   await ensureCas([files], startMs);

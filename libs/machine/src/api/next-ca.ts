@@ -1,5 +1,5 @@
 // In a scheduled rotation all control-plane machines must agree on the next CA: the first that needs it publishes it as a Secret,
-// and the others read that. It is encrypted with the key of the current CA, so whoever can decrypt it could already sign.
+// and the others read that. It is encrypted with the key of the current CA, so decrypting it grants no new signing rights.
 import { createPrivateKey, hkdfSync } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { resources, type Secret } from "@keelson/api";

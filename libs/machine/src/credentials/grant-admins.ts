@@ -50,7 +50,7 @@ export async function grantAdmins(client: ApiClient, files: MachineFiles): Promi
     );
 
   const group = adminGroups(files)?.find((one) => one.startsWith(adminGroupPrefix));
-  // Read before the binding: whoever removes the file has created the binding by then.
+  // Read before the binding: the file is removed only after the binding exists.
   if (group !== undefined && textOf(ungrantedGroupFile(files)) === group) {
     await bind(group);
     rmSync(ungrantedGroupFile(files), { force: true });

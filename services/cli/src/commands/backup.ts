@@ -55,7 +55,7 @@ ${flagsHelp(flags)}`,
 /** What a backup lacks, for stderr. */
 export function backupNotes(location: BackupLocation, passphrase: string | undefined, isMachine: boolean): string[] {
   if (passphrase !== undefined) return isMachine ? [] : ["note: the backup of a local cluster does not carry its keys"];
-  const exposed = "warning: without --passphrase-file, whoever can read the bucket can read every Secret";
+  const exposed = "warning: without --passphrase-file, anyone who can read the bucket can read every Secret";
   const keyless =
     "note: the backup does not carry the cluster's keys, which a restore on new machines needs to keep workers and kubeconfigs; --passphrase-file includes them";
   return [...(location.kind === "s3" ? [exposed] : []), ...(isMachine ? [keyless] : [])];
