@@ -1,0 +1,80 @@
+// A PostgreSQL image made of the files that Debian's packages installed on this machine, so that no registry is needed.
+import { execFileSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { architectureHere, directory, ensureArchive, file, program, type TarEntry } from "@keelson/images";
+
+export const postgresImage = "keelson.local/postgres:1";
+export const postgresUid = 999;
+
+const installations = "/usr/lib/postgresql";
+
+/** The folder of the newest installed server's programs; undefined if there is none. */
+export function postgresPrograms(): string | undefined {
+  const versions = existsSync(installations) ? readdirSync(installations) : [];
+  return versions
+    .sort((a, b) => Number(b) - Number(a))
+    .map((version) => join(installations, version, "bin"))
+    .find((folder) => existsSync(join(folder, "postgres")));
+}
+
+/** Initializes an empty volume, then runs the server with the container's arguments. */
+const entrypoint = `#!/bin/sh
+set -e
+if [ ! -d "$PGDATA" ]; then
+  rm -rf "$PGDATA.new"
+  initdb --auth=trust --no-locale --username=postgres "$PGDATA.new"
+  echo "host all all all trust" >>"$PGDATA.new/pg_hba.conf"
+  sync "$PGDATA.new/pg_hba.conf"
+  mv "$PGDATA.new" "$PGDATA"
+  sync "$PGDATA/.."
+fi
+exec postgres -c listen_addresses='*' -c unix_socket_directories=/tmp "$@"
+`;
+
+/** Writes the image's archive into `folder` and returns its path. */
+export function buildPostgresImage(folder: string, programs: string): Promise<string> {
+  const home = dirname(programs);
+  const binaries = [
+    ...["postgres", "initdb", "pg_isready"].map((name) => join(programs, name)),
+    ...["plpgsql.so", "dict_snowball.so"].map((name) => join(home, "lib", name)),
+    ...["sh", "mv", "rm", "sync"].map((name) => `/bin/${name}`),
+  ];
+  const paths = new Set([
+    ...binaries,
+    ...binaries.flatMap(librariesOf),
+    ...filesBelow(home.replace("/usr/lib/", "/usr/share/")).filter((path) => !path.includes("/man/")),
+    "/usr/share/zoneinfo/UTC",
+  ]);
+  const files: readonly TarEntry[] = [
+    ...[...paths].map((path) => file(path.slice(1), readFileSync(path), statSync(path).mode & 0o755)),
+    file("etc/passwd", `postgres:x:${postgresUid}:${postgresUid}::/tmp:/bin/sh\n`),
+    program("bin/entrypoint", entrypoint),
+  ];
+  const folders = [...new Set(files.flatMap(({ path }) => parentsOf(path)))].sort();
+  return ensureArchive(folder, "postgres", {
+    reference: postgresImage,
+    architecture: architectureHere(),
+    layers: [[...folders.map((path) => directory(path)), directory("tmp", 0o1777), ...files]],
+    config: {
+      Entrypoint: ["/bin/entrypoint"],
+      Env: [`PATH=${programs}:/bin`, "PGDATA=/data/postgres"],
+      User: `${postgresUid}:${postgresUid}`,
+    },
+  });
+}
+
+function librariesOf(path: string): readonly string[] {
+  const list = execFileSync("ldd", [path], { encoding: "utf8" });
+  return [...list.matchAll(/(\/\S+) \(0x/g)].flatMap(([, library]) => library ?? []);
+}
+
+function filesBelow(folder: string): readonly string[] {
+  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name));
+  return paths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true);
+}
+
+function parentsOf(path: string): readonly string[] {
+  const parent = dirname(path);
+  return parent === "." ? [] : [...parentsOf(parent), parent];
+}
