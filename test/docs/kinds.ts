@@ -1,6 +1,6 @@
 // Generates the section of docs/compatibility.md about kinds that are stored but have no effect, from the table behind the
 // API server's warnings.
-import { builtinKinds, effectOf, formatApiVersion } from "@keelson/api";
+import { builtinKinds, effectOf, fieldsWithoutEffect, formatApiVersion } from "@keelson/api";
 
 const heading = "## Kinds without an effect";
 
@@ -24,5 +24,25 @@ created. \`npm run docs\` writes this list.
 | Kind | API version | What is missing |
 |---|---|---|
 ${rows.join("\n")}
+
+### Fields without an effect
+
+A write that sets one of these fields gets a warning that names it. So does a field whose feature gate is disabled by default upstream: it
+is dropped.
+
+| Fields | What is missing |
+|---|---|
+${fieldRows().join("\n")}
 `;
+}
+
+function fieldRows(): readonly string[] {
+  const groups = Map.groupBy(Object.entries(fieldsWithoutEffect), ([, { missing }]) => missing);
+  return [...groups].map(([missing, fields]) => {
+    const names = fields.map(([name, { values }]) => {
+      const field = name.split(".").slice(-2).join(".");
+      return `\`${values === undefined ? field : `${field}: ${values.join(", ")}`}\``;
+    });
+    return `| ${names.join(", ")} | ${missing} |`;
+  });
 }

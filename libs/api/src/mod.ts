@@ -52,6 +52,7 @@ export type { GroupInfo, KindTable } from "./kinds/kind-table.ts";
 export { compareVersions, createKindTable } from "./kinds/kind-table.ts";
 export { builtinKinds } from "./kinds/builtin-kinds.ts";
 export type { Effect } from "./kinds/effects.ts";
+export { fieldEffectWarnings, fieldsWithoutEffect } from "./kinds/field-effects.ts";
 export { effectOf, effectWarning } from "./kinds/effects.ts";
 
 // schema: field tables of the built-in definitions

@@ -65,7 +65,9 @@ test.skipIf(problem !== undefined)("every committed row survives power cuts", { 
     await nodeCommand("start");
 
     const kept = { safe: await countRows("safe", cut, safe), unsafe: await countRows("unsafe", cut, unsafe) };
-    process.stdout.write(`cut ${cut}: ${kept.safe} of ${safe} rows kept; with fsync=off, ${kept.unsafe} of ${unsafe}\n`);
+    process.stdout.write(
+      `cut ${cut}: ${kept.safe} of ${safe} rows kept; with fsync=off, ${kept.unsafe} of ${unsafe}\n`,
+    );
     expect(kept.safe).toBe(safe);
     expect(kept.unsafe).toBeLessThan(unsafe);
   }
@@ -135,7 +137,8 @@ async function startWriter(name: string, cut: number): Promise<Writer> {
   const psql = spawn(enter, [...words, join(programs, "psql"), ...(await psqlFlags(name))]);
   const closed = new Promise((resolve) => psql.once("close", resolve));
   let committed = 0;
-  const insertNext = (): void => void psql.stdin.write(`INSERT INTO rows VALUES (${cut}, ${committed + 1}) RETURNING n;\n`);
+  const insertNext = (): void =>
+    void psql.stdin.write(`INSERT INTO rows VALUES (${cut}, ${committed + 1}) RETURNING n;\n`);
   // psql exits when the server fails.
   psql.stdin.on("error", () => undefined);
   createInterface({ input: psql.stdout }).on("line", (line) => {

@@ -13,6 +13,7 @@ export type Conformed =
       readonly value: Record<string, unknown>;
       /** Paths of fields the definition does not have. */ readonly unknown: readonly string[];
       /** Strict validation errors, in document order. */ readonly problems: readonly string[];
+      /** Warnings about fields that were dropped because of their feature gate. */ readonly dropped?: readonly string[];
     }
   | { readonly ok: false; readonly message: string };
 
@@ -30,7 +31,7 @@ export function conform(input: unknown, name: string, options: ConformOptions = 
   const walk = new Walk(options);
   try {
     const value = walk.object(input, definition(name), "");
-    return { ok: true, value, unknown: walk.unknown, problems: walk.problems };
+    return { ok: true, value, unknown: walk.unknown, problems: walk.problems, dropped: walk.dropped };
   } catch (error) {
     if (error instanceof Mismatch) return { ok: false, message: error.message };
     throw error;
@@ -43,6 +44,7 @@ type FieldLocation = { readonly struct: string; readonly fields: readonly string
 class Walk {
   readonly unknown: string[] = [];
   readonly problems: string[] = [];
+  readonly dropped: string[] = [];
   readonly #fields: string[] = [];
   readonly #sparse: boolean;
   readonly #duplicates: ReadonlySet<string>;
@@ -83,7 +85,12 @@ class Walk {
       this.#fields.push(name);
       const value = this.#value(raw, field.type, at, { struct: schema.name, fields: this.#fields });
       this.#fields.pop();
-      if (field.gated) continue;
+      if (field.gated) {
+        const isSet = !(field.dropZero && isZero(value));
+        if (isSet && this.dropped.length < strictProblemsMax)
+          this.dropped.push(`${at}: dropped: its feature gate is disabled`);
+        continue;
+      }
       if (value !== undefined && (this.#sparse || !(field.dropZero && isZero(value)))) out[name] = value;
     }
     if (!this.#sparse)

@@ -111,7 +111,8 @@ export function shape(value: unknown, found: readonly string[], options: ShapeOp
   if (!isJsonObject(object["metadata"])) object["metadata"] = emptyObject();
   object["apiVersion"] = formatApiVersion(expected);
   object["kind"] = expected.kind;
-  return { ok: true, object: object as KubeObject, warnings: options.fieldValidation === "Warn" ? problems : [] };
+  const warnings = [...(options.fieldValidation === "Warn" ? problems : []), ...(conformed.dropped ?? [])];
+  return { ok: true, object: object as KubeObject, warnings };
 }
 
 /** For custom resources, metadata is conformed to ObjectMeta and the rest to the CRD's schema. */

@@ -119,7 +119,7 @@ function readConfiguration(kind: Kind, bytes: Uint8Array, validation: FieldValid
   return {
     ok: true,
     configuration: { metadata: {}, ...shaped.value },
-    warnings: validation === "Warn" ? problems : [],
+    warnings: [...(validation === "Warn" ? problems : []), ...(shaped.dropped ?? [])],
   };
 }
 

@@ -72,8 +72,8 @@ export type AdmissionRequest = {
 };
 
 export type AdmissionPlugin = {
-  /** The last three are not plugins upstream, which always runs these checks. */
-  readonly name: PluginName | "RBACEscalation" | "ExpressionCheck" | "EndpointAddresses";
+  /** Those that are not a `PluginName` cannot be disabled. */
+  readonly name: PluginName | "RBACEscalation" | "ExpressionCheck" | "EndpointAddresses" | "FieldEffects";
   readonly mutate?: (request: AdmissionRequest) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
   readonly validate?: (request: AdmissionRequest) => Promise<FailureStatus | undefined> | FailureStatus | undefined;
 };

@@ -15,6 +15,7 @@ import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
 import { limitRanger } from "./limit-ranger.ts";
 import type { Lookup } from "./lookup.ts";
 import { expressionCheck } from "./expression-check.ts";
+import { fieldEffects } from "./field-effects.ts";
 import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
 import { nodeRestriction } from "./node-restriction/plugin.ts";
@@ -98,6 +99,6 @@ export function admissionPlugins({
     resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
   ];
   // These checks run regardless of the flags, and before any quota is charged.
-  const always = [rbacEscalation(authorizer), expressionCheck, endpointAddresses(config)];
+  const always = [rbacEscalation(authorizer), expressionCheck, endpointAddresses(config), fieldEffects];
   return [...always, ...all.filter((plugin) => config.admission.plugins.has(plugin.name))];
 }

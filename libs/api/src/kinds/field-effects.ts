@@ -1,0 +1,110 @@
+// The fields of built-in kinds that have no effect in Keelson. The API server names them in a warning when a write sets one, and
+// docs/compatibility.md lists them. Every other field of a pod, workload or networking kind has a scenario in test/parity/workloads.
+import { isJsonObject } from "../object/json.ts";
+import { allDefinitions, definition, type ValueType } from "../schema/schema.ts";
+
+export type FieldWithoutEffect = {
+  /** What is missing, and what happens instead. */
+  readonly missing: string;
+  /** The values that lack an effect; default: all. */
+  readonly values?: readonly unknown[];
+};
+
+const noStart = (what: string): FieldWithoutEffect => ({ missing: `${what}, so the pod does not start` });
+const noDevices = noStart("dynamic resource allocation is not supported");
+const windowsOnly = { missing: "it applies only on Windows nodes, which are not supported" };
+const noLoadBalancer = { missing: "only a load balancer controller reads it, and none is built in" };
+const noDataSources = { missing: "only an external provisioner reads it; the built-in one rejects the claim" };
+
+const unsupportedVolumeTypes = [
+  "awsElasticBlockStore",
+  "azureDisk",
+  "azureFile",
+  "cephfs",
+  "cinder",
+  "csi",
+  "fc",
+  "flexVolume",
+  "flocker",
+  "gcePersistentDisk",
+  "gitRepo",
+  "glusterfs",
+  "image",
+  "iscsi",
+  "nfs",
+  "photonPersistentDisk",
+  "portworxVolume",
+  "quobyte",
+  "rbd",
+  "scaleIO",
+  "storageos",
+  "vsphereVolume",
+];
+
+/** By definition and field. */
+export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> = {
+  ...Object.fromEntries(
+    unsupportedVolumeTypes.map((type) => [`core.v1.Volume.${type}`, noStart("this volume type is not supported")]),
+  ),
+  "core.v1.VolumeProjection.clusterTrustBundle": noStart("this source is not supported"),
+  "core.v1.VolumeProjection.podCertificate": noStart("this source is not supported"),
+  "core.v1.Container.volumeDevices": noStart("raw block volumes are not supported"),
+  "core.v1.EphemeralContainer.volumeDevices": { missing: "raw block volumes are not supported" },
+  "core.v1.PodSpec.hostUsers": { ...noStart("user namespaces are not supported"), values: [false] },
+  "core.v1.PodSpec.resourceClaims": noDevices,
+  "core.v1.ResourceRequirements.claims": noDevices,
+  "core.v1.EnvVarSource.fileKeyRef": noStart("variables from files are not supported"),
+  "core.v1.Lifecycle.stopSignal": { missing: "the container gets its image's stop signal" },
+  "core.v1.PodSecurityContext.supplementalGroupsPolicy": { ...noStart("Strict is not supported"), values: ["Strict"] },
+  "core.v1.PodSecurityContext.seLinuxChangePolicy": { missing: "volumes are never mounted with an SELinux context" },
+  "core.v1.PodSecurityContext.windowsOptions": windowsOnly,
+  "core.v1.SecurityContext.windowsOptions": windowsOnly,
+  "core.v1.PersistentVolumeClaimSpec.dataSource": noDataSources,
+  "core.v1.PersistentVolumeClaimSpec.dataSourceRef": noDataSources,
+  "core.v1.VolumeResourceRequirements.limits": { missing: "the size of a volume is not limited" },
+  "core.v1.ServiceSpec.loadBalancerIP": noLoadBalancer,
+  "networking.v1.IngressBackend.resource": { missing: "the built-in ingress routes only to Services" },
+};
+
+/** The definitions that contain such a field at any depth. No other part of an object is visited. */
+const containing: ReadonlySet<string> = definitionsContaining(Object.keys(fieldsWithoutEffect));
+
+/** A warning for each field without an effect that `object` sets. `name` is its definition, such as `core.v1.Pod`. */
+export function fieldEffectWarnings(object: unknown, name: string): readonly string[] {
+  const warnings: string[] = [];
+  const visit = (value: unknown, owner: string, path: string): void => {
+    if (Array.isArray(value)) value.forEach((item, index) => visit(item, owner, `${path}[${index}]`));
+    if (!isJsonObject(value)) return;
+    const { fields } = definition(owner);
+    for (const [field, inner] of Object.entries(value)) {
+      const entry = fieldsWithoutEffect[`${owner}.${field}`];
+      const type = definitionIn(fields?.get(field)?.type);
+      const at = (): string => (path === "" ? field : `${path}.${field}`);
+      if (entry !== undefined && (entry.values?.includes(inner) ?? true))
+        warnings.push(`${at()}: has no effect in Keelson: ${entry.missing}`);
+      else if (type !== undefined && containing.has(type)) visit(inner, type, at());
+    }
+  };
+  if (containing.has(name)) visit(object, name, "");
+  return warnings;
+}
+
+/** The definition of a value, or of the items of a list. */
+function definitionIn(type: ValueType | undefined): string | undefined {
+  if (type?.of === "list") return definitionIn(type.item);
+  return type?.of === "definition" ? type.name : undefined;
+}
+
+function definitionsContaining(fields: readonly string[]): ReadonlySet<string> {
+  const parents = new Map<string | undefined, string[]>();
+  for (const parent of allDefinitions()) {
+    for (const { type } of parent.fields?.values() ?? []) {
+      const child = definitionIn(type);
+      if (child !== undefined) parents.set(child, [...(parents.get(child) ?? []), parent.name]);
+    }
+  }
+  const found = new Set(fields.map((field) => field.slice(0, field.lastIndexOf("."))));
+  // Iterating over a set also visits what is added meanwhile.
+  for (const name of found) for (const parent of parents.get(name) ?? []) found.add(parent);
+  return found;
+}
