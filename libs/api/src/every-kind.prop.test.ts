@@ -27,13 +27,13 @@ function received(kind: Kind, body: unknown): KubeObject {
 }
 
 function walkThrough(kind: Kind, body: unknown, other: unknown): void {
-  const page = strategyOf(kind);
-  const created = page.prepareForCreate(page.defaults(received(kind, body)));
-  invalid(kind, "x", page.validateCreate(created));
+  const strategy = strategyOf(kind);
+  const created = strategy.prepareForCreate(strategy.defaults(received(kind, body)));
+  invalid(kind, "x", strategy.validateCreate(created));
   const old = trackManagedFields(kind, created, undefined, { manager: "a", subresource: "", now });
   for (const subresource of ["", "status"]) {
-    const updated = page.prepareForUpdate(page.defaults(received(kind, other)), old, subresource);
-    page.validateUpdate(updated, old, subresource);
+    const updated = strategy.prepareForUpdate(strategy.defaults(received(kind, other)), old, subresource);
+    strategy.validateUpdate(updated, old, subresource);
     const tracked = trackManagedFields(kind, updated, old, { manager: "b", subresource, now });
     tableOf(kind, [tracked], { nowMs: 0, includeObject: "Metadata" });
     convertTo(tracked, { group: kind.group, version: kind.version === "v1" ? "v2" : "v1" });

@@ -57,11 +57,11 @@ test("ten thousand operations on a long list", () => {
 });
 
 test("an apply of a long list over another one's", () => {
-  const page = strategyOf(kind);
+  const strategy = strategyOf(kind);
   const some = many.slice(0, 3_000);
   const podWith = (env: readonly object[]) => podOf({ containers: [{ name: "c", image: "i", env }] });
   const one = { manager: "one", subresource: "", now };
-  const live = trackManagedFields(kind, page.defaults(podWith(some)), undefined, one);
+  const live = trackManagedFields(kind, strategy.defaults(podWith(some)), undefined, one);
   const applied = applyConfiguration(kind, live, utf8(JSON.stringify(podWith([...some].reverse()))), {
     manager: "two",
     force: true,
@@ -96,10 +96,10 @@ test.each([
 ])("defaults, validation and ownership of many %s", (_what, pod) => {
   const shaped = shape(pod, [], { expected, fieldValidation: "Strict" });
   if (!shaped.ok) throw new Error(shaped.status.message);
-  const page = strategyOf(kind);
-  const made = page.defaults(page.prepareForCreate(shaped.object));
-  expect(page.validateCreate(made).length).toBeLessThan(300);
-  expect(page.validateUpdate(made, made, "").length).toBeLessThan(300);
+  const strategy = strategyOf(kind);
+  const made = strategy.defaults(strategy.prepareForCreate(shaped.object));
+  expect(strategy.validateCreate(made).length).toBeLessThan(300);
+  expect(strategy.validateUpdate(made, made, "").length).toBeLessThan(300);
   const tracked = trackManagedFields(kind, made, undefined, { manager: "one", subresource: "", now });
   expect(
     trackManagedFields(kind, made, tracked, { manager: "two", subresource: "", now }).metadata.managedFields,

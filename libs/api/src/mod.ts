@@ -211,7 +211,7 @@ export {
 
 // tables and conversions: other forms of the same object
 export { convertTo } from "./convert/convert.ts";
-export { summarize as summarizePod } from "./tables/pod-table.ts";
+export { summarize as summarizePod } from "./groups/core/pod/printer.ts";
 export type { AnyPrinter, Cell, Column } from "./tables/printer.ts";
 export { printer } from "./tables/printer.ts";
 export type { TableColumns, TableFormOptions, TableRow } from "./tables/table.ts";
@@ -232,12 +232,12 @@ export type { VolumeSearch } from "./volumes/volume-matching.ts";
 export { classOfClaim, classOfVolume, findVolume, isClaimedBy, unsuitability } from "./volumes/volume-matching.ts";
 
 // strategies: per-kind defaulting, preparation and validation
-export { qosClassOf } from "./strategies/pod-qos.ts";
-export { pullPolicyOf } from "./strategies/pod-defaults.ts";
-export type { AnyStrategy, KindStrategy, StrategySpec } from "./strategies/strategy.ts";
+export { qosClassOf } from "./groups/core/pod/qos.ts";
+export { pullPolicyOf } from "./groups/core/pod/defaults.ts";
+export type { AnyStrategy, KindStrategy, StrategySpec, SubresourceSpec } from "./strategies/strategy.ts";
 export { defineStrategy } from "./strategies/strategy.ts";
 export { strategyOf } from "./strategies/strategies.ts";
-export { podWarnings } from "./validation/pod-warnings.ts";
+export { podWarnings } from "./groups/core/pod/warnings.ts";
 export { Problems } from "./validation/problems.ts";
 export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
 export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-schedule.ts";

@@ -261,7 +261,7 @@ const bugs: readonly ClusterBug[] = [
     replace: "},",
     also: [
       {
-        file: "libs/api/src/strategies/core-strategies.ts",
+        file: "libs/api/src/groups/core/pod/strategy.ts",
         find: "  validateStatus: validatePodStatusUpdate,\n",
         replace: "",
       },

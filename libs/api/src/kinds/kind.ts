@@ -41,6 +41,8 @@ export type Kind = {
   /** Where objects are stored, without trailing slash: `/registry/deployments`, `/registry/services/specs`; or empty. */
   readonly keyPrefix: string;
   /** Overrides the built-in strategy of the kind. */
+  readonly strategy?: AnyStrategy | undefined;
+  /** @deprecated Use `strategy`. */
   readonly page?: AnyStrategy | undefined;
   /** Set for custom resources. */
   readonly custom?: CustomKind | undefined;

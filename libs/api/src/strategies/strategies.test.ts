@@ -5,7 +5,7 @@ import { decodeBody } from "../decode/decode-body.ts";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import { invalid } from "../status/status.ts";
-import { pullPolicyOf } from "./pod-defaults.ts";
+import { pullPolicyOf } from "../groups/core/pod/defaults.ts";
 import { strategyOf } from "./strategies.ts";
 
 const kindOf = (kind: string) =>
@@ -29,8 +29,8 @@ function create(kindName: string, body: object): KubeObject {
   };
   const decoded = decodeBody(utf8(JSON.stringify(full)), "application/json", { expected, fieldValidation: "Strict" });
   if (!decoded.ok) throw new Error(decoded.status.message);
-  const page = strategyOf(kind);
-  return page.prepareForCreate(page.defaults(decoded.object));
+  const strategy = strategyOf(kind);
+  return strategy.prepareForCreate(strategy.defaults(decoded.object));
 }
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 const problems = (kindName: string, body: object): string[] =>
@@ -38,10 +38,10 @@ const problems = (kindName: string, body: object): string[] =>
     .validateCreate(create(kindName, body))
     .map((problem) => `${problem.field}: ${problem.message}`);
 const updateProblems = (kindName: string, body: object, old: object): string[] => {
-  const page = strategyOf(kindOf(kindName));
+  const strategy = strategyOf(kindOf(kindName));
   const before = create(kindName, old);
-  return page
-    .validateUpdate(page.prepareForUpdate(create(kindName, body), before, ""), before, "")
+  return strategy
+    .validateUpdate(strategy.prepareForUpdate(create(kindName, body), before, ""), before, "")
     .map((problem) => `${problem.field}: ${problem.message}`);
 };
 const template = { metadata: { labels: { app: "w" } }, spec: { containers: [{ name: "c", image: "nginx" }] } };
@@ -52,12 +52,12 @@ const scaled = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { kind: "Deploy
 describe("a resize", () => {
   const pod = (resources: object, more: object = {}): KubeObject =>
     create("Pod", { spec: { containers: [{ name: "c", image: "nginx:1", resources, ...more }] } });
-  const page = strategyOf(kindOf("Pod"));
+  const strategy = strategyOf(kindOf("Pod"));
   const small = { requests: { cpu: "100m", memory: "32Mi" }, limits: { cpu: "200m" } };
   const resize = (wanted: KubeObject): readonly [KubeObject, readonly string[]] => {
     const old = pod(small);
-    const made = page.prepareForUpdate(wanted, old, "resize");
-    return [made, page.validateUpdate(made, old, "resize").map(({ field, message }) => `${field}: ${message}`)];
+    const made = strategy.prepareForUpdate(wanted, old, "resize");
+    return [made, strategy.validateUpdate(made, old, "resize").map(({ field, message }) => `${field}: ${message}`)];
   };
 
   it("changes what containers ask for, and nothing else", () => {
@@ -82,10 +82,10 @@ describe("a resize", () => {
 
 describe("defaults", () => {
   it("of a pod's addresses: one field follows from the other", () => {
-    const page = strategyOf(kindOf("Pod"));
+    const strategy = strategyOf(kindOf("Pod"));
     const statusOf = (status: object): unknown =>
       (
-        plain(page.defaults({ apiVersion: "v1", kind: "Pod", metadata: {}, status } as KubeObject)) as {
+        plain(strategy.defaults({ apiVersion: "v1", kind: "Pod", metadata: {}, status } as KubeObject)) as {
           status: unknown;
         }
       ).status;
@@ -444,14 +444,14 @@ describe("rules", () => {
 });
 
 describe("spec and status", () => {
-  const page = strategyOf(kindOf("Deployment"));
+  const strategy = strategyOf(kindOf("Deployment"));
   const old = { ...create("Deployment", workload), status: { replicas: 3 } } as KubeObject;
   it("an update keeps the status", () => {
     const update = {
       ...create("Deployment", { spec: { ...workload.spec, replicas: 5 } }),
       status: { replicas: 9 },
     } as KubeObject;
-    expect(plain(page.prepareForUpdate(update, old, ""))).toMatchObject({
+    expect(plain(strategy.prepareForUpdate(update, old, ""))).toMatchObject({
       spec: { replicas: 5 },
       status: { replicas: 3 },
     });
@@ -461,7 +461,7 @@ describe("spec and status", () => {
       ...create("Deployment", { metadata: { labels: { a: "b" } }, spec: { ...workload.spec, replicas: 5 } }),
       status: { replicas: 9 },
     } as KubeObject;
-    const out = page.prepareForUpdate(update, old, "status");
+    const out = strategy.prepareForUpdate(update, old, "status");
     expect(plain(out)).toMatchObject({ spec: { replicas: 1 }, status: { replicas: 9 } });
     expect(out.metadata.labels).toBeUndefined();
   });

@@ -1,9 +1,10 @@
-// A strategy holds a kind's defaults, the fields the server sets on create and update, and its validation. A spec is
-// data plus small functions over drafts of the kind's own type; `strategyOf` turns it into the functions that the verbs
-// call. To add behaviour to a kind, write a strategy in this folder and list it in `strategies.ts`.
+// A strategy holds a kind's defaults, the fields the server sets on create and update, its validation, warnings and
+// columns. A spec is data plus small functions over the kind's own type; `strategyOf` turns it into the functions that
+// the verbs call. The strategies of the built-in kinds are in `../groups/`.
 import type { FieldProblem } from "../status/status.ts";
 import type { Draft } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
+import type { AnyPrinter } from "../tables/printer.ts";
 import type { Problems } from "../validation/problems.ts";
 
 /** The declaration of a strategy. Every field is optional. */
@@ -16,8 +17,11 @@ export type StrategySpec<T extends KubeObject> = {
   readonly onCreate?: ((draft: Draft<T>) => void) | undefined;
   /** Resets fields that an update may not change. */
   readonly onUpdate?: ((draft: Draft<T>, old: T) => void) | undefined;
+  /** Adjusts the result of a status update. */
+  readonly onStatusUpdate?: ((object: T, old: T) => T) | undefined;
   /** Marks an object that cannot be deleted immediately; `now` is RFC 3339. */
   readonly onDelete?: ((object: T, now: string) => KubeObject) | undefined;
+  /** Validates on create and update. An update is not rejected for problems that the stored object already has. */
   readonly validate?: ((object: T, problems: Problems) => void) | undefined;
   /** Validation that applies to new objects only; runs after `validate`. */
   readonly validateCreate?: ((object: T, problems: Problems) => void) | undefined;
@@ -25,10 +29,14 @@ export type StrategySpec<T extends KubeObject> = {
   readonly validateUpdate?: ((object: T, old: T, problems: Problems) => void) | undefined;
   /** Validates an update of the status subresource. */
   readonly validateStatus?: ((object: T, old: T, problems: Problems) => void) | undefined;
-  /** Validates an update of the approval subresource. */
-  readonly validateApproval?: ((object: T, old: T, problems: Problems) => void) | undefined;
-  /** Validates an update of the resize subresource. */
-  readonly validateResize?: ((object: T, old: T, problems: Problems) => void) | undefined;
+  /** Subresources other than `status` that update a part of the object, by name. */
+  readonly subresources?: Readonly<Record<string, SubresourceSpec<T>>> | undefined;
+  /** Warnings about a valid object; `old` is undefined on create. */
+  readonly warnings?: ((object: T, old: T | undefined) => readonly string[]) | undefined;
+  /** Warnings about an update of the status subresource. */
+  readonly statusWarnings?: ((object: T, old: T) => readonly string[]) | undefined;
+  /** The columns of `kubectl get`; default: name and age. */
+  readonly printer?: AnyPrinter | undefined;
   /** Rules for names; default: DNS subdomain. */
   readonly nameProblems?: ((name: string) => readonly string[]) | undefined;
   /** `metadata.generation` counts changes of everything but metadata and status. */
@@ -41,6 +49,16 @@ export type StrategySpec<T extends KubeObject> = {
   readonly hasStatusApart?: boolean | undefined;
   /** The status subresource may also change labels. */
   readonly statusMayChangeLabels?: boolean | undefined;
+};
+
+/** A subresource that updates a part of its object, such as `pods/resize`. */
+export type SubresourceSpec<T extends KubeObject> = {
+  /** Returns `old` with the part of `object` that the subresource may change. */
+  readonly prepare: (object: T, old: T) => T;
+  /** Replaces the kind's own validation. */
+  readonly validate?: ((object: T, old: T, problems: Problems) => void) | undefined;
+  /** Rejects every update of a stored object that does not support the subresource. */
+  readonly validateTarget?: ((old: T, problems: Problems) => void) | undefined;
 };
 
 /** A strategy with its object type erased. The table of strategies passes it only objects of its own kind. */
@@ -59,6 +77,8 @@ export type KindStrategy = {
   readonly prepareForDelete: (object: KubeObject, now: string) => KubeObject;
   readonly validateCreate: (object: KubeObject) => readonly FieldProblem[];
   readonly validateUpdate: (object: KubeObject, old: KubeObject, subresource: string) => readonly FieldProblem[];
+  readonly warningsOnCreate: (object: KubeObject) => readonly string[];
+  readonly warningsOnUpdate: (object: KubeObject, old: KubeObject, subresource: string) => readonly string[];
   readonly allowUnconditionalUpdate: boolean;
   readonly allowCreateOnUpdate: boolean;
   readonly hasGeneration: boolean;

@@ -27,7 +27,7 @@ export type Printer<T extends KubeObject = KubeObject> = {
   readonly columns: readonly Column[];
   readonly row: (object: T, nowMs: number) => Row;
 };
-/** A printer of some kind; which objects it gets is decided by the table of printers. */
+/** A printer of some kind; the strategy that names it decides which objects it gets. */
 export type AnyPrinter = Printer;
 
 /** Declares a printer. `columns` are names; a leading `#` makes it a number, a trailing `+` a wide column. */
@@ -39,7 +39,7 @@ export function printer<T extends KubeObject>(
     const out = cells(object, nowMs);
     return "cells" in out ? out : { cells: out };
   };
-  // The table of printers pairs each printer with its own kind, so that objects are of type T.
+  // A strategy pairs each printer with its own kind, so that objects are of type T.
   return { columns: columns.map(column), row } as unknown as AnyPrinter;
 }
 

@@ -4,42 +4,74 @@ import { validationProblemsMax } from "../limits.ts";
 import { jsonEqual } from "../object/json.ts";
 import type { FieldProblem } from "../status/status.ts";
 
-export class Problems {
-  readonly path: string;
-  readonly #found: FieldProblem[];
+/** How often each problem occurs, by `identityOf`. */
+type Counts = Map<string, number>;
 
-  constructor(path = "", found: FieldProblem[] = []) {
-    this.path = path;
-    this.#found = found;
+/** The state that all paths of one validation share. */
+type Collector = {
+  readonly found: FieldProblem[];
+  /** Problems to leave out, each as often as it is counted. */
+  readonly tolerated?: Counts;
+  /** If set, problems are counted here instead of listed. */
+  readonly counted?: Counts;
+};
+
+export class Problems {
+  readonly #collector: Collector;
+  // The path is built only when a problem is reported, since most objects are valid.
+  #parent: Problems | undefined;
+  #step: string | number;
+
+  constructor(path = "", found: FieldProblem[] | Collector = []) {
+    this.#collector = Array.isArray(found) ? { found } : found;
+    this.#step = path;
+  }
+
+  /** A collector that leaves out the problems that `validate` reports, wherever in their lists they now are. */
+  static tolerating(validate: (problems: Problems) => void): Problems {
+    const counted: Counts = new Map();
+    validate(new Problems("", { found: [], counted }));
+    return new Problems("", { found: [], tolerated: counted });
   }
 
   get found(): readonly FieldProblem[] {
-    return this.#found;
+    return this.#collector.found;
+  }
+
+  get path(): string {
+    const above = this.#parent?.path ?? "";
+    if (typeof this.#step === "number") return `${above}[${this.#step}]`;
+    return above === "" ? this.#step : `${above}.${this.#step}`;
+  }
+
+  /** The same list and path, but nothing is tolerated. */
+  strict(): Problems {
+    return new Problems(this.path, this.#collector.found);
   }
 
   /** Descends to a field. */
   at(field: string): Problems {
-    return new Problems(this.path === "" ? field : `${this.path}.${field}`, this.#found);
+    return this.#child(field);
   }
 
   /** Descends to a list item. */
   index(position: number): Problems {
-    return new Problems(`${this.path}[${position}]`, this.#found);
+    return this.#child(position);
   }
 
   /** Descends to a map key. */
   key(name: string): Problems {
-    return new Problems(`${this.path}[${name}]`, this.#found);
+    return this.elsewhere(`${this.path}[${name}]`);
   }
 
   /** Switches to another path in the same object. */
   elsewhere(path: string): Problems {
-    return new Problems(path, this.#found);
+    return new Problems(path, this.#collector);
   }
 
   /** Adds problems found elsewhere. */
   add(found: readonly FieldProblem[]): void {
-    for (const problem of found) if (this.#found.length < validationProblemsMax) this.#found.push(problem);
+    for (const problem of found) this.#collect(problem, problem.message);
   }
 
   required(detail = ""): void {
@@ -47,7 +79,10 @@ export class Problems {
   }
 
   invalid(value: unknown, detail: string): void {
-    this.#add("FieldValueInvalid", `Invalid value: ${show(value)}: ${detail}`);
+    const message = `Invalid value: ${show(value)}: ${detail}`;
+    // A structure that is quoted whole may change in parts that have nothing to do with the problem.
+    const essence = typeof value === "object" ? detail : message;
+    this.#collect({ type: "FieldValueInvalid", field: this.path, message }, essence);
   }
 
   /** The value is of another type. */
@@ -111,12 +146,37 @@ export class Problems {
     if (!jsonEqual(value, old)) this.invalid(value, "field is immutable");
   }
 
+  #child(step: string | number): Problems {
+    const child = new Problems("", this.#collector);
+    child.#parent = this;
+    child.#step = step;
+    return child;
+  }
+
   #add(type: FieldProblem["type"], message: string): void {
-    if (this.#found.length < validationProblemsMax) this.#found.push({ type, field: this.path, message });
+    this.#collect({ type, field: this.path, message }, message);
+  }
+
+  #collect(problem: FieldProblem, essence: string): void {
+    const { counted, found, tolerated } = this.#collector;
+    const counts = counted ?? tolerated;
+    if (counts !== undefined) {
+      const identity = identityOf(problem.field, essence);
+      const count = counts.get(identity) ?? 0;
+      if (counts === counted || count > 0) {
+        counts.set(identity, counts === counted ? count + 1 : count - 1);
+        return;
+      }
+    }
+    if (found.length < validationProblemsMax) found.push(problem);
   }
 }
 
-/** A value as error texts show it: its JSON. */
+/** Identifies a problem across an update, which may move items within their lists. */
+function identityOf(field: string, essence: string): string {
+  return `${field.replaceAll(/\[\d+\]/g, "[]")}: ${essence}`;
+}
+
 /** Upstream puts null in quotes where nothing is given, and not where a map or list is missing: then `value` is null. */
 function show(value: unknown): string {
   return JSON.stringify(value === undefined ? "null" : value);

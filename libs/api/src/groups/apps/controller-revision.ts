@@ -1,0 +1,36 @@
+// The strategy of ControllerRevision.
+import type { ControllerRevision } from "../../gen/apps-v1.ts";
+import { controllerOf, parseApiVersion, qualifiedResource } from "../../object/kube-object.ts";
+import { defineStrategy } from "../../strategies/strategy.ts";
+import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
+import type { Problems } from "../../validation/problems.ts";
+
+const controllerRevisionPrinter = printer<ControllerRevision>(
+  ["Name", "Controller", "#Revision", "Age"],
+  (revision, nowMs) => {
+    const owner = controllerOf(revision);
+    const group = owner === undefined ? "" : (parseApiVersion(owner.apiVersion)?.group ?? "");
+    const controller =
+      owner === undefined ? none : `${qualifiedResource({ group, resource: owner.kind.toLowerCase() })}/${owner.name}`;
+    return [nameOf(revision), controller, revision.revision, ageOf(revision, nowMs)];
+  },
+);
+
+export const controllerRevisionStrategy = defineStrategy<ControllerRevision>({
+  validate: validateControllerRevision,
+  validateUpdate: validateControllerRevisionUpdate,
+  printer: controllerRevisionPrinter,
+});
+
+function validateControllerRevision(revision: ControllerRevision, problems: Problems): void {
+  problems.at("revision").nonNegative(revision.revision);
+  if (revision.data === undefined) problems.at("data").required("data is mandatory");
+}
+
+function validateControllerRevisionUpdate(
+  revision: ControllerRevision,
+  old: ControllerRevision,
+  problems: Problems,
+): void {
+  problems.at("data").immutable(revision.data, old.data);
+}

@@ -1,0 +1,31 @@
+// Access modes and sizes of PersistentVolumes and their claims.
+import type { Problems } from "../../validation/problems.ts";
+import { compareQuantity, quantityOf, zeroQuantity } from "../../values/quantity.ts";
+
+const abbreviations: Readonly<Record<string, string>> = {
+  ReadWriteOnce: "RWO",
+  ReadOnlyMany: "ROX",
+  ReadWriteMany: "RWX",
+  ReadWriteOncePod: "RWOP",
+};
+
+const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
+
+export function validateAccessModes(modes: readonly string[], problems: Problems): void {
+  if (modes.length === 0) problems.required("at least 1 access mode is required");
+  for (const mode of modes) if (!accessModes.includes(mode)) problems.notSupported(mode, accessModes);
+  if (modes.includes("ReadWriteOncePod") && modes.length > 1)
+    problems.forbidden("may not use ReadWriteOncePod with other access modes");
+}
+
+export function validatePositive(amount: string, problems: Problems): void {
+  if (compareQuantity(quantityOf(amount), zeroQuantity) <= 0) problems.invalid(amount, "must be greater than zero");
+}
+
+export function shortModes(modes: readonly string[] | undefined): string {
+  const have = new Set(modes ?? []);
+  return Object.entries(abbreviations)
+    .filter(([mode]) => have.has(mode))
+    .map(([, short]) => short)
+    .join(",");
+}

@@ -1,0 +1,26 @@
+// The strategy of IPAddress.
+import { ipFamily } from "@keelson/base";
+import type { IPAddress } from "../../gen/networking-v1.ts";
+import { qualifiedResource } from "../../object/kube-object.ts";
+import { defineStrategy } from "../../strategies/strategy.ts";
+import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
+
+const ipAddressPrinter = printer<IPAddress>(["Name", "ParentRef", "Age"], (address, nowMs) => {
+  const { group = "", resource = "", namespace = "", name = "" } = address.spec?.parentRef ?? {};
+  const place = [qualifiedResource({ group, resource }).toLowerCase(), namespace, name];
+  const parent = address.spec?.parentRef === undefined ? none : place.filter((part) => part !== "").join("/");
+  return [nameOf(address), parent, ageOf(address, nowMs)];
+});
+
+export const ipAddressStrategy = defineStrategy<IPAddress>({
+  nameProblems: (name) => (ipFamily(name) === undefined ? ["must be a valid IP address"] : []),
+  validate({ spec }, problems) {
+    const at = problems.at("spec").at("parentRef");
+    if (spec?.parentRef === undefined) return at.required();
+    for (const field of ["resource", "name"] as const)
+      if ((spec.parentRef[field] ?? "") === "") at.at(field).required();
+  },
+  validateUpdate: ({ spec }, old, problems) =>
+    problems.at("spec").at("parentRef").immutable(spec?.parentRef, old.spec?.parentRef),
+  printer: ipAddressPrinter,
+});

@@ -1,0 +1,88 @@
+// The strategy of NetworkPolicy.
+import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from "../../gen/networking-v1.ts";
+import { defineStrategy } from "../../strategies/strategy.ts";
+import { ageOf, nameOf, printer } from "../../tables/printer.ts";
+import { formatLabelSelector } from "../../tables/template-cells.ts";
+import type { Problems } from "../../validation/problems.ts";
+import { validateLabelSelector } from "../../validation/selector-validation.ts";
+import { isCidr, isStrictlyWithin } from "../../values/ip-address.ts";
+import { validatePort } from "../core/pod/containers.ts";
+
+const directions = ["Egress", "Ingress"];
+
+type Rule = {
+  readonly peers: readonly NetworkPolicyPeer[] | undefined;
+  readonly ports: readonly NetworkPolicyPort[] | undefined;
+};
+
+const networkPolicyPrinter = printer<NetworkPolicy>(["Name", "Pod-Selector", "Age"], (policy, nowMs) => [
+  nameOf(policy),
+  formatLabelSelector(policy.spec?.podSelector),
+  ageOf(policy, nowMs),
+]);
+
+export const networkPolicyStrategy = defineStrategy<NetworkPolicy>({
+  hasGeneration: true,
+  defaults({ spec }) {
+    if (spec === undefined) return;
+    spec.policyTypes ??= (spec.egress ?? []).length > 0 ? ["Ingress", "Egress"] : ["Ingress"];
+    for (const rule of [...(spec.ingress ?? []), ...(spec.egress ?? [])])
+      for (const port of rule.ports ?? []) port.protocol ??= "TCP";
+  },
+  validate: validateNetworkPolicy,
+  printer: networkPolicyPrinter,
+});
+
+export function validateNetworkPolicy({ spec }: NetworkPolicy, problems: Problems): void {
+  const at = problems.at("spec");
+  validateLabelSelector(spec?.podSelector, at.at("podSelector"));
+  for (const [index, { from, ports }] of (spec?.ingress ?? []).entries())
+    validateRule({ peers: from, ports }, at.at("ingress").index(index), "from");
+  for (const [index, { to, ports }] of (spec?.egress ?? []).entries())
+    validateRule({ peers: to, ports }, at.at("egress").index(index), "to");
+  const types = spec?.policyTypes ?? [];
+  if (types.length > directions.length)
+    at.at("policyTypes").invalid(types, "may not specify more than two policyTypes");
+  else
+    for (const [index, type] of types.entries())
+      if (!directions.includes(type)) at.at("policyTypes").index(index).notSupported(type, directions);
+}
+
+function validateRule({ peers, ports }: Rule, at: Problems, peersField: "from" | "to"): void {
+  for (const [index, port] of (ports ?? []).entries()) validatePolicyPort(port, at.at("ports").index(index));
+  for (const [index, peer] of (peers ?? []).entries()) validatePeer(peer, at.at(peersField).index(index));
+}
+
+function validatePolicyPort({ protocol, port, endPort }: NetworkPolicyPort, at: Problems): void {
+  if (protocol !== undefined && !["TCP", "UDP", "SCTP"].includes(protocol))
+    at.at("protocol").notSupported(protocol, ["TCP", "UDP", "SCTP"]);
+  if (port !== undefined) validatePort(port, at.at("port"));
+  if (endPort === undefined) return;
+  const end = at.at("endPort");
+  if (port === undefined) end.invalid(endPort, "may not be specified when `port` is not specified");
+  else if (typeof port === "string") end.invalid(endPort, "may not be specified when `port` is non-numeric");
+  else {
+    if (endPort < port) end.invalid(endPort, "must be greater than or equal to `port`");
+    validatePort(endPort, end);
+  }
+}
+
+function validatePeer({ ipBlock, podSelector, namespaceSelector }: NetworkPolicyPeer, at: Problems): void {
+  validateLabelSelector(podSelector, at.at("podSelector"));
+  validateLabelSelector(namespaceSelector, at.at("namespaceSelector"));
+  if (ipBlock !== undefined) validateBlock(ipBlock, at.at("ipBlock"));
+  const hasSelector = podSelector !== undefined || namespaceSelector !== undefined;
+  if (ipBlock === undefined && !hasSelector) at.required("must specify a peer");
+  if (ipBlock !== undefined && hasSelector) at.forbidden("may not specify both ipBlock and another peer");
+}
+
+function validateBlock({ cidr, except }: IPBlock, at: Problems): void {
+  const form = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
+  if (cidr === "") return at.at("cidr").required();
+  if (!isCidr(cidr)) return at.at("cidr").invalid(cidr, form);
+  for (const [index, hole] of (except ?? []).entries()) {
+    const place = at.at("except").index(index);
+    if (!isCidr(hole)) place.invalid(hole, form);
+    else if (!isStrictlyWithin(hole, cidr)) place.invalid(hole, "must be a strict subset of `cidr`");
+  }
+}
