@@ -7,7 +7,7 @@ import { createAuthority, issueCertificate } from "@keelson/pki";
 import type { HttpListener } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { createHandler } from "../../services/apiserver/src/http/handler.ts";
+import { createHandler } from "../../services/apiserver/src/filters/handler.ts";
 import { createTestServer } from "../../services/apiserver/src/testing/test-server.ts";
 import { onPath, type Ran, runCommand } from "../e2e/local-cluster.ts";
 import { patchOf, startWebhookServer, type WebhookServer } from "./webhook-server.ts";

@@ -2,30 +2,32 @@
 import type { KindTable } from "@keelson/api";
 import type { UserInfo } from "@keelson/rest";
 import type { EtcdClient } from "@keelson/feeds";
-import { createAggregation } from "./aggregation/aggregation.ts";
 import { createAdmission } from "./admission/admission.ts";
-import { createLookup } from "./admission/lookup.ts";
 import { admissionPlugins } from "./admission/plugins.ts";
-import { WebhookCaller } from "./admission/webhook-caller.ts";
-import { WebhookResolver } from "./admission/webhook-resolver.ts";
+import { createAggregation } from "./aggregation/aggregation.ts";
 import { ServiceAllocator } from "./allocation/service-allocator.ts";
 import { createAuditor } from "./audit/auditor.ts";
 import { createAuthorizer } from "./auth/authorizer.ts";
-import { createTokenAuthenticator, uuid } from "./auth/service-account-tokens.ts";
+import { createTokenAuthenticator } from "./auth/service-account-tokens.ts";
 import { authorizerSteps, tokenSources } from "./auth/sources.ts";
 import { mayBeAnonymousAt } from "./auth/tokens/config.ts";
 import { WatchCache } from "./cache/watch-cache.ts";
+import { servedKinds } from "./catalog/served-kinds.ts";
 import type { ApiserverConfig } from "./config.ts";
-import { Conversions } from "./extensions/conversions.ts";
-import { servedKinds } from "./extensions/served-kinds.ts";
+import { WebhookCaller } from "./egress/webhook-caller.ts";
+import { WebhookResolver } from "./egress/webhook-resolver.ts";
 import { createEncryptedStore } from "./encryption/encrypted-store.ts";
 import { createTransformer } from "./encryption/reloading-transformer.ts";
+import { Conversions } from "./extensions/conversions.ts";
 import { createFairness } from "./fairness/fairness.ts";
 import { createInFlightLimits } from "./fairness/in-flight.ts";
+import { uuid } from "./ids.ts";
 import { metricsFreshMs } from "./limits.ts";
 import { NodeSummaries } from "./metrics-api/node-summaries.ts";
+import { createHooks } from "./registry/hooks.ts";
 import { SharedFrames } from "./rest/shared-frames.ts";
 import type { ApiServer } from "./server.ts";
+import { createLookup } from "./storage/lookup.ts";
 import { ObjectStore } from "./storage/object-store.ts";
 import type { ApiserverWorld } from "./world.ts";
 
@@ -71,6 +73,14 @@ export function assemble(
   let bootstrapped = false;
   const admission = createAdmission(admissionPlugins({ world, config, lookup, objects, authorizer, kinds }));
   const idle = (): number => admission.waiting();
+  const services = new ServiceAllocator({
+    store,
+    cache,
+    entropy,
+    telemetry,
+    ipRange: config.serviceIpRange,
+    nodePorts: config.nodePorts,
+  });
   const server: ApiServer = {
     world,
     config,
@@ -100,14 +110,8 @@ export function assemble(
       ? createFairness(cache, config.fairness, { clock, telemetry, idle })
       : createInFlightLimits(config.fairness, idle),
     auditor: createAuditor(world, config.audit),
-    services: new ServiceAllocator({
-      store,
-      cache,
-      entropy,
-      telemetry,
-      ipRange: config.serviceIpRange,
-      nodePorts: config.nodePorts,
-    }),
+    services,
+    hooksOf: createHooks({ config, objects, services, tokens }),
     aggregation,
     draining: () => draining,
     bootstrapped: () => bootstrapped,

@@ -2,14 +2,15 @@
 // have no effect here are accepted with a warning, and unknown flags are errors.
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
 import { type AggregationConfig, aggregationConfigOf, aggregationFlags } from "./aggregation/flags.ts";
 import { type IpRange, parseRange } from "./allocation/ip-range.ts";
-import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
-import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
-import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
+import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
+import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
+import type { TlsFiles } from "./tls-files.ts";
 
 const noEffect = "it has no effect in keelson-apiserver";
 const modes: readonly string[] = ["AlwaysAllow", "AlwaysDeny", "Node", "RBAC", "Webhook"];
@@ -183,13 +184,6 @@ const spec = {
   profiling: { kind: "bool", default: false, help: "accepted for compatibility", deprecated: noEffect },
   v: { kind: "int", default: 0, help: "accepted; see --log-level", deprecated: noEffect },
 } as const satisfies FlagSpec;
-
-/** Paths of a certificate and its key. */
-export type TlsFiles = {
-  readonly certificate: string | undefined;
-  readonly key: string | undefined;
-  readonly ca: string | undefined;
-};
 
 export type ApiserverConfig = {
   readonly store: {

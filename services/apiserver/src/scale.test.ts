@@ -4,7 +4,7 @@ import { text, utf8 } from "@keelson/base";
 import type { HttpRequest, HttpResponse } from "@keelson/ports";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
-import { createHandler } from "./http/handler.ts";
+import { createHandler } from "./filters/handler.ts";
 import { historyAgeMs, historyEventsMin } from "./limits.ts";
 import { createTestServer, type TestServer } from "./testing/test-server.ts";
 

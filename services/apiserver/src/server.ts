@@ -1,20 +1,21 @@
-// The parts of a running API server that handlers share.
+// Every part of a running API server. Only the composition root uses this type; other files declare the parts they need.
 import type { KindTable } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
-import type { TokenAuthenticator } from "./auth/service-account-tokens.ts";
+import type { Admission } from "./admission/admission.ts";
+import type { Aggregation } from "./aggregation/aggregation.ts";
+import type { ServiceAllocator } from "./allocation/service-allocator.ts";
+import type { Auditor } from "./audit/auditor.ts";
 import type { AuthenticatorOptions } from "./auth/authenticate.ts";
 import type { Authorizer } from "./auth/authorizer.ts";
-import type { Aggregation } from "./aggregation/aggregation.ts";
-import type { Auditor } from "./audit/auditor.ts";
-import type { Admission } from "./admission/admission.ts";
-import type { Transformer } from "./encryption/transformer.ts";
-import type { Fairness } from "./fairness/fairness.ts";
+import type { TokenAuthenticator } from "./auth/service-account-tokens.ts";
 import type { WatchCache } from "./cache/watch-cache.ts";
-import type { Conversions } from "./extensions/conversions.ts";
 import type { ApiserverConfig } from "./config.ts";
-import type { ServiceAllocator } from "./allocation/service-allocator.ts";
+import type { Transformer } from "./encryption/transformer.ts";
+import type { Conversions } from "./extensions/conversions.ts";
+import type { Fairness } from "./fairness/fairness.ts";
 import type { NodeSummaries } from "./metrics-api/node-summaries.ts";
-import type { SharedFrames } from "./rest/shared-frames.ts";
+import type { HooksOf } from "./rest/kind-hooks.ts";
+import type { Watches } from "./rest/shared-frames.ts";
 import type { ObjectStore } from "./storage/object-store.ts";
 import type { ApiserverWorld } from "./world.ts";
 
@@ -43,6 +44,7 @@ export type ApiServer = {
   /** For the Metrics API. */
   readonly nodeSummaries: NodeSummaries;
   readonly services: ServiceAllocator;
+  readonly hooksOf: HooksOf;
   /** Aggregated API servers. */
   readonly aggregation: Aggregation;
   /** True once the system namespaces, roles and priority classes exist. */
@@ -50,6 +52,5 @@ export type ApiServer = {
   /** True from the moment the server is told to stop. */
   readonly draining: () => boolean;
   readonly onDrain: (callback: () => void) => () => void;
-  /** The number of open watches, and their shared cache of encoded events. */
-  readonly watches: { open: number; readonly frames: SharedFrames };
+  readonly watches: Watches;
 };

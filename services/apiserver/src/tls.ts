@@ -1,7 +1,7 @@
 // Certificates of the API server from the files that its flags name.
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { LiveTls, usualTls } from "@keelson/process";
-import type { TlsFiles } from "./config.ts";
+import type { TlsFiles } from "./tls-files.ts";
 
 /** Reloads the files when they change; undefined without a certificate. */
 export function liveTls({ certificate, key, ca }: TlsFiles, read: (path: string) => string): LiveTls | undefined {

@@ -6,7 +6,7 @@ const calm: ClusterCorner = { clusterFaults: [], busFaultEveryMs: 0, busChaos: 0
 
 /** The fence would make up for much. */
 const unfenced: Edit = {
-  file: "services/apiserver/src/http/fence.ts",
+  file: "services/apiserver/src/storage/fence.ts",
   find: "const header = request.headers[fenceHeader];",
   replace: "const header = request.headers[`no-${fenceHeader}`];",
 };
@@ -47,8 +47,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 2,
     what: "a list without a revision is answered from a cache that may lag",
     file: "services/apiserver/src/rest/read-state.ts",
-    find: "if (await server.objects.catchUp())",
-    replace: "if (server.cache.ready)",
+    find: "if (await parts.objects.catchUp())",
+    replace: "if (parts.cache.ready)",
     narrow: stale,
   },
   {
@@ -56,8 +56,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 2,
     what: "a list names a revision that its content has not reached",
     file: "services/apiserver/src/rest/read-state.ts",
-    find: 'pageFromCache(server, request, cache.revision) };\n    case "newest"',
-    replace: 'pageFromCache(server, request, cache.revision + 3) };\n    case "newest"',
+    find: 'pageFromCache(parts, request, cache.revision) };\n    case "newest"',
+    replace: 'pageFromCache(parts, request, cache.revision + 3) };\n    case "newest"',
     narrow: stale,
   },
   {
@@ -65,8 +65,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 1,
     what: "a bookmark promises what has not been delivered yet",
     file: "services/apiserver/src/rest/watch-follow.ts",
-    find: "bookmark?.(Math.max(after, this.#server.cache.revision));",
-    replace: "bookmark?.(Math.max(after, this.#server.cache.revision) + 2);",
+    find: "bookmark?.(Math.max(after, this.#parts.cache.revision));",
+    replace: "bookmark?.(Math.max(after, this.#parts.cache.revision) + 2);",
   },
   {
     name: "history-without-a-floor",
@@ -95,13 +95,13 @@ const bugs: readonly ClusterBug[] = [
     name: "binds-twice",
     seed: 2,
     what: "a pod that has a node is bound to another one",
-    file: "services/apiserver/src/rest/binding.ts",
+    file: "services/apiserver/src/registry/core/pod/binding.ts",
     find: 'if (current !== "") return refuse(',
     replace: 'if (current === "nowhere") return refuse(',
     also: [
       // Bindings of a deposed scheduler would not get this far.
       {
-        file: "services/apiserver/src/http/fence.ts",
+        file: "services/apiserver/src/storage/fence.ts",
         find: "if (header === undefined) return undefined;",
         replace: 'if (header === undefined || header.startsWith("kube-system/kube-scheduler/")) return undefined;',
       },

@@ -1,8 +1,8 @@
 // DefaultStorageClass and DefaultIngressClass: an object without a class gets the one marked as default.
 import { classOfClaim, defaultClass, type PersistentVolumeClaim } from "@keelson/api";
 import { child, withField } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 /** A claim created before a default class exists is assigned one later by the volume binder. */
 export function defaultStorageClass(lookup: Lookup): AdmissionPlugin {

@@ -1,9 +1,9 @@
 // Processes an object mutated by a webhook or policy: it is pruned and defaulted again, and must keep its identity.
-import { internalError, type KubeObject, strategyOf, shape, subresourceOf } from "@keelson/api";
+import { internalError, type KubeObject, shape, strategyOf, subresourceOf } from "@keelson/api";
 import { bindToPath, checkIdentity, child, numberAt, withField } from "@keelson/rest";
+import { atVersion } from "../extensions/at-version.ts";
 import type { Outcome } from "../outcome.ts";
-import { expectedOf } from "../rest/body.ts";
-import { atVersion } from "../rest/forms.ts";
+import { expectedOf } from "../request/body.ts";
 import { type ConvertParts, isWholeObject, type VersionedRequest } from "./subject.ts";
 
 /** `value` replaces the object in `seen`. The result is converted to the version of the request. */

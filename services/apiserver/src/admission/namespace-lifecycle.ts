@@ -1,8 +1,8 @@
 // NamespaceLifecycle: rejects creation in a missing or terminating namespace, and deletion of system namespaces.
 import { type FailureStatus, forbidden, notFound } from "@keelson/api";
 import { child, textAt } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 const immortalNamespaces: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
 

@@ -9,9 +9,9 @@ import {
   selectorOf,
   storagePrefix,
 } from "@keelson/api";
+import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { AdmissionRequest } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 export type ParamParts = {
   readonly lookup: Lookup;

@@ -1,26 +1,26 @@
 // The admission plugins in upstream's order: built-in plugins, then policies and webhooks, then ResourceQuota.
 import type { KindTable } from "@keelson/api";
 import type { Authorizer } from "../auth/authorizer.ts";
-import { uuid } from "../auth/service-account-tokens.ts";
-import type { ApiserverConfig } from "../config.ts";
-import { versionDocument } from "../http/version.ts";
-import { QuotaCharger } from "../quota/charger.ts";
-import { generateSuffix } from "../rest/target.ts";
+import { WebhookCaller } from "../egress/webhook-caller.ts";
+import { WebhookResolver } from "../egress/webhook-resolver.ts";
 import { Conversions } from "../extensions/conversions.ts";
+import { generateSuffix, uuid } from "../ids.ts";
+import { QuotaCharger } from "../quota/charger.ts";
+import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
+import { versionDocument } from "../version.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificate-approval.ts";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
-import { limitRanger } from "./limit-ranger.ts";
-import type { Lookup } from "./lookup.ts";
 import { expressionCheck } from "./expression-check.ts";
 import { fieldEffects } from "./field-effects.ts";
+import { limitRanger } from "./limit-ranger.ts";
 import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
 import { nodeRestriction } from "./node-restriction/plugin.ts";
-import { defaultTolerationSeconds, priority, taintNodesByCondition } from "./pod-defaults.ts";
 import { ownerReferences } from "./owner-references.ts";
+import { defaultTolerationSeconds, priority, taintNodesByCondition } from "./pod-defaults.ts";
 import { podSecurity } from "./pod-security.ts";
 import { podTolerationRestriction } from "./pod-toleration-restriction.ts";
 import { validatingPolicies } from "./policies.ts";
@@ -31,14 +31,12 @@ import { serviceAccount } from "./service-account.ts";
 import { denyServiceExternalIps, endpointAddresses } from "./service-addresses.ts";
 import { claimResize, storageProtection } from "./storage.ts";
 import type { ConvertParts } from "./subject.ts";
-import { WebhookCaller } from "./webhook-caller.ts";
 import { webhookRecorder } from "./webhook-metrics.ts";
-import { WebhookResolver } from "./webhook-resolver.ts";
 import { mutatingWebhooks, validatingWebhooks, type WebhookParts } from "./webhooks.ts";
 
 export type PluginInputs = {
   readonly world: ApiserverWorld;
-  readonly config: ApiserverConfig;
+  readonly config: { readonly listenAddress: string; readonly admission: { readonly plugins: ReadonlySet<string> } };
   readonly lookup: Lookup;
   readonly objects: ObjectStore;
   readonly authorizer: Authorizer;
@@ -75,7 +73,7 @@ export function admissionPlugins({
   const all: AdmissionPlugin[] = [
     namespaceLifecycle(lookup),
     limitRanger(objects),
-    serviceAccount(lookup, () => generateSuffix({ world })),
+    serviceAccount(lookup, () => generateSuffix(entropy)),
     nodeRestriction(lookup, authorizer),
     taintNodesByCondition,
     podSecurity({ lookup, objects, latest: Number(versionDocument.minor) }),

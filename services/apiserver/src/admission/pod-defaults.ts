@@ -1,8 +1,8 @@
 // DefaultTolerationSeconds and Priority for pods, TaintNodesByCondition for nodes.
 import { forbidden, type JsonObject } from "@keelson/api";
 import { child, items, numberAt, textAt, withField } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 const tolerationSeconds = 300;
 const toleratedTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];

@@ -4,16 +4,16 @@ import {
   describeViolations,
   formatSecurityPolicy,
   type SecuredPod,
-  type SecurityPolicy,
   securityPoliciesOf,
+  type SecurityPolicy,
   securityViolations,
 } from "@keelson/admission";
 import { type FailureStatus, forbidden, invalid, jsonEqual, type KubeObject, type Pod } from "@keelson/api";
 import { child, items, textAt } from "@keelson/rest";
 import { podsCheckedMax } from "../limits.ts";
+import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 const templated: ReadonlySet<string> = new Set([
   "cronjobs.batch",

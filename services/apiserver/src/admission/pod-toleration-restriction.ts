@@ -1,8 +1,8 @@
 // PodTolerationRestriction: namespace annotations set default tolerations and an allowlist for its pods.
 import { forbidden, jsonEqual, type KubeObject, parseJson, type Toleration } from "@keelson/api";
 import { child, items, withField } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 const defaults = "scheduler.alpha.kubernetes.io/defaultTolerations";
 const allowed = "scheduler.alpha.kubernetes.io/tolerationsWhitelist";

@@ -2,26 +2,41 @@
 // this concurrently, because they compute the same result.
 import { typeWarnings } from "@keelson/admission";
 import { AppError, messageOf } from "@keelson/base";
-import { conflict, jsonEqual, type KubeObject, notFound, type ValidatingAdmissionPolicy } from "@keelson/api";
+import {
+  conflict,
+  jsonEqual,
+  type KindTable,
+  type KubeObject,
+  notFound,
+  type ValidatingAdmissionPolicy,
+} from "@keelson/api";
 import type { Scope } from "@keelson/ports";
+import type { WatchCache } from "../cache/watch-cache.ts";
 import { policyStatusEveryMs } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
+
+export type PolicyStatusParts = {
+  readonly cache: WatchCache;
+  readonly kinds: () => KindTable;
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "telemetry">;
+};
 
 const resource = { group: "admissionregistration.k8s.io", resource: "validatingadmissionpolicies" };
 const cause = { actor: "system:apiserver", why: "type-checked its expressions" };
 
 /** Runs until the scope stops. */
-export async function runPolicyStatusController(server: ApiServer, scope: Scope): Promise<void> {
+export async function runPolicyStatusController(parts: PolicyStatusParts, scope: Scope): Promise<void> {
   let seen = -1;
   while (!scope.stopped) {
-    const { lastRevision } = server.cache.collection(resource.resource);
+    const { lastRevision } = parts.cache.collection(resource.resource);
     try {
-      if (lastRevision !== seen) await checkPolicies(server);
+      if (lastRevision !== seen) await checkPolicies(parts);
       seen = lastRevision;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "failed to update the status of admission policies", {
+      parts.world.telemetry.logger.log("warn", "failed to update the status of admission policies", {
         cause: messageOf(error),
       });
     }
@@ -30,15 +45,15 @@ export async function runPolicyStatusController(server: ApiServer, scope: Scope)
 }
 
 /** Checks every policy that changed since its last check. */
-export async function checkPolicies(server: ApiServer): Promise<void> {
+export async function checkPolicies(parts: PolicyStatusParts): Promise<void> {
   const prefix = `/registry/${resource.resource}/`;
-  for (const object of server.objects.cachedBelow(prefix)) {
+  for (const object of parts.objects.cachedBelow(prefix)) {
     const policy = object as ValidatingAdmissionPolicy;
     const { generation = 0, name = "" } = policy.metadata;
     if (policy.status?.observedGeneration === generation) continue;
-    const warnings = typeWarnings(policy.spec ?? {}, server.kinds().all);
+    const warnings = typeWarnings(policy.spec ?? {}, parts.kinds().all);
     const typeChecking = warnings.length === 0 ? {} : { expressionWarnings: warnings };
-    await server.objects.modify(
+    await parts.objects.modify(
       `${prefix}${name}`,
       {
         cause,

@@ -1,8 +1,8 @@
 // The admission attributes of a request other than its objects: the user, the options, and the collections for warnings
 // and audit annotations.
 import type { JsonObject } from "@keelson/api";
-import type { RequestContext } from "../http/request-context.ts";
 import { requestTimeoutMs } from "../limits.ts";
+import type { RequestContext } from "../request/request-context.ts";
 import type { AdmissionRequest } from "./admission.ts";
 
 export type RequestAttributes = Pick<

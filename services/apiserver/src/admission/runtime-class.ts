@@ -1,8 +1,8 @@
 // RuntimeClass: the pod's class must exist. It supplies the pod's overhead and scheduling constraints.
-import { forbidden, type JsonObject, jsonEqual } from "@keelson/api";
+import { forbidden, jsonEqual, type JsonObject } from "@keelson/api";
 import { child, items, textAt, withField } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 export function runtimeClass(lookup: Lookup): AdmissionPlugin {
   return {

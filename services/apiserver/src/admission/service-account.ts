@@ -2,8 +2,8 @@
 // opts out. The kubelet requests the token when the pod starts.
 import { type FailureStatus, forbidden, type JsonObject, type KubeObject } from "@keelson/api";
 import { child, items, textAt, withField } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, type AdmissionRequest, isCore, unchanged } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 export const tokenMountPath = "/var/run/secrets/kubernetes.io/serviceaccount";
 /** Lifetime of projected tokens; the same value as upstream. */

@@ -2,7 +2,7 @@
 // deleted.
 import { createVirtualClock } from "@keelson/sim";
 import { expect, it } from "vitest";
-import { ensure } from "../bootstrap/system-objects.ts";
+import { ensure } from "../storage/system-writes.ts";
 import { createTestServer, type TestServer } from "../testing/test-server.ts";
 
 const core = "/api/v1/namespaces/default";

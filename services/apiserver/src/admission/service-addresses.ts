@@ -9,14 +9,13 @@ import {
   validateEndpointAddresses,
 } from "@keelson/api";
 import { child, strings } from "@keelson/rest";
-import type { ApiserverConfig } from "../config.ts";
 import { type AdmissionPlugin, isCore } from "./admission.ts";
 
 /**
  * Rejects endpoints at unspecified, link-local and loopback addresses with 422, as upstream's validation does. A server that
  * itself listens on loopback belongs to a cluster on one host, where loopback endpoints are the normal case.
  */
-export function endpointAddresses({ listenAddress }: Pick<ApiserverConfig, "listenAddress">): AdmissionPlugin {
+export function endpointAddresses({ listenAddress }: { readonly listenAddress: string }): AdmissionPlugin {
   const allowLoopback = specialRangeOf(listenAddress.replaceAll(/^\[|\]?:\d+$/g, "")) === "loopback";
   return {
     name: "EndpointAddresses",

@@ -2,8 +2,8 @@
 // unused. PersistentVolumeClaimResize: a claim can be expanded only if its StorageClass allows it.
 import { classOfClaim, compareQuantity, forbidden, type PersistentVolumeClaim, quantityOf } from "@keelson/api";
 import { withMeta } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 const protections: Readonly<Record<string, string>> = {
   persistentvolumeclaims: "kubernetes.io/pvc-protection",

@@ -3,11 +3,11 @@
 import type { ReviewSubject, Target } from "@keelson/admission";
 import { withField } from "@keelson/rest";
 import { type FailureStatus, gvkOf, type Kind, type KubeObject, subresourceOf } from "@keelson/api";
+import { scaleOf } from "../catalog/scale-of.ts";
+import { atVersion } from "../extensions/at-version.ts";
 import type { Outcome } from "../outcome.ts";
-import { atVersion } from "../rest/forms.ts";
-import { scaleOf } from "../rest/scale-of.ts";
+import type { Lookup } from "../storage/lookup.ts";
 import type { AdmissionRequest } from "./admission.ts";
-import type { Lookup } from "./lookup.ts";
 
 export type VersionedRequest = {
   readonly request: AdmissionRequest;

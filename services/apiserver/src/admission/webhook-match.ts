@@ -4,10 +4,10 @@ import { forbidden, type Kind, type MutatingWebhook, type ValidatingWebhook } fr
 import { items } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { Outcome } from "../outcome.ts";
+import type { Lookup } from "../storage/lookup.ts";
 import type { AdmissionRequest } from "./admission.ts";
 import { createAuthorize } from "./authorize-expressions.ts";
-import type { Lookup } from "./lookup.ts";
-import { type ConvertParts, equivalentsOf, namespaceLabelsOf, convertRequest, targetOf } from "./subject.ts";
+import { type ConvertParts, convertRequest, equivalentsOf, namespaceLabelsOf, targetOf } from "./subject.ts";
 
 export type HookParts = ConvertParts & {
   readonly lookup: Lookup;

@@ -1,7 +1,7 @@
 // MutatingAdmissionWebhook and ValidatingAdmissionWebhook. Mutating webhooks are called serially, ordered by
 // configuration name, and validating webhooks in parallel. Admission configuration objects are never sent to a webhook,
 // so that a broken one can always be fixed.
-import { admissionReview, readVerdict, reviewVersionOf, Reinvocation, type Verdict } from "@keelson/admission";
+import { admissionReview, readVerdict, Reinvocation, reviewVersionOf, type Verdict } from "@keelson/admission";
 import {
   badRequest,
   type FailureStatus,
@@ -13,14 +13,14 @@ import {
   timeout,
 } from "@keelson/api";
 import type { Clock, Telemetry } from "@keelson/ports";
+import type { WebhookCaller } from "../egress/webhook-caller.ts";
 import type { Outcome } from "../outcome.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 import { isExempt } from "./exempt.ts";
 import { acceptMutated } from "./mutated.ts";
-import { type VersionedRequest, convertRequest } from "./subject.ts";
-import type { WebhookCaller } from "./webhook-caller.ts";
-import type { WebhookCallRecord } from "./webhook-metrics.ts";
+import { convertRequest, type VersionedRequest } from "./subject.ts";
 import { type Hook, type HookParts, hooksIn, kindFor } from "./webhook-match.ts";
+import type { WebhookCallRecord } from "./webhook-metrics.ts";
 
 export type WebhookParts = HookParts & {
   readonly caller: WebhookCaller;

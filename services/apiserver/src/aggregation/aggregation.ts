@@ -1,8 +1,8 @@
 // The aggregation layer's interface to the rest of the API server.
 import type { TlsMaterial } from "@keelson/ports";
-import type { Lookup } from "../admission/lookup.ts";
-import { WebhookResolver } from "../admission/webhook-resolver.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
+import { WebhookResolver } from "../egress/webhook-resolver.ts";
+import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { RemoteApis } from "./remote-apis.ts";

@@ -4,27 +4,35 @@ import { internalError, jsonEqual, type KubeObject } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { Scope, TlsMaterial } from "@keelson/ports";
 import { withField } from "@keelson/rest";
-import { ensure, systemCause } from "../bootstrap/system-objects.ts";
-import type { ApiServer } from "../server.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import type { AggregationConfig } from "./flags.ts";
 import { caPublishIntervalMs } from "./limits.ts";
-import type { Modification } from "../storage/object-store.ts";
+
+export type AuthenticationConfigMapParts = SystemWriteParts & {
+  readonly config: {
+    readonly aggregation: AggregationConfig;
+    readonly frontProxyTls: Partial<TlsMaterial> | undefined;
+  };
+  readonly objects: ObjectStore;
+};
 
 const key = "/registry/configmaps/kube-system/extension-apiserver-authentication";
 
 /** Republishes the CAs when they change, until the scope stops. */
 export async function runAuthenticationConfigMapController(
-  server: ApiServer,
+  parts: AuthenticationConfigMapParts,
   serving: Partial<TlsMaterial>,
   scope: Scope,
 ): Promise<void> {
-  const now = (): string => `${serving.ca} ${server.config.frontProxyTls?.ca}`;
+  const now = (): string => `${serving.ca} ${parts.config.frontProxyTls?.ca}`;
   let published = now();
   while (!scope.stopped) {
     await scope.sleep(caPublishIntervalMs);
     const found = now();
     if (found === published) continue;
     try {
-      await publishCas(server, serving);
+      await publishCas(parts, serving);
       published = found;
     } catch (error) {
       if (!(error instanceof AppError)) throw error; // the store is unavailable: retry in the next round
@@ -32,8 +40,8 @@ export async function runAuthenticationConfigMapController(
   }
 }
 
-export async function publishCas(server: ApiServer, serving: Partial<TlsMaterial>): Promise<void> {
-  const { aggregation, frontProxyTls } = server.config;
+export async function publishCas(parts: AuthenticationConfigMapParts, serving: Partial<TlsMaterial>): Promise<void> {
+  const { aggregation, frontProxyTls } = parts.config;
   const data = {
     ...(serving.ca === undefined ? {} : { "client-ca-file": serving.ca }),
     ...(frontProxyTls?.ca === undefined
@@ -53,10 +61,10 @@ export async function publishCas(server: ApiServer, serving: Partial<TlsMaterial
     metadata: { name: "extension-apiserver-authentication", namespace: "kube-system" },
     data,
   };
-  await ensure(server, key, object);
+  await ensure(parts, key, object);
   const gone = (): ReturnType<typeof internalError> =>
     internalError("the ConfigMap was deleted or keeps being modified");
-  await server.objects.modify(
+  await parts.objects.modify(
     key,
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },
     ({ object: stored }): Modification =>

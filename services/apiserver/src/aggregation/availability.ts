@@ -4,13 +4,20 @@ import { formatTime, internalError, jsonEqual, parseJson } from "@keelson/api";
 import { AppError, messageOf, text } from "@keelson/base";
 import type { Clock, HttpClientResponse } from "@keelson/ports";
 import { child, items, numberAt, textAt, withField } from "@keelson/rest";
-import { systemCause } from "../bootstrap/system-objects.ts";
-import { readResponseBody } from "../hooks/response-body.ts";
+import { readResponseBody } from "../egress/response-body.ts";
+import { endpointsOf } from "../egress/service-endpoints.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { systemCause } from "../storage/system-writes.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { Aggregation } from "./aggregation.ts";
 import { discoveryBytesMax, discoveryTimeoutMs } from "./limits.ts";
-import { endpointsOf } from "../rest/service-endpoints.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
 import type { RemoteApi } from "./remote-apis.ts";
+
+export type AvailabilityParts = {
+  readonly aggregation: Aggregation;
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock">;
+};
 
 export type Availability = {
   readonly isAvailable: boolean;
@@ -20,8 +27,8 @@ export type Availability = {
   readonly resources?: unknown;
 };
 
-export async function checkApi(server: ApiServer, api: RemoteApi): Promise<Availability> {
-  const lacking = lackingEndpoints(server, api);
+export async function checkApi(parts: AvailabilityParts, api: RemoteApi): Promise<Availability> {
+  const lacking = lackingEndpoints(parts, api);
   if (lacking !== undefined) return { isAvailable: false, ...lacking };
   const failed = (url: string, why: string): Availability => ({
     isAvailable: false,
@@ -30,13 +37,13 @@ export async function checkApi(server: ApiServer, api: RemoteApi): Promise<Avail
   });
   const target = `/apis/${api.group}/${api.version}`;
   try {
-    return await server.aggregation.servers.use(api, async ({ origin, host }) => {
+    return await parts.aggregation.servers.use(api, async ({ origin, host }) => {
       const headers = { accept: "application/json", host };
       // Uses the same identity as upstream's aggregator.
       const repeated = { "x-remote-user": ["system:kube-aggregator"], "x-remote-group": ["system:masters"] };
       const request = { method: "GET", target, headers, repeated, timeoutMs: discoveryTimeoutMs };
       const answer = await origin.request(request);
-      const body = await bodyOf(answer, server.world.clock);
+      const body = await bodyOf(answer, parts.world.clock);
       const url = `https://${host}${target}`;
       if (answer.status < 200 || answer.status >= 300) return failed(url, `bad status from ${url}: ${answer.status}`);
       const parsed = parseJson(body);
@@ -53,7 +60,7 @@ export async function checkApi(server: ApiServer, api: RemoteApi): Promise<Avail
 }
 
 function lackingEndpoints(
-  { objects }: ApiServer,
+  { objects }: AvailabilityParts,
   { service: { namespace, name, port } }: RemoteApi,
 ): Pick<Availability, "reason" | "message"> | undefined {
   const place = `service/${name} in ${JSON.stringify(namespace)}`;
@@ -79,7 +86,7 @@ async function bodyOf(answer: HttpClientResponse, clock: Clock): Promise<string>
 
 /** Updates the condition if it changed. Several API servers may do this concurrently. */
 export async function writeAvailability(
-  { objects, world }: ApiServer,
+  { objects, world }: AvailabilityParts,
   { name, uid }: RemoteApi,
   { isAvailable, reason, message }: Availability,
 ): Promise<void> {

@@ -2,11 +2,15 @@
 // is checked independently, so that a hanging server does not delay the others.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
+import type { ApiserverWorld } from "../world.ts";
+import type { Aggregation } from "./aggregation.ts";
+import { type Availability, type AvailabilityParts, checkApi, writeAvailability } from "./availability.ts";
 import { availableRecheckMs, unavailableRecheckMs } from "./limits.ts";
-import type { ApiServer } from "../server.ts";
-import { type Availability, checkApi, writeAvailability } from "./availability.ts";
-import { LocalApis } from "./local-apis.ts";
+import { LocalApis, type LocalApisParts } from "./local-apis.ts";
 import type { RemoteApi } from "./remote-apis.ts";
+
+export type AggregationControllerParts = AvailabilityParts &
+  LocalApisParts & { readonly aggregation: Aggregation; readonly world: Pick<ApiserverWorld, "clock" | "telemetry"> };
 
 /** Interval for detecting changes. */
 const pollIntervalMs = 1_000;
@@ -21,32 +25,32 @@ type Known = {
 };
 
 /** Runs until the scope stops. */
-export async function runAggregationController(server: ApiServer, scope: Scope): Promise<void> {
+export async function runAggregationController(parts: AggregationControllerParts, scope: Scope): Promise<void> {
   const known = new Map<string, Known>();
   const busy = new Set<string>();
-  const local = new LocalApis(server);
+  const local = new LocalApis(parts);
   /** Publishes the servers' resources in discovery. */
   const publishDiscovery = (): void => {
-    const said = server.aggregation.apis.all().flatMap((api) => {
+    const said = parts.aggregation.apis.all().flatMap((api) => {
       const resources = known.get(api.name)?.resources;
       return resources === undefined ? [] : [[api.name, { api, resources }] as const];
     });
-    server.aggregation.kinds.replace(new Map(said));
+    parts.aggregation.kinds.replace(new Map(said));
   };
   while (!scope.stopped) {
-    await attempt(server, "local APIServices", () => local.keep());
-    const apis = server.aggregation.apis.all();
+    await attempt(parts, "local APIServices", () => local.keep());
+    const apis = parts.aggregation.apis.all();
     for (const name of known.keys()) if (!apis.some((api) => api.name === name)) known.delete(name);
     for (const api of apis) {
-      if (busy.has(api.name) || !isDue(server, api, known.get(api.name))) continue;
+      if (busy.has(api.name) || !isDue(parts, api, known.get(api.name))) continue;
       busy.add(api.name);
       scope.run(`check ${api.name}`, async () => {
         try {
-          const found = await checkApi(server, api);
-          known.set(api.name, knownFrom(server, api, found, known.get(api.name)));
+          const found = await checkApi(parts, api);
+          known.set(api.name, knownFrom(parts, api, found, known.get(api.name)));
           // Update discovery first: a client that waits for the condition must find the resources there.
           publishDiscovery();
-          await attempt(server, api.name, () => writeAvailability(server, api, found));
+          await attempt(parts, api.name, () => writeAvailability(parts, api, found));
         } finally {
           busy.delete(api.name);
         }
@@ -57,13 +61,18 @@ export async function runAggregationController(server: ApiServer, scope: Scope):
   }
 }
 
-function isDue({ world }: ApiServer, api: RemoteApi, known: Known | undefined): boolean {
+function isDue({ world }: AggregationControllerParts, api: RemoteApi, known: Known | undefined): boolean {
   if (known === undefined || known.fingerprint !== fingerprintOf(api)) return true;
   const pauseMs = known.isAvailable ? availableRecheckMs : unavailableRecheckMs;
   return world.clock.monoMs() - known.checkedMs >= pauseMs;
 }
 
-function knownFrom({ world }: ApiServer, api: RemoteApi, found: Availability, before: Known | undefined): Known {
+function knownFrom(
+  { world }: AggregationControllerParts,
+  api: RemoteApi,
+  found: Availability,
+  before: Known | undefined,
+): Known {
   return {
     fingerprint: fingerprintOf(api),
     checkedMs: world.clock.monoMs(),
@@ -73,12 +82,12 @@ function knownFrom({ world }: ApiServer, api: RemoteApi, found: Availability, be
 }
 
 /** A failed write is retried in the next round. */
-async function attempt(server: ApiServer, what: string, write: () => Promise<void>): Promise<void> {
+async function attempt(parts: AggregationControllerParts, what: string, write: () => Promise<void>): Promise<void> {
   try {
     await write();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    server.world.telemetry.logger.log("warn", "not written", { what, reason: messageOf(error) });
+    parts.world.telemetry.logger.log("warn", "not written", { what, reason: messageOf(error) });
   }
 }
 

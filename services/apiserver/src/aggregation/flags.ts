@@ -1,6 +1,6 @@
 // Flags for aggregated API servers and the front-proxy certificate.
 import type { FlagSpec, FlagValues } from "@keelson/process";
-import type { TlsFiles } from "../config.ts";
+import type { TlsFiles } from "../tls-files.ts";
 
 const file = (help: string) => ({ kind: "string", default: undefined, help }) as const;
 

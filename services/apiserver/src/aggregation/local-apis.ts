@@ -2,37 +2,43 @@
 // aggregated server takes one over by setting its Service.
 import { formatTime, internalError, type KindTable, type KubeObject } from "@keelson/api";
 import { child } from "@keelson/rest";
-import { ensure, systemCause } from "../bootstrap/system-objects.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import type { ApiserverWorld } from "../world.ts";
 import { localApiGraceMs } from "./limits.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
+
+export type LocalApisParts = SystemWriteParts & {
+  readonly objects: ObjectStore;
+  readonly ownKinds: () => KindTable;
+  readonly world: Pick<ApiserverWorld, "clock">;
+};
 
 const prefix = "/registry/apiregistration.k8s.io/apiservices/";
 const automanaged = "kube-aggregator.kubernetes.io/automanaged";
 
 export class LocalApis {
-  readonly #server: ApiServer;
+  readonly #parts: LocalApisParts;
   #kinds: KindTable | undefined;
   /** When each name stopped being served. Deletion is delayed because another API server may see a new CRD sooner. */
   readonly #idleSince = new Map<string, number>();
 
-  constructor(server: ApiServer) {
-    this.#server = server;
+  constructor(parts: LocalApisParts) {
+    this.#parts = parts;
   }
 
   /** Reconciles the APIServices with the served group versions. Cheap if nothing changed. */
   async keep(): Promise<void> {
-    const kinds = this.#server.ownKinds();
+    const kinds = this.#parts.ownKinds();
     if (kinds === this.#kinds && this.#idleSince.size === 0) return;
-    const now = formatTime(this.#server.world.clock.wallMs());
+    const now = formatTime(this.#parts.world.clock.wallMs());
     const served = new Map(apiServicesOf(kinds, now).map((object) => [object.metadata.name ?? "", object]));
-    await Promise.all([...served].map(([name, object]) => ensure(this.#server, `${prefix}${name}`, object)));
+    await Promise.all([...served].map(([name, object]) => ensure(this.#parts, `${prefix}${name}`, object)));
     await this.#removeIdle(served);
     this.#kinds = kinds;
   }
 
   async #removeIdle(served: ReadonlyMap<string, KubeObject>): Promise<void> {
-    const { objects, world } = this.#server;
+    const { objects, world } = this.#parts;
     const nowMs = world.clock.monoMs();
     for (const object of objects.cachedBelow(prefix)) {
       const { name = "", labels } = object.metadata;

@@ -5,26 +5,36 @@ import { AppError, messageOf, utf8 } from "@keelson/base";
 import type { HttpHeaders } from "@keelson/ports";
 import { proxyResponse, proxyUpgrade, withoutHopByHopHeaders } from "@keelson/relay";
 import type { UserInfo } from "@keelson/rest";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
 import { requestTimeoutMs } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { Aggregation } from "./aggregation.ts";
 import type { RemoteApi } from "./remote-apis.ts";
 import type { Connection } from "./remote-servers.ts";
+
+export type AggregatedProxyParts = {
+  readonly aggregation: Aggregation;
+  readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
+};
 
 /** The text that kubectl prints for a 503. */
 const unable = "the server is currently unable to handle the request";
 
-export async function proxyToAggregated(server: ApiServer, context: RequestContext, api: RemoteApi): Promise<Answer> {
+export async function proxyToAggregated(
+  parts: AggregatedProxyParts,
+  context: RequestContext,
+  api: RemoteApi,
+): Promise<Answer> {
   if (!api.isAvailable) return answerFailure(serviceUnavailable(unable));
-  const { telemetry } = server.world;
-  const { servers } = server.aggregation;
+  const { telemetry } = parts.world;
+  const { servers } = parts.aggregation;
   // Limit pending requests, so that a hanging server cannot use up this server's capacity.
   const answered = servers.wait(api);
   if (answered === undefined)
     return answerFailure(tooManyRequests(`too many requests are waiting for ${api.name}, please try again later`, 1));
   try {
-    return await servers.use(api, (connection) => send(server, context, { connection, answered }));
+    return await servers.use(api, (connection) => send(parts, context, { connection, answered }));
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     telemetry.logger.log("warn", "an aggregated API server is not responding", {
@@ -44,7 +54,7 @@ type ProxyExchange = {
 };
 
 async function send(
-  { world: { clock } }: ApiServer,
+  { world: { clock } }: AggregatedProxyParts,
   context: RequestContext,
   { connection: { origin, host }, answered }: ProxyExchange,
 ): Promise<Answer> {

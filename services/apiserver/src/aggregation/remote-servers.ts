@@ -2,10 +2,10 @@
 // user headers only because of it.
 import { AppError } from "@keelson/base";
 import type { ClientTls, HttpClient, HttpOrigin, TlsMaterial } from "@keelson/ports";
-import { caOf } from "../admission/webhook-caller.ts";
-import type { WebhookResolver } from "../admission/webhook-resolver.ts";
-import { OriginPool } from "../hooks/origin-pool.ts";
-import { PendingLimiter } from "../hooks/pending-limiter.ts";
+import { OriginPool } from "../egress/origin-pool.ts";
+import { PendingLimiter } from "../egress/pending-limiter.ts";
+import { caOf } from "../egress/webhook-caller.ts";
+import type { WebhookResolver } from "../egress/webhook-resolver.ts";
 import { remoteOriginsMax, remoteWaitsMax } from "./limits.ts";
 import type { RemoteApi } from "./remote-apis.ts";
 

@@ -37,3 +37,8 @@ export function parseRange(text: string): IpRange | undefined {
 export function ipInRange(ip: number, range: IpRange): boolean {
   return ip > range.base && ip < range.base + range.size - 1;
 }
+
+/** The first address of the Service range belongs to the `kubernetes` Service. */
+export function kubernetesIp(range: IpRange): string {
+  return formatIp(range.base + 1);
+}

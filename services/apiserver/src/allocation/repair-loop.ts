@@ -2,21 +2,28 @@
 // or while releasing.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
-import { kubernetesIp } from "../bootstrap/system-objects.ts";
 import { allocationRepairMs } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { type IpRange, kubernetesIp } from "./ip-range.ts";
+import type { ServiceAllocator } from "./service-allocator.ts";
+
+export type RepairLoopParts = {
+  readonly config: { readonly serviceIpRange: IpRange };
+  readonly services: ServiceAllocator;
+  readonly world: Pick<ApiserverWorld, "telemetry">;
+};
 
 /** Runs until the scope stops. Several servers may do this at once. */
-export async function repairAllocations(server: ApiServer, scope: Scope): Promise<void> {
+export async function repairAllocations(parts: RepairLoopParts, scope: Scope): Promise<void> {
   let suspects: ReadonlySet<string> = new Set();
   for (;;) {
     await scope.sleep(allocationRepairMs);
     if (scope.stopped) return;
     try {
-      suspects = await server.services.repair(suspects, [kubernetesIp(server)]);
+      suspects = await parts.services.repair(suspects, [kubernetesIp(parts.config.serviceIpRange)]);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      server.world.telemetry.logger.log("warn", "failed to repair Service IP and node port allocations", {
+      parts.world.telemetry.logger.log("warn", "failed to repair Service IP and node port allocations", {
         cause: messageOf(error),
       });
     }

@@ -8,7 +8,6 @@ import {
   internalError,
   invalid,
   type JsonObject,
-  type Kind,
   type KubeObject,
 } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
@@ -16,7 +15,7 @@ import type { Entropy, Telemetry } from "@keelson/ports";
 import { child, items, numberAt, strings, textAt, withField } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Outcome } from "../outcome.ts";
-import { formatIp, type IpRange, ipInRange, parseIp } from "./ip-range.ts";
+import { formatIp, ipInRange, type IpRange, parseIp } from "./ip-range.ts";
 
 export type ServiceAllocatorOptions = {
   readonly store: EtcdClient;
@@ -38,24 +37,13 @@ export class ServiceAllocator {
     this.#options = options;
   }
 
-  async allocateForCreate(kind: Kind, object: KubeObject, dryRun: boolean): Promise<Outcome<KubeObject>> {
-    if (!isService(kind)) return { ok: true, value: object };
-    return this.#allocate(kind, object, undefined, dryRun);
-  }
-
-  async allocateForUpdate(
-    kind: Kind,
-    object: KubeObject,
-    old: KubeObject,
-    dryRun: boolean,
-  ): Promise<Outcome<KubeObject>> {
-    if (!isService(kind)) return { ok: true, value: object };
-    return this.#allocate(kind, carryOver(object, old), old, dryRun);
+  /** `old` is undefined on create. */
+  allocate(object: KubeObject, old: KubeObject | undefined, dryRun: boolean): Promise<Outcome<KubeObject>> {
+    return this.#allocate(old === undefined ? object : carryOver(object, old), old, dryRun);
   }
 
   /** Releases what `object` uses and `kept` does not. Never fails the request. */
-  async release(kind: Kind, object: KubeObject, kept: KubeObject | undefined): Promise<void> {
-    if (!isService(kind)) return;
+  async release(object: KubeObject, kept: KubeObject | undefined): Promise<void> {
     const still = new Set(kept === undefined ? [] : reservationsOf(kept));
     const free = (key: string): Promise<void> =>
       this.#free(key).catch((error: unknown) =>
@@ -67,12 +55,7 @@ export class ServiceAllocator {
     await Promise.all(reservationsOf(object).flatMap((key) => (still.has(key) ? [] : [free(key)])));
   }
 
-  async #allocate(
-    kind: Kind,
-    object: KubeObject,
-    old: KubeObject | undefined,
-    dryRun: boolean,
-  ): Promise<Outcome<KubeObject>> {
+  async #allocate(object: KubeObject, old: KubeObject | undefined, dryRun: boolean): Promise<Outcome<KubeObject>> {
     const held: string[] = [];
     const mine = new Set(old === undefined ? [] : reservationsOf(old));
     const owner = old?.metadata.uid ?? toHex(this.#options.entropy.bytes(16));
@@ -86,26 +69,22 @@ export class ServiceAllocator {
       if (own) held.push(key);
       return own;
     };
-    const result = await this.#fill(kind, object, reserve);
+    const result = await this.#fill(object, reserve);
     if (!result.ok) for (const key of held) await this.#free(key);
     return result;
   }
 
-  async #fill(
-    kind: Kind,
-    object: KubeObject,
-    reserve: (key: string) => Promise<boolean>,
-  ): Promise<Outcome<KubeObject>> {
+  async #fill(object: KubeObject, reserve: (key: string) => Promise<boolean>): Promise<Outcome<KubeObject>> {
     const spec: Record<string, JsonObject[keyof JsonObject]> = { ...child(object, "spec") };
     const type = textAt(spec, "type") || "ClusterIP";
     const name = object.metadata.name ?? "";
     if (type !== "ExternalName") {
       const family = familyProblem(spec);
-      if (family !== undefined) return { ok: false, status: refusal(kind, name, family) };
+      if (family !== undefined) return { ok: false, status: refusal(name, family) };
       const wanted = textAt(spec, "clusterIP") || strings(spec, "clusterIPs")[0] || "";
       const ip =
         wanted === "" ? await this.#anyIp(reserve) : wanted === "None" ? wanted : await this.#givenIp(wanted, reserve);
-      if (typeof ip !== "string") return { ok: false, status: refusal(kind, name, ip) };
+      if (typeof ip !== "string") return { ok: false, status: refusal(name, ip) };
       Object.assign(spec, {
         clusterIP: ip,
         clusterIPs: [ip],
@@ -121,7 +100,7 @@ export class ServiceAllocator {
           wanted === 0
             ? await this.#anyPort(reserve)
             : await this.#givenPort(wanted, { field: `spec.ports[${index}].nodePort`, reserve, before: ports });
-        if (typeof nodePort !== "number") return { ok: false, status: refusal(kind, name, nodePort) };
+        if (typeof nodePort !== "number") return { ok: false, status: refusal(name, nodePort) };
         ports.push({ ...port, nodePort });
       }
       spec["ports"] = ports;
@@ -132,7 +111,7 @@ export class ServiceAllocator {
         wanted === 0
           ? await this.#anyPort(reserve)
           : await this.#givenPort(wanted, { field: "spec.healthCheckNodePort", reserve, before: [] });
-      if (typeof port !== "number") return { ok: false, status: refusal(kind, name, port) };
+      if (typeof port !== "number") return { ok: false, status: refusal(name, port) };
       spec["healthCheckNodePort"] = port;
     }
     return { ok: true, value: withField(object, "spec", spec) };
@@ -255,10 +234,6 @@ function familyProblem(spec: JsonObject): FieldProblem | undefined {
     : refused(`spec.ipFamilies[${other}]`, strings(spec, "ipFamilies")[other] ?? "", "not configured on this cluster");
 }
 
-function isService(kind: Kind): boolean {
-  return kind.group === "" && kind.resource === "services";
-}
-
 /** Load balancers use the health check port to find the nodes with endpoints. */
 function wantsHealthCheck(spec: JsonObject): boolean {
   return textAt(spec, "type") === "LoadBalancer" && textAt(spec, "externalTrafficPolicy") === "Local";
@@ -300,6 +275,8 @@ export function reservationsOf(service: KubeObject): string[] {
   return [...ips.map((ip) => ipPrefix + ip), ...new Set(ports.map((port) => portPrefix + String(port)))];
 }
 
-function refusal(kind: Kind, name: string, problem: FieldProblem): FailureStatus {
-  return problem.type === "InternalError" ? internalError(problem.message) : invalid(kind, name, [problem]);
+function refusal(name: string, problem: FieldProblem): FailureStatus {
+  return problem.type === "InternalError"
+    ? internalError(problem.message)
+    : invalid({ group: "", kind: "Service" }, name, [problem]);
 }

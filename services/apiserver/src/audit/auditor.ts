@@ -2,13 +2,13 @@
 // and the webhook.
 import { AppError, text } from "@keelson/base";
 import { type AuditEvent, type AuditStage, AuditTrail, legacyLine, readAuditPolicy, recordingOf } from "@keelson/audit";
-import { type FailureStatus, internalError, parseJson } from "@keelson/api";
+import { internalError, parseJson } from "@keelson/api";
 import type { HttpHeaders, HttpRequest } from "@keelson/ports";
-import type { Answer } from "../http/answer.ts";
-import { attributesOf, type RequestContext } from "../http/request-context.ts";
-import { observeHead } from "../http/head-observer.ts";
-import { callHookWithRetries, describeHook, KubeconfigHook } from "../hooks/kubeconfig-hook.ts";
+import { callHookWithRetries, describeHook, KubeconfigHook } from "../egress/kubeconfig-hook.ts";
 import { auditWebhookAttempts, auditWebhookTimeoutMs } from "../limits.ts";
+import type { Answer } from "../request/answer.ts";
+import { observeHead } from "../request/head-observer.ts";
+import { attributesOf, type Filtered, type RequestContext } from "../request/request-context.ts";
 import type { ApiserverWorld, HostFiles } from "../world.ts";
 import { type AuditSink, Delivery } from "./delivery.ts";
 import type { AuditConfig, AuditLogConfig } from "./flags.ts";
@@ -16,10 +16,10 @@ import { LogFile } from "./log-file.ts";
 
 export interface Auditor {
   /**
-   * Starts auditing a request, authenticated or not. Returns a Status if the request must fail because its event could
-   * not be written.
+   * Starts auditing a request, authenticated or not. Returns the context with its trail, and a Status if the request
+   * must fail because its event could not be written.
    */
-  begin(context: RequestContext, about: RequestKind): Promise<FailureStatus | undefined>;
+  begin(context: RequestContext, about: RequestKind): Promise<Filtered>;
   /** Called after the response is complete. The response is undefined if the handler threw. */
   end(context: RequestContext, answer: Answer | undefined, isBroken: boolean): Promise<void>;
   /** Flushes buffered events. */
@@ -63,7 +63,7 @@ export function createAuditor(world: ApiserverWorld, config: AuditConfig): Audit
       const { info, request, user } = context;
       const recording = recordingOf(policy.value, attributesOf(info, user), isAuthenticated);
       levels.add(1, { level: recording.level });
-      if (recording.level === "None") return undefined;
+      if (recording.level === "None") return { context };
       const trail = new AuditTrail(
         {
           auditId: context.auditId,
@@ -76,27 +76,25 @@ export function createAuditor(world: ApiserverWorld, config: AuditConfig): Audit
         },
         recording,
       );
-      if (isLongRunning) {
-        const response = observeHead(context.response, (code) => {
-          trail.answers(code);
-          void emit(context, trail, "ResponseStarted");
-        });
-        Object.assign(context, { response });
-      }
-      Object.assign(context, { trail });
+      const onHead = (code: number): void => {
+        trail.answers(code);
+        void emit(context, trail, "ResponseStarted");
+      };
+      const response = isLongRunning ? observeHead(context.response, onHead) : context.response;
+      const audited = { ...context, response, trail };
       // An unauthenticated request produces a single event, for its rejection.
       if (!isAuthenticated) {
         trail.refuses(describeAuthenticationFailure(request));
-        return undefined;
+        return { context: audited };
       }
-      if (await emit(context, trail, "RequestReceived")) return undefined;
+      if (await emit(context, trail, "RequestReceived")) return { context: audited };
       telemetry.metrics
         .counter(
           "apiserver_audit_requests_rejected_total",
           "Number of requests rejected because their audit event could not be written.",
         )
         .add(1);
-      return internalError("failed to store audit event");
+      return { context: audited, refusal: internalError("failed to store audit event") };
     },
     end: async (context, answer, isBroken) => {
       const { trail } = context;

@@ -19,11 +19,11 @@ import {
   type UserInfo,
 } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
-import type { HookWorld, Retries } from "../hooks/kubeconfig-hook.ts";
+import type { HookWorld, Retries } from "../egress/kubeconfig-hook.ts";
 import type { AuthorizationMode, AuthorizerStep } from "./authorization-config.ts";
-import { AccessWebhook, type Opinion } from "./webhook/access-webhook.ts";
-import { createNodeAuthorizer } from "./node-authorizer.ts";
 import { DecisionCache } from "./decision-cache.ts";
+import { createNodeAuthorizer } from "./node-authorizer.ts";
+import { AccessWebhook, type Opinion } from "./webhook/access-webhook.ts";
 
 export interface Authorizer {
   /** Asynchronous authorization, which may call webhooks. */

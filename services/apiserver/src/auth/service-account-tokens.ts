@@ -1,9 +1,9 @@
 // Service account tokens: their claims, issuing by TokenRequest, and validation. A bound token becomes invalid when its
 // service account, pod, Secret or node is deleted; these are looked up on every use.
-import { toHex } from "@keelson/base";
 import type { Clock, Entropy } from "@keelson/ports";
 import type { KubeObject } from "@keelson/api";
 import { child, textAt, type UserInfo } from "@keelson/rest";
+import { uuid } from "../ids.ts";
 import type { TokenKeys } from "../world.ts";
 import type { Authentication } from "./authentication.ts";
 
@@ -136,11 +136,4 @@ export function serviceAccountUser(
     groups: ["system:serviceaccounts", `system:serviceaccounts:${namespace}`],
     extra,
   };
-}
-
-/** A version 4 UUID from 16 random bytes. */
-export function uuid(bytes: Uint8Array): string {
-  const hex = toHex(bytes);
-  const variant = "89ab".charAt((bytes[8] ?? 0) & 3);
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }

@@ -3,13 +3,13 @@
 import { AppError } from "@keelson/base";
 import type { ConfigResult } from "@keelson/api";
 import { accessWebhookTimeoutMs } from "../limits.ts";
-import type { ApiserverConfig } from "../config.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { type AuthorizerStep, readAuthorizationFile } from "./authorization-config.ts";
-import type { AccessWebhookConfig } from "./webhook/access-webhook.ts";
-import { type AnonymousRule, issuerOfFlags, readAuthenticationFile } from "./tokens/config.ts";
+import { type AuthorizationMode, type AuthorizerStep, readAuthorizationFile } from "./authorization-config.ts";
+import type { AuthConfig } from "./flags.ts";
 import { type BootstrapTokenWorld, createBootstrapTokens } from "./tokens/bootstrap-tokens.ts";
+import { type AnonymousRule, issuerOfFlags, readAuthenticationFile } from "./tokens/config.ts";
 import { createIssuers, type TokenReader } from "./tokens/issuers.ts";
+import type { AccessWebhookConfig } from "./webhook/access-webhook.ts";
 import { createTokenWebhook } from "./webhook/token-webhook.ts";
 
 export type TokenSources = {
@@ -21,7 +21,7 @@ export type TokenSources = {
 
 export function tokenSources(
   world: ApiserverWorld,
-  { auth, apiAudiences }: ApiserverConfig,
+  { auth, apiAudiences }: { readonly auth: AuthConfig; readonly apiAudiences: readonly string[] },
   secretAt: BootstrapTokenWorld["secretAt"],
 ): TokenSources {
   const { files, verifyJwt, clock, httpClient, scope } = world;
@@ -48,7 +48,10 @@ export function tokenSources(
   };
 }
 
-export function authorizerSteps({ files }: ApiserverWorld, config: ApiserverConfig): readonly AuthorizerStep[] {
+export function authorizerSteps(
+  { files }: ApiserverWorld,
+  config: { readonly auth: AuthConfig; readonly authorizationModes: readonly AuthorizationMode[] },
+): readonly AuthorizerStep[] {
   const { authorizationFile: path, accessWebhook } = config.auth;
   if (path !== undefined && files !== undefined) return used(path, readAuthorizationFile(files.readFile(path)));
   return config.authorizationModes.flatMap((mode): AuthorizerStep[] => {

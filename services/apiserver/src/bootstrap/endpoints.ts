@@ -2,12 +2,21 @@
 // addresses of all such keys to the endpoints. A crashed server is removed when its lease expires.
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
 import { internalError, jsonEqual, type KubeObject } from "@keelson/api";
-import { prefixRange } from "@keelson/feeds";
+import { type EtcdClient, prefixRange } from "@keelson/feeds";
 import type { Scope } from "@keelson/ports";
 import { withField } from "@keelson/rest";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
-import { ensure, systemCause } from "./system-objects.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import type { ApiserverWorld } from "../world.ts";
+
+export type EndpointsParts = SystemWriteParts & {
+  readonly cache: WatchCache;
+  readonly config: { readonly advertiseAddress: string };
+  readonly objects: ObjectStore;
+  readonly store: EtcdClient;
+  readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
+};
 
 const prefix = "/registry/masterleases/";
 const leaseSeconds = 6;
@@ -26,31 +35,31 @@ export type EndpointReconciler = {
 };
 
 /** Reconciles the endpoints until `withdraw` is called or the scope stops. */
-export function startEndpointReconciler(server: ApiServer, scope: Scope): EndpointReconciler {
+export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): EndpointReconciler {
   const own = scope.child("endpoints");
   let lease: bigint | undefined;
   const reconcile = async (): Promise<void> => {
-    const isLeased = lease !== undefined && (await server.store.renewLease(lease));
-    let addresses = await announced(server);
+    const isLeased = lease !== undefined && (await parts.store.renewLease(lease));
+    let addresses = await announced(parts);
     if (own.stopped) return;
-    if (!isLeased || !addresses.includes(server.config.advertiseAddress)) {
-      lease = await announce(server);
-      addresses = await announced(server);
+    if (!isLeased || !addresses.includes(parts.config.advertiseAddress)) {
+      lease = await announce(parts);
+      addresses = await announced(parts);
     }
-    await writeEndpoints(server, addresses);
+    await writeEndpoints(parts, addresses);
   };
   own.run("reconcile", async () => {
     while (!own.stopped) {
-      await warnOnFailure(server, reconcile);
+      await warnOnFailure(parts, reconcile);
       await own.sleep(everyMs);
     }
   });
   return {
     withdraw: async () => {
-      const { clock } = server.world;
+      const { clock } = parts.world;
       const { promise: late, resolve } = Promise.withResolvers<undefined>();
       const timer = clock.after(withdrawTimeoutMs, () => resolve(undefined));
-      const withdrawn = own.stop().then(() => warnOnFailure(server, () => withdraw(server)));
+      const withdrawn = own.stop().then(() => warnOnFailure(parts, () => withdraw(parts)));
       const hasOthers = await Promise.race([withdrawn, late]);
       timer.cancel();
       if (hasOthers === true) await new Promise<void>((done) => void clock.after(withdrawDrainMs, done));
@@ -58,12 +67,12 @@ export function startEndpointReconciler(server: ApiServer, scope: Scope): Endpoi
   };
 }
 
-async function warnOnFailure<T>(server: ApiServer, step: () => Promise<T>): Promise<T | undefined> {
+async function warnOnFailure<T>(parts: EndpointsParts, step: () => Promise<T>): Promise<T | undefined> {
   try {
     return await step();
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
-    server.world.telemetry.logger.log("warn", "failed to reconcile the endpoints of the kubernetes service", {
+    parts.world.telemetry.logger.log("warn", "failed to reconcile the endpoints of the kubernetes service", {
       cause: messageOf(error),
     });
     return undefined;
@@ -71,18 +80,18 @@ async function warnOnFailure<T>(server: ApiServer, step: () => Promise<T>): Prom
 }
 
 /** Returns whether other servers remain. */
-async function withdraw(server: ApiServer): Promise<boolean> {
-  const { store, config } = server;
+async function withdraw(parts: EndpointsParts): Promise<boolean> {
+  const { store, config } = parts;
   const key = `${prefix}${config.advertiseAddress}`;
   const { entry } = await store.get(key);
   if (entry !== undefined) await store.delete(key, entry.modRevision, { cause: systemCause });
-  const others = await announced(server);
-  await writeEndpoints(server, others);
+  const others = await announced(parts);
+  await writeEndpoints(parts, others);
   return others.length > 0;
 }
 
-async function announce(server: ApiServer): Promise<bigint> {
-  const { store, config } = server;
+async function announce(parts: EndpointsParts): Promise<bigint> {
+  const { store, config } = parts;
   const key = `${prefix}${config.advertiseAddress}`;
   const lease = await store.grantLease(leaseSeconds);
   const value = utf8(JSON.stringify({ address: config.advertiseAddress }));
@@ -92,14 +101,14 @@ async function announce(server: ApiServer): Promise<bigint> {
   return lease;
 }
 
-async function announced(server: ApiServer): Promise<string[]> {
+async function announced(parts: EndpointsParts): Promise<string[]> {
   const { from, end } = prefixRange(prefix);
-  const { entries } = await server.store.range(from, end, { keysOnly: true });
+  const { entries } = await parts.store.range(from, end, { keysOnly: true });
   const addresses = entries.map((entry) => text(entry.key).slice(prefix.length));
   return addresses.filter((address) => withPort.test(address)).sort();
 }
 
-async function writeEndpoints(server: ApiServer, addresses: readonly string[]): Promise<void> {
+async function writeEndpoints(parts: EndpointsParts, addresses: readonly string[]): Promise<void> {
   // As upstream does, keep the last known servers rather than writing an empty list.
   if (addresses.length === 0) return;
   const pairs = addresses.map((address) => {
@@ -117,7 +126,7 @@ async function writeEndpoints(server: ApiServer, addresses: readonly string[]): 
     ports: [{ name: "https", port, protocol: "TCP" }],
   }));
   await put(
-    server,
+    parts,
     "/registry/services/endpoints/default/kubernetes",
     { apiVersion: "v1", kind: "Endpoints", metadata, subsets },
     ["subsets"],
@@ -134,29 +143,29 @@ async function writeEndpoints(server: ApiServer, addresses: readonly string[]): 
       ports: [{ name: "https", port, protocol: "TCP" }],
     };
     sliceNames.add(name);
-    await put(server, `${slicePrefix}${name}`, slice, ["endpoints", "ports"]);
+    await put(parts, `${slicePrefix}${name}`, slice, ["endpoints", "ports"]);
   }
-  await deleteOtherSlices(server, sliceNames);
+  await deleteOtherSlices(parts, sliceNames);
 }
 
 /** Deletes the slices of ports that no server listens on any more. */
-async function deleteOtherSlices(server: ApiServer, wanted: ReadonlySet<string>): Promise<void> {
+async function deleteOtherSlices(parts: EndpointsParts, wanted: ReadonlySet<string>): Promise<void> {
   const { from, end } = prefixRange(`${slicePrefix}kubernetes-`);
-  for (const [key, { object, revision }] of [...server.cache.collection("endpointslices").objects.range(from, end)]) {
+  for (const [key, { object, revision }] of [...parts.cache.collection("endpointslices").objects.range(from, end)]) {
     const { name = "", labels } = object.metadata;
     const isOurs = /^kubernetes-\d+$/.test(name) && labels?.["kubernetes.io/service-name"] === "kubernetes";
-    if (isOurs && !wanted.has(name)) await server.store.delete(text(key), revision, { cause: systemCause });
+    if (isOurs && !wanted.has(name)) await parts.store.delete(text(key), revision, { cause: systemCause });
   }
 }
 
 /** Creates the object, or updates the given fields. */
-async function put(server: ApiServer, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
+async function put(parts: EndpointsParts, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
   const isCurrent = (stored: KubeObject): boolean => fields.every((field) => jsonEqual(stored[field], object[field]));
-  const cached = server.objects.cached(key);
+  const cached = parts.objects.cached(key);
   if (cached !== undefined && isCurrent(cached.object)) return;
-  if ((await server.objects.fresh(key)) === undefined) return ensure(server, key, object);
+  if ((await parts.objects.fresh(key)) === undefined) return ensure(parts, key, object);
   const gone = (): ReturnType<typeof internalError> => internalError("the endpoints keep being modified");
-  await server.objects.modify(
+  await parts.objects.modify(
     key,
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },
     (stored): Modification =>

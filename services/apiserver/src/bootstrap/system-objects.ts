@@ -1,7 +1,7 @@
 // Creates the objects that every cluster starts with: namespaces, a default StorageClass, priority classes, roles and
 // bindings, and the `kubernetes` Service. Several API servers may do this concurrently: existing objects are left alone
 // or only extended.
-import { formatTime, internalError, type KubeObject } from "@keelson/api";
+import { internalError, type KubeObject } from "@keelson/api";
 import {
   type BootstrapBinding,
   bootstrapClusterRoleBindings,
@@ -13,13 +13,17 @@ import {
   type PolicyRule,
   withField,
 } from "@keelson/rest";
-import { formatIp } from "../allocation/ip-range.ts";
+import { type IpRange, kubernetesIp } from "../allocation/ip-range.ts";
+import type { ServiceAllocator } from "../allocation/service-allocator.ts";
 import { rulesIn } from "../auth/authorizer.ts";
-import { uuid } from "../auth/service-account-tokens.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
+import type { Modification, ModifyOptions, ObjectStore } from "../storage/object-store.ts";
+import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
 
-export const systemCause = { actor: "system:apiserver", agent: "keelson-apiserver/bootstrap" } as const;
+export type SystemObjectsParts = SystemWriteParts & {
+  readonly config: { readonly advertiseAddress: string; readonly serviceIpRange: IpRange };
+  readonly objects: ObjectStore;
+  readonly services: ServiceAllocator;
+};
 
 const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 const autoUpdateAnnotation = "rbac.authorization.kubernetes.io/autoupdate";
@@ -27,21 +31,21 @@ const autoUpdate = { [autoUpdateAnnotation]: "true" };
 const defaultsLabel = { "kubernetes.io/bootstrapping": "rbac-defaults" };
 
 /** Creates what is missing. */
-export async function bootstrapSystem(server: ApiServer): Promise<void> {
+export async function bootstrapSystem(parts: SystemObjectsParts): Promise<void> {
   // Only in a new cluster, so that an administrator can delete or replace the class.
-  if (server.objects.cached("/registry/namespaces/kube-system") === undefined)
-    await ensure(server, "/registry/storageclasses/local-path", localPathClass);
+  if (parts.objects.cached("/registry/namespaces/kube-system") === undefined)
+    await ensure(parts, "/registry/storageclasses/local-path", localPathClass);
   const tasks: (() => Promise<void>)[] = [
-    ...systemNamespaces.map((name) => () => ensure(server, `/registry/namespaces/${name}`, namespaceObject(name))),
+    ...systemNamespaces.map((name) => () => ensure(parts, `/registry/namespaces/${name}`, namespaceObject(name))),
     ...priorityClasses.map(
-      (object) => () => ensure(server, `/registry/priorityclasses/${object.metadata.name ?? ""}`, object),
+      (object) => () => ensure(parts, `/registry/priorityclasses/${object.metadata.name ?? ""}`, object),
     ),
-    ...[...bootstrapClusterRoles, ...bootstrapRoles].map((role) => () => ensureRole(server, role)),
+    ...[...bootstrapClusterRoles, ...bootstrapRoles].map((role) => () => ensureRole(parts, role)),
     ...[...bootstrapClusterRoleBindings, ...bootstrapRoleBindings].map(
-      (binding) => () => ensureBinding(server, binding),
+      (binding) => () => ensureBinding(parts, binding),
     ),
-    () => server.services.reserveIp(kubernetesIp(server)),
-    () => ensure(server, "/registry/services/specs/default/kubernetes", kubernetesService(server)),
+    () => parts.services.reserveIp(kubernetesIp(parts.config.serviceIpRange)),
+    () => ensure(parts, "/registry/services/specs/default/kubernetes", kubernetesService(parts)),
   ];
   // Run concurrently: serial writes would wait for about a hundred disk syncs.
   for (let i = 0; i < tasks.length; i += atOnce) await Promise.all(tasks.slice(i, i + atOnce).map((task) => task()));
@@ -49,7 +53,7 @@ export async function bootstrapSystem(server: ApiServer): Promise<void> {
 
 const atOnce = 32;
 
-async function ensureBinding(server: ApiServer, binding: BootstrapBinding): Promise<void> {
+async function ensureBinding(parts: SystemObjectsParts, binding: BootstrapBinding): Promise<void> {
   const { kind = "ClusterRole", role } = binding;
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind, name: role };
   const subjects = binding.subjects.length === 0 ? {} : { subjects: binding.subjects };
@@ -57,17 +61,21 @@ async function ensureBinding(server: ApiServer, binding: BootstrapBinding): Prom
   if (namespace === undefined) {
     const object = { ...rbacObject("ClusterRoleBinding", name, {}), roleRef, ...subjects };
     const key = `/registry/clusterrolebindings/${name}`;
-    return server.objects.cached(key) === undefined ? ensure(server, key, object) : addSubjects(server, key, binding);
+    return parts.objects.cached(key) === undefined ? ensure(parts, key, object) : addSubjects(parts, key, binding);
   }
   const object = rbacObject("RoleBinding", name, {});
   const metadata = { ...object.metadata, namespace };
-  await ensure(server, `/registry/rolebindings/${namespace}/${name}`, { ...object, metadata, roleRef, ...subjects });
+  await ensure(parts, `/registry/rolebindings/${namespace}/${name}`, { ...object, metadata, roleRef, ...subjects });
 }
 
 /**
  * Bindings created by an upstream API server name only its controllers' service accounts, which Keelson does not use.
  */
-async function addSubjects(server: ApiServer, key: string, { role, subjects }: BootstrapBinding): Promise<void> {
+async function addSubjects(
+  parts: SystemObjectsParts,
+  key: string,
+  { role, subjects }: BootstrapBinding,
+): Promise<void> {
   const missingIn = (object: KubeObject): readonly unknown[] => {
     const { roleRef, subjects: held = [] } = object as unknown as StoredBinding;
     if (object.metadata.annotations?.[autoUpdateAnnotation] === "false" || roleRef?.name !== role) return [];
@@ -75,9 +83,9 @@ async function addSubjects(server: ApiServer, key: string, { role, subjects }: B
     const known = new Set(held.map(named));
     return subjects.filter((subject) => !known.has(named(subject)));
   };
-  const existing = server.objects.cached(key);
+  const existing = parts.objects.cached(key);
   if (existing === undefined || missingIn(existing.object).length === 0) return;
-  await server.objects.modify(key, systemWrite("binding"), ({ object }): Modification => {
+  await parts.objects.modify(key, systemWrite("binding"), ({ object }): Modification => {
     const missing = missingIn(object);
     const held = Array.isArray(object["subjects"]) ? (object["subjects"] as readonly unknown[]) : [];
     return missing.length === 0
@@ -89,7 +97,7 @@ async function addSubjects(server: ApiServer, key: string, { role, subjects }: B
 type Named = BootstrapBinding["subjects"][number];
 type StoredBinding = { readonly roleRef?: { readonly name?: string }; readonly subjects?: readonly Named[] };
 
-function systemWrite(what: string): Parameters<ApiServer["objects"]["modify"]>[1] {
+function systemWrite(what: string): ModifyOptions {
   return {
     cause: systemCause,
     dryRun: false,
@@ -98,19 +106,11 @@ function systemWrite(what: string): Parameters<ApiServer["objects"]["modify"]>[1
   };
 }
 
-/** Creates the object unless it exists. */
-export async function ensure(server: ApiServer, key: string, object: KubeObject): Promise<void> {
-  if (server.objects.cached(key) !== undefined) return;
-  const { clock, entropy } = server.world;
-  const metadata = { ...object.metadata, uid: uuid(entropy.bytes(16)), creationTimestamp: formatTime(clock.wallMs()) };
-  await server.objects.create(key, { ...object, metadata }, { cause: systemCause, dryRun: false });
-}
-
-async function ensureRole(server: ApiServer, role: BootstrapRole): Promise<void> {
+async function ensureRole(parts: SystemObjectsParts, role: BootstrapRole): Promise<void> {
   const { namespace, name } = role;
   const key = namespace === undefined ? `/registry/clusterroles/${name}` : `/registry/roles/${namespace}/${name}`;
   const rules = effectiveRules(role);
-  const existing = server.objects.cached(key);
+  const existing = parts.objects.cached(key);
   if (existing === undefined) {
     const aggregationRule =
       role.aggregates === undefined
@@ -118,11 +118,11 @@ async function ensureRole(server: ApiServer, role: BootstrapRole): Promise<void>
         : { aggregationRule: { clusterRoleSelectors: [{ matchLabels: role.aggregates }] } };
     const object = rbacObject(namespace === undefined ? "ClusterRole" : "Role", name, role.labels ?? {});
     const metadata = namespace === undefined ? object.metadata : { ...object.metadata, namespace };
-    return ensure(server, key, { ...object, metadata, ...aggregationRule, rules });
+    return ensure(parts, key, { ...object, metadata, ...aggregationRule, rules });
   }
   if (existing.object.metadata.annotations?.[autoUpdateAnnotation] === "false") return;
   if (firstUncovered(rulesIn(existing.object), rules) === undefined) return;
-  await server.objects.modify(key, systemWrite("role"), (stored): Modification => {
+  await parts.objects.modify(key, systemWrite("role"), (stored): Modification => {
     const held = rulesIn(stored.object);
     const missing = rules.filter((rule) => firstUncovered(held, [rule]) !== undefined);
     return missing.length === 0
@@ -198,14 +198,9 @@ function priorityClass(name: string, value: number, description: string): KubeOb
   };
 }
 
-/** The first address of the Service range belongs to the `kubernetes` Service. */
-export function kubernetesIp(server: ApiServer): string {
-  return formatIp(server.config.serviceIpRange.base + 1);
-}
-
-function kubernetesService(server: ApiServer): KubeObject {
-  const ip = kubernetesIp(server);
-  const port = Number(server.config.advertiseAddress.split(":").at(-1));
+function kubernetesService(parts: SystemObjectsParts): KubeObject {
+  const ip = kubernetesIp(parts.config.serviceIpRange);
+  const port = Number(parts.config.advertiseAddress.split(":").at(-1));
   return {
     apiVersion: "v1",
     kind: "Service",

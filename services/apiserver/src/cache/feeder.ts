@@ -2,20 +2,23 @@
 // log it uses the store's watch alone. If the needed history has been compacted, it loads a new snapshot.
 import { AppError } from "@keelson/base";
 import { createFollower, createStoreRepairSource, type EtcdClient, type Follower } from "@keelson/feeds";
+import type { Transformer } from "../encryption/transformer.ts";
 import { storePageKeys } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { decryptInto } from "../encryption/record-decrypter.ts";
-import type { ApiServer } from "../server.ts";
-import type { SnapshotEntry } from "./watch-cache.ts";
+import { decryptInto } from "./record-decrypter.ts";
+import type { SnapshotEntry, WatchCache } from "./watch-cache.ts";
+
+export type FeederParts = {
+  readonly cache: WatchCache;
+  readonly store: EtcdClient;
+  readonly transformer: Transformer | undefined;
+};
 
 /** The range of all keys. */
 const everything = { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
 
 /** Starts filling the cache. Resolves once the first snapshot is loaded. */
-export async function feedCache(
-  { store, cache, transformer }: Pick<ApiServer, "store" | "cache" | "transformer">,
-  world: ApiserverWorld,
-): Promise<Follower> {
+export async function feedCache({ store, cache, transformer }: FeederParts, world: ApiserverWorld): Promise<Follower> {
   const { clock, entropy, scope, telemetry, eventBus } = world;
   const follower = createFollower({
     clock,

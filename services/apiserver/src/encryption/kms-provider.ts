@@ -7,15 +7,15 @@ import {
   type Entropy,
   type RpcChannel,
   type RpcClient,
-  type RpcMethod,
   RpcError,
+  type RpcMethod,
   rpcStatus,
 } from "@keelson/ports";
 import { kmsv2, WireError } from "@keelson/wire";
-import { uuid } from "../auth/service-account-tokens.ts";
+import { uuid } from "../ids.ts";
+import { kmsSeedsMax, kmsSeedValidMs, kmsStatusIntervalMs } from "../limits.ts";
 import type { KmsProvider } from "./config.ts";
-import { decryptWithNonce, type Provider, encryptWithNonce } from "./provider.ts";
-import { kmsStatusIntervalMs, kmsSeedsMax, kmsSeedValidMs } from "../limits.ts";
+import { decryptWithNonce, encryptWithNonce, type Provider } from "./provider.ts";
 
 export type KmsTools = {
   readonly ciphers: Ciphers;

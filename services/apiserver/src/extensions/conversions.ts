@@ -2,7 +2,7 @@
 // before presenting them at another version. Each conversion is cached.
 import { type FailureStatus, formatApiVersion, internalError, type Kind, type KubeObject } from "@keelson/api";
 import { conversionReview, type ConversionWebhook, readConversion } from "@keelson/crd";
-import type { WebhookCaller } from "../admission/webhook-caller.ts";
+import type { WebhookCaller } from "../egress/webhook-caller.ts";
 import { conversionObjectsMax, conversionTimeoutMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
 

@@ -1,29 +1,44 @@
 // The CRD controller: accepts the names of CustomResourceDefinitions, and deletes the custom resources of a terminating
 // one. Several API servers may run it concurrently, because every write is conditional on the revision it read.
 import { AppError, messageOf } from "@keelson/base";
-import { type CustomResourceDefinition, formatTime, internalError, jsonEqual, type KubeObject } from "@keelson/api";
+import {
+  type CustomResourceDefinition,
+  formatTime,
+  internalError,
+  jsonEqual,
+  type KindTable,
+  type KubeObject,
+} from "@keelson/api";
 import { acceptNames, cleanupFinalizer, finishedCleanup } from "@keelson/crd";
 import type { Scope } from "@keelson/ports";
 import { decideDelete } from "@keelson/rest";
-import { systemCause } from "../bootstrap/system-objects.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
+import { definitionIn, definitionsResource } from "../catalog/served-kinds.ts";
 import { definitionRetryMs } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
-import { definitionIn, definitionsResource } from "./served-kinds.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { systemCause } from "../storage/system-writes.ts";
+import type { ApiserverWorld } from "../world.ts";
+
+export type CrdControllerParts = {
+  readonly cache: WatchCache;
+  readonly kinds: () => KindTable;
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
+};
 
 /** Runs until the scope stops. */
-export async function runCrdController(server: ApiServer, scope: Scope): Promise<void> {
+export async function runCrdController(parts: CrdControllerParts, scope: Scope): Promise<void> {
   let wake: (() => void) | undefined;
   let seen = -1;
-  const isNew = (): boolean => server.cache.collection(definitionsResource).lastRevision !== seen;
-  const forget = server.cache.onAdvance(() => {
+  const isNew = (): boolean => parts.cache.collection(definitionsResource).lastRevision !== seen;
+  const forget = parts.cache.onAdvance(() => {
     if (isNew()) wake?.();
   });
   scope.onStop(() => wake?.());
   while (!scope.stopped) {
-    seen = server.cache.collection(definitionsResource).lastRevision;
-    wakeWatches(server);
-    const isDone = await reconcileDefinitions(server);
+    seen = parts.cache.collection(definitionsResource).lastRevision;
+    wakeWatches(parts);
+    const isDone = await reconcileDefinitions(parts);
     if (!isDone) await scope.sleep(definitionRetryMs);
     else if (!isNew())
       await new Promise<void>((resolve) => {
@@ -36,22 +51,22 @@ export async function runCrdController(server: ApiServer, scope: Scope): Promise
 }
 
 /** Makes watches of custom resources check whether their CRD has changed. */
-function wakeWatches(server: ApiServer): void {
-  for (const { name, watchers } of server.cache.collections()) if (name.includes(".")) watchers.wakeAll();
+function wakeWatches(parts: CrdControllerParts): void {
+  for (const { name, watchers } of parts.cache.collections()) if (name.includes(".")) watchers.wakeAll();
 }
 
 /** Reconciles every CRD. Returns false if work remains. */
-export async function reconcileDefinitions(server: ApiServer): Promise<boolean> {
+export async function reconcileDefinitions(parts: CrdControllerParts): Promise<boolean> {
   let isDone = true;
-  for (const definition of definitionsOf(server)) {
+  for (const definition of definitionsOf(parts)) {
     try {
       if ((definition.metadata.finalizers ?? []).includes(cleanupFinalizer) && isGoing(definition))
-        isDone = (await cleanUp(server, definition)) && isDone;
-      else if (!isGoing(definition)) await accept(server, definition);
+        isDone = (await cleanUp(parts, definition)) && isDone;
+      else if (!isGoing(definition)) await accept(parts, definition);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       const { name } = definition.metadata;
-      server.world.telemetry.logger.log("warn", "failed to reconcile a CustomResourceDefinition", {
+      parts.world.telemetry.logger.log("warn", "failed to reconcile a CustomResourceDefinition", {
         name,
         cause: messageOf(error),
       });
@@ -62,8 +77,8 @@ export async function reconcileDefinitions(server: ApiServer): Promise<boolean> 
 }
 
 /** Oldest first, so that the older CRD wins a name conflict. */
-function definitionsOf(server: ApiServer): CustomResourceDefinition[] {
-  const { objects } = server.cache.collection(definitionsResource);
+function definitionsOf(parts: CrdControllerParts): CustomResourceDefinition[] {
+  const { objects } = parts.cache.collection(definitionsResource);
   return [...objects.range(new Uint8Array(0), undefined)]
     .sort(([, a], [, b]) => a.createRevision - b.createRevision)
     .flatMap(([, cached]) => definitionIn(cached) ?? []);
@@ -73,43 +88,43 @@ function isGoing({ metadata }: CustomResourceDefinition): boolean {
   return (metadata.deletionTimestamp ?? null) !== null;
 }
 
-async function accept(server: ApiServer, definition: CustomResourceDefinition): Promise<void> {
-  const now = formatTime(server.world.clock.wallMs());
+async function accept(parts: CrdControllerParts, definition: CustomResourceDefinition): Promise<void> {
+  const now = formatTime(parts.world.clock.wallMs());
   const decide = (one: CustomResourceDefinition): CustomResourceDefinition =>
     acceptNames(
       one,
-      definitionsOf(server).filter(({ metadata }) => metadata.name !== one.metadata.name),
+      definitionsOf(parts).filter(({ metadata }) => metadata.name !== one.metadata.name),
       now,
     );
   if (jsonEqual(decide(definition).status, definition.status)) return;
-  await modify(server, definition, (stored) => {
+  await modify(parts, definition, (stored) => {
     const next = decide(stored);
     return jsonEqual(next.status, stored.status) ? { kind: "keep" } : { kind: "write", object: next as KubeObject };
   });
 }
 
 /** True once all its custom resources are deleted and the CRD can be removed. */
-async function cleanUp(server: ApiServer, definition: CustomResourceDefinition): Promise<boolean> {
+async function cleanUp(parts: CrdControllerParts, definition: CustomResourceDefinition): Promise<boolean> {
   const plural = definition.status?.acceptedNames?.plural ?? "";
-  const kind = server.kinds().all.find((one) => one.group === definition.spec.group && one.resource === plural);
+  const kind = parts.kinds().all.find((one) => one.group === definition.spec.group && one.resource === plural);
   // A CRD that was never served has no objects.
   if (kind !== undefined) {
     const prefix = `${kind.keyPrefix}/`;
-    for (const object of server.objects.cachedBelow(prefix)) {
+    for (const object of parts.objects.cachedBelow(prefix)) {
       const { name = "", namespace = "" } = object.metadata;
       const key = kind.namespaced ? `${prefix}${namespace}/${name}` : prefix + name;
-      await server.objects.modify(key, systemWrite, (stored): Modification => {
-        const decision = decideDelete(stored.object, { kind, namespace, name }, anyway, server.world.clock.wallMs());
+      await parts.objects.modify(key, systemWrite, (stored): Modification => {
+        const decision = decideDelete(stored.object, { kind, namespace, name }, anyway, parts.world.clock.wallMs());
         if (decision.kind === "remove") return { kind: "remove" };
         return decision.kind === "mark" ? { kind: "write", object: decision.object } : { kind: "keep" };
       });
     }
-    await server.objects.catchUp();
-    if (server.objects.cachedBelow(prefix).length > 0) return false;
+    await parts.objects.catchUp();
+    if (parts.objects.cachedBelow(prefix).length > 0) return false;
   }
-  await modify(server, definition, (stored) => {
+  await modify(parts, definition, (stored) => {
     if (!isGoing(stored)) return { kind: "keep" };
-    const object = finishedCleanup(stored, formatTime(server.world.clock.wallMs()));
+    const object = finishedCleanup(stored, formatTime(parts.world.clock.wallMs()));
     return (object.metadata.finalizers ?? []).length === 0 ? { kind: "remove" } : { kind: "write", object };
   });
   return true;
@@ -126,11 +141,11 @@ const gone = (): ReturnType<typeof internalError> =>
 const systemWrite = { cause: systemCause, dryRun: false, missing: gone, exhausted: gone };
 
 async function modify(
-  server: ApiServer,
+  parts: CrdControllerParts,
   { metadata }: CustomResourceDefinition,
   change: (stored: CustomResourceDefinition) => Modification,
 ): Promise<void> {
-  await server.objects.modify(`/registry/${definitionsResource}/${metadata.name ?? ""}`, systemWrite, (stored) => {
+  await parts.objects.modify(`/registry/${definitionsResource}/${metadata.name ?? ""}`, systemWrite, (stored) => {
     const definition = definitionIn(stored);
     if (definition === undefined || definition.metadata.uid !== metadata.uid) return { kind: "keep" };
     return change(definition);

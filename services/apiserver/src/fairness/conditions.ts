@@ -5,22 +5,27 @@ import { defaultFlowSchemas, defaultPriorityLevels, schemaOf } from "@keelson/fa
 import { formatTime, internalError, type KubeObject } from "@keelson/api";
 import type { Scope } from "@keelson/ports";
 import { child, items, textAt, withField } from "@keelson/rest";
-import { ensure, systemCause } from "../bootstrap/system-objects.ts";
 import { flowStatusEveryMs } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import type { ApiserverWorld } from "../world.ts";
+
+export type FlowControlParts = SystemWriteParts & {
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
+};
 
 const levels = "/registry/prioritylevelconfigurations/";
 const schemas = "/registry/flowschemas/";
 
 /** Runs until the scope stops. */
-export async function runFlowControlController(server: ApiServer, scope: Scope): Promise<void> {
+export async function runFlowControlController(parts: FlowControlParts, scope: Scope): Promise<void> {
   while (!scope.stopped) {
     try {
-      await reconcileOnce(server);
+      await reconcileOnce(parts);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      const { logger } = server.world.telemetry;
+      const { logger } = parts.world.telemetry;
       logger.log("warn", "failed to reconcile the API Priority and Fairness configuration", {
         cause: messageOf(error),
       });
@@ -29,8 +34,8 @@ export async function runFlowControlController(server: ApiServer, scope: Scope):
   }
 }
 
-export async function reconcileOnce(server: ApiServer): Promise<void> {
-  const { objects } = server;
+export async function reconcileOnce(parts: FlowControlParts): Promise<void> {
+  const { objects } = parts;
   const isNew = objects.cached(`${levels}exempt`) === undefined;
   // Only the two mandatory objects are recreated after deletion.
   const wanted = ({ metadata }: KubeObject): boolean => isNew || /^(exempt|catch-all)$/.test(metadata.name ?? "");
@@ -42,21 +47,21 @@ export async function reconcileOnce(server: ApiServer): Promise<void> {
     await Promise.all(
       missing.map((object) => {
         const metadata = { ...object.metadata, generation: 1 };
-        return ensure(server, `${prefix}${object.metadata.name ?? ""}`, { ...object, metadata, status: {} });
+        return ensure(parts, `${prefix}${object.metadata.name ?? ""}`, { ...object, metadata, status: {} });
       }),
     );
   }
-  for (const schema of objects.cachedBelow(schemas)) await updateDanglingCondition(server, schema);
+  for (const schema of objects.cachedBelow(schemas)) await updateDanglingCondition(parts, schema);
 }
 
-async function updateDanglingCondition(server: ApiServer, schema: KubeObject): Promise<void> {
+async function updateDanglingCondition(parts: FlowControlParts, schema: KubeObject): Promise<void> {
   const { level, name } = schemaOf(schema);
-  const isThere = server.objects.cached(`${levels}${level}`) !== undefined;
+  const isThere = parts.objects.cached(`${levels}${level}`) !== undefined;
   const what = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(level)}`;
   const condition = {
     type: "Dangling",
     status: isThere ? "False" : "True",
-    lastTransitionTime: formatTime(server.world.clock.wallMs()),
+    lastTransitionTime: formatTime(parts.world.clock.wallMs()),
     reason: isThere ? "Found" : "NotFound",
     message: `${what} ${isThere ? "and it exists" : "but there is no such object"}`,
   };
@@ -65,7 +70,7 @@ async function updateDanglingCondition(server: ApiServer, schema: KubeObject): P
       (known) => known["type"] === "Dangling" && textAt(known, "message") === condition.message,
     );
   if (said(schema)) return;
-  await server.objects.modify(
+  await parts.objects.modify(
     `${schemas}${name}`,
     {
       cause: systemCause,

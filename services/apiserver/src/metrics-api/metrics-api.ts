@@ -4,6 +4,7 @@ import {
   formatTime,
   type JsonObject,
   type Kind,
+  type KindTable,
   type KubeObject,
   notFound,
   parseTime,
@@ -11,28 +12,42 @@ import {
 } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
 import { child, items, numberAt, parseListOptions, textAt } from "@keelson/rest";
-import { readResponseBody } from "../hooks/response-body.ts";
-import { metricsResponseBytesMax, metricsKubeletsAtOnce, metricsTimeoutMs } from "../limits.ts";
-import { type Answer, answerFailure, answerObject } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
-import { kubeletOf } from "../rest/connect-kubelet.ts";
-import { readPage } from "../rest/read-state.ts";
+import type { ClientTls } from "@keelson/ports";
+import { kubeletOf } from "../egress/kubelet.ts";
+import { readResponseBody } from "../egress/response-body.ts";
+import { metricsKubeletsAtOnce, metricsResponseBytesMax, metricsTimeoutMs } from "../limits.ts";
+import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { KindHandlers } from "../rest/kind-hooks.ts";
+import { readPage, type ReadStateParts } from "../rest/read-state.ts";
 import { selectorOf } from "../rest/selectors.ts";
-import type { ApiServer } from "../server.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { NodeSummaries } from "./node-summaries.ts";
+
+export type MetricsApiParts = ReadStateParts & {
+  readonly config: { readonly kubeletTls: ClientTls | undefined };
+  readonly kinds: () => KindTable;
+  readonly nodeSummaries: NodeSummaries;
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock" | "httpClient" | "telemetry">;
+};
 
 /** The kubelets' sampling interval. */
 const windowText = "10s";
 
-export async function serveMetrics(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
+export const metricsHandlers: KindHandlers<MetricsApiParts> = { verbs: { get: serveMetrics, list: serveMetrics } };
+
+async function serveMetrics(parts: MetricsApiParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const { info } = context;
-  const subject = server.kinds().byResource("", "v1", kind.resource);
+  const subject = parts.kinds().byResource("", "v1", kind.resource);
   const options = parseListOptions(context.query, false);
   if (!options.ok) return answerFailure(options.status);
   if (subject === undefined) return answerFailure(notFound(kind, info.name));
   const selector = selectorOf(subject, options.value, info);
   if (!selector.ok) return answerFailure(selector.status);
   const page = await readPage(
-    server,
+    parts,
     { kind: "any" },
     {
       kind: subject,
@@ -46,7 +61,7 @@ export async function serveMetrics(server: ApiServer, context: RequestContext, k
   const objects = page.value.objects.map(({ object }) => object);
   const nodeOf = (object: KubeObject): string =>
     kind.resource === "nodes" ? (object.metadata.name ?? "") : textAt(child(object, "spec"), "nodeName");
-  const summaries = await summariesOf(server, new Set(objects.map(nodeOf).filter((name) => name !== "")));
+  const summaries = await summariesOf(parts, new Set(objects.map(nodeOf).filter((name) => name !== "")));
   const found = objects.flatMap((object) => metricsOf(kind, object, summaries.get(nodeOf(object))) ?? []);
   if (info.verb === "list")
     return answerObject({ kind: kind.listKind, apiVersion: "metrics.k8s.io/v1beta1", metadata: {}, items: found });
@@ -90,12 +105,15 @@ function usageOf(stats: JsonObject | undefined): Measured | undefined {
   return { timestamp, usage: { cpu: `${nanoCores}n`, memory: `${Math.ceil(bytes / 1024)}Ki` } };
 }
 
-async function summariesOf(server: ApiServer, nodes: ReadonlySet<string>): Promise<ReadonlyMap<string, JsonObject>> {
+async function summariesOf(
+  parts: MetricsApiParts,
+  nodes: ReadonlySet<string>,
+): Promise<ReadonlyMap<string, JsonObject>> {
   const answers = new Map<string, JsonObject>();
   const waiting = [...nodes];
   const next = async (): Promise<void> => {
     for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
-      const summary = await server.nodeSummaries.get(name, () => ask(server, name as string));
+      const summary = await parts.nodeSummaries.get(name, () => ask(parts, name as string));
       if (summary !== undefined) answers.set(name, summary);
     }
   };
@@ -104,20 +122,20 @@ async function summariesOf(server: ApiServer, nodes: ReadonlySet<string>): Promi
 }
 
 /** Undefined if the kubelet does not respond. */
-async function ask(server: ApiServer, node: string): Promise<JsonObject | undefined> {
-  const kubelet = kubeletOf(server, node);
+async function ask(parts: MetricsApiParts, node: string): Promise<JsonObject | undefined> {
+  const kubelet = kubeletOf(parts.objects, node);
   if (!kubelet.ok) return undefined;
-  const origin = server.world.httpClient.origin(kubelet.value, server.config.kubeletTls);
+  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls);
   try {
     const answer = await origin.request({ method: "GET", target: "/stats/summary", timeoutMs: metricsTimeoutMs });
     const limits = { bytesMax: metricsResponseBytesMax, leftMs: metricsTimeoutMs };
-    const body = await readResponseBody(answer, server.world.clock, limits);
+    const body = await readResponseBody(answer, parts.world.clock, limits);
     if (body === "late") throw new AppError("kubelet.answer", "timed out reading the response");
     if (body === "too long")
       throw new AppError("kubelet.answer", `the response exceeds ${metricsResponseBytesMax} bytes`);
     return answer.status === 200 ? (JSON.parse(text(body)) as JsonObject) : undefined;
   } catch (error) {
-    server.world.telemetry.logger.log("warn", "failed to fetch metrics from a kubelet", { node, cause: error });
+    parts.world.telemetry.logger.log("warn", "failed to fetch metrics from a kubelet", { node, cause: error });
     return undefined;
   } finally {
     origin.close();

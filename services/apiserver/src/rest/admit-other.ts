@@ -2,10 +2,12 @@
 // connections to pods, Services and nodes (CONNECT, with their options as the object).
 import type { JsonObject, Kind, KubeObject } from "@keelson/api";
 import type { WriteOptions } from "@keelson/rest";
+import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
-import type { RequestContext } from "../http/request-context.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
+import type { RequestContext } from "../request/request-context.ts";
+
+export type AdmitOtherParts = { readonly admission: Admission };
 
 type NonStoredRequest = {
   readonly operation: "CREATE" | "CONNECT";
@@ -15,7 +17,7 @@ type NonStoredRequest = {
 
 /** Returns the object as mutated by admission. */
 export async function admitOther(
-  server: ApiServer,
+  parts: AdmitOtherParts,
   context: RequestContext,
   kind: Kind,
   other: NonStoredRequest,
@@ -24,9 +26,9 @@ export async function admitOther(
   const asking = requestAttributesOf(context, "CreateOptions", options ?? { dryRun: false });
   const { name, namespace } = context.info;
   const request = { ...asking, ...other, kind, name, namespace: kind.namespaced ? namespace : "", old: undefined };
-  const admitted = await server.admission.mutate(request);
+  const admitted = await parts.admission.mutate(request);
   if (!admitted.ok) return admitted;
-  const refused = await server.admission.validate({ ...request, object: admitted.value });
+  const refused = await parts.admission.validate({ ...request, object: admitted.value });
   return refused === undefined ? admitted : { ok: false, status: refused };
 }
 

@@ -6,24 +6,26 @@ import {
   type KubeObject,
   modifiedConflict,
   notFound,
-  strategyOf,
   shape,
+  strategyOf,
 } from "@keelson/api";
 import { checkIdentity, checkPreconditions, type WriteOptions } from "@keelson/rest";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
 import { patchAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
-import { expectedOf } from "./body.ts";
-import { createObject, authorizeCreate } from "./create.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import { expectedOf } from "../request/body.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import { authorizeCreate, createObject } from "./create.ts";
 import { alreadyTracked, writerOf } from "./managers.ts";
 import { present } from "./present.ts";
 import { keyOfTarget } from "./target.ts";
-import { changeObject, type ChangeTarget } from "./update.ts";
+import { changeObject, type ChangeTarget, type UpdateParts } from "./update.ts";
+
+export type ApplyParts = UpdateParts & { readonly objects: ObjectStore };
 
 export async function apply(
-  server: ApiServer,
+  parts: ApplyParts,
   context: RequestContext,
   target: ChangeTarget,
   options: WriteOptions,
@@ -32,18 +34,18 @@ export async function apply(
   const { kind, subresource } = target;
   const merge = (live: KubeObject | undefined): Outcome<KubeObject> =>
     merged(context, target, options, { live, bytes });
-  if ((await server.objects.fresh(keyOfTarget(target))) === undefined) {
+  if ((await parts.objects.fresh(keyOfTarget(target))) === undefined) {
     if (subresource !== "") return answerFailure(notFound(kind, target.name));
-    const refused = authorizeCreate(server, context, kind);
+    const refused = authorizeCreate(parts, context, kind);
     if (refused !== undefined) return answerFailure(refused);
     const wanted = merge(undefined);
     if (!wanted.ok) return answerFailure(wanted.status);
-    const created = await createObject(server, context, kind, wanted.value, options, alreadyTracked);
-    if (created.ok) return present(server, context, kind, created.value, 201);
+    const created = await createObject(parts, context, kind, wanted.value, options, alreadyTracked);
+    if (created.ok) return present(parts, context, kind, created.value, 201);
     // The object was created concurrently, so apply to the existing one.
     if (created.status.reason !== "AlreadyExists") return answerFailure(created.status);
   }
-  const changed = await changeObject(server, context, target, options, {
+  const changed = await changeObject(parts, context, target, options, {
     attempts: patchAttemptsMax,
     track: alreadyTracked,
     make: (old) => {
@@ -54,7 +56,7 @@ export async function apply(
       return stale ? { ok: false, status: modifiedConflict(kind, target.name) } : wanted;
     },
   });
-  return changed.ok ? present(server, context, kind, changed.value, 200) : answerFailure(changed.status);
+  return changed.ok ? present(parts, context, kind, changed.value, 200) : answerFailure(changed.status);
 }
 
 type Sources = { readonly live: KubeObject | undefined; readonly bytes: Uint8Array };

@@ -10,52 +10,65 @@ import {
   isStored,
   type Kind,
   type KubeObject,
-  strategyOf,
   podWarnings,
   storageKey,
+  strategyOf,
 } from "@keelson/api";
 import {
   bindToPath,
   finishCreate,
   forbiddenMessage,
+  type GeneratedFields,
   nameForCreate,
   parseWriteOptions,
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
+import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import { fenceOf } from "../http/fence.ts";
-import { attributesOf, causeOf, type RequestContext } from "../http/request-context.ts";
+import type { Authorizer } from "../auth/authorizer.ts";
+import type { Conversions } from "../extensions/conversions.ts";
 import { generateNameAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
-import { expectedOf, readObject } from "./body.ts";
-import { isCertificateRequest, requestedBy } from "./certificate-request.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import { expectedOf, readObject } from "../request/body.ts";
+import { attributesOf, causeOf, type RequestContext } from "../request/request-context.ts";
+import { fenceOf } from "../storage/fence.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { HooksOf } from "./kind-hooks.ts";
 import { type Track, trackFor, writerOf } from "./managers.ts";
-import { present } from "./present.ts";
-import { draw, targetOf } from "./target.ts";
-import { withToken } from "./token-secret.ts";
+import { present, type PresentParts } from "./present.ts";
+import { generateFields, targetOf } from "./target.ts";
 
-export async function create(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
+export type CreateParts = PresentParts & {
+  readonly admission: Admission;
+  readonly authorizer: Authorizer;
+  readonly conversions: Conversions;
+  readonly hooksOf: HooksOf;
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock" | "entropy">;
+};
+
+export async function create(parts: CreateParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = parseWriteOptions(context.query, "CreateOptions", false);
   if (!options.ok) return answerFailure(options.status);
   const body = await readObject(context, expectedOf(kind), options.value.fieldValidation);
   if (!body.ok) return answerFailure(body.status);
   if (!isStored(kind)) return answerFailure(badRequest(`${kind.kind} is not stored`));
-  const created = await createObject(server, context, kind, body.value, options.value);
-  return created.ok ? present(server, context, kind, created.value, 201) : answerFailure(created.status);
+  const created = await createObject(parts, context, kind, body.value, options.value);
+  return created.ok ? present(parts, context, kind, created.value, 201) : answerFailure(created.status);
 }
 
 /** An update or apply of a missing object needs the `create` verb. Returns the Status if that is denied. */
-export function authorizeCreate(server: ApiServer, context: RequestContext, kind: Kind): FailureStatus | undefined {
+export function authorizeCreate(parts: CreateParts, context: RequestContext, kind: Kind): FailureStatus | undefined {
   const asked = { ...attributesOf(context.info, context.user), verb: "create" };
-  return server.authorizer.decide(asked).allowed ? undefined : forbidden(kind, asked.name, forbiddenMessage(asked));
+  return parts.authorizer.decide(asked).allowed ? undefined : forbidden(kind, asked.name, forbiddenMessage(asked));
 }
 
 /** Creates a decoded object. Also used by updates and applies that create. */
 export async function createObject(
-  server: ApiServer,
+  parts: CreateParts,
   context: RequestContext,
   kind: Kind,
   body: KubeObject,
@@ -65,47 +78,48 @@ export async function createObject(
   const target = { ...targetOf(context, kind), name: "" };
   const bound = bindToPath(body, target);
   if (!bound.ok) return bound;
+  const hooks = parts.hooksOf(kind);
   const generated = (body.metadata.name ?? "") === "";
   for (let attempt = 1; ; attempt++) {
-    const fields = draw(server);
+    const fields = generateFields(parts.world);
     const name = nameForCreate(bound.object, fields.suffix);
     const named = name === "" ? bound.object : withMeta(bound.object, { name });
-    const asked = isCertificateRequest(kind) ? requestedBy(context.user, named) : named;
+    const asked = hooks.beforeCreate?.(named, context) ?? named;
     // The field manager owns the submitted fields and their defaults, but not what the server adds, which a later apply
     // may omit.
     const owned = track(kind, strategyOf(kind).defaults(asked), undefined);
-    const finished = await prepare(server, context, kind, owned, options, fields);
+    const finished = await prepare(parts, context, kind, owned, options, fields);
     if (!finished.ok) return finished;
-    const storable = await server.conversions.toStorage(kind, finished.value);
+    const storable = await parts.conversions.toStorage(kind, finished.value);
     if (!storable.ok) return storable;
     const object = storable.value;
     // Admission may have changed the name.
     const key = storageKey(kind, target.namespace, object.metadata.name ?? name);
-    const stored = await server.objects.create(key, object, {
+    const stored = await parts.objects.create(key, object, {
       cause: causeOf(context),
-      guard: fenceOf(server.objects, context),
+      guard: fenceOf(parts.objects, context),
       dryRun: options.dryRun,
     });
     if (stored !== undefined) {
-      const failed = await server.conversions.prepare(kind, [stored]);
+      const failed = await parts.conversions.prepare(kind, [stored]);
       if (failed !== undefined) return { ok: false, status: failed };
       const idle = effectWarning(kind);
       context.warnings.push(...podWarnings(stored), ...(idle === undefined ? [] : [idle]));
       return { ok: true, value: stored };
     }
-    if (!options.dryRun) await server.services.release(kind, object, undefined);
+    if (!options.dryRun) await hooks.release?.(object, undefined);
     if (!generated) return { ok: false, status: alreadyExists(kind, name) };
     if (attempt >= generateNameAttemptsMax) return { ok: false, status: generateNameConflict(kind, name) };
   }
 }
 
 async function prepare(
-  server: ApiServer,
+  parts: CreateParts,
   context: RequestContext,
   kind: Kind,
   object: KubeObject,
   options: WriteOptions,
-  fields: ReturnType<typeof draw>,
+  fields: GeneratedFields,
 ): Promise<Outcome<KubeObject>> {
   const request = {
     operation: "CREATE" as const,
@@ -116,18 +130,19 @@ async function prepare(
     ...requestAttributesOf(context, "CreateOptions", options),
     old: undefined,
   };
-  const admitted = await server.admission.mutate({ ...request, object });
+  const admitted = await parts.admission.mutate({ ...request, object });
   if (!admitted.ok) return admitted;
-  const allocated = await server.services.allocateForCreate(kind, admitted.value, options.dryRun);
+  const hooks = parts.hooksOf(kind);
+  const allocated = (await hooks.allocate?.(admitted.value, undefined, options.dryRun)) ?? admitted;
   if (!allocated.ok) return allocated;
   const target = { kind, namespace: request.namespace, name: request.name };
   const finished = finishCreate(allocated.value, target, strategyOf(kind), fields);
   const refused = finished.ok
-    ? await server.admission.validate({ ...request, object: finished.object })
+    ? await parts.admission.validate({ ...request, object: finished.object })
     : finished.status;
   if (!finished.ok || refused !== undefined) {
-    if (!options.dryRun) await server.services.release(kind, allocated.value, undefined);
+    if (!options.dryRun) await hooks.release?.(allocated.value, undefined);
     return { ok: false, status: finished.ok ? (refused as NonNullable<typeof refused>) : finished.status };
   }
-  return { ok: true, value: await withToken(server, kind, finished.object) };
+  return { ok: true, value: (await hooks.completeCreate?.(finished.object)) ?? finished.object };
 }

@@ -4,53 +4,52 @@ import {
   formatTime,
   type Kind,
   type KubeObject,
-  strategyOf,
   storageKey,
+  strategyOf,
   successStatus,
 } from "@keelson/api";
 import { decideDelete, type DeleteOptions, parseDeleteOptions, parseListOptions, type VerbTarget } from "@keelson/rest";
+import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
-import { type Answer, answerFailure, answerObject } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import type { Conversions } from "../extensions/conversions.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification } from "../storage/object-store.ts";
-import { readDeleteOptions } from "./body.ts";
-import { atVersion, partialMetadata } from "./forms.ts";
-import { present } from "./present.ts";
-import { readPage } from "./read-state.ts";
+import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
+import { readDeleteOptions } from "../request/body.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { partialMetadata } from "./forms.ts";
+import type { HooksOf } from "./kind-hooks.ts";
+import { present, type PresentParts } from "./present.ts";
+import { readPage, type ReadStateParts } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 import { modifyOptions, targetOf } from "./target.ts";
 
-/** Kinds for which DELETE returns the deleted object instead of a Status. */
-const returnsDeleted: ReadonlySet<string> = new Set([
-  "pods.",
-  "podtemplates.",
-  "persistentvolumes.",
-  "persistentvolumeclaims.",
-  "resourcequotas.",
-  "serviceaccounts.",
-  "services.",
-  "csinodes.storage.k8s.io",
-  "storageclasses.storage.k8s.io",
-  "volumeattachments.storage.k8s.io",
-]);
+export type DeleteParts = PresentParts &
+  ReadStateParts & {
+    readonly admission: Admission;
+    readonly conversions: Conversions;
+    readonly hooksOf: HooksOf;
+    readonly objects: ObjectStore;
+    readonly world: Pick<ApiserverWorld, "clock">;
+  };
 
-export async function remove(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
+export async function remove(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
   const target = targetOf(context, kind);
-  const deleted = await removeObject(server, context, target, options.value);
+  const deleted = await removeObject(parts, context, target, options.value);
   if (!deleted.ok) return answerFailure(deleted.status);
   const { object, gone } = deleted.value;
-  if (gone && !returnsDeleted.has(`${kind.resource}.${kind.group}`)) {
+  if (gone && parts.hooksOf(kind).returnsDeleted !== true) {
     return answerObject(deletedStatus(kind, target.name, object.metadata.uid ?? ""));
   }
-  return present(server, context, kind, object, 200);
+  return present(parts, context, kind, object, 200);
 }
 
 /** Deletes the objects that match the selectors, and returns them as a list. */
-export async function removeCollection(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
+export async function removeCollection(parts: DeleteParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const options = await optionsOf(context);
   if (!options.ok) return answerFailure(options.status);
   const listed = parseListOptions(context.query, false);
@@ -58,7 +57,7 @@ export async function removeCollection(server: ApiServer, context: RequestContex
   const selector = selectorOf(kind, listed.value, { namespace: context.info.namespace, name: "" });
   if (!selector.ok) return answerFailure(selector.status);
   const page = await readPage(
-    server,
+    parts,
     { kind: "newest" },
     {
       kind,
@@ -72,7 +71,7 @@ export async function removeCollection(server: ApiServer, context: RequestContex
   const items: unknown[] = [];
   for (const cached of page.value.objects) {
     const { name = "", namespace = "" } = cached.outline.metadata;
-    const deleted = await removeObject(server, context, { kind, namespace, name }, options.value);
+    const deleted = await removeObject(parts, context, { kind, namespace, name }, options.value);
     if (deleted.ok) items.push(atVersion(deleted.value.object, kind));
     else if (deleted.status.code !== 404) return answerFailure(deleted.status);
   }
@@ -107,19 +106,19 @@ async function optionsOf(context: RequestContext): Promise<Outcome<DeleteOptions
 
 /** Deletes one object: at once, or by marking it; `gone` says which. */
 export async function removeObject(
-  server: ApiServer,
+  parts: DeleteParts,
   context: RequestContext,
   target: VerbTarget,
   options: DeleteOptions,
 ): Promise<Outcome<{ readonly object: KubeObject; readonly gone: boolean }>> {
   const { kind, namespace, name } = target;
   let answer: KubeObject | undefined;
-  const how = modifyOptions(server, context, target, options.dryRun);
-  const result = await server.objects.modify(
+  const how = modifyOptions(parts.objects, context, target, options.dryRun);
+  const result = await parts.objects.modify(
     storageKey(kind, namespace, name),
     how,
     async (stored): Promise<Modification> => {
-      const failed = await server.conversions.prepare(kind, [stored.object]);
+      const failed = await parts.conversions.prepare(kind, [stored.object]);
       if (failed !== undefined) return { kind: "fail", status: failed };
       const object = atVersion(stored.object, kind);
       const request = {
@@ -132,10 +131,10 @@ export async function removeObject(
         object,
         old: object,
       };
-      const admitted = await server.admission.mutate(request);
-      const refused = admitted.ok ? await server.admission.validate(request) : admitted.status;
+      const admitted = await parts.admission.mutate(request);
+      const refused = admitted.ok ? await parts.admission.validate(request) : admitted.status;
       if (refused !== undefined) return { kind: "fail", status: refused };
-      const nowMs = server.world.clock.wallMs();
+      const nowMs = parts.world.clock.wallMs();
       const leaving = strategyOf(kind).prepareForDelete(object, formatTime(nowMs));
       const decision = decideDelete(leaving, target, options, nowMs);
       switch (decision.kind) {
@@ -144,7 +143,7 @@ export async function removeObject(
         case "pending":
           return { kind: "keep" };
         case "mark": {
-          const marked = await server.conversions.toStorage(kind, decision.object);
+          const marked = await parts.conversions.toStorage(kind, decision.object);
           return marked.ok ? { kind: "write", object: marked.value } : { kind: "fail", status: marked.status };
         }
         case "remove":
@@ -154,8 +153,8 @@ export async function removeObject(
     },
   );
   if (!result.ok) return { ok: false, status: result.status };
-  if (result.removed && !options.dryRun) await server.services.release(kind, result.object, undefined);
-  const failed = await server.conversions.prepare(kind, [result.object]);
+  if (result.removed && !options.dryRun) await parts.hooksOf(kind).release?.(result.object, undefined);
+  const failed = await parts.conversions.prepare(kind, [result.object]);
   if (failed !== undefined) return { ok: false, status: failed };
   return {
     ok: true,

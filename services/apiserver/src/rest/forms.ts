@@ -1,15 +1,9 @@
 // The representations of an object: whole, as a list item, as a table row, or as metadata only. Each is encoded once
 // per object and API version, and shared by all readers.
-import { convertTo, formatApiVersion, type Kind, type KubeObject } from "@keelson/api";
+import { formatApiVersion, type Kind, type KubeObject } from "@keelson/api";
 import { concatBytes, startsWithBytes, utf8 } from "@keelson/base";
-import { convertedTo } from "../extensions/conversions.ts";
 import { type CachedObject, encodingOf } from "../cache/cached-object.ts";
-
-/** The object at the version of `kind`; stored objects carry the version they were written at. */
-export function atVersion(object: KubeObject, kind: Kind): KubeObject {
-  if (kind.custom !== undefined) return kind.custom.read(convertedTo(object, formatApiVersion(kind)));
-  return object.apiVersion === formatApiVersion(kind) ? object : convertTo(object, kind);
-}
+import { atVersion } from "../extensions/at-version.ts";
 
 /**
  * The object's JSON as a list item, in chunks that mostly reuse the stored bytes. Only custom resources include their

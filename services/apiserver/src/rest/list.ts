@@ -12,18 +12,26 @@ import {
 import { utf8 } from "@keelson/base";
 import { decodeContinue, encodeContinue, first, negotiate, parseListOptions, type Shape } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
-import { supportedMedia } from "../http/respond.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import type { Conversions } from "../extensions/conversions.ts";
 import { listObjectsAtOnce } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
-import { atVersion, listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { supportedMedia } from "../request/respond.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
+import type { HooksOf } from "./kind-hooks.ts";
 import { listChunks } from "./list-chunks.ts";
-import { redactionFor } from "./pod-redaction.ts";
-import { type Page, readNextPage, readPage, requestedRevisionOf } from "./read-state.ts";
+import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisionOf } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 
-export async function list(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
+export type ListParts = ReadStateParts & {
+  readonly conversions: Conversions;
+  readonly hooksOf: HooksOf;
+  readonly world: Pick<ApiserverWorld, "clock">;
+};
+
+export async function list(parts: ListParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const parsed = parseListOptions(context.query, false);
   if (!parsed.ok) return answerFailure(parsed.status);
   const options = parsed.value;
@@ -47,11 +55,11 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
     selector: selector.value,
   };
   const read =
-    token === undefined ? await readPage(server, wanted, request) : await readNextPage(server, token.token, request);
+    token === undefined ? await readPage(parts, wanted, request) : await readNextPage(parts, token.token, request);
   if (!read.ok) return answerFailure(read.status);
-  const redact = redactionFor(context, kind);
+  const redact = parts.hooksOf(kind).redactionFor?.(context);
   const page = redact === undefined ? read.value : { ...read.value, objects: read.value.objects.map(redact) };
-  const failed = await prepareAll(server, kind, page.objects);
+  const failed = await prepareAll(parts, kind, page.objects);
   if (failed !== undefined) return answerFailure(failed);
   const revision = page.revision;
   const metadata: ListMetadata = {
@@ -62,7 +70,7 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
   if (form.shape.kind === "object" && form.media === "json") {
     // The audit log needs the whole response body at level RequestResponse.
     if (page.objects.length > listObjectsAtOnce && context.trail?.level !== "RequestResponse") {
-      const pieces = listChunks(kind, metadata, page.objects, server.world.clock);
+      const pieces = listChunks(kind, metadata, page.objects, parts.world.clock);
       return { kind: "pieces", code: 200, contentType: "application/json", pieces };
     }
     const bytes = listBytes(kind, metadata, page.objects);
@@ -80,13 +88,13 @@ export async function list(server: ApiServer, context: RequestContext, kind: Kin
 
 /** Converts every object of a page to the version of `kind`. */
 export async function prepareAll(
-  server: ApiServer,
+  parts: ListParts,
   kind: Kind,
   objects: readonly CachedObject[],
 ): Promise<FailureStatus | undefined> {
   // Without a conversion webhook the objects need not be parsed.
   if (kind.custom?.conversion === undefined) return undefined;
-  return server.conversions.prepare(
+  return parts.conversions.prepare(
     kind,
     objects.map(({ object }) => object),
   );

@@ -7,8 +7,8 @@ import {
   trackManagedFields,
   type Writer,
 } from "@keelson/api";
-import { type WriteOptions } from "@keelson/rest";
-import type { RequestContext } from "../http/request-context.ts";
+import type { WriteOptions } from "@keelson/rest";
+import type { RequestContext } from "../request/request-context.ts";
 
 /** The manager of a write: the `fieldManager` parameter, or the name in the user agent. */
 export function writerOf(context: RequestContext, options: WriteOptions, subresource: string): Writer {

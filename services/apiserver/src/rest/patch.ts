@@ -6,10 +6,10 @@ import {
   type Kind,
   type KubeObject,
   modifiedConflict,
-  strategyOf,
   patchMediaTypes,
   patchTypeOf,
   shape,
+  strategyOf,
   unsupportedMediaType,
 } from "@keelson/api";
 import {
@@ -20,19 +20,20 @@ import {
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
 import { patchAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
-import { apply } from "./apply.ts";
-import { expectedOf, mediaTypeOf, readPatch } from "./body.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import { expectedOf, mediaTypeOf, readPatch } from "../request/body.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { apply, type ApplyParts } from "./apply.ts";
 import { present } from "./present.ts";
 import { targetOf } from "./target.ts";
 import { changeObject, type ChangeTarget } from "./update.ts";
 
+export type PatchParts = ApplyParts;
+
 export async function patch(
-  server: ApiServer,
+  parts: PatchParts,
   context: RequestContext,
   kind: Kind,
   subresource: string,
@@ -44,9 +45,9 @@ export async function patch(
   if (!options.ok) return answerFailure(options.status);
   const bytes = await readPatch(context);
   const target = { ...targetOf(context, kind), subresource };
-  if (type === "apply") return apply(server, context, target, options.value, bytes);
+  if (type === "apply") return apply(parts, context, target, options.value, bytes);
   let warnings: readonly string[] = [];
-  const changed = await changeObject(server, context, target, options.value, {
+  const changed = await changeObject(parts, context, target, options.value, {
     attempts: patchAttemptsMax,
     make: (old) => {
       const patch = { bytes, mediaType, options: options.value };
@@ -61,7 +62,7 @@ export async function patch(
     },
   });
   context.warnings.push(...warnings);
-  return changed.ok ? present(server, context, kind, changed.value, 200) : answerFailure(changed.status);
+  return changed.ok ? present(parts, context, kind, changed.value, 200) : answerFailure(changed.status);
 }
 
 /** Prepares a patch result for the update: checks the name and resource version, and applies defaults. */

@@ -1,17 +1,20 @@
 // Encodes one object as the response to a read or write, in the format the client asked for.
 import { type Kind, type KubeObject, notAcceptable } from "@keelson/api";
 import { negotiate } from "@keelson/rest";
-import { type Answer, answerFailure, answerJson, answerObject } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
-import { supportedMedia } from "../http/respond.ts";
-import type { ApiServer } from "../server.ts";
-import { atVersion, partialMetadata, writtenBytes } from "./forms.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import { type Answer, answerFailure, answerJson, answerObject } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { supportedMedia } from "../request/respond.ts";
+import { partialMetadata, writtenBytes } from "./forms.ts";
 import { tableAnswer } from "./list.ts";
 import { protobufBytes, protobufMedia, wantsProtobuf } from "./protobuf-form.ts";
+import type { Watches } from "./shared-frames.ts";
+
+export type PresentParts = { readonly watches: Watches };
 
 /** `ready` supplies the object's JSON if the caller already has it. */
 export function present(
-  server: Pick<ApiServer, "watches">,
+  parts: PresentParts,
   context: RequestContext,
   kind: Kind,
   object: KubeObject,
@@ -25,7 +28,7 @@ export function present(
     case "object": {
       // The audit log needs the response body as JSON.
       if (wantsProtobuf(context.request.headers, kind) && context.trail?.level !== "RequestResponse") {
-        const bytes = protobufBytes(server.watches.frames, object, kind);
+        const bytes = protobufBytes(parts.watches.frames, object, kind);
         return { kind: "bytes", code, contentType: protobufMedia, bytes };
       }
       const bytes = form.media === "json" ? ready() : undefined;

@@ -4,7 +4,8 @@ import { must } from "@keelson/base";
 import { encodeProtobufObject, formatApiVersion, hasProtobufForm, type Kind, type KubeObject } from "@keelson/api";
 import type { HttpHeaders } from "@keelson/ports";
 import { parseAccept } from "@keelson/rest";
-import { atVersion, variantOf } from "./forms.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import { variantOf } from "./forms.ts";
 import type { SharedFrames } from "./shared-frames.ts";
 
 export const protobufMedia = "application/vnd.kubernetes.protobuf";

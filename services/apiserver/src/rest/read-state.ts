@@ -9,17 +9,26 @@ import {
   storagePrefix,
   tooLargeResourceVersion,
 } from "@keelson/api";
-import { prefixRange } from "@keelson/feeds";
-import { resourceOfKey } from "@keelson/wire";
+import { type EtcdClient, prefixRange } from "@keelson/feeds";
 import { type ContinueToken, encodeContinue, type ListOptions } from "@keelson/rest";
 import { CachedObject } from "../cache/cached-object.ts";
+import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
 import { nodeOf } from "../cache/pods-by-node.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Topic } from "../cache/watchers.ts";
 import { futureRevisionWaitMs, selectedPerTurn, storePageKeys } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
 import type { ObjectSelector } from "./selectors.ts";
+
+export type ReadStateParts = {
+  readonly cache: WatchCache;
+  readonly objects: ObjectStore;
+  readonly store: EtcdClient;
+  readonly world: Pick<ApiserverWorld, "clock">;
+};
 
 export type RequestedRevision =
   /** A consistent read, confirmed with the store. */
@@ -49,10 +58,6 @@ export type Page = {
   readonly remaining: number;
 };
 
-export function collectionOf(server: ApiServer, kind: Kind): Collection {
-  return server.cache.collection(resourceOfKey(utf8(`${storagePrefix(kind)}x`)));
-}
-
 /** The resource version semantics of a list without a continue token. */
 export function requestedRevisionOf(options: ListOptions): RequestedRevision {
   const { resourceVersion, match, limit } = options;
@@ -64,29 +69,29 @@ export function requestedRevisionOf(options: ListOptions): RequestedRevision {
 
 /** Reads one page. After its awaits the cache is read in one step, so that page and revision belong together. */
 export async function readPage(
-  server: ApiServer,
+  parts: ReadStateParts,
   wanted: RequestedRevision,
   request: PageRequest,
 ): Promise<Outcome<Page>> {
-  const { cache } = server;
-  if (request.selector.topic.by === "node") await outlinePods(server, collectionOf(server, request.kind));
+  const { cache } = parts;
+  if (request.selector.topic.by === "node") await outlinePods(parts, collectionOf(parts.cache, request.kind));
   switch (wanted.kind) {
     case "any":
-      return { ok: true, value: await pageFromCache(server, request, cache.revision) };
+      return { ok: true, value: await pageFromCache(parts, request, cache.revision) };
     case "newest":
-      if (await server.objects.catchUp())
-        return { ok: true, value: await pageFromCache(server, request, cache.revision) };
-      return { ok: true, value: await pageFromStore(server, request, 0) };
+      if (await parts.objects.catchUp())
+        return { ok: true, value: await pageFromCache(parts, request, cache.revision) };
+      return { ok: true, value: await pageFromStore(parts, request, 0) };
     case "atLeast":
     case "exact":
       if (!(await cache.reached(wanted.revision, futureRevisionWaitMs))) {
         return { ok: false, status: tooLargeResourceVersion(wanted.revision, cache.revision) };
       }
-      if (wanted.kind === "atLeast") return { ok: true, value: await pageFromCache(server, request, cache.revision) };
-      if (collectionOf(server, request.kind).lastRevision <= wanted.revision) {
-        return { ok: true, value: await pageFromCache(server, request, wanted.revision) };
+      if (wanted.kind === "atLeast") return { ok: true, value: await pageFromCache(parts, request, cache.revision) };
+      if (collectionOf(parts.cache, request.kind).lastRevision <= wanted.revision) {
+        return { ok: true, value: await pageFromCache(parts, request, wanted.revision) };
       }
-      return pageAtRevision(server, request, wanted.revision);
+      return pageAtRevision(parts, request, wanted.revision);
   }
 }
 
@@ -95,12 +100,12 @@ export async function readPage(
  * continuation.
  */
 export async function readNextPage(
-  server: ApiServer,
+  parts: ReadStateParts,
   token: ContinueToken,
   request: PageRequest,
 ): Promise<Outcome<Page>> {
-  if (token.revision < 0) return readPage(server, { kind: "newest" }, request);
-  const read = await readPage(server, { kind: "exact", revision: token.revision }, request);
+  if (token.revision < 0) return readPage(parts, { kind: "newest" }, request);
+  const read = await readPage(parts, { kind: "exact", revision: token.revision }, request);
   if (read.ok || read.status.code !== 410) return read;
   const status = expired(
     "The provided continue parameter is too old to display a consistent list result. You can start a new list without " +
@@ -118,11 +123,11 @@ export async function readNextPage(
  * Cached objects are immutable, so the page consists of those present now. Evaluating a selector over a long list
  * yields to the event loop, so the remaining candidates are copied before the first yield.
  */
-async function pageFromCache(server: ApiServer, request: PageRequest, revision: number): Promise<Page> {
+async function pageFromCache(parts: ReadStateParts, request: PageRequest, revision: number): Promise<Page> {
   const { matches, selective } = request.selector;
   const prefix = storagePrefix(request.kind, request.namespace);
   const found: CachedObject[] = [];
-  let { entries, remaining } = candidatesOf(collectionOf(server, request.kind), request);
+  let { entries, remaining } = candidatesOf(collectionOf(parts.cache, request.kind), request);
   for (let read = 0; ; read++, remaining--) {
     const entry = entries.next();
     if (entry.done === true) break;
@@ -132,7 +137,7 @@ async function pageFromCache(server: ApiServer, request: PageRequest, revision: 
     if (matches(object)) found.push(object);
     if (!selective || read === 0 || read % selectedPerTurn !== 0) continue;
     if (read === selectedPerTurn) entries = [...entries].values();
-    await new Promise<void>((resolve) => server.world.clock.soon(resolve));
+    await new Promise<void>((resolve) => parts.world.clock.soon(resolve));
   }
   return { revision, objects: found, next: undefined, remaining: 0 };
 }
@@ -166,7 +171,7 @@ function fewOf(collection: Collection, topic: Topic): readonly CachedObject[] | 
 }
 
 /** The first query for a node's pods must parse every pod, so it yields to the event loop in between. */
-async function outlinePods({ world }: ApiServer, pods: Collection): Promise<void> {
+async function outlinePods({ world }: ReadStateParts, pods: Collection): Promise<void> {
   let read = 0;
   for (const [, pod] of pods.objects.range(new Uint8Array(0), undefined)) {
     if (pods.knowsNodes) return;
@@ -175,26 +180,26 @@ async function outlinePods({ world }: ApiServer, pods: Collection): Promise<void
   }
 }
 
-async function pageAtRevision(server: ApiServer, request: PageRequest, revision: number): Promise<Outcome<Page>> {
+async function pageAtRevision(parts: ReadStateParts, request: PageRequest, revision: number): Promise<Outcome<Page>> {
   try {
-    return { ok: true, value: await pageFromStore(server, request, revision) };
+    return { ok: true, value: await pageFromStore(parts, request, revision) };
   } catch (error) {
     if (error instanceof AppError && error.code === "store.compacted") return { ok: false, status: resourceExpired() };
     if (error instanceof AppError && error.code === "store.future") {
-      return { ok: false, status: tooLargeResourceVersion(revision, server.cache.revision) };
+      return { ok: false, status: tooLargeResourceVersion(revision, parts.cache.revision) };
     }
     throw error;
   }
 }
 
-async function pageFromStore(server: ApiServer, request: PageRequest, atRevision: number): Promise<Page> {
+async function pageFromStore(parts: ReadStateParts, request: PageRequest, atRevision: number): Promise<Page> {
   const prefix = storagePrefix(request.kind, request.namespace);
   const { end } = prefixRange(prefix);
   const found: CachedObject[] = [];
   let from = utf8(prefix + request.start);
   let revision = atRevision;
   for (;;) {
-    const read = await server.store.range(from, end, { revision, limit: storePageKeys });
+    const read = await parts.store.range(from, end, { revision, limit: storePageKeys });
     if (revision === 0) revision = read.revision;
     for (const [index, entry] of read.entries.entries()) {
       if (request.limit > 0 && found.length === request.limit) {

@@ -5,37 +5,38 @@ import {
   invalid,
   type Kind,
   type KubeObject,
+  modifiedConflict,
+  patchMediaTypes,
   patchTypeOf,
   shape,
   type Subresource,
   unsupportedMediaType,
-  patchMediaTypes,
-  modifiedConflict,
 } from "@keelson/api";
 import { checkIdentity, child, numberAt, parseWriteOptions, withField, type WriteOptions } from "@keelson/rest";
-import { type Answer, answerFailure, answerObject } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
+import { scaleOf } from "../catalog/scale-of.ts";
+import { atVersion } from "../extensions/at-version.ts";
 import { patchAttemptsMax } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
-import { expectedOf, mediaTypeOf, readObject, readPatch } from "./body.ts";
-import { atVersion } from "./forms.ts";
-import { readObjectOf } from "./get.ts";
+import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
+import { expectedOf, mediaTypeOf, readObject, readPatch } from "../request/body.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { type GetParts, readObjectOf } from "./get.ts";
 import { present } from "./present.ts";
-import { scaleOf } from "./scale-of.ts";
 import { targetOf } from "./target.ts";
-import { changeObject } from "./update.ts";
+import { changeObject, type UpdateParts } from "./update.ts";
 
-export async function getScale(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
-  const found = await readObjectOf(server, context, kind);
+export type ScaleParts = GetParts & UpdateParts;
+
+export async function getScale(parts: ScaleParts, context: RequestContext, kind: Kind): Promise<Answer> {
+  const found = await readObjectOf(parts, context, kind);
   if (!found.ok) return answerFailure(found.status);
   const scale = { group: "autoscaling", version: "v1", kind: "Scale", definition: "autoscaling.v1.Scale" };
   const shown = { ...kind, ...scale, custom: undefined };
-  return present(server, context, shown, scaleOf(atVersion(found.value, kind), kind), 200);
+  return present(parts, context, shown, scaleOf(atVersion(found.value, kind), kind), 200);
 }
 
 export async function updateScale(
-  server: ApiServer,
+  parts: ScaleParts,
   context: RequestContext,
   kind: Kind,
   subresource: Subresource,
@@ -44,11 +45,11 @@ export async function updateScale(
   if (!options.ok) return answerFailure(options.status);
   const body = await readObject(context, expectedOf(kind, subresource), options.value.fieldValidation);
   if (!body.ok) return answerFailure(body.status);
-  return setScale(server, context, kind, options.value, () => ({ ok: true, value: body.value }));
+  return setScale(parts, context, kind, options.value, () => ({ ok: true, value: body.value }));
 }
 
 export async function patchScale(
-  server: ApiServer,
+  parts: ScaleParts,
   context: RequestContext,
   kind: Kind,
   subresource: Subresource,
@@ -60,7 +61,7 @@ export async function patchScale(
   const options = parseWriteOptions(context.query, "PatchOptions", false);
   if (!options.ok) return answerFailure(options.status);
   const bytes = await readPatch(context);
-  return setScale(server, context, kind, options.value, (scale) => {
+  return setScale(parts, context, kind, options.value, (scale) => {
     const outcome = applyPatch(scale, bytes, mediaType, subresource.definition);
     if (!outcome.ok) return outcome;
     const shaped = shape(outcome.value, outcome.duplicates, {
@@ -72,7 +73,7 @@ export async function patchScale(
 }
 
 async function setScale(
-  server: ApiServer,
+  parts: ScaleParts,
   context: RequestContext,
   kind: Kind,
   options: WriteOptions,
@@ -95,7 +96,7 @@ async function setScale(
     if (kind.custom?.scale !== undefined) return { ok: true, value: kind.custom.scale.withReplicas(old, replicas) };
     return { ok: true, value: withField(old, "spec", { ...child(old, "spec"), replicas }) };
   };
-  const changed = await changeObject(server, context, target, options, { make, attempts: patchAttemptsMax });
+  const changed = await changeObject(parts, context, target, options, { make, attempts: patchAttemptsMax });
   return changed.ok ? answerObject(scaleOf(atVersion(changed.value, kind), kind)) : answerFailure(changed.status);
 }
 

@@ -15,8 +15,8 @@ import {
 import type { ListOptions, RequestInfo } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { type Topic, wholeResource } from "../cache/watchers.ts";
+import { atVersion } from "../extensions/at-version.ts";
 import type { Outcome } from "../outcome.ts";
-import { atVersion } from "./forms.ts";
 
 export type ObjectSelector = {
   readonly matches: (object: CachedObject) => boolean;

@@ -8,6 +8,9 @@ type Source = CachedObject | KubeObject;
 
 type Frames = { readonly byVariant: Map<string, Uint8Array>; bytes: number };
 
+/** The number of open watches, and their shared cache of encoded events. */
+export type Watches = { open: number; readonly frames: SharedFrames };
+
 export class SharedFrames {
   readonly #kept = new Map<Source, Frames>();
   #bytes = 0;

@@ -1,5 +1,5 @@
 // PUT: the body replaces the object or its status, conditional on its resource version.
-import { conflict, type FailureStatus, type Kind, type KubeObject, strategyOf, sameButForTimes } from "@keelson/api";
+import { conflict, type FailureStatus, type Kind, type KubeObject, sameButForTimes, strategyOf } from "@keelson/api";
 import {
   checkIdentity,
   checkPreconditions,
@@ -9,23 +9,31 @@ import {
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
+import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import type { Conversions } from "../extensions/conversions.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
-import type { Modification, Stored } from "../storage/object-store.ts";
-import { expectedOf, readObject } from "./body.ts";
-import { datedConditions, isCertificateRequest } from "./certificate-request.ts";
-import { createObject, authorizeCreate } from "./create.ts";
-import { atVersion } from "./forms.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import { expectedOf, readObject } from "../request/body.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { Modification, ObjectStore, Stored } from "../storage/object-store.ts";
+import { authorizeCreate, createObject, type CreateParts } from "./create.ts";
+import type { HooksOf } from "./kind-hooks.ts";
 import { type Track, trackFor, writerOf } from "./managers.ts";
 import { present } from "./present.ts";
 import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
+export type UpdateParts = CreateParts & {
+  readonly admission: Admission;
+  readonly conversions: Conversions;
+  readonly hooksOf: HooksOf;
+  readonly objects: ObjectStore;
+};
+
 /** `subresource` is empty, `status`, or another one whose body is the whole object. */
 export async function update(
-  server: ApiServer,
+  parts: UpdateParts,
   context: RequestContext,
   kind: Kind,
   subresource: string,
@@ -38,35 +46,35 @@ export async function update(
   const identified = checkIdentity(body.value, target);
   if (!identified.ok) return answerFailure(identified.status);
   const wanted = strategyOf(kind).defaults(identified.object);
-  if (subresource === "" && strategyOf(kind).allowCreateOnUpdate && (await currentOf(server, target)) === undefined) {
+  if (subresource === "" && strategyOf(kind).allowCreateOnUpdate && (await currentOf(parts, target)) === undefined) {
     // A uid refers to an object that existed before, and a deleted object must not be recreated.
     const { uid = "" } = wanted.metadata;
     const refused =
       uid === ""
-        ? authorizeCreate(server, context, kind)
+        ? authorizeCreate(parts, context, kind)
         : conflict(kind, target.name, `Precondition failed: UID in precondition: ${uid}, UID in object meta: `);
     if (refused !== undefined) return answerFailure(refused);
     const made = await createObject(
-      server,
+      parts,
       context,
       kind,
       withMeta(wanted, { resourceVersion: undefined, uid: undefined }),
       options.value,
     );
-    return made.ok ? present(server, context, kind, made.value, 201) : answerFailure(made.status);
+    return made.ok ? present(parts, context, kind, made.value, 201) : answerFailure(made.status);
   }
-  const updated = await changeObject(server, context, { ...target, subresource }, options.value, {
+  const updated = await changeObject(parts, context, { ...target, subresource }, options.value, {
     make: (stored) => {
       const refused = checkPreconditions(wanted, stored, target, strategyOf(kind));
       return refused === undefined ? { ok: true, value: wanted } : { ok: false, status: refused };
     },
   });
-  return updated.ok ? present(server, context, kind, updated.value, 200) : answerFailure(updated.status);
+  return updated.ok ? present(parts, context, kind, updated.value, 200) : answerFailure(updated.status);
 }
 
-async function currentOf(server: ApiServer, target: VerbTarget): Promise<Stored | undefined> {
+async function currentOf(parts: UpdateParts, target: VerbTarget): Promise<Stored | undefined> {
   const key = keyOfTarget(target);
-  return server.objects.cached(key) ?? server.objects.fresh(key);
+  return parts.objects.cached(key) ?? parts.objects.fresh(key);
 }
 
 export type ChangeTarget = VerbTarget & { readonly subresource: string };
@@ -81,7 +89,7 @@ export type Change = {
 
 /** Read-modify-write with admission and validation. */
 export async function changeObject(
-  server: ApiServer,
+  parts: UpdateParts,
   context: RequestContext,
   target: ChangeTarget,
   options: WriteOptions,
@@ -89,39 +97,39 @@ export async function changeObject(
 ): Promise<Outcome<KubeObject>> {
   const { attempts } = change;
   const how = {
-    ...modifyOptions(server, context, target, options.dryRun),
+    ...modifyOptions(parts.objects, context, target, options.dryRun),
     ...(attempts === undefined ? {} : { attempts }),
   };
   const track = change.track ?? trackFor(writerOf(context, options, target.subresource));
   let before: KubeObject | undefined;
-  const result = await server.objects.modify(keyOfTarget(target), how, async (stored): Promise<Modification> => {
-    const failed = await server.conversions.prepare(target.kind, [stored.object]);
+  const result = await parts.objects.modify(keyOfTarget(target), how, async (stored): Promise<Modification> => {
+    const failed = await parts.conversions.prepare(target.kind, [stored.object]);
     if (failed !== undefined) return { kind: "fail", status: failed };
     const old = atVersion(stored.object, target.kind);
     before = old;
     const wanted = change.make(old);
     if (!wanted.ok) return { kind: "fail", status: wanted.status };
-    const admitted = await admitUpdate(server, context, target, options, { wanted: wanted.value, old });
+    const admitted = await admitUpdate(parts, context, target, options, { wanted: wanted.value, old });
     if (admitted.kind !== "write") return admitted;
     const object = track(target.kind, admitted.object, old);
     // A no-op update of a custom resource still rewrites it if its storage version is outdated.
     const { custom } = target.kind;
     const isCurrent = custom === undefined || stored.object.apiVersion === custom.storedAs;
     if (isCurrent && sameButForTimes(object, old)) return { kind: "keep" };
-    const next = await server.conversions.toStorage(target.kind, object);
+    const next = await parts.conversions.toStorage(target.kind, object);
     return next.ok ? { kind: "write", object: next.value } : { kind: "fail", status: next.status };
   });
   if (!result.ok) return { ok: false, status: result.status };
-  const failed = await server.conversions.prepare(target.kind, [result.object]);
+  const failed = await parts.conversions.prepare(target.kind, [result.object]);
   if (failed !== undefined) return { ok: false, status: failed };
   if (before !== undefined && !options.dryRun) {
-    await server.services.release(target.kind, before, result.removed ? undefined : result.object);
+    await parts.hooksOf(target.kind).release?.(before, result.removed ? undefined : result.object);
   }
   return { ok: true, value: result.object };
 }
 
 async function admitUpdate(
-  server: ApiServer,
+  parts: UpdateParts,
   context: RequestContext,
   target: ChangeTarget,
   options: WriteOptions,
@@ -138,18 +146,19 @@ async function admitUpdate(
     ...requestAttributesOf(context, "UpdateOptions", options),
     old,
   };
-  const admitted = await server.admission.mutate({ ...request, object: objects.wanted });
+  const admitted = await parts.admission.mutate({ ...request, object: objects.wanted });
   if (!admitted.ok) return { kind: "fail", status: admitted.status };
-  const allocated =
-    subresource === "" ? await server.services.allocateForUpdate(kind, admitted.value, old, options.dryRun) : admitted;
+  const hooks = parts.hooksOf(kind);
+  const allocate = subresource === "" ? hooks.allocate : undefined;
+  const allocated = (await allocate?.(admitted.value, old, options.dryRun)) ?? admitted;
   if (!allocated.ok) return { kind: "fail", status: allocated.status };
-  const dated = isCertificateRequest(kind) ? datedConditions(allocated.value, old, context.startedMs) : allocated.value;
-  const finished = finishUpdate(dated, old, target, strategyOf(kind));
+  const prepared = hooks.beforeUpdate?.(allocated.value, old, context) ?? allocated.value;
+  const finished = finishUpdate(prepared, old, target, strategyOf(kind));
   const refused = finished.ok
-    ? await server.admission.validate({ ...request, object: finished.object })
+    ? await parts.admission.validate({ ...request, object: finished.object })
     : finished.status;
   if (!finished.ok || refused !== undefined) {
-    if (!options.dryRun) await server.services.release(kind, allocated.value, old);
+    if (!options.dryRun) await hooks.release?.(allocated.value, old);
     return { kind: "fail", status: finished.ok ? (refused as FailureStatus) : finished.status };
   }
   if (finished.finished) return { kind: "remove", object: finished.object };

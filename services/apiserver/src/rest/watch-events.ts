@@ -4,10 +4,14 @@ import type { FailureStatus, Kind } from "@keelson/api";
 import type { Shape } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
 import type { ChangeType } from "../cache/collection.ts";
-import type { RequestContext } from "../http/request-context.ts";
-import type { ApiServer } from "../server.ts";
-import { atVersion, partialMetadata, variantOf, wholeBytes } from "./forms.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { partialMetadata, variantOf, wholeBytes } from "./forms.ts";
 import { tableAnswer } from "./list.ts";
+import type { Watches } from "./shared-frames.ts";
+
+export type WatchEventsParts = { readonly watches: Watches; readonly world: Pick<ApiserverWorld, "clock"> };
 
 export type EventWriter = {
   readonly contentType: string;
@@ -25,7 +29,7 @@ const frameHead: Readonly<Record<ChangeType, Uint8Array>> = {
 const frameEnd = utf8("}\n");
 
 export function createEventWriter(
-  { world, watches }: Pick<ApiServer, "world" | "watches">,
+  { world, watches }: WatchEventsParts,
   context: RequestContext,
   kind: Kind,
   shape: Shape,

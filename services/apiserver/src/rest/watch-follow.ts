@@ -1,16 +1,25 @@
 // The long-running part of a watch: a position in one resource's history. Each change is written to all watchers in the
 // event loop turn in which the cache applies it, without a promise or timer per event. Backpressure pauses only the
 // affected watch.
-import type { FailureStatus, Kind } from "@keelson/api";
+import type { FailureStatus, Kind, KindTable } from "@keelson/api";
 import type { HttpResponse, Timer } from "@keelson/ports";
 import type { CachedObject } from "../cache/cached-object.ts";
 import type { Change, Collection } from "../cache/collection.ts";
-import type { WatcherGroup, Watcher } from "../cache/watchers.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
+import type { Watcher, WatcherGroup } from "../cache/watchers.ts";
 import { bookmarkEveryMs, watchEventsPerTurn } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
-import { prepareAll } from "./list.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { type ListParts, prepareAll } from "./list.ts";
 import type { ObjectSelector } from "./selectors.ts";
 import type { EventWriter } from "./watch-events.ts";
+
+export type WatchFollowParts = ListParts & {
+  readonly cache: WatchCache;
+  readonly draining: () => boolean;
+  readonly kinds: () => KindTable;
+  readonly onDrain: (callback: () => void) => () => void;
+  readonly world: Pick<ApiserverWorld, "clock">;
+};
 
 export type FollowOptions = {
   readonly kind: Kind;
@@ -31,9 +40,9 @@ export type FollowOptions = {
 };
 
 /** Resolves when the client disconnects, the watch times out, the server drains, or the watch cannot continue. */
-export function follow(server: ApiServer, what: FollowOptions): Promise<void> {
+export function follow(parts: WatchFollowParts, what: FollowOptions): Promise<void> {
   return new Promise((resolve, reject) => {
-    new ChangeFollower(server, what, { resolve, reject }).start();
+    new ChangeFollower(parts, what, { resolve, reject }).start();
   });
 }
 
@@ -43,7 +52,7 @@ type End = { readonly resolve: () => void; readonly reject: (error: unknown) => 
 const bookmarkLeadMs = 2_000;
 
 class ChangeFollower implements Watcher {
-  readonly #server: ApiServer;
+  readonly #parts: WatchFollowParts;
   readonly #what: FollowOptions;
   readonly #end: End;
   readonly #deadlineMs: number;
@@ -58,20 +67,20 @@ class ChangeFollower implements Watcher {
   #isOver = false;
   #forget: (() => void) | undefined;
 
-  constructor(server: ApiServer, what: FollowOptions, end: End) {
-    this.#server = server;
+  constructor(parts: WatchFollowParts, what: FollowOptions, end: End) {
+    this.#parts = parts;
     this.#what = what;
     this.#end = end;
     this.#position = what.position;
     this.#group = what.collection.watchers.add(this, what.selector.topic, what.collection.end);
-    const now = server.world.clock.monoMs();
+    const now = parts.world.clock.monoMs();
     this.#deadlineMs = now + what.timeoutMs;
     this.#bookmarkMs = now + (what.bookmarkFirst ? 0 : bookmarkEveryMs);
   }
 
   start(): void {
     const wake = (): void => this.wake();
-    this.#forget = this.#server.onDrain(wake);
+    this.#forget = this.#parts.onDrain(wake);
     this.#what.response.onClose(wake);
     this.wake();
   }
@@ -97,8 +106,8 @@ class ChangeFollower implements Watcher {
   /** Returns false if the watch has ended. */
   #advance(): boolean {
     const { collection, response } = this.#what;
-    const server = this.#server;
-    if (response.closed || server.draining() || server.cache.collection(collection.name) !== collection) return false;
+    const parts = this.#parts;
+    if (response.closed || parts.draining() || parts.cache.collection(collection.name) !== collection) return false;
     this.#position = this.#group.skip(this.#position, collection.end);
     const isPrepared = this.#prepared > this.#position;
     const last = isPrepared ? this.#prepared : Math.min(collection.end, this.#position + watchEventsPerTurn);
@@ -108,9 +117,9 @@ class ChangeFollower implements Watcher {
     const isThere = this.#position >= collection.end;
     // Deliver the deletions of all custom resources before ending the watch of a deleted CRD.
     if (isThere && !this.#isServed()) return false;
-    if (this.#timer === undefined && server.world.clock.monoMs() >= this.#deadlineMs) return false;
+    if (this.#timer === undefined && parts.world.clock.monoMs() >= this.#deadlineMs) return false;
     if (written === "full") this.#wait(response.drained());
-    else if (!isThere) this.#wait(new Promise((resolve) => server.world.clock.soon(resolve)));
+    else if (!isThere) this.#wait(new Promise((resolve) => parts.world.clock.soon(resolve)));
     else if (this.#timer === undefined) this.#scheduleBookmark();
     return true;
   }
@@ -156,7 +165,7 @@ class ChangeFollower implements Watcher {
       if (change !== undefined) objects.push(change.object, ...(change.previous === undefined ? [] : [lastOf(change)]));
     }
     const prepare = async (): Promise<void> => {
-      const failed: FailureStatus | undefined = await prepareAll(this.#server, kind, objects);
+      const failed: FailureStatus | undefined = await prepareAll(this.#parts, kind, objects);
       this.#prepared = last;
       if (failed === undefined) return;
       writer.error(failed);
@@ -170,18 +179,18 @@ class ChangeFollower implements Watcher {
   #isServed(): boolean {
     const { custom, group, version, resource } = this.#what.kind;
     if (custom === undefined) return true;
-    return this.#server.kinds().byResource(group, version, resource)?.custom?.variant === custom.variant;
+    return this.#parts.kinds().byResource(group, version, resource)?.custom?.variant === custom.variant;
   }
 
   /** Sends a bookmark if one is due, and sets the next timer. */
   #scheduleBookmark(): void {
-    const { clock } = this.#server.world;
+    const { clock } = this.#parts.world;
     const { after, bookmark } = this.#what;
     const now = clock.monoMs();
     const lastBookmarkMs = this.#deadlineMs - bookmarkLeadMs;
     const isLast = now >= lastBookmarkMs;
     if (now >= this.#bookmarkMs || isLast) {
-      bookmark?.(Math.max(after, this.#server.cache.revision));
+      bookmark?.(Math.max(after, this.#parts.cache.revision));
       this.#bookmarkMs = now + bookmarkEveryMs;
     }
     const next = isLast ? this.#deadlineMs : Math.min(lastBookmarkMs, this.#bookmarkMs);

@@ -1,7 +1,7 @@
 // Encodes watch events in protobuf. Each event is framed once for all watchers.
 import { must } from "@keelson/base";
 import { encodeProtobufEvent, encodeProtobufObject, type Kind } from "@keelson/api";
-import type { RequestContext } from "../http/request-context.ts";
+import type { RequestContext } from "../request/request-context.ts";
 import { variantOf } from "./forms.ts";
 import { inEnvelope, protobufBytes, protobufMedia, wantsProtobuf } from "./protobuf-form.ts";
 import type { SharedFrames } from "./shared-frames.ts";

@@ -3,10 +3,17 @@
 import { watchExpired } from "@keelson/api";
 import { prefixEnd, startsWithBytes } from "@keelson/base";
 import type { mvccpb } from "@keelson/wire";
+import type { EtcdClient } from "@keelson/feeds";
 import { CachedObject } from "../cache/cached-object.ts";
 import type { ChangeType, Collection } from "../cache/collection.ts";
 import type { Outcome } from "../outcome.ts";
-import type { ApiServer } from "../server.ts";
+import type { ApiserverWorld } from "../world.ts";
+
+export type WatchReplayParts = {
+  readonly draining: () => boolean;
+  readonly store: EtcdClient;
+  readonly world: Pick<ApiserverWorld, "scope">;
+};
 
 export type ReplayRequest = {
   readonly prefix: Uint8Array;
@@ -21,21 +28,21 @@ export type ReplayRequest = {
 
 /** Returns the revision up to which everything was emitted. The cache's history continues from there. */
 export async function replayFromStore(
-  server: ApiServer,
+  parts: WatchReplayParts,
   collection: Collection,
   request: ReplayRequest,
 ): Promise<Outcome<number>> {
-  const scope = server.world.scope.child("watch-replay");
-  const marks = await server.store.progressIsTrue();
+  const scope = parts.world.scope.child("watch-replay");
+  const marks = await parts.store.progressIsTrue();
   // Without reliable progress notifications, watch all keys to learn how far the stream has got.
   const range = marks
     ? { key: request.prefix, rangeEnd: prefixEnd(request.prefix) }
     : { key: new Uint8Array([0]), rangeEnd: new Uint8Array([0]) };
   let done = request.after;
   // The target is re-read each time, because the history keeps moving.
-  const reached = (): boolean => done >= collection.middle || request.closed() || server.draining();
+  const reached = (): boolean => done >= collection.middle || request.closed() || parts.draining();
   try {
-    const end = await server.store.watch(
+    const end = await parts.store.watch(
       { ...range, startRevision: request.after + 1, prevKv: true, progress: marks },
       {
         events: async (events) => {

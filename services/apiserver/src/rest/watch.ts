@@ -9,24 +9,38 @@ import {
   storagePrefix,
   tooManyRequests,
 } from "@keelson/api";
-import { negotiate, parseListOptions, type ListOptions, type Shape } from "@keelson/rest";
+import { type ListOptions, negotiate, parseListOptions, type Shape } from "@keelson/rest";
+import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
-import { type Answer, answerFailure } from "../http/answer.ts";
-import type { RequestContext } from "../http/request-context.ts";
-import { commonHeaders } from "../http/respond.ts";
-import { overWebSocket } from "../http/websocket-response.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
 import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn, watchTimeoutMinMs } from "../limits.ts";
-import type { ApiServer } from "../server.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { commonHeaders } from "../request/respond.ts";
+import { overWebSocket } from "../request/websocket-response.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { HooksOf } from "./kind-hooks.ts";
 import { prepareAll } from "./list.ts";
-import { redactionFor } from "./pod-redaction.ts";
-import { collectionOf, readPage, type RequestedRevision } from "./read-state.ts";
+import { readPage, type RequestedRevision } from "./read-state.ts";
 import { type ObjectSelector, selectorOf } from "./selectors.ts";
-import { replayFromStore } from "./watch-replay.ts";
-import { createEventWriter, type EventWriter } from "./watch-events.ts";
-import { follow } from "./watch-follow.ts";
+import type { Watches } from "./shared-frames.ts";
+import { createEventWriter, type EventWriter, type WatchEventsParts } from "./watch-events.ts";
+import { follow, type WatchFollowParts } from "./watch-follow.ts";
 import { createProtobufWriter } from "./watch-protobuf.ts";
+import { replayFromStore, type WatchReplayParts } from "./watch-replay.ts";
 
-export async function watch(server: ApiServer, context: RequestContext, kind: Kind): Promise<Answer> {
+export type WatchParts = WatchReplayParts &
+  WatchEventsParts &
+  WatchFollowParts & {
+    readonly cache: WatchCache;
+    readonly hooksOf: HooksOf;
+    readonly objects: ObjectStore;
+    readonly watches: Watches;
+    readonly world: Pick<ApiserverWorld, "clock" | "entropy" | "scope">;
+  };
+
+export async function watch(parts: WatchParts, context: RequestContext, kind: Kind): Promise<Answer> {
   const parsed = parseListOptions(context.query, true);
   if (!parsed.ok) return answerFailure(parsed.status);
   const options = parsed.value;
@@ -34,21 +48,21 @@ export async function watch(server: ApiServer, context: RequestContext, kind: Ki
   if (form === undefined) return answerFailure(notAcceptable(["application/json"]));
   const selector = selectorOf(kind, options, context.info);
   if (!selector.ok) return answerFailure(selector.status);
-  if (server.watches.open >= watchesMax)
+  if (parts.watches.open >= watchesMax)
     return answerFailure(tooManyRequests("too many watches, please try again later", 1));
-  const response = overWebSocket(context.response, context.request.headers, server.world.scope);
-  const session = new WatchSession(server, { ...context, response }, kind, options, selector.value, form.shape);
-  server.watches.open++;
+  const response = overWebSocket(context.response, context.request.headers, parts.world.scope);
+  const session = new WatchSession(parts, { ...context, response }, kind, options, selector.value, form.shape);
+  parts.watches.open++;
   try {
     return await session.run();
   } finally {
-    server.watches.open--;
+    parts.watches.open--;
   }
 }
 
 /** One open watch. */
 class WatchSession {
-  readonly #server: ApiServer;
+  readonly #parts: WatchParts;
   readonly #context: RequestContext;
   readonly #kind: Kind;
   readonly #options: ListOptions;
@@ -59,26 +73,26 @@ class WatchSession {
   readonly #collection: Collection;
 
   constructor(
-    server: ApiServer,
+    parts: WatchParts,
     context: RequestContext,
     kind: Kind,
     options: ListOptions,
     selector: ObjectSelector,
     shape: Shape,
   ) {
-    this.#server = server;
+    this.#parts = parts;
     this.#context = context;
     this.#kind = kind;
     this.#options = options;
     this.#shape = shape;
     this.#selector = selector;
-    const binary = shape.kind === "object" ? createProtobufWriter(server.watches.frames, context, kind) : undefined;
-    const writer = binary ?? createEventWriter(server, context, kind, shape);
-    const redact = redactionFor(context, kind);
+    const binary = shape.kind === "object" ? createProtobufWriter(parts.watches.frames, context, kind) : undefined;
+    const writer = binary ?? createEventWriter(parts, context, kind, shape);
+    const redact = parts.hooksOf(kind).redactionFor?.(context);
     this.#writer =
       redact === undefined ? writer : { ...writer, event: (type, object) => writer.event(type, redact(object)) };
     this.#prefix = utf8(storagePrefix(kind, context.info.namespace));
-    this.#collection = collectionOf(server, kind);
+    this.#collection = collectionOf(parts.cache, kind);
   }
 
   async run(): Promise<Answer> {
@@ -87,8 +101,8 @@ class WatchSession {
     if (initial) return this.#fromState();
     if (resourceVersion === undefined || resourceVersion === 0) {
       // No initial events were requested, so start at the current revision.
-      if (resourceVersion === undefined) await this.#server.objects.catchUp();
-      return this.#follow(this.#collection.end, this.#server.cache.revision, false);
+      if (resourceVersion === undefined) await this.#parts.objects.catchUp();
+      return this.#follow(this.#collection.end, this.#parts.cache.revision, false);
     }
     return this.#fromRevision(resourceVersion);
   }
@@ -102,7 +116,7 @@ class WatchSession {
         : resourceVersion === 0
           ? { kind: "any" }
           : { kind: "atLeast", revision: resourceVersion };
-    const read = await readPage(this.#server, wanted, {
+    const read = await readPage(this.#parts, wanted, {
       kind: this.#kind,
       namespace: this.#context.info.namespace,
       start: "",
@@ -111,13 +125,13 @@ class WatchSession {
     });
     if (!read.ok) return answerFailure(read.status);
     const { revision, objects } = read.value;
-    const failed = await prepareAll(this.#server, this.#kind, objects);
+    const failed = await prepareAll(this.#parts, this.#kind, objects);
     if (failed !== undefined) return answerFailure(failed);
     this.#sendHead();
     for (const [index, object] of objects.entries()) {
       if (!this.#writer.event("ADDED", object)) await this.#context.response.drained();
       else if (index % watchEventsPerTurn === watchEventsPerTurn - 1)
-        await new Promise<void>((resolve) => this.#server.world.clock.soon(resolve));
+        await new Promise<void>((resolve) => this.#parts.world.clock.soon(resolve));
     }
     if (sendInitialEvents === true) this.#bookmark(revision, { "k8s.io/initial-events-end": "true" });
     // Sending the initial events may outlast the history. Ending the watch here would make the client start over
@@ -127,7 +141,7 @@ class WatchSession {
 
   async #fromRevision(revision: number): Promise<Answer> {
     // A revision of another server may be ahead of this cache for a moment.
-    await this.#server.cache.reached(revision, futureRevisionWaitMs);
+    await this.#parts.cache.reached(revision, futureRevisionWaitMs);
     return this.#from(revision, true);
   }
 
@@ -135,7 +149,7 @@ class WatchSession {
   async #from(revision: number, bookmarkFirst: boolean): Promise<Answer> {
     const position = this.#collection.positionAfter(revision);
     if (position !== undefined) return this.#follow(position, revision, bookmarkFirst);
-    const replayed = await replayFromStore(this.#server, this.#collection, {
+    const replayed = await replayFromStore(this.#parts, this.#collection, {
       prefix: this.#prefix,
       after: revision,
       matches: this.#selector.matches,
@@ -160,7 +174,7 @@ class WatchSession {
 
   async #follow(position: number, after: number, bookmarkFirst: boolean): Promise<Answer> {
     this.#sendHead();
-    await follow(this.#server, {
+    await follow(this.#parts, {
       kind: this.#kind,
       collection: this.#collection,
       position,
@@ -179,7 +193,7 @@ class WatchSession {
   #timeoutMs(): number {
     const asked = this.#options.timeoutSeconds;
     if (asked !== undefined && asked > 0) return asked * 1000;
-    const [a = 0, b = 0] = this.#server.world.entropy.bytes(2);
+    const [a = 0, b = 0] = this.#parts.world.entropy.bytes(2);
     return watchTimeoutMinMs * (1 + (a * 256 + b) / 65_536);
   }
 

@@ -1,8 +1,8 @@
 // The signature shared by NodeRestriction's per-resource checks.
 import type { FailureStatus } from "@keelson/api";
 import type { Authorizer } from "../../auth/authorizer.ts";
+import type { Lookup } from "../../storage/lookup.ts";
 import type { AdmissionRequest } from "../admission.ts";
-import type { Lookup } from "../lookup.ts";
 
 export type CheckContext = {
   /** Name of the node that makes the request. */

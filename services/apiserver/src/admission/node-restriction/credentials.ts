@@ -1,9 +1,9 @@
 // The credentials that a node may request: tokens and certificates for the pods it runs, and certificates in its own name.
 import { type JsonObject, type KubeObject, notFound } from "@keelson/api";
 import { child, items, resourceAttributes, strings, textAt } from "@keelson/rest";
+import type { Lookup } from "../../storage/lookup.ts";
 import type { AdmissionRequest } from "../admission.ts";
 import { subjectValues } from "../certificate-approval.ts";
-import type { Lookup } from "../lookup.ts";
 import type { CheckContext, Verdict } from "./check.ts";
 import { mirrorAnnotation, nodeOf } from "./pods.ts";
 

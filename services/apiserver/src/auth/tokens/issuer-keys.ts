@@ -4,7 +4,7 @@ import { AppError, text } from "@keelson/base";
 import { isJsonObject, parseJson } from "@keelson/api";
 import type { Clock, HttpClient } from "@keelson/ports";
 import { items, textAt } from "@keelson/rest";
-import { readResponseBody } from "../../hooks/response-body.ts";
+import { readResponseBody } from "../../egress/response-body.ts";
 import { hookResponseBytesMax, issuerKeysEveryMs, issuerTimeoutMs } from "../../limits.ts";
 import type { Issuer } from "./config.ts";
 

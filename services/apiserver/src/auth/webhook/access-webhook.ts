@@ -11,7 +11,7 @@ import {
   type HookWorld,
   KubeconfigHook,
   type Retries,
-} from "../../hooks/kubeconfig-hook.ts";
+} from "../../egress/kubeconfig-hook.ts";
 import { ResponseCache } from "./response-cache.ts";
 
 export type AccessWebhookConfig = {

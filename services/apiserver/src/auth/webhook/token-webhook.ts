@@ -8,7 +8,7 @@ import {
   type HookWorld,
   KubeconfigHook,
   type Retries,
-} from "../../hooks/kubeconfig-hook.ts";
+} from "../../egress/kubeconfig-hook.ts";
 import { tokenWebhookTimeoutMs } from "../../limits.ts";
 import type { Authentication } from "../authentication.ts";
 import type { TokenReader } from "../tokens/issuers.ts";

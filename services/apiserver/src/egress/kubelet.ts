@@ -1,0 +1,44 @@
+// Resolves a node's kubelet address, and the container that a request refers to.
+import { child, items, numberAt, textAt } from "@keelson/rest";
+import { type JsonObject, type KubeObject, notFound, serviceUnavailable } from "@keelson/api";
+import type { Outcome } from "../outcome.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+
+const kubeletPort = 10250;
+
+/** `https://ip:port` of a node's kubelet. */
+export function kubeletOf(objects: ObjectStore, nodeName: string): Outcome<string> {
+  const node = objects.cached(`/registry/minions/${nodeName}`)?.object;
+  if (node === undefined) return { ok: false, status: notFound({ group: "", resource: "nodes" }, nodeName) };
+  const status = child(node, "status");
+  const addresses = items(status, "addresses");
+  const wanted = ["InternalIP", "Hostname", "ExternalIP"];
+  const found = wanted.flatMap((type) => addresses.filter((address) => textAt(address, "type") === type))[0];
+  if (found === undefined) return { ok: false, status: serviceUnavailable(`node ${nodeName} has no address`) };
+  const port = numberAt(child(child(status, "daemonEndpoints"), "kubeletEndpoint"), "Port") ?? kubeletPort;
+  const host = textAt(found, "address");
+  return { ok: true, value: `https://${host.includes(":") ? `[${host}]` : host}:${port}` };
+}
+
+export type ContainerChoice =
+  | { readonly ok: true; readonly name: string }
+  | { readonly ok: false; readonly problem: string };
+
+/** The container that is named, or the only one. */
+export function containerOf(pod: KubeObject, wanted: string): ContainerChoice {
+  const spec = child(pod, "spec");
+  const name = pod.metadata.name ?? "";
+  const names = (list: string): string[] => items(spec, list).map((container: JsonObject) => textAt(container, "name"));
+  const [main, init, ephemeral] = [names("containers"), names("initContainers"), names("ephemeralContainers")];
+  if (wanted !== "") {
+    if ([...main, ...init, ...ephemeral].includes(wanted)) return { ok: true, name: wanted };
+    return { ok: false, problem: `container ${wanted} is not valid for pod ${name}` };
+  }
+  if (main.length === 1) return { ok: true, name: main[0] ?? "" };
+  if (main.length === 0) return { ok: false, problem: `a container name must be specified for pod ${name}` };
+  const more = init.length === 0 ? "" : ` or one of the init containers: [${init.join(" ")}]`;
+  return {
+    ok: false,
+    problem: `a container name must be specified for pod ${name}, choose one of: [${main.join(" ")}]${more}`,
+  };
+}

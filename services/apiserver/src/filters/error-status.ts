@@ -1,0 +1,42 @@
+// The Status for an error that a handler threw.
+import { AppError, messageOf } from "@keelson/base";
+import {
+  badRequest,
+  conflict,
+  type FailureStatus,
+  internalError,
+  requestEntityTooLarge,
+  serverTimeout,
+  serviceUnavailable,
+  timeout,
+  tooManyRequests,
+} from "@keelson/api";
+import { bodyBytesMax } from "../limits.ts";
+import type { RequestContext } from "../request/request-context.ts";
+
+export function statusOf(error: unknown, { info }: RequestContext): FailureStatus {
+  if (!(error instanceof AppError)) return internalError("the server had an unexpected problem");
+  switch (error.code) {
+    case "http.body-too-large":
+      return requestEntityTooLarge(bodyBytesMax);
+    case "http.bad-encoding":
+      return badRequest(error.message);
+    case "store.timeout":
+      return timeout("request did not complete within the allotted timeout", 1);
+    case "http.bad-fence":
+      return badRequest(error.message);
+    case "store.fenced":
+      return conflict(info, info.name, "the client no longer holds its leader lease");
+    case "store.uncertain":
+      // The client must decide whether to retry. Most clients retry after a second.
+      return serverTimeout(info, info.verb, 1);
+    case "store.overloaded":
+      return tooManyRequests("the store has too many requests, please try again later", 1);
+    case "store.unavailable":
+      return serviceUnavailable(`the store is not available: ${error.message}`);
+    case "store.too-large":
+      return requestEntityTooLarge(bodyBytesMax);
+    default:
+      return internalError(messageOf(error));
+  }
+}

@@ -1,0 +1,75 @@
+// The filters that every request passes, in order. Each returns the context for the next, or ends the request.
+import { type FailureStatus, forbidden, tooManyRequests, unauthorized } from "@keelson/api";
+import { forbiddenMessage, type RequestInfo, type UserInfo } from "@keelson/rest";
+import type { Auditor } from "../audit/auditor.ts";
+import { authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts";
+import type { Authorizer } from "../auth/authorizer.ts";
+import { impersonate } from "../auth/impersonate.ts";
+import type { Fairness } from "../fairness/fairness.ts";
+import { seatRequestOf, type WidthParts } from "../fairness/width.ts";
+import { observeHead } from "../request/head-observer.ts";
+import { attributesOf, type Filtered, type RequestContext } from "../request/request-context.ts";
+
+export type FilterParts = WidthParts & {
+  readonly auditor: Auditor | undefined;
+  readonly authenticator: AuthenticatorOptions;
+  readonly authorizer: Authorizer;
+  readonly fairness: Fairness;
+};
+
+type Filter = (parts: FilterParts, context: RequestContext) => Promise<Filtered>;
+
+export const filters: readonly Filter[] = [authenticateAndAudit, actAs, authorizeAndQueue];
+
+/** A request that fails authentication is audited too. */
+async function authenticateAndAudit(parts: FilterParts, unknown: RequestContext): Promise<Filtered> {
+  const identity = await authenticate(unknown.request, parts.authenticator);
+  const context = identity.ok ? { ...unknown, user: identity.user } : unknown;
+  const about = { isAuthenticated: identity.ok, isLongRunning: isLongRunning(context.info) };
+  const audited = parts.auditor === undefined ? { context } : await parts.auditor.begin(context, about);
+  return identity.ok ? audited : { context: audited.context, refusal: unauthorized() };
+}
+
+async function actAs(parts: FilterParts, context: RequestContext): Promise<Filtered> {
+  const acting = await impersonate(context.user, context.request.headers, parts.authorizer);
+  if (!acting.ok) return { context, refusal: acting.status };
+  if (acting.value === context.user) return { context };
+  context.trail?.impersonates(acting.value);
+  return { context: { ...context, user: acting.value } };
+}
+
+/** A forbidden request also waits for a seat, so that Priority and Fairness limits those too. */
+async function authorizeAndQueue(parts: FilterParts, context: RequestContext): Promise<Filtered> {
+  const refusal = await authorize(parts, context, context.user);
+  const isWatch = context.info.isResource && context.info.verb === "watch";
+  if (isLongRunning(context.info) && !isWatch) return { context, refusal };
+  const seat = await parts.fairness.enter(seatRequestOf(parts, context));
+  if (seat === undefined) return { context, refusal: tooManyRequests("too many requests, please try again later", 1) };
+  // The seat is held until the response is sent, because a long list is encoded while it is sent. A watch releases it
+  // with its response headers.
+  const response = isWatch ? observeHead(context.response, () => seat.leave()) : context.response;
+  return { context: { ...context, response, flow: seat.flow, leaveSeat: seat.leave }, refusal };
+}
+
+async function authorize(
+  parts: FilterParts,
+  context: RequestContext,
+  user: UserInfo,
+): Promise<FailureStatus | undefined> {
+  const asked = attributesOf(context.info, user);
+  const decision = await parts.authorizer.ask(asked);
+  context.annotations.set("authorization.k8s.io/decision", decision.allowed ? "allow" : "forbid");
+  context.annotations.set("authorization.k8s.io/reason", decision.reason);
+  if (decision.allowed) return undefined;
+  const why = decision.reason === "" ? forbiddenMessage(asked) : `${forbiddenMessage(asked)}: ${decision.reason}`;
+  return forbidden({ group: asked.group, resource: asked.resource }, asked.name, why);
+}
+
+export function isLongRunning(info: RequestInfo): boolean {
+  if (!info.isResource) return false;
+  if (info.verb === "watch") return true;
+  return streamed.has(info.subresource);
+}
+
+/** Subresources whose handlers stream their responses. */
+const streamed: ReadonlySet<string> = new Set(["log", "exec", "attach", "portforward", "proxy"]);

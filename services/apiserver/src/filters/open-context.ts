@@ -1,0 +1,60 @@
+// Builds the context of a new request: what it asks for, its audit ID and its span.
+import type { HttpRequest, HttpResponse } from "@keelson/ports";
+import { parseQuery, parseRequestInfo, type RequestInfo } from "@keelson/rest";
+import { anonymous } from "../auth/authenticate.ts";
+import { uuid } from "../ids.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import type { ApiserverWorld } from "../world.ts";
+
+export function openContext(
+  { clock, entropy, telemetry }: Pick<ApiserverWorld, "clock" | "entropy" | "telemetry">,
+  request: HttpRequest,
+  response: HttpResponse,
+): RequestContext {
+  const query = parseQuery(request.query);
+  const info = parseRequestInfo(request.method, request.path, query) ?? malformed(request);
+  const given = request.headers["audit-id"];
+  const auditId = given !== undefined && /^[\w-]{1,64}$/.test(given) ? given : uuid(entropy.bytes(16));
+  const parent = request.headers["traceparent"];
+  const route = info.isResource
+    ? `${info.verb} ${info.resource}${info.subresource === "" ? "" : `/${info.subresource}`}`
+    : `${info.verb} ${info.path}`;
+  const span = telemetry.span(route, {
+    ...(parent === undefined ? {} : { parent }),
+    attributes: { "http.request.method": request.method, "url.path": request.path, "audit.id": auditId },
+  });
+  return {
+    request,
+    response,
+    info,
+    query,
+    user: anonymous,
+    auditId,
+    span,
+    startedMs: clock.wallMs(),
+    startedMonoMs: clock.monoMs(),
+    warnings: [],
+    annotations: new Map(),
+  };
+}
+
+/** A path with a malformed escape results in 404, without any lookup. */
+function malformed(request: HttpRequest): RequestInfo {
+  const none = {
+    group: "",
+    version: "",
+    namespace: "",
+    resource: "",
+    subresource: "",
+    name: "",
+    nodeName: "",
+    rest: "",
+  };
+  return {
+    ...none,
+    isResource: false,
+    path: request.path.slice(0, 1024),
+    verb: request.method.toLowerCase(),
+    underNamespace: false,
+  };
+}

@@ -1,0 +1,50 @@
+// Pods: their subresources, and the reduced pods that pod networks see.
+import { badRequest, type KubeObject } from "@keelson/api";
+import { child, items, numberAt, type ProxyName, textAt } from "@keelson/rest";
+import type { Outcome } from "../../outcome.ts";
+import { type Answer, answerFailure } from "../../request/answer.ts";
+import type { RequestContext } from "../../request/request-context.ts";
+import { type GetParts, readObjectOf } from "../../rest/get.ts";
+import type { Handler, KindHandlers, KindHooks } from "../../rest/kind-hooks.ts";
+import { type Backend, backendAt } from "../../rest/proxy-backend.ts";
+import { proxyHandler, type ProxyParts } from "../../rest/proxy.ts";
+import { bind, type BindingParts } from "./pod/binding.ts";
+import { evict, type EvictionParts } from "./pod/eviction.ts";
+import { type LogParts, sendLogs } from "./pod/log.ts";
+import { redactionFor } from "./pod/redaction.ts";
+import { connectStreams, type StreamsParts } from "./pod/streams.ts";
+
+export const podHooks: KindHooks = { redactionFor, returnsDeleted: true };
+
+type ThroughKubelet = GetParts & LogParts & StreamsParts;
+
+export const podHandlers: KindHandlers<BindingParts & EvictionParts & ProxyParts & ThroughKubelet> = {
+  subresources: {
+    binding: bind,
+    eviction: evict,
+    log: withPod(sendLogs),
+    exec: withPod((parts, context, pod) => connectStreams(parts, context, pod, "exec")),
+    attach: withPod((parts, context, pod) => connectStreams(parts, context, pod, "attach")),
+    portforward: withPod((parts, context, pod) => connectStreams(parts, context, pod, "portforward")),
+    proxy: proxyHandler(podBackend),
+  },
+};
+
+function withPod(
+  serve: (parts: ThroughKubelet, context: RequestContext, pod: KubeObject) => Promise<Answer>,
+): Handler<ThroughKubelet> {
+  return async (parts, context, kind) => {
+    const pod = await readObjectOf(parts, context, kind);
+    return pod.ok ? serve(parts, context, pod.value) : answerFailure(pod.status);
+  };
+}
+
+function podBackend({ objects }: ProxyParts, pod: KubeObject, { scheme, port }: ProxyName): Outcome<Backend> {
+  const spec = child(pod, "spec");
+  const ports = items(spec, "containers").flatMap((container) => items(container, "ports"));
+  const first = numberAt(ports[0], "containerPort");
+  const address = textAt(child(pod, "status"), "podIP");
+  if (address === "") return { ok: false, status: badRequest("address not allowed") };
+  const where = { address, port: port === "" ? String(first ?? "") : port, nodeName: textAt(spec, "nodeName") };
+  return backendAt(objects, scheme, where);
+}

@@ -1,0 +1,57 @@
+// The `log` subresource: a container's log from its kubelet, over HTTP or WebSocket.
+import { messageOf } from "@keelson/base";
+import { badRequest, internalError, type KubeObject } from "@keelson/api";
+import { child, first, textAt } from "@keelson/rest";
+import type { ByteStream, ClientTls, HttpClientResponse } from "@keelson/ports";
+import { proxyResponse, translate } from "@keelson/relay";
+import { readingProtocols, ReadingTranslator } from "@keelson/streams";
+import { containerOf, kubeletOf } from "../../../egress/kubelet.ts";
+import { type Answer, answerFailure } from "../../../request/answer.ts";
+import type { RequestContext } from "../../../request/request-context.ts";
+import { commonHeaders } from "../../../request/respond.ts";
+import type { ObjectStore } from "../../../storage/object-store.ts";
+import type { ApiserverWorld } from "../../../world.ts";
+
+export type LogParts = {
+  readonly config: { readonly kubeletTls: ClientTls | undefined };
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock" | "httpClient">;
+};
+
+/** Wraps a response body as a read-only stream. */
+function readOnly(answer: HttpClientResponse): ByteStream {
+  const cut = (): void => answer.cancel();
+  return { incoming: answer.body, write: () => true, drained: async () => undefined, end: cut, cut };
+}
+
+export async function sendLogs(parts: LogParts, context: RequestContext, pod: KubeObject): Promise<Answer> {
+  const container = containerOf(pod, first(context.query, "container"));
+  if (!container.ok) return answerFailure(badRequest(container.problem));
+  const nodeName = textAt(child(pod, "spec"), "nodeName");
+  if (nodeName === "") return { kind: "bytes", code: 200, contentType: "text/plain", bytes: new Uint8Array(0) };
+  const kubelet = kubeletOf(parts.objects, nodeName);
+  if (!kubelet.ok) return answerFailure(kubelet.status);
+  const { namespace = "", name = "" } = pod.metadata;
+  const path = ["containerLogs", namespace, name, container.name].map(encodeURIComponent).join("/");
+  const target = `/${path}${context.request.query === "" ? "" : `?${context.request.query}`}`;
+  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls);
+  try {
+    const upstream = await origin.request({ method: "GET", target, timeoutMs: 30_000 });
+    const { switchProtocols } = context.response;
+    // An error is proxied as an ordinary response.
+    if (switchProtocols === undefined || upstream.status !== 200) {
+      await proxyResponse(upstream, context.response, commonHeaders(context));
+      return { kind: "streamed" };
+    }
+    const offered = (context.request.headers["sec-websocket-protocol"] ?? "").split(/\s*,\s*/);
+    const protocol = readingProtocols.find((known) => offered.includes(known));
+    const client = switchProtocols(protocol === undefined ? {} : { "sec-websocket-protocol": protocol });
+    const translator = new ReadingTranslator(protocol ?? "binary.k8s.io");
+    await translate({ client, server: readOnly(upstream), translator, clock: parts.world.clock });
+    return { kind: "streamed" };
+  } catch (error) {
+    return answerFailure(internalError(`Get "${kubelet.value}${target}": ${messageOf(error)}`));
+  } finally {
+    origin.close();
+  }
+}

@@ -1,0 +1,54 @@
+// Pods as the pod network sees them. Every node enforces NetworkPolicies and so has to know every pod, but RBAC cannot grant
+// part of an object. Lists and watches therefore show these readers only labels, addresses and ports: no environment,
+// command, image, volume or annotation.
+import { type KubeObject, nodeNetworkUsers } from "@keelson/api";
+import { child, items, textAt } from "@keelson/rest";
+import { nodeNameOf } from "../../../auth/node-authorizer.ts";
+import { CachedObject, encodeStored } from "../../../cache/cached-object.ts";
+import type { RequestContext } from "../../../request/request-context.ts";
+
+export type Redaction = (object: CachedObject) => CachedObject;
+
+/** Undefined for a reader that sees whole objects. */
+export function redactionFor({ user, info }: RequestContext): Redaction | undefined {
+  if (user.name === "system:pod-network" || user.groups.includes(nodeNetworkUsers["pod-network"].group)) return redact;
+  // Workers of earlier releases run their pod network with the kubelet's credential.
+  const node = nodeNameOf(user);
+  if (node === undefined || info.nodeName === node) return undefined;
+  return (pod) => (textAt(child(pod.object, "spec"), "nodeName") === node ? pod : redact(pod));
+}
+
+/** One copy for all readers, so that their watches share the encoded events. */
+const copies = new WeakMap<CachedObject, CachedObject>();
+
+function redact(pod: CachedObject): CachedObject {
+  let copy = copies.get(pod);
+  if (copy === undefined) {
+    const object = networkFields(pod.object);
+    copy = new CachedObject(pod.key, encodeStored(object), pod.revision, pod.createRevision, { object });
+    copies.set(pod, copy);
+  }
+  return copy;
+}
+
+function networkFields(pod: KubeObject): KubeObject {
+  const spec = child(pod, "spec");
+  const containers = (field: string): readonly object[] =>
+    items(spec, field).map((container) => pick(container, "name", "ports", "restartPolicy"));
+  const identity = pick(pod.metadata, "name", "namespace", "uid", "resourceVersion", "labels");
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...identity, ...pick(pod.metadata, "creationTimestamp", "deletionTimestamp") },
+    spec: {
+      ...pick(spec, "nodeName", "hostNetwork"),
+      containers: containers("containers"),
+      initContainers: containers("initContainers"),
+    },
+    status: pick(child(pod, "status"), "phase", "podIP", "podIPs", "hostIP", "hostIPs"),
+  };
+}
+
+function pick(object: object | undefined, ...fields: readonly string[]): object {
+  return Object.fromEntries(Object.entries(object ?? {}).filter(([field]) => fields.includes(field)));
+}

@@ -1,0 +1,39 @@
+// Services: allocation of cluster IPs and node ports, and the `proxy` subresource.
+import { type KubeObject, serviceUnavailable } from "@keelson/api";
+import { child, items, numberAt, type ProxyName, textAt } from "@keelson/rest";
+import type { ServiceAllocator } from "../../allocation/service-allocator.ts";
+import { endpointsOf, type ServiceEndpoint } from "../../egress/service-endpoints.ts";
+import type { Outcome } from "../../outcome.ts";
+import type { KindHandlers, KindHooks } from "../../rest/kind-hooks.ts";
+import { type Backend, backendAt } from "../../rest/proxy-backend.ts";
+import { proxyHandler, type ProxyParts } from "../../rest/proxy.ts";
+import type { ObjectStore } from "../../storage/object-store.ts";
+import type { ApiserverWorld } from "../../world.ts";
+
+export type ServiceParts = { readonly objects: ObjectStore; readonly world: Pick<ApiserverWorld, "entropy"> };
+
+export function serviceHooks(allocator: ServiceAllocator): KindHooks {
+  return {
+    allocate: (service, old, dryRun) => allocator.allocate(service, old, dryRun),
+    release: (service, kept) => allocator.release(service, kept),
+    returnsDeleted: true,
+  };
+}
+
+export const serviceHandlers: KindHandlers<ServiceParts & ProxyParts> = {
+  subresources: { proxy: proxyHandler(serviceBackend) },
+};
+
+function serviceBackend(parts: ServiceParts, service: KubeObject, { scheme, name, port }: ProxyName): Outcome<Backend> {
+  const ports = items(child(service, "spec"), "ports");
+  const byNumber = /^\d+$/.test(port) ? ports.find((own) => numberAt(own, "port") === Number(port)) : undefined;
+  if (/^\d+$/.test(port) && byNumber === undefined)
+    return { ok: false, status: serviceUnavailable(`no service port ${port} found for service "${name}"`) };
+  const only = port === "" && ports.length === 1 ? ports[0] : undefined;
+  const portName = textAt(byNumber ?? only, "name") || (byNumber === undefined ? port : "");
+  const found = endpointsOf(parts.objects, service, portName);
+  if (found.length === 0)
+    return { ok: false, status: serviceUnavailable(`no endpoints available for service "${name}"`) };
+  const [dice = 0] = parts.world.entropy.bytes(1);
+  return backendAt(parts.objects, scheme, found[dice % found.length] as ServiceEndpoint);
+}

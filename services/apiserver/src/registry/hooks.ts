@@ -1,0 +1,31 @@
+// The hooks of the built-in kinds that have any, by resource.
+import { qualifiedResource } from "@keelson/api";
+import type { ServiceAllocator } from "../allocation/service-allocator.ts";
+import type { HooksOf, KindHooks } from "../rest/kind-hooks.ts";
+import { certificateSigningRequestHooks } from "./certificates/certificate-signing-request.ts";
+import { podHooks } from "./core/pod.ts";
+import { secretHooks, type SecretParts } from "./core/secret.ts";
+import { serviceHooks } from "./core/service.ts";
+
+export type HooksParts = SecretParts & { readonly services: ServiceAllocator };
+
+const none: KindHooks = {};
+const returnsDeleted: KindHooks = { returnsDeleted: true };
+
+export function createHooks(parts: HooksParts): HooksOf {
+  const byResource = new Map<string, KindHooks>([
+    ["certificatesigningrequests.certificates.k8s.io", certificateSigningRequestHooks],
+    ["csinodes.storage.k8s.io", returnsDeleted],
+    ["persistentvolumeclaims", returnsDeleted],
+    ["persistentvolumes", returnsDeleted],
+    ["pods", podHooks],
+    ["podtemplates", returnsDeleted],
+    ["resourcequotas", returnsDeleted],
+    ["secrets", secretHooks(parts)],
+    ["serviceaccounts", returnsDeleted],
+    ["services", serviceHooks(parts.services)],
+    ["storageclasses.storage.k8s.io", returnsDeleted],
+    ["volumeattachments.storage.k8s.io", returnsDeleted],
+  ]);
+  return (kind) => (kind.custom === undefined ? byResource.get(qualifiedResource(kind)) : undefined) ?? none;
+}

@@ -1,0 +1,135 @@
+// Dispatches an authorized resource request to its handler, after checking that the resource exists at that scope and
+// supports the verb.
+import {
+  deprecationOf,
+  type FailureStatus,
+  isStored,
+  type Kind,
+  type KindTable,
+  methodNotAllowed,
+  pathNotFound,
+  type Subresource,
+  subresourceOf,
+  type Verb,
+  verbNotAllowed,
+} from "@keelson/api";
+import type { Aggregation } from "../aggregation/aggregation.ts";
+import { type AggregatedProxyParts, proxyToAggregated } from "../aggregation/proxy-handler.ts";
+import { handlersOf, type HandlersParts } from "../registry/handlers.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { admitOther, type AdmitOtherParts, connectOptions } from "../rest/admit-other.ts";
+import { create } from "../rest/create.ts";
+import { type DeleteParts, remove, removeCollection } from "../rest/delete.ts";
+import { get } from "../rest/get.ts";
+import { list } from "../rest/list.ts";
+import { patch, type PatchParts } from "../rest/patch.ts";
+import { getScale, patchScale, type ScaleParts, updateScale } from "../rest/scale.ts";
+import { update } from "../rest/update.ts";
+import { watch, type WatchParts } from "../rest/watch.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+
+export type DispatchParts = AggregatedProxyParts &
+  DeleteParts &
+  PatchParts &
+  ScaleParts &
+  WatchParts &
+  AdmitOtherParts &
+  HandlersParts & { readonly aggregation: Aggregation; readonly kinds: () => KindTable; readonly objects: ObjectStore };
+
+/** Serves one resource request. */
+export async function dispatch(parts: DispatchParts, context: RequestContext): Promise<Answer> {
+  const { info } = context;
+  const remote = parts.aggregation.apis.of(info.path);
+  if (remote !== undefined) return proxyToAggregated(parts, context, remote);
+  const kind = await findKind(parts, context);
+  if (kind === undefined) return answerFailure(pathNotFound());
+  if (!scopeFits(kind, context))
+    return answerFailure(kind.namespaced && info.name === "" ? verbNotAllowed() : pathNotFound());
+  const deprecation = deprecationOf(kind);
+  if (deprecation !== undefined) context.warnings.push(deprecation);
+  if (info.subresource !== "") {
+    const subresource = subresourceOf(kind, info.subresource);
+    if (subresource === undefined) return answerFailure(pathNotFound());
+    return dispatchSubresource(parts, context, kind, subresource);
+  }
+  // A create takes its name from the body. A name in the path would be authorized but not used.
+  if (info.verb === "" || (info.verb === "create" && info.name !== "")) return answerFailure(verbNotAllowed());
+  if (!kind.verbs.includes(info.verb as Verb)) return answerFailure(unsupportedVerb(kind, info.verb));
+  return (handlersOf(kind)?.verbs?.[info.verb] ?? dispatchVerb)(parts, context, kind);
+}
+
+/** The Status for an unsupported verb, with a specific message if the kind's CRD is terminating. */
+function unsupportedVerb(kind: Kind, verb: string): FailureStatus {
+  const status = methodNotAllowed(kind, verb);
+  if (kind.custom === undefined || kind.verbs.includes("create")) return status;
+  return { ...status, message: `${verb} not allowed while custom resource definition is terminating` };
+}
+
+/** Another API server may have established the CRD a moment ago. */
+async function findKind(parts: DispatchParts, { info }: RequestContext): Promise<Kind | undefined> {
+  const find = (): Kind | undefined => parts.kinds().byResource(info.group, info.version, info.resource);
+  const known = find();
+  if (known !== undefined || !info.group.includes(".")) return known;
+  await parts.objects.catchUp();
+  return find();
+}
+
+/** A namespaced resource is written under its namespace; a cluster resource never is. */
+function scopeFits(kind: Kind, { info }: RequestContext): boolean {
+  if (!kind.namespaced) return !info.underNamespace;
+  if (info.underNamespace) return true;
+  if (info.subresource !== "") return false;
+  return info.verb === "list" || info.verb === "watch" || (info.verb === "create" && !isStored(kind));
+}
+
+async function dispatchVerb(parts: DispatchParts, context: RequestContext, kind: Kind): Promise<Answer> {
+  switch (context.info.verb) {
+    case "get":
+      return get(parts, context, kind);
+    case "list":
+      return list(parts, context, kind);
+    case "watch":
+      return watch(parts, context, kind);
+    case "create":
+      return create(parts, context, kind);
+    case "update":
+      return update(parts, context, kind, "");
+    case "patch":
+      return patch(parts, context, kind, "");
+    case "delete":
+      return remove(parts, context, kind);
+    case "deletecollection":
+      return removeCollection(parts, context, kind);
+    default:
+      return answerFailure(verbNotAllowed());
+  }
+}
+
+async function dispatchSubresource(
+  parts: DispatchParts,
+  context: RequestContext,
+  kind: Kind,
+  subresource: Subresource,
+): Promise<Answer> {
+  const { verb } = context.info;
+  if (!subresource.connect && !subresource.verbs.includes(verb as Verb))
+    return answerFailure(methodNotAllowed(kind, verb));
+  const { name } = subresource;
+  if (subresource.connect) {
+    const object = connectOptions(subresource.kind, context);
+    const admitted = await admitOther(parts, context, kind, { operation: "CONNECT", subresource: name, object });
+    if (!admitted.ok) return answerFailure(admitted.status);
+  }
+  const own = handlersOf(kind)?.subresources?.[name];
+  if (own !== undefined) return own(parts, context, kind);
+  if (name === "scale") {
+    if (verb === "get") return getScale(parts, context, kind);
+    return verb === "update"
+      ? updateScale(parts, context, kind, subresource)
+      : patchScale(parts, context, kind, subresource);
+  }
+  // status, finalize, approval, ephemeralcontainers: the whole object, of which only a part may change.
+  if (verb === "get") return get(parts, context, kind);
+  return verb === "update" ? update(parts, context, kind, name) : patch(parts, context, kind, name);
+}

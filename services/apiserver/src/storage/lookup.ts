@@ -1,0 +1,20 @@
+// Object lookups for admission. A cache miss falls back to the store, because the object may just have been created
+// through another API server.
+import type { KubeObject } from "@keelson/api";
+import type { WatchCache } from "../cache/watch-cache.ts";
+import type { ObjectStore } from "./object-store.ts";
+
+export type Lookup = {
+  /** One object by its store key. */
+  get(key: string): Promise<KubeObject | undefined>;
+  /** All cached objects of a resource. */
+  all(resource: string): readonly KubeObject[];
+};
+
+export function createLookup(cache: WatchCache, objects: ObjectStore): Lookup {
+  return {
+    get: async (key) => (objects.cached(key) ?? (await objects.fresh(key)))?.object,
+    all: (resource) =>
+      [...cache.collection(resource).objects.range(new Uint8Array(0), undefined)].map(([, cached]) => cached.object),
+  };
+}

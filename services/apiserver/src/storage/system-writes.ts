@@ -1,0 +1,20 @@
+// Writes that the API server makes for itself, outside any request.
+import { formatTime, type KubeObject } from "@keelson/api";
+import { uuid } from "../ids.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { ObjectStore } from "./object-store.ts";
+
+export type SystemWriteParts = {
+  readonly objects: ObjectStore;
+  readonly world: Pick<ApiserverWorld, "clock" | "entropy">;
+};
+
+export const systemCause = { actor: "system:apiserver", agent: "keelson-apiserver/bootstrap" } as const;
+
+/** Creates the object unless it exists. */
+export async function ensure(parts: SystemWriteParts, key: string, object: KubeObject): Promise<void> {
+  if (parts.objects.cached(key) !== undefined) return;
+  const { clock, entropy } = parts.world;
+  const metadata = { ...object.metadata, uid: uuid(entropy.bytes(16)), creationTimestamp: formatTime(clock.wallMs()) };
+  await parts.objects.create(key, { ...object, metadata }, { cause: systemCause, dryRun: false });
+}
