@@ -4,6 +4,9 @@ import { validationProblemsMax } from "../limits.ts";
 import { jsonEqual } from "../object/json.ts";
 import type { FieldProblem } from "../status/status.ts";
 
+/** Returns what is wrong with a text; see `names.ts`. */
+export type TextRule = (value: string) => readonly string[];
+
 /** How often each problem occurs, by `identityOf`. */
 type Counts = Map<string, number>;
 
@@ -64,6 +67,11 @@ export class Problems {
     return this.elsewhere(`${this.path}[${name}]`);
   }
 
+  /** Descends to each item of a list. Go writes some empty lists as null. */
+  each<T>(items: readonly T[] | null | undefined, validate: (item: T, problems: Problems) => void): void {
+    items?.forEach((item, position) => validate(item, this.#child(position)));
+  }
+
   /** Switches to another path in the same object. */
   elsewhere(path: string): Problems {
     return new Problems(path, this.#collector);
@@ -93,6 +101,33 @@ export class Problems {
   /** One `invalid` per problem. */
   invalidAll(value: unknown, details: readonly string[]): void {
     for (const detail of details) this.invalid(value, detail);
+  }
+
+  /** `invalid` without quoting the value. */
+  invalidUnquoted(detail: string): void {
+    this.#add("FieldValueInvalid", `Invalid value: ${detail}`);
+  }
+
+  /** The text, if there is one, must satisfy the rule. */
+  optionalText(value: string | undefined, rule: TextRule): void {
+    if (value !== undefined) this.invalidAll(value, rule(value));
+  }
+
+  /** The text must not be empty, and must satisfy the rule. */
+  requiredText(value: string | undefined, rule?: TextRule): void {
+    if (value === undefined || value === "") this.required();
+    else if (rule !== undefined) this.invalidAll(value, rule(value));
+  }
+
+  /** The value, if there is one, must be one of `supported`, which the message lists in the given order. */
+  optionalOneOf(value: string | undefined, supported: readonly string[]): void {
+    if (value !== undefined && !supported.includes(value)) this.#notSupported(value, supported);
+  }
+
+  /** The number, if there is one, must be in the inclusive range. */
+  between(value: number | undefined, min: number, max: number): void {
+    if (value !== undefined && (value < min || value > max))
+      this.invalid(value, `must be between ${min} and ${max}, inclusive`);
   }
 
   forbidden(detail: string): void {
