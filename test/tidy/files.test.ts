@@ -64,6 +64,6 @@ test("every product file is imported by something", () => {
     /\/(mod|main)\.ts$|\.test\.ts$|\.config\.ts$|^test\/run\.ts$|^test\/tidy\/|^libs\/[a-z]+\/gen\/|^chaos\/run\.ts$/;
   const dead = product
     .filter(({ path }) => !roots.test(path) && !imported.has(path))
-    .filter(({ path }) => !/^test\/(bench|conformance|e2e)\//.test(path));
+    .filter(({ path }) => !/^test\/(bench|conformance|e2e|parity\/workloads\/scenarios)\//.test(path));
   expect(dead.map(({ path }) => path)).toEqual([]);
 });

@@ -59,6 +59,7 @@ type Kubeconfig = {
 export function connectApi(kubeconfigPath: string): Api {
   const { server, ...credentials } = readKubeconfig(kubeconfigPath);
   const { token, ...tls } = credentials;
+  const bearer = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const agent = new Agent({ keepAlive: true, ...tls });
 
   /** Retries while no API server accepts connections: on a busy machine, or while another test has stopped one. */
@@ -92,7 +93,7 @@ export function connectApi(kubeconfigPath: string): Api {
         "content-type": method === "PATCH" ? patchType : "application/json",
         // Node does not set Content-Length for a DELETE with a body.
         ...(text !== "" && { "content-length": Buffer.byteLength(text) }),
-        ...(token !== undefined && { authorization: `Bearer ${token}` }),
+        ...bearer,
         ...more,
       };
       const sent = request(new URL(path, server), { method, agent, headers, timeout: TIMEOUT_MS }, resolve);
@@ -113,7 +114,11 @@ export function connectApi(kubeconfigPath: string): Api {
     socket: (path, protocol) =>
       new Promise((resolve, reject) => {
         const messages: Buffer[] = [];
-        const socket = new WebSocket(new URL(path, server), [protocol], { ...tls, handshakeTimeout: TIMEOUT_MS });
+        const socket = new WebSocket(new URL(path, server), [protocol], {
+          ...tls,
+          headers: bearer,
+          handshakeTimeout: TIMEOUT_MS,
+        });
         socket.on("message", (data: Buffer) => messages.push(data));
         socket.on("error", reject);
         socket.on("close", () => resolve(messages));

@@ -16,3 +16,11 @@ export function sh(script: string): ExecAction & { readonly command: readonly st
 export function shell(name: string, script: string = idle, more: Partial<Container> = {}): Container {
   return { name, image, ...sh(script), ...more };
 }
+
+/**
+ * An image that must be pulled from the suite's registry (harness/registry.ts). `private` needs a login, `slow` takes 8 s,
+ * and `missing` does not exist. `name` is a repository with a tag; nodes keep what other scenarios pulled under that name.
+ */
+export function pulled(behaviour: "public" | "private" | "slow" | "missing", name: string): string {
+  return `registry.test/${behaviour}/${name}`;
+}

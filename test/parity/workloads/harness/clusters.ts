@@ -1,0 +1,76 @@
+// The two clusters behind one interface.
+import { basename, join } from "node:path";
+import { ensureImages } from "@keelson/images";
+import { machineNetwork } from "../../../../libs/local/src/machines/machine-network.ts";
+import { onNode } from "../../../../libs/local/src/machines/node-machine.ts";
+import { keelson, smallControlPlane, startLocalCluster } from "../../../e2e/local-cluster.ts";
+import { startUpstream } from "../../upstream/cluster.ts";
+import type { ClusterNode, Restart, Side } from "../scenario.ts";
+import { registryPort } from "./registry.ts";
+
+export type Cluster = {
+  readonly kubeconfig: string;
+  /** The command prefix that runs a command on the node. */
+  readonly enter: (node: string) => readonly string[];
+  /** Kills this on every node. */
+  readonly kill: (what: Restart) => Promise<void>;
+  readonly start: (what: Restart) => Promise<void>;
+  readonly stop: () => Promise<void>;
+};
+
+const network = machineNetwork(0);
+
+export const nodes: readonly [ClusterNode, ClusterNode] = [
+  { name: "node-1", address: network.nodeAddress(1) },
+  { name: "node-2", address: network.nodeAddress(2) },
+];
+
+export function startCluster(side: Side, directory: string): Promise<Cluster> {
+  return side === "upstream" ? upstreamCluster(directory) : keelsonCluster(directory);
+}
+
+async function upstreamCluster(directory: string): Promise<Cluster> {
+  const images = await ensureImages(join(directory, "images"));
+  const cluster = await startUpstream(directory, {
+    nodes: nodes.length,
+    cgroupRoot: `/${basename(directory)}`,
+    imageArchives: images.map(({ archive }) => archive),
+    registryMirror: `http://${network.gateway}:${registryPort}`,
+  });
+  return {
+    kubeconfig: cluster.kubeconfig,
+    enter: (name) => cluster.nodes.flatMap(({ machine }) => (machine.name === name ? onNode(machine) : [])),
+    kill: async (what) => {
+      const program = what === "runtime" ? "containerd" : what;
+      await Promise.all(cluster.nodes.map((node) => (what === "node" ? node.powerOff() : node.kill(program))));
+    },
+    start: async (what) => {
+      if (what === "node") return cluster.powerOnNodes();
+      for (const node of cluster.nodes) await (what === "runtime" ? node.startRuntime() : node.startKubelet());
+    },
+    stop: cluster.stop,
+  };
+}
+
+async function keelsonCluster(directory: string): Promise<Cluster> {
+  const mirror = `--registry-mirror=http://${network.gateway}:${registryPort}`;
+  const flags = [...smallControlPlane, `--nodes=${nodes.length}`, "--runtime=containerd", mirror];
+  const cluster = await startLocalCluster(flags, directory);
+  const command = async (...words: readonly string[]): Promise<void> => {
+    const { code, err } = await keelson(...words, "--data-dir", directory);
+    if (code !== 0) throw new Error(`keelson ${words.join(" ")}: ${err}`);
+  };
+  const processesOf = (what: Restart) =>
+    cluster.report.processes.filter(({ kind }) => kind === (what === "runtime" ? "runtime" : "node"));
+  const forAll = async (verb: "stop" | "start", what: Restart): Promise<void> => {
+    if (what === "node") await Promise.all(nodes.map(({ name }) => command("node", verb, name)));
+    else await Promise.all(processesOf(what).map(({ name }) => command(verb, name)));
+  };
+  return {
+    kubeconfig: cluster.report.kubeconfig ?? "",
+    enter: (name) => cluster.report.nodes.find((node) => node.name === name)?.enter ?? [],
+    kill: (what) => forAll("stop", what),
+    start: (what) => forAll("start", what),
+    stop: () => cluster.down(),
+  };
+}
