@@ -121,7 +121,9 @@ function send(handler: ReturnType<typeof createHandler>, asked: TestRequest): Pr
   const bytes =
     asked.body === undefined
       ? new Uint8Array(0)
-      : utf8(typeof asked.body === "string" ? asked.body : JSON.stringify(asked.body));
+      : asked.body instanceof Uint8Array
+        ? asked.body
+        : utf8(typeof asked.body === "string" ? asked.body : JSON.stringify(asked.body));
   const request: HttpRequest = {
     method: asked.method ?? "GET",
     path,
