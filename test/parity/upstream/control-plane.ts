@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
 import { connectApi } from "../../conformance/framework/api.ts";
 import { eventually } from "../../e2e/local-cluster.ts";
+import { featureGatesFlag } from "./feature-gates.ts";
 import type { Programs } from "./programs.ts";
 
 export const startLimitMs = 180_000;
@@ -26,6 +27,7 @@ export async function startControlPlane(
     "--token-auth-file=tokens.csv",
     "--authorization-mode=Node,RBAC",
     "--allow-privileged",
+    featureGatesFlag,
     `--service-cluster-ip-range=${network.serviceCidr}`,
     "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
     "--service-account-key-file=tls.crt",
@@ -35,7 +37,7 @@ export async function startControlPlane(
   const api = connectApi(kubeconfig);
   await eventually("kube-apiserver", () => api.text("/readyz"), startLimitMs).finally(api.close);
   // The default rate limits would make concurrent scenarios wait for each other.
-  const client = [`--kubeconfig=${kubeconfig}`, "--kube-api-qps=300", "--kube-api-burst=600"];
+  const client = [`--kubeconfig=${kubeconfig}`, "--kube-api-qps=1000", "--kube-api-burst=1000", featureGatesFlag];
   const alone = ["--leader-elect=false", "--secure-port=0"];
   const keys = ["--root-ca-file=tls.crt", "--service-account-private-key-file=tls.key"];
   programs.start("kube-controller-manager", ["kube-controller-manager", ...client, ...alone, ...keys]);

@@ -8,6 +8,7 @@ import type { MachineNetwork } from "../../../libs/local/src/machines/machine-ne
 import { type NodeMachine, onNode, powerOff, powerOn } from "../../../libs/local/src/machines/node-machine.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
 import { startLimitMs } from "./control-plane.ts";
+import { featureGatesFlag } from "./feature-gates.ts";
 import type { Programs } from "./programs.ts";
 
 export type NodeOptions = {
@@ -69,7 +70,7 @@ export class UpstreamNode {
 
   startKubelet(): void {
     const flags = [`--kubeconfig=${this.#options.kubeconfig}`, `--node-ip=${this.machine.network.address}`];
-    this.#start("kubelet", "--config=/etc/kubernetes/kubelet.json", ...flags);
+    this.#start("kubelet", "--config=/etc/kubernetes/kubelet.json", featureGatesFlag, ...flags);
   }
 
   kill(program: string): Promise<void> {

@@ -18,7 +18,7 @@ export type Scenario = {
   readonly run: (t: Context) => Promise<void>;
 };
 
-/** `kubelet` and `runtime` kill that process. `node` kills everything on the node, containers too. */
+/** `kubelet` and `runtime` end that process. `node` kills everything on the node, containers too. */
 export type Restart = "kubelet" | "runtime" | "node";
 
 /** An intended difference from upstream. The manual's page on differences prints the reason. */
