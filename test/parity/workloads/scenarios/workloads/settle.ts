@@ -1,0 +1,48 @@
+// Waiting until controllers have done all that they will do, in order to observe a state and not a moment.
+import { isDeepStrictEqual } from "node:util";
+import type { Context } from "../../scenario.ts";
+
+export type Reading = {
+  readonly state: unknown;
+  /** The statuses agree with the objects that they count, so the controllers have seen the last change. */
+  readonly isCaughtUp: boolean;
+};
+
+const pollSeconds = 0.3;
+const holdSeconds = 1;
+/** A state that never catches up is returned after this many equal readings, which gives a better report than a timeout. */
+const equalReadingsMax = 120;
+
+/** Reads until the state has caught up and then stays the same for a second. */
+export async function settle(t: Context, read: () => Promise<Reading>): Promise<unknown> {
+  let previous = await read();
+  for (let equal = 0; equal < equalReadingsMax; ) {
+    await t.sleep(previous.isCaughtUp ? holdSeconds : pollSeconds);
+    const next = await read();
+    equal = isDeepStrictEqual(next, previous) ? equal + 1 : 0;
+    previous = next;
+    if (equal > 0 && next.isCaughtUp) break;
+  }
+  return previous.state;
+}
+
+/** The distinct types and reasons of the Events about an object, once it has one with each of the `awaited` reasons. */
+export async function eventReasons(t: Context, name: string, ...awaited: readonly string[]): Promise<unknown> {
+  return settle(t, async () => {
+    const events = t.events(name);
+    return {
+      state: [...new Set(events.map(({ type, reason }) => `${type} ${reason}`))].sort(),
+      isCaughtUp: awaited.every((wanted) => events.some(({ reason }) => reason === wanted)),
+    };
+  });
+}
+
+type Condition = { readonly type: string; readonly status: string; readonly reason?: string | undefined };
+
+export function conditionsOf(conditions: readonly Condition[] = []): Readonly<Record<string, string>> {
+  return Object.fromEntries(conditions.map(({ type, status, reason }) => [type, words(status, reason)]));
+}
+
+export function words(...parts: readonly (string | number | false | undefined)[]): string {
+  return parts.filter((part) => part !== undefined && part !== false && part !== "").join(" ");
+}
