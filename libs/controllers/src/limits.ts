@@ -22,3 +22,9 @@ export const recheckMs = 1_000;
 export const othersRecheckMs = 5_000;
 /** An evicted pod that does not terminate is dropped from disruptedPods after this long, as upstream. */
 export const disruptionMs = 120_000;
+/** How often a budget whose expected pod count is unknown is computed again. */
+export const budgetRetryMs = 10_000;
+/** Finished pods that a cluster keeps, as upstream's default `--terminated-pod-gc-threshold`. */
+export const finishedPodsMax = 12_500;
+/** How often that limit is checked at most. */
+export const finishedPodsCheckMs = 20_000;

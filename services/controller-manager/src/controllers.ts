@@ -120,7 +120,7 @@ export function createAllResourceControllers(
 }
 
 /** Resources that are not stored or not worth watching: they have no owners and no dependents. */
-const uncollected = /review|^bindings$|^componentstatuses$|^events(\.|$)|^apiservices|^customresourcedefinitions/;
+const uncollected = /review|^bindings$|^componentstatuses$|^events(\.|$)/;
 
 /** Every built-in resource whose objects can own, be owned and be deleted. */
 const collectable: readonly ResourceType[] = distinct(Object.values(resources)).filter(

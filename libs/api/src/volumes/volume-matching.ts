@@ -29,6 +29,7 @@ export function unsuitability(volume: PersistentVolume, claim: PersistentVolumeC
     return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`;
   if (!isLargeEnough(volume, claim)) return "requested PV is too small";
   if (classOfVolume(volume) !== (classOfClaim(claim) ?? "")) return "storageClassName does not match";
+  if (!hasAttributes(volume, claim)) return "volumeAttributesClassName does not match";
   if (!hasMode(volume, claim)) return "incompatible volumeMode";
   return allowsAccess(volume, claim) ? undefined : "incompatible accessMode";
 }
@@ -41,13 +42,14 @@ export type VolumeSearch = {
   readonly onlyReserved?: boolean | undefined;
 };
 
-/** The volume reserved for the claim, else the smallest suitable free one. */
+/** The volume reserved for the claim, else the suitable free one with the fewest access modes, and among those the smallest. */
 export function findVolume(claim: PersistentVolumeClaim, search: VolumeSearch): PersistentVolume | undefined {
   const reaches = search.reaches ?? (() => true);
   const serves = search.volumes.filter(
     (volume) =>
       (volume.metadata.deletionTimestamp ?? undefined) === undefined &&
       isLargeEnough(volume, claim) &&
+      hasAttributes(volume, claim) &&
       hasMode(volume, claim) &&
       allowsAccess(volume, claim),
   );
@@ -65,8 +67,16 @@ export function findVolume(claim: PersistentVolumeClaim, search: VolumeSearch): 
         reaches(volume),
     )
     .toSorted(
-      (a, b) => compareQuantity(sizeOf(a), sizeOf(b)) || ((a.metadata.name ?? "") < (b.metadata.name ?? "") ? -1 : 1),
+      (a, b) => modesOf(a) - modesOf(b) || compareQuantity(sizeOf(a), sizeOf(b)) || ((a.metadata.name ?? "") < (b.metadata.name ?? "") ? -1 : 1),
     )[0];
+}
+
+function modesOf({ spec }: PersistentVolume): number {
+  return spec?.accessModes?.length ?? 0;
+}
+
+function hasAttributes({ spec }: PersistentVolume, claim: PersistentVolumeClaim): boolean {
+  return (spec?.volumeAttributesClassName ?? "") === (claim.spec?.volumeAttributesClassName ?? "");
 }
 
 function sizeOf({ spec }: PersistentVolume): ReturnType<typeof quantityOf> {

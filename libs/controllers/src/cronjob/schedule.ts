@@ -1,6 +1,6 @@
 // Computes the times of a cron schedule. If both day fields are restricted, a day matches when either does. Times are
 // in the schedule's time zone: a time skipped by daylight saving does not fire that day, and a repeated one fires once.
-import { type CronCalendar, parseCron, timeZoneProblem } from "@keelson/api";
+import { type CronCalendar, formatTime, parseCron, timeZoneProblem } from "@keelson/api";
 
 export type Schedule = Calendar | { readonly everyMs: number };
 
@@ -72,6 +72,15 @@ export function hasMoreTimes(
     if (atMs !== undefined && atMs > untilMs) return false;
   }
   return atMs !== undefined;
+}
+
+/** RFC 3339 in the schedule's time zone, such as `2026-01-01T03:07:00+05:30`. */
+export function formatLocalTime(schedule: Schedule, atMs: number): string {
+  if ("everyMs" in schedule) return formatTime(atMs);
+  const format = new Intl.DateTimeFormat("en-US", { timeZone: schedule.zone, timeZoneName: "longOffset" });
+  const [offset = "", sign, hours = 0, minutes = 0] = /([+-])(\d\d):(\d\d)/.exec(format.format(atMs)) ?? [];
+  const offsetMs = (sign === "-" ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * minuteMs;
+  return offsetMs === 0 ? formatTime(atMs) : formatTime(atMs + offsetMs).replace("Z", offset);
 }
 
 type Local = {

@@ -10,14 +10,14 @@ import {
   type Toleration,
 } from "@keelson/api";
 
-/** Daemon pods tolerate node problems, because they are often needed to fix them. */
+/** The template's tolerations, and those for node problems, which daemon pods are often needed to fix. */
 export function daemonTolerations(spec: PodSpec | undefined): readonly Toleration[] {
   const exists = (key: string, effect: string): Toleration => ({
     key: `node.kubernetes.io/${key}`,
     operator: "Exists",
     effect,
   });
-  return [
+  const automatic = [
     exists("not-ready", "NoExecute"),
     exists("unreachable", "NoExecute"),
     exists("disk-pressure", "NoSchedule"),
@@ -26,6 +26,13 @@ export function daemonTolerations(spec: PodSpec | undefined): readonly Toleratio
     exists("unschedulable", "NoSchedule"),
     ...(spec?.hostNetwork === true ? [exists("network-unavailable", "NoSchedule")] : []),
   ];
+  // An automatic toleration replaces the template's own for the same taint, whose tolerationSeconds would evict the pod.
+  const isSame = (a: Toleration, b: Toleration): boolean =>
+    a.key === b.key && a.effect === b.effect && a.operator === b.operator;
+  const own = (spec?.tolerations ?? []).map(
+    (toleration) => automatic.find((one) => isSame(one, toleration)) ?? toleration,
+  );
+  return [...new Set([...own, ...automatic])];
 }
 
 export type Fit = {
@@ -38,7 +45,7 @@ export type Fit = {
 export function fitOf(set: DaemonSet, node: Node): Fit {
   const spec = set.spec?.template.spec;
   if (!matchesNode(spec, node)) return { start: false, stay: false };
-  const tolerations = [...(spec?.tolerations ?? []), ...daemonTolerations(spec)];
+  const tolerations = daemonTolerations(spec);
   const taints = node.spec?.taints ?? [];
   const stay = untolerated(taints, tolerations, ["NoExecute"]) === undefined;
   return { start: stay && untolerated(taints, tolerations, ["NoSchedule"]) === undefined, stay };

@@ -2,6 +2,7 @@
 // an older template are replaced within maxUnavailable.
 import {
   idlePlan,
+  keyOf,
   resources,
   scaledValue,
   type Action,
@@ -20,7 +21,7 @@ import { eventAbout } from "../shared/events.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart } from "../shared/pod-from-template.ts";
-import { availableAtMs, createdMs, isActive, isReady, isTerminating } from "../shared/pods.ts";
+import { availableAtMs, createdMs, isActive, isFinished, isReady, isTerminating } from "../shared/pods.ts";
 import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { claimRevisions, planHistory, revisionHashLabel } from "../shared/revisions.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
@@ -43,16 +44,13 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
   if (isTerminating(set)) return idlePlan("is being deleted: creates no pods");
   const claimed = [...claims.actions, ...claimRevisions(view, type, set)];
   if (claimed.length > 0) return { steps: [claimed], why: `${claimed.length} pods or revisions to adopt or release` };
-  const names = new Set(
-    claims.mine.map((pod) => `${set.metadata.name ?? ""}-${pod.metadata.labels?.[revisionHashLabel] ?? ""}`),
-  );
   const history = planHistory(view, {
     ownerType: type,
     owner: set,
     template: set.spec.template,
     labels: set.spec.template.metadata?.labels ?? {},
     collisionCount: set.status?.collisionCount,
-    live: names,
+    live: new Set(claims.mine.map((pod) => pod.metadata.labels?.[revisionHashLabel] ?? "")),
     limit: set.spec.revisionHistoryLimit ?? defaultHistory,
   });
   const daemonNodes = daemonNodesOf(view, set, claims.mine);
@@ -108,22 +106,23 @@ function manage(
   { hash, context }: { readonly hash: string; readonly context: PlanContext },
 ): readonly Action[] {
   const actions: Action[] = [];
+  const surge = surgeOf(set, daemonNodes);
   for (const { node, fit, pods } of daemonNodes) {
-    const failed = pods.filter((pod) => pod.status?.phase === "Failed" && !isTerminating(pod));
+    const failed = pods.filter((pod) => isFinished(pod) && !isTerminating(pod));
     for (const pod of failed)
       if ((replaceableAtMs(pod) ?? 0) <= context.nowMs)
-        actions.push({ ...deletePod(type, set, pod), event: failedEvent(set, pod, node) });
+        actions.push({ ...deletePod(type, set, pod), event: finishedEvent(set, pod, node) });
     const alive = pods.filter((pod) => !failed.includes(pod));
     if (!fit.stay)
       for (const pod of alive.filter((one) => !isTerminating(one))) actions.push(deletePod(type, set, pod));
     else {
       const notFailed = alive
         .filter((pod) => !isTerminating(pod))
-        .sort((a, b) => Number(isReady(b)) - Number(isReady(a)) || createdMs(a) - createdMs(b));
+        .sort((a, b) => Number(isBound(b)) - Number(isBound(a)) || createdMs(a) - createdMs(b));
       const next = notFailed.find((pod) => pod.metadata.labels?.[revisionHashLabel] === hash);
       // With maxSurge the old pod stays until its replacement is available.
       const kept =
-        surgeOf(set, daemonNodes) === 0 || next === undefined
+        surge === 0 || next === undefined
           ? notFailed.slice(0, 1)
           : [next, ...notFailed.filter((pod) => pod !== next && !isUp(set, next, context.nowMs)).slice(0, 1)];
       for (const pod of notFailed) if (!kept.includes(pod)) actions.push(deletePod(type, set, pod));
@@ -144,9 +143,22 @@ function isUp(set: DaemonSet, pod: Pod, nowMs: number): boolean {
   return !isTerminating(pod) && (availableAtMs(pod, set.spec?.minReadySeconds ?? 0) ?? Infinity) <= nowMs;
 }
 
-function failedEvent(set: DaemonSet, pod: Pod, node: Node): NonNullable<Action["event"]> {
-  const message = `Found failed daemon pod ${pod.metadata.namespace ?? ""}/${pod.metadata.name ?? ""} on node ${node.metadata.name ?? ""}, will try to kill it`;
-  return eventAbout(type, set, { type: "Warning", reason: "FailedDaemonPod", message });
+function isBound({ spec }: Pod): boolean {
+  return (spec?.nodeName ?? "") !== "";
+}
+
+function finishedEvent(set: DaemonSet, pod: Pod, node: Node): NonNullable<Action["event"]> {
+  const place = `daemon pod ${keyOf(pod)} on node ${node.metadata.name ?? ""}`;
+  return pod.status?.phase === "Failed"
+    ? eventAbout(type, set, {
+        type: "Warning",
+        reason: "FailedDaemonPod",
+        message: `Found failed ${place}, will try to kill it`,
+      })
+    : eventAbout(type, set, {
+        reason: "SucceededDaemonPod",
+        message: `Found succeeded ${place}, will try to delete it`,
+      });
 }
 
 function daemonOn(
@@ -157,20 +169,29 @@ function daemonOn(
   const template = set.spec?.template ?? {};
   const maker = { ownerType: type, owner: set, template };
   const pod = podFromTemplate(maker, { base: `${set.metadata.name ?? ""}-`, prng: context.prng });
-  const { affinity, tolerations, ...spec } = template.spec ?? { containers: [] };
+  const { affinity, ...spec } = template.spec ?? { containers: [] };
   const byName: NodeSelectorTerm = {
     matchFields: [{ key: "metadata.name", operator: "In", values: [node.metadata.name ?? ""] }],
   };
   const required = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [byName] } };
   return createPod(maker, {
     ...pod,
-    metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [revisionHashLabel]: hash } },
+    metadata: {
+      ...pod.metadata,
+      labels: { ...pod.metadata.labels, [revisionHashLabel]: hash, ...generationLabel(set) },
+    },
     spec: {
       ...spec,
       affinity: { ...affinity, nodeAffinity: { ...affinity?.nodeAffinity, ...required } },
-      tolerations: [...(tolerations ?? []), ...daemonTolerations(template.spec)],
+      tolerations: daemonTolerations(template.spec),
     },
   });
+}
+
+/** Upstream still sets this label from the API server's annotation, and some tools select by it. */
+function generationLabel({ metadata }: DaemonSet): Readonly<Record<string, string>> {
+  const generation = metadata.annotations?.["deprecated.daemonset.template.generation"] ?? "";
+  return /^\d{1,19}$/.test(generation) ? { "pod-template-generation": generation } : {};
 }
 
 /** Deletes outdated pods within maxUnavailable or, with maxSurge, creates their replacements first. */

@@ -338,6 +338,13 @@ describe("conditions", () => {
     expect(waiting.wakeAtMs).toBe(noon + 501_000);
   });
 
+  it("set no wake-up in the past for a complete rollout that has lost a pod", () => {
+    const since = new Date(noon - 6_000_000).toISOString().replace(".000Z", "Z");
+    const status = { ...stuck(since, "NewReplicaSetAvailable"), replicas: 3, updatedReplicas: 3 };
+    const complete = deployment(3, "b", { spec: { progressDeadlineSeconds: 600 }, status });
+    expect(plan([complete, replicaSet("new", "b", { replicas: 3, ready: 2, revision: 2 })]).wakeAtMs).toBeUndefined();
+  });
+
   it("do not time out what was paused or complete", () => {
     const since = new Date(noon - 6_000_000).toISOString().replace(".000Z", "Z");
     for (const reason of ["DeploymentPaused", "NewReplicaSetAvailable"])

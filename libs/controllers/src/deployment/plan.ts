@@ -15,7 +15,7 @@ import {
 } from "@keelson/api";
 import { eventAbout } from "../shared/events.ts";
 import { candidatesOf } from "../shared/indexes.ts";
-import { sameJson, templateHash } from "../shared/names.ts";
+import { objectNameMax, sameJson, suffixedName, templateHash } from "../shared/names.ts";
 import { claim, controllerReference } from "../shared/owners.ts";
 import { isFinished, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
@@ -173,7 +173,7 @@ function newReplicaSet(family: Family): ReplicaSet {
     apiVersion: "apps/v1",
     kind: "ReplicaSet",
     metadata: {
-      name: `${deployment.metadata.name ?? ""}-${hash}`,
+      name: suffixedName(deployment.metadata.name ?? "", hash, objectNameMax),
       namespace: deployment.metadata.namespace ?? "",
       labels,
       annotations: nextAnnotations(deployment, undefined, nextRevision(family)),
@@ -221,16 +221,16 @@ function keepAnnotations(family: Family): readonly Action[] {
 /** Removes the oldest ReplicaSets beyond the history limit that have no pods left. */
 function cleanup({ deployment, old }: Family): readonly Action[] {
   const limit = deployment.spec?.revisionHistoryLimit ?? 10;
-  const surplus = old.length - limit;
+  const kept = old.filter((set) => !isTerminating(set));
+  const surplus = kept.length - limit;
   if (surplus <= 0) return [];
-  const oldest = [...old].sort((a, b) => Number(revisionOf(a) - revisionOf(b)) || byAge(a, b)).slice(0, surplus);
+  const oldest = kept.toSorted((a, b) => Number(revisionOf(a) - revisionOf(b)) || byAge(a, b)).slice(0, surplus);
   return oldest
     .filter(
       (set) =>
         (set.status?.replicas ?? 0) === 0 &&
         replicasOf(set) === 0 &&
-        (set.metadata.generation ?? 0) <= (set.status?.observedGeneration ?? 0) &&
-        !isTerminating(set),
+        (set.metadata.generation ?? 0) <= (set.status?.observedGeneration ?? 0),
     )
     .map((set) => ({ verb: "delete", type: setType, key: keyOf(set), uid: set.metadata.uid }));
 }

@@ -82,6 +82,7 @@ export function countedStatus({ deployment, current, all }: Family, nowMs: numbe
     ),
     ...positive("availableReplicas", available),
     ...positive("unavailableReplicas", Math.max(0, sum(all, replicasOf) - available)),
+    terminatingReplicas: sum(all, (set) => set.status?.terminatingReplicas ?? 0),
     ...(deployment.status?.collisionCount === undefined ? {} : { collisionCount: deployment.status.collisionCount }),
     conditions,
   };
@@ -102,7 +103,7 @@ export function rolloutStatus(
   family: Family,
   nowMs: number,
 ): { readonly status: DeploymentStatus; readonly wakeAtMs: number | undefined } {
-  const { deployment, current, all } = family;
+  const { deployment, all } = family;
   const counted = countedStatus(family, nowMs);
   const deadlineMs = progressDeadlineMs(deployment);
   let conditions = counted.conditions ?? [];
@@ -124,13 +125,11 @@ export function rolloutStatus(
         );
   const status = { ...counted, conditions };
   const now = conditionOf(conditions, "Progressing");
-  const pending =
-    deadlineMs !== undefined &&
-    current !== undefined &&
-    !isComplete(deployment, counted) &&
-    now?.reason !== "ProgressDeadlineExceeded";
   const since = parseTime(now?.lastUpdateTime);
-  return { status, wakeAtMs: pending && since !== undefined ? since + deadlineMs + 1000 : undefined };
+  const isPending = deadlineMs !== undefined && since !== undefined && !isComplete(deployment, counted);
+  // A deadline in the past has been reported, or does not apply because the rollout was complete before.
+  const dueMs = isPending ? since + deadlineMs + 1000 : 0;
+  return { status, wakeAtMs: dueMs > nowMs ? dueMs : undefined };
 }
 
 type Progress = {

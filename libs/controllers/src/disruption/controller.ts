@@ -19,11 +19,13 @@ import {
   type Pod,
   type PodDisruptionBudget,
 } from "@keelson/api";
-import { disruptionMs, recheckMs } from "../limits.ts";
+import { LiveReads } from "../autoscaling/live-reads.ts";
+import { budgetRetryMs, disruptionMs, recheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
 import { isActive, isReady, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { expectedPodsOf } from "./expected-pods.ts";
+import { planStaleDisruption, staleDisruptionTrigger } from "./stale-disruption.ts";
 
 const type = resources.poddisruptionbudgets;
 
@@ -39,17 +41,20 @@ export const disruptionController: ControllerSpec = {
         .filter((budget) => [change.previous, change.object].some((pod) => pod !== undefined && covers(budget, pod)))
         .map(keyOf),
     ),
+    staleDisruptionTrigger,
   ],
-  plan: planBudget,
+  plan: (view, key, context) => planStaleDisruption(view, key, context) ?? planBudget(view, key, context),
 };
 
 /** Reconciles one PodDisruptionBudget. */
-export function planBudget(view: ObjectView, key: ObjectKey, { nowMs }: PlanContext): Plan {
+export function planBudget(view: ObjectView, key: ObjectKey, { nowMs, answers }: PlanContext): Plan {
   const budget = view.get(type, key);
-  if (budget?.spec === undefined || isTerminating(budget)) return idlePlan();
+  if (budget?.spec === undefined) return idlePlan();
   const pods = view.list(resources.pods, budget.metadata.namespace ?? "").filter((pod) => covers(budget, pod));
-  const found = expectedPodsOf(view, budget, pods);
-  if ("problem" in found) return planUnknown(budget, found.problem, nowMs);
+  const reads = new LiveReads(answers);
+  const found = expectedPodsOf(view, budget, { pods, reads });
+  if (reads.open.length > 0) return { ...idlePlan(), asks: reads.open };
+  if ("problem" in found) return { ...planUnknown(budget, found.problem, nowMs), wakeAtMs: nowMs + budgetRetryMs };
   if ("needsRevision" in found) return { steps: [], why: "", ...found, wakeAtMs: nowMs + recheckMs };
   const { expectedPods, desiredHealthy, unmanaged } = found;
   // An eviction counts against the budget until its pod is seen terminating, or for two minutes.
@@ -84,7 +89,8 @@ export function planBudget(view: ObjectView, key: ObjectKey, { nowMs }: PlanCont
   });
   const ends = disrupted.map(([, since]) => (parseTime(since) ?? 0) + disruptionMs);
   const why = write === undefined ? "" : `${currentHealthy} healthy, ${desiredHealthy} needed`;
-  const events = unmanaged && write !== undefined ? [unmanagedPods(budget)] : [];
+  const noPods = eventAbout(type, budget, { reason: "NoPods", message: "No matching pods found" });
+  const events = write === undefined ? [] : pods.length === 0 ? [noPods] : unmanaged ? [unmanagedPods(budget)] : [];
   return { steps: [], ...withStatus(write), ...earliest(...ends), events, why };
 }
 

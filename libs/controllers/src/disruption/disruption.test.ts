@@ -1,8 +1,8 @@
 // Tests the allowed disruptions when the expected pod count comes from controllers, and the status when it cannot be
 // determined.
-import { type ObjectLike, type Pod, type PodDisruptionBudget } from "@keelson/api";
+import { type ApiAnswer, type ObjectLike, type Pod, type PodDisruptionBudget } from "@keelson/api";
 import { expect, it } from "vitest";
-import { contextAt, tableView } from "../../test/table-view.ts";
+import { contextAt, noon, tableView } from "../../test/table-view.ts";
 import { disruptionController } from "./controller.ts";
 
 const budget = (spec: object): PodDisruptionBudget => ({
@@ -30,8 +30,11 @@ const pod = (name: string, owner?: { readonly kind: string; readonly uid: string
 });
 
 const set = { apiVersion: "apps/v1", kind: "ReplicaSet", metadata: { name: "o", namespace: "a", uid: "S" } };
+const answers = new Map<string, ApiAnswer>([
+  ["/apis/apps/v1/namespaces/a/daemonsets/o/scale", { ok: false, code: 404, message: "not found" }],
+]);
 const plan = (objects: readonly ObjectLike[], revision = 100) =>
-  disruptionController.plan(tableView(objects, { revision }), "a/b", contextAt());
+  disruptionController.plan(tableView(objects, { revision }), "a/b", contextAt(noon, { answers }));
 const statusOf = (objects: readonly ObjectLike[]): unknown => {
   const { status } = plan(objects);
   return status?.verb === "update" ? (status.object as PodDisruptionBudget).status : undefined;

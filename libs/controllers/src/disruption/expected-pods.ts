@@ -11,6 +11,8 @@ import {
   type PodDisruptionBudget,
   type ResourceType,
 } from "@keelson/api";
+import type { LiveReads } from "../autoscaling/live-reads.ts";
+import { readTarget, resourceOfKind } from "../autoscaling/target.ts";
 import { controllerReferenceOf } from "../shared/owners.ts";
 
 export type ExpectedPods =
@@ -21,8 +23,13 @@ export type ExpectedPods =
   /** The informer may not have seen a controller yet. */
   | { readonly needsRevision: number };
 
-export function expectedPodsOf(view: ObjectView, { spec }: PodDisruptionBudget, pods: readonly Pod[]): ExpectedPods {
+export function expectedPodsOf(
+  view: ObjectView,
+  { spec }: PodDisruptionBudget,
+  { pods, reads }: { readonly pods: readonly Pod[]; readonly reads: LiveReads },
+): ExpectedPods {
   const { minAvailable, maxUnavailable } = spec ?? {};
+  if ((minAvailable ?? maxUnavailable) === undefined) return { expectedPods: 0, desiredHealthy: 0, unmanaged: false };
   if (typeof minAvailable === "number")
     return { expectedPods: pods.length, desiredHealthy: minAvailable, unmanaged: false };
   const scales = new Map<string, number>();
@@ -30,7 +37,12 @@ export function expectedPodsOf(view: ObjectView, { spec }: PodDisruptionBudget, 
     const owner = controllerReferenceOf(pod);
     if (owner === undefined) continue;
     const type = scaledTypes.find(({ kind }) => kind === owner.kind);
-    if (type === undefined) return { problem: `${resourceOf(owner)} does not implement the scale subresource` };
+    if (type === undefined) {
+      const replicas = scales.get(owner.uid) ?? readReplicas(reads, pod, owner);
+      if (typeof replicas === "string") return { problem: replicas };
+      scales.set(owner.uid, replicas);
+      continue;
+    }
     const scaled = scaledOwner(view, { type, owner, namespace: pod.metadata.namespace ?? "" });
     if (scaled !== undefined) {
       scales.set(scaled.metadata?.uid ?? "", scaled.spec?.replicas ?? 1);
@@ -38,7 +50,7 @@ export function expectedPodsOf(view: ObjectView, { spec }: PodDisruptionBudget, 
     }
     const revision = Number(pod.metadata.resourceVersion ?? 0);
     if (view.revision(type) < revision) return { needsRevision: revision };
-    return { problem: `found no controllers for pod "${pod.metadata.name ?? ""}"` };
+    return { problem: noController(pod) };
   }
   const expectedPods = [...scales.values()].reduce((sum, replicas) => sum + replicas, 0);
   const missing = scaledValue(maxUnavailable ?? 0, expectedPods, "up") ?? 0;
@@ -73,7 +85,16 @@ function scaledOwner(view: ObjectView, { type, owner, namespace }: Owner): Scale
   return view.get(resources.deployments, `${namespace}/${parent.name}`) ?? found;
 }
 
-function resourceOf({ kind }: OwnerReferenceLike): string {
-  const known = Object.values(resources).find((each) => each.kind === kind);
-  return known === undefined ? kind : resourceId(known);
+/** The replicas of any other controller, such as a custom resource, from its scale subresource; or why they are unknown. */
+function readReplicas(reads: LiveReads, pod: Pod, owner: OwnerReferenceLike): number | string {
+  const type = resourceOfKind(reads, owner);
+  if (!type.ok) return type.problem;
+  const target = readTarget(reads, pod.metadata.namespace ?? "", owner);
+  if (target.ok)
+    return target.value.scale.metadata?.uid === owner.uid ? target.value.scale.spec.replicas : noController(pod);
+  return target.code === 404 ? `${resourceId(type.value)} does not implement the scale subresource` : target.problem;
+}
+
+function noController({ metadata }: Pod): string {
+  return `found no controllers for pod "${metadata.name ?? ""}"`;
 }

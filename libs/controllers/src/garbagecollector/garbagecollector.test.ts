@@ -137,7 +137,7 @@ describe("a dependent", () => {
       },
     };
     expect(plan([waiting, blocking, child]).steps.flat()).toMatchObject([deletion("Foreground")]);
-    expect(plan([waiting, dependent([reference("A")])]).steps.flat()).toEqual([]);
+    expect(plan([waiting, dependent([reference("A")])]).steps.flat()).toMatchObject([deletion("Background")]);
   });
 });
 

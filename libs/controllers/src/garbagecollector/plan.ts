@@ -15,6 +15,7 @@ import {
 import { recheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
 import { patchOwners } from "../shared/owners.ts";
+import { patchMetadata } from "../shared/update.ts";
 import type { GraphNode, OwnerGraph, OwnerState } from "./graph.ts";
 
 const foreground = "foregroundDeletion";
@@ -58,7 +59,7 @@ type Owned = Omit<Subject, "context"> & {
 function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }: Owned): Plan {
   const references = owners.map(({ reference }) => reference);
   const dangling = owners.filter(({ owner }) => owner.state === "absent");
-  const waiting = owners.filter(({ reference, owner }) => isWaitingFor(reference, owner));
+  const waiting = owners.filter(({ owner }) => isDeletingDependents(owner));
   const solid = owners.filter((entry) => !dangling.includes(entry) && !waiting.includes(entry));
   if (dangling.length === 0 && waiting.length === 0) return idlePlan();
   if (solid.length > 0) {
@@ -70,7 +71,7 @@ function planOwned(graph: OwnerGraph, view: ObjectView, { node, object, owners }
   }
   const dependents = graph.dependents(view, object.metadata?.uid ?? "");
   const isCycle = dependents.some((each) => isBeingDeleted(each.object) && hasFinalizer(each.object, foreground));
-  if (waiting.length > 0 && isCycle) {
+  if (waiting.length > 0 && isCycle && references.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true)) {
     const open = references.map((reference) => ({ ...reference, blockOwnerDeletion: false }));
     return {
       steps: [[patchOwners(node.type, object, open)]],
@@ -95,14 +96,9 @@ function misplaced(type: ResourceType, object: ObjectLike, reference: OwnerRefer
   });
 }
 
-/** The owner is being deleted in the foreground and this reference blocks it. */
-function isWaitingFor(reference: OwnerReferenceLike, owner: OwnerState): boolean {
-  return (
-    owner.state === "present" &&
-    reference.blockOwnerDeletion === true &&
-    isBeingDeleted(owner.object) &&
-    hasFinalizer(owner.object, foreground)
-  );
+/** The owner is being deleted in the foreground. That deletes all its dependents, including those it does not wait for. */
+function isDeletingDependents(owner: OwnerState): boolean {
+  return owner.state === "present" && isBeingDeleted(owner.object) && hasFinalizer(owner.object, foreground);
 }
 
 function inherited(object: ObjectLike): "Orphan" | "Foreground" | "Background" {
@@ -164,11 +160,8 @@ function planOrphaning(graph: OwnerGraph, view: ObjectView, { node, object, cont
 }
 
 function dropFinalizer(type: ResourceType, object: ObjectLike, name: string): Action {
-  const { uid, resourceVersion, finalizers } = object.metadata ?? {};
-  const patch = {
-    metadata: { uid, resourceVersion, finalizers: (finalizers ?? []).filter((finalizer) => finalizer !== name) },
-  };
-  return { verb: "patch", type, key: keyOf(object), patchType: "merge", patch };
+  const { finalizers = [] } = object.metadata ?? {};
+  return patchMetadata(type, object, { finalizers: finalizers.filter((finalizer) => finalizer !== name) });
 }
 
 function isBeingDeleted(object: ObjectLike): boolean {

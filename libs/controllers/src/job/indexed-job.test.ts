@@ -118,7 +118,7 @@ it("a failure policy can give up an index at once", () => {
   const rules = [{ action: "FailIndex", onExitCodes: { operator: "In", values: [42] } }];
   const limited = job({ backoffLimitPerIndex: 9, podFailurePolicy: { rules } });
   expect(statusOf([limited, pod(1, { phase: "Failed", exitCode: 42 })])).toMatchObject({ failedIndexes: "1" });
-  expect(statusOf([limited, pod(1, { phase: "Failed" })])?.failedIndexes).toBeUndefined();
+  expect(statusOf([limited, pod(1, { phase: "Failed" })])?.failedIndexes).toBe("");
 });
 
 it("a success policy ends the Job as soon as one of its rules fits", () => {
@@ -138,7 +138,7 @@ it("a success policy ends the Job as soon as one of its rules fits", () => {
   expect(done).toEqual([["patch a/work-1-0"], ["delete a/work-1-0"]]);
   const { finalizers: _f, ...metadata } = running.metadata;
   const leaving = { ...running, metadata: { ...metadata, deletionTimestamp: new Date(noon).toISOString() } };
-  expect(statusOf([...over, leaving])?.failedIndexes).toBeUndefined();
+  expect(statusOf([...over, leaving])?.failedIndexes).toBe("");
 });
 
 it("pods on their way out are counted, and keep their places where the Job waits for their end", () => {
@@ -148,5 +148,6 @@ it("pods on their way out are counted, and keep their places where the Job waits
   expect(madeBy(plan([patient, leaving]))).toMatchObject({ 0: undefined, 2: undefined });
   expect(Object.keys(madeBy(plan([patient, leaving])))).toEqual(["0", "2"]);
   expect(statusOf([patient, leaving])).toMatchObject({ terminating: 1, uncountedTerminatedPods: {} });
-  expect(Object.keys(madeBy(plan([job({}), leaving])))).toEqual(["0", "1", "2"]);
+  // Otherwise the deletion counts as a failure, and starts the backoff.
+  expect(plan([job({}), leaving])).toMatchObject({ steps: [], wakeAtMs: noon + 10_000 });
 });

@@ -82,7 +82,7 @@ describe("an Indexed Job with fewer completions than before", () => {
   };
 
   it("takes back the pods beyond them", () => {
-    expect(plan([indexed(3, ""), at(0), at(4)])).toMatchObject({ why: "has 3 completions now" });
+    expect(plan([indexed(3, ""), at(0), at(4)])).toMatchObject({ why: "1 pods have a duplicate or unwanted index" });
   });
 
   it("does not count what was completed beyond them", () => {

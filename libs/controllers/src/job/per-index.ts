@@ -1,11 +1,10 @@
 // Jobs with `backoffLimitPerIndex`: failures are counted per index, and an index that exceeds the limit is marked
 // failed while the others continue. The count is an annotation on the index's newest pod, so the last failed pod keeps
 // its finalizer until its replacement exists. Follows upstream's job controller.
-import { parseTime, type Job, type Pod } from "@keelson/api";
-import { createdMs, podCondition } from "../shared/pods.ts";
+import type { Job, Pod } from "@keelson/api";
 import { matchFailurePolicy } from "./failure-policy.ts";
 import { completionIndex, parseIndexes } from "./indexes.ts";
-import { retryDelayMs } from "./retry.ts";
+import { finishedAtMs, retryDelayMs } from "./retry.ts";
 import { hasFailed, isTracked } from "./tally.ts";
 
 const failuresAnnotation = "batch.kubernetes.io/job-index-failure-count";
@@ -51,7 +50,7 @@ export function indexFailures(job: Job, { pods, active, completed }: Known): Ind
 
 /** When a failed pod may be replaced: after 10 s, doubled with each failure of its index. */
 export function indexRetryAtMs(pod: Pod): number {
-  return failedAtMs(pod) + retryDelayMs(allFailures(pod) + 1);
+  return finishedAtMs(pod) + retryDelayMs(allFailures(pod) + 1);
 }
 
 /** The failure count annotations for an index's next pod. */
@@ -67,7 +66,9 @@ export function failureAnnotations(job: Job, replaced: Pod | undefined): Readonl
 }
 
 function isLater(a: Pod, b: Pod): boolean {
-  return allFailures(a) - allFailures(b) > 0 || (allFailures(a) === allFailures(b) && failedAtMs(a) >= failedAtMs(b));
+  return (
+    allFailures(a) - allFailures(b) > 0 || (allFailures(a) === allFailures(b) && finishedAtMs(a) >= finishedAtMs(b))
+  );
 }
 
 function allFailures(pod: Pod): number {
@@ -79,14 +80,4 @@ function count({ metadata }: Pod, annotation: string): number {
   const text = metadata.annotations?.[annotation] ?? "";
   const value = /^\d{1,10}$/.test(text) ? Number(text) : 0;
   return value < 2 ** 31 ? value : 0;
-}
-
-function failedAtMs(pod: Pod): number {
-  const ends = (pod.status?.containerStatuses ?? []).map(({ state }) => parseTime(state?.terminated?.finishedAt));
-  if (ends.length > 0 && ends.every((end) => end !== undefined)) return Math.max(...ends);
-  const ready = podCondition(pod, "Ready");
-  const notReadyMs = ready?.status === "False" ? parseTime(ready.lastTransitionTime) : undefined;
-  const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
-  const deletedMs = parseTime(deletionTimestamp ?? undefined);
-  return notReadyMs ?? (deletedMs === undefined ? createdMs(pod) : deletedMs - deletionGracePeriodSeconds * 1000);
 }

@@ -4,7 +4,6 @@ import {
   formatTime,
   idlePlan,
   keyOf,
-  parseTime,
   resources,
   type Action,
   type EventNote,
@@ -23,31 +22,19 @@ import { candidatesOf } from "../shared/indexes.ts";
 import { selectorMatches } from "../shared/labels.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { deletePod, slowStart } from "../shared/pod-from-template.ts";
-import { createdMs, isActive, isReady, isTerminating } from "../shared/pods.ts";
+import { createdMs, isActive, isReady, isStopping, isTerminating } from "../shared/pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
-import { matchFailurePolicy, waitsForTermination } from "./failure-policy.ts";
-import { completionIndex, formatIndexes, parseIndexes } from "./indexes.ts";
-import { indexFailures, indexRetryAtMs, type IndexFailures } from "./per-index.ts";
+import type { Facts } from "./facts.ts";
+import { waitsForTermination } from "./failure-policy.ts";
+import { completionIndex, parseIndexes } from "./indexes.ts";
+import { indexFailures, indexRetryAtMs } from "./per-index.ts";
 import { jobPods } from "./pods.ts";
-import { retryDelayMs } from "./retry.ts";
-import { successMessage } from "./success-policy.ts";
-import { isTracked, release, tallyOf, trackedPods, type Tally } from "./tally.ts";
+import { backoffOf, retryAtMs } from "./retry.ts";
+import { condition, countedStatus, resumedConditions, withConditions } from "./status.ts";
+import { isTracked, release, tallyOf, trackedPods, trackingFinalizer } from "./tally.ts";
+import { deadlineMs, verdictOf, type Verdict } from "./verdict.ts";
 
 const type = resources.jobs;
-const defaultBackoffLimit = 6;
-
-type Facts = {
-  readonly job: Job;
-  readonly pods: readonly Pod[];
-  readonly active: readonly Pod[];
-  readonly tally: Tally;
-  /** Indexes completed so far, of an Indexed job. */
-  readonly completed: ReadonlySet<number>;
-  /** Set if the Job has backoffLimitPerIndex. */
-  readonly failures: IndexFailures | undefined;
-  readonly succeeded: number;
-  readonly context: PlanContext;
-};
 
 /** Reconciles one Job. */
 export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
@@ -65,6 +52,7 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
     selector: job.spec.selector,
     type: resources.pods,
     candidates: candidatesOf(view, resources.pods, job),
+    finalizer: trackingFinalizer,
   });
   const tally = tallyOf(job, claims.mine);
   const active = claims.mine.filter(isActive);
@@ -74,14 +62,22 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
     );
     return { steps, why: steps.length === 0 ? "" : "has finished: removes the finalizers of its pods" };
   }
+  const memory = backoffOf(job, claims.mine, context.memory);
   if (claims.actions.length > 0)
-    return { steps: [claims.actions], why: `${claims.actions.length} pods to adopt or release` };
+    return { steps: [claims.actions], memory, why: `${claims.actions.length} pods to adopt or release` };
   const isIndexed = job.spec.completionMode === "Indexed";
   // An Indexed Job's completions can be reduced; higher indexes then no longer count.
   const { completions = 0 } = job.spec;
   const isWanted = (index: number | undefined): boolean => index !== undefined && index < completions;
-  const beyond = isIndexed ? active.filter((pod) => !isWanted(completionIndex(pod))) : [];
-  if (beyond.length > 0) return { steps: deleteUncounted(job, beyond), why: `has ${completions} completions now` };
+  const kept = new Map(active.toSorted(leastAdvancedFirst).map((pod) => [completionIndex(pod), pod]));
+  const isKept = (pod: Pod): boolean => isWanted(completionIndex(pod)) && kept.get(completionIndex(pod)) === pod;
+  const unwanted = isIndexed ? active.filter((pod) => !isKept(pod)) : [];
+  if (unwanted.length > 0)
+    return {
+      steps: deleteUncounted(job, unwanted),
+      memory,
+      why: `${unwanted.length} pods have a duplicate or unwanted index`,
+    };
   const completed = new Set(
     isIndexed ? [...parseIndexes(job.status?.completedIndexes), ...tally.succeededIndexes].filter(isWanted) : [],
   );
@@ -93,10 +89,11 @@ export function planJob(view: ObjectView, key: ObjectKey, context: PlanContext):
     completed,
     failures: isIndexed ? indexFailures(job, { pods: claims.mine, active, completed }) : undefined,
     succeeded: isIndexed ? completed.size : tally.totalSucceeded,
+    backoff: memory,
     context,
   };
   const verdict = verdictOf(facts);
-  return verdict === undefined ? planRunning(facts) : planEnding(facts, verdict);
+  return verdict === undefined ? { ...planRunning(facts), memory } : planEnding(facts, verdict);
 }
 
 /** Removes the finalizer from pods of a deleted Job with this name. Undefined if there are no such pods. */
@@ -143,62 +140,6 @@ function isEnded(job: Job): boolean {
   );
 }
 
-type Verdict = { readonly kind: "Complete" | "Failed"; readonly reason: string; readonly message: string };
-
-function verdictOf(facts: Facts): Verdict | undefined {
-  const { job, pods, tally, succeeded, active, context } = facts;
-  const announced = job.status?.conditions?.find(
-    (condition) => condition.type === "FailureTarget" || condition.type === "SuccessCriteriaMet",
-  );
-  if (announced?.status === "True")
-    return {
-      kind: announced.type === "FailureTarget" ? "Failed" : "Complete",
-      reason: announced.reason ?? "",
-      message: announced.message ?? "",
-    };
-  for (const pod of pods) {
-    const judgement = pod.status?.phase === "Failed" ? matchFailurePolicy(job, pod) : undefined;
-    if (judgement?.action === "FailJob")
-      return { kind: "Failed", reason: "PodFailurePolicy", message: judgement.message };
-  }
-  const limit = job.spec?.backoffLimit ?? defaultBackoffLimit;
-  const inPlace =
-    job.spec?.template.spec?.restartPolicy === "OnFailure" ? active.reduce((sum, pod) => sum + allRestarts(pod), 0) : 0;
-  if (tally.totalFailed > limit || (inPlace > 0 && inPlace >= limit)) {
-    return { kind: "Failed", reason: "BackoffLimitExceeded", message: "Job has reached the specified backoff limit" };
-  }
-  const deadline = deadlineMs(job);
-  if (deadline !== undefined && context.nowMs >= deadline)
-    return { kind: "Failed", reason: "DeadlineExceeded", message: "Job was active longer than specified deadline" };
-  const { completions, maxFailedIndexes = Number.POSITIVE_INFINITY } = job.spec ?? {};
-  const given = facts.failures?.failed.size ?? 0;
-  if (given > maxFailedIndexes) {
-    const message = "Job has exceeded the specified maximal number of failed indexes";
-    return { kind: "Failed", reason: "MaxFailedIndexesExceeded", message };
-  }
-  if (given > 0 && given + succeeded >= (completions ?? 0))
-    return { kind: "Failed", reason: "FailedIndexes", message: "Job has failed indexes" };
-  const success = successMessage(job, facts.completed);
-  if (success !== undefined) return { kind: "Complete", reason: "SuccessPolicy", message: success };
-  const done = completions === undefined ? tally.totalSucceeded > 0 && active.length === 0 : succeeded >= completions;
-  return done
-    ? { kind: "Complete", reason: "CompletionsReached", message: "Reached expected number of succeeded pods" }
-    : undefined;
-}
-
-function allRestarts({ status }: Pod): number {
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return containers.reduce((sum, { restartCount }) => sum + restartCount, 0);
-}
-
-function deadlineMs(job: Job): number | undefined {
-  const started = parseTime(job.status?.startTime);
-  const seconds = job.spec?.activeDeadlineSeconds;
-  return started === undefined || seconds === undefined || job.spec?.suspend === true
-    ? undefined
-    : started + seconds * 1000;
-}
-
 function planEnding(facts: Facts, verdict: Verdict): Plan {
   const { job, pods, active, tally, context } = facts;
   // Pods still running when the Job succeeds must not count as failed.
@@ -207,7 +148,7 @@ function planEnding(facts: Facts, verdict: Verdict): Plan {
       ? deleteUncounted(job, active)
       : stepsOf(active.map((pod) => deletePod(type, job, pod)));
   const { succeeded, failed } = tally.uncounted;
-  const settled = active.length === 0 && !pods.some(isRunningOut) && succeeded.length + failed.length === 0;
+  const settled = active.length === 0 && !pods.some(isStopping) && succeeded.length + failed.length === 0;
   const first: JobCondition = condition(
     job,
     verdict.kind === "Failed" ? "FailureTarget" : "SuccessCriteriaMet",
@@ -229,10 +170,6 @@ function planEnding(facts: Facts, verdict: Verdict): Plan {
   };
 }
 
-function isRunningOut(pod: Pod): boolean {
-  return isTerminating(pod) && pod.status?.phase !== "Succeeded" && pod.status?.phase !== "Failed";
-}
-
 function endEvent(job: Job, { kind, reason, message }: Verdict): EventNote {
   return kind === "Complete"
     ? eventAbout(type, job, { reason: "Completed", message: "Job completed" })
@@ -242,14 +179,14 @@ function endEvent(job: Job, { kind, reason, message }: Verdict): EventNote {
 function planRunning(facts: Facts): Plan {
   const { job, active, tally, context } = facts;
   if (job.spec?.suspend === true) return planSuspended(facts);
-  const conditions = resumed(job, context.nowMs);
+  const conditions = resumedConditions(job, context.nowMs);
   const started = job.status?.startTime ?? formatTime(context.nowMs);
   const status: JobStatus = {
     ...countedStatus(facts),
     startTime: started,
     ...(conditions.length === 0 ? {} : { conditions }),
   };
-  const write = withStatus(statusUpdate(type, job, status));
+  const write = writeStatus(job, status);
   const wanted = wantedActive(facts);
   const places = wanted - active.length;
   const missing =
@@ -257,7 +194,8 @@ function planRunning(facts: Facts): Plan {
   const releases = releasesOf(facts);
   const deadline = deadlineMs({ ...job, status });
   const free = freeIndexes(facts, missing);
-  const waitsMs = facts.failures === undefined ? retryAtMs(facts) : free.indexes.length > 0 ? undefined : free.retryMs;
+  const waitsMs =
+    facts.failures === undefined ? retryAtMs(facts.backoff) : free.indexes.length > 0 ? undefined : free.retryMs;
   if (missing > 0 && waitsMs !== undefined && waitsMs > context.nowMs) {
     return {
       steps: stepsOf(releases),
@@ -269,21 +207,28 @@ function planRunning(facts: Facts): Plan {
   const made = { indexes: free.indexes, replaced: facts.failures?.last, prng: context.prng };
   const count = job.spec?.completionMode === "Indexed" ? free.indexes.length : missing;
   const creations = missing > 0 ? jobPods(job, { ...made, count }) : [];
-  const surplus =
-    missing < 0
-      ? [...active]
-          .sort(
-            (a, b) =>
-              Number(isTracked(a)) - Number(isTracked(b)) ||
-              Number(isReady(a)) - Number(isReady(b)) ||
-              createdMs(b) - createdMs(a),
-          )
-          .slice(0, -missing)
-      : [];
+  const surplus = missing < 0 ? active.toSorted(leastAdvancedFirst).slice(0, -missing) : [];
   const steps = [...stepsOf(releases), ...deleteUncounted(job, surplus), ...slowStart(creations)];
   const idle = steps.length === 0 && write.status === undefined;
   const why = `${facts.succeeded} succeeded, ${active.length} active of ${wanted} wanted`;
   return { steps, ...write, ...earliest(free.retryMs, deadline), why: idle ? "" : why };
+}
+
+/** The order in which surplus pods are deleted, so that the least work is lost. */
+function leastAdvancedFirst(a: Pod, b: Pod): number {
+  const progress = (pod: Pod): number =>
+    [pod.spec?.nodeName !== undefined, pod.status?.phase === "Running", isReady(pod)].filter(Boolean).length;
+  return Number(isTracked(a)) - Number(isTracked(b)) || progress(a) - progress(b) || createdMs(b) - createdMs(a);
+}
+
+/** The status write, with an Event if it suspends or resumes the Job. */
+function writeStatus(job: Job, status: JobStatus): Pick<Plan, "status"> {
+  const write = statusUpdate(type, job, status);
+  const isSuspended = (of: JobStatus | undefined): boolean =>
+    of?.conditions?.some((one) => one.type === "Suspended" && one.status === "True") === true;
+  if (write === undefined || isSuspended(status) === isSuspended(job.status)) return withStatus(write);
+  const reason = isSuspended(status) ? "Suspended" : "Resumed";
+  return { status: { ...write, event: eventAbout(type, job, { reason, message: `Job ${reason.toLowerCase()}` }) } };
 }
 
 /** Finalizer removals, except for an index's last failed pod, which is needed until its replacement exists. */
@@ -307,24 +252,8 @@ function planSuspended(facts: Facts): Plan {
   const { startTime: _start, ...counted } = countedStatus(facts);
   const status: JobStatus = { ...counted, conditions: withConditions(job, [suspended]) };
   const steps = [...stepsOf(releasesOf(facts)), ...deleteUncounted(job, active)];
-  const write = withStatus(statusUpdate(type, job, status));
+  const write = writeStatus(job, status);
   return { steps, ...write, why: steps.length === 0 && write.status === undefined ? "" : "is suspended" };
-}
-
-function resumed(job: Job, nowMs: number): readonly JobCondition[] {
-  const before = job.status?.conditions?.find((one) => one.type === "Suspended" && one.status === "True");
-  if (before === undefined) return job.status?.conditions ?? [];
-  const now = formatTime(nowMs);
-  return withConditions(job, [
-    {
-      type: "Suspended",
-      status: "False",
-      reason: "JobResumed",
-      message: "Job resumed",
-      lastProbeTime: now,
-      lastTransitionTime: now,
-    },
-  ]);
 }
 
 function wantedActive({ job, succeeded, active, tally, failures }: Facts): number {
@@ -335,28 +264,9 @@ function wantedActive({ job, succeeded, active, tally, failures }: Facts): numbe
   return Math.min(parallelism, Math.max(0, completions - succeeded - (failures?.failed.size ?? 0)));
 }
 
-/** When the next pod may start after failures: 10 s, doubled with each failure since the last success. */
-function retryAtMs({ pods }: Facts): number | undefined {
-  const ended = pods.map((pod) => ({ pod, atMs: endedMs(pod) })).filter(({ atMs }) => atMs !== undefined);
-  const lastSuccess = Math.max(
-    0,
-    ...ended.filter(({ pod }) => pod.status?.phase === "Succeeded").map(({ atMs }) => atMs ?? 0),
-  );
-  const failures = ended.filter(({ pod, atMs }) => pod.status?.phase === "Failed" && (atMs ?? 0) >= lastSuccess);
-  if (failures.length === 0) return undefined;
-  const last = Math.max(...failures.map(({ atMs }) => atMs ?? 0));
-  return last + retryDelayMs(failures.length);
-}
-
-function endedMs(pod: Pod): number | undefined {
-  if (pod.status?.phase !== "Succeeded" && pod.status?.phase !== "Failed") return undefined;
-  const times = (pod.status.containerStatuses ?? []).map(({ state }) => parseTime(state?.terminated?.finishedAt) ?? 0);
-  return Math.max(createdMs(pod), ...times);
-}
-
 /** Terminating pods that are not replaced yet, because the Job waits for their final phase. */
 function terminatingUnreplaced({ job, pods }: Facts): readonly Pod[] {
-  return waitsForTermination(job) ? pods.filter(isRunningOut) : [];
+  return waitsForTermination(job) ? pods.filter(isStopping) : [];
 }
 
 type FreeIndexes = {
@@ -380,52 +290,4 @@ function freeIndexes(facts: Facts, count: number): FreeIndexes {
     else retryMs = Math.min(retryMs ?? dueMs, dueMs);
   }
   return { indexes: free, retryMs };
-}
-
-function countedStatus({ job, pods, active, tally, completed, failures }: Facts): JobStatus {
-  const { succeeded, failed } = tally.uncounted;
-  const indexed = job.spec?.completionMode === "Indexed";
-  return {
-    ...(job.status?.startTime === undefined ? {} : { startTime: job.status.startTime }),
-    ...(job.status?.conditions === undefined ? {} : { conditions: job.status.conditions }),
-    ...positive("active", active.length),
-    ready: active.filter(isReady).length,
-    terminating: pods.filter(isRunningOut).length,
-    ...positive("succeeded", indexed ? completed.size : tally.succeeded),
-    ...positive("failed", tally.failed),
-    ...(indexed && completed.size > 0 ? { completedIndexes: formatIndexes(completed) } : {}),
-    ...(failures === undefined || failures.failed.size === 0 ? {} : { failedIndexes: formatIndexes(failures.failed) }),
-    uncountedTerminatedPods: {
-      ...(succeeded.length === 0 ? {} : { succeeded }),
-      ...(failed.length === 0 ? {} : { failed }),
-    },
-  };
-}
-
-function condition(
-  job: Job,
-  name: string,
-  text: { readonly reason: string; readonly message: string },
-  nowMs: number,
-): JobCondition {
-  const before = job.status?.conditions?.find((one) => one.type === name);
-  if (before?.status === "True") return before;
-  const now = formatTime(nowMs);
-  return {
-    type: name,
-    status: "True",
-    reason: text.reason,
-    message: text.message,
-    lastProbeTime: now,
-    lastTransitionTime: now,
-  };
-}
-
-function withConditions(job: Job, next: readonly JobCondition[]): readonly JobCondition[] {
-  const names = next.map((one) => one.type);
-  return [...(job.status?.conditions ?? []).filter((one) => !names.includes(one.type)), ...next];
-}
-
-function positive<K extends string>(name: K, count: number): { readonly [P in K]?: number } {
-  return count === 0 ? {} : ({ [name]: count } as { readonly [P in K]: number });
 }

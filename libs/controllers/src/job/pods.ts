@@ -1,6 +1,7 @@
 // Pods of a Job.
 import { resources, type Action, type Container, type Job, type Pod } from "@keelson/api";
 import type { Prng } from "@keelson/base";
+import { generatedPrefixMax, suffixedName } from "../shared/names.ts";
 import { createPod, podFromTemplate, type PodMaker } from "../shared/pod-from-template.ts";
 import { indexAnnotation } from "./indexes.ts";
 import { failureAnnotations } from "./per-index.ts";
@@ -23,7 +24,7 @@ export function jobPods(job: Job, made: Made): readonly Action[] {
   const actions: Action[] = [];
   for (let i = 0; i < made.count; i++) {
     const index = made.indexes[i];
-    const base = index === undefined ? `${name}-` : `${name}-${index}-`;
+    const base = index === undefined ? `${name}-` : suffixedName(name, `${index}-`, generatedPrefixMax);
     const pod = podFromTemplate(maker, { base, prng: made.prng });
     const tracked: Pod = {
       ...pod,
@@ -45,7 +46,7 @@ function indexed(pod: Pod, hostname: string, marks: Readonly<Record<string, stri
     if (container.env?.some(({ name }) => name === indexVariable) === true) return container;
     const variable = {
       name: indexVariable,
-      valueFrom: { fieldRef: { fieldPath: `metadata.labels['${indexAnnotation}']` } },
+      valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: `metadata.labels['${indexAnnotation}']` } },
     };
     return { ...container, env: [...(container.env ?? []), variable] };
   };

@@ -1,9 +1,10 @@
 // Counts a Job's finished pods exactly once, although they may be deleted at any time. Each pod has a finalizer. Its
 // UID is first recorded in status.uncountedTerminatedPods, then the finalizer is removed, then the UID is moved into
 // the count. A crash between any two steps neither loses nor double-counts a pod.
-import { keyOf, resources, viewIndex, type Action, type Job, type Pod } from "@keelson/api";
+import { resources, viewIndex, type Action, type Job, type Pod } from "@keelson/api";
 import { controllerReferenceOf } from "../shared/owners.ts";
 import { isTerminating } from "../shared/pods.ts";
+import { patchMetadata } from "../shared/update.ts";
 import { matchFailurePolicy, waitsForTermination } from "./failure-policy.ts";
 import { completionIndex } from "./indexes.ts";
 
@@ -30,7 +31,7 @@ export type Tally = {
   /** All finished pods, counted or not. Decisions are based on these totals. */
   readonly totalSucceeded: number;
   readonly totalFailed: number;
-  /** Indexes completed by pods that still exist. */
+  /** Indexes completed by pods that still hold the finalizer. */
   readonly succeededIndexes: readonly number[];
   /** Finalizer removals that are safe now, because the stored status records their pods. */
   readonly releases: readonly Action[];
@@ -59,7 +60,7 @@ export function tallyOf(job: Job, pods: readonly Pod[]): Tally {
     if (result === "ignored" || stored.succeeded.has(uid) || stored.failed.has(uid)) releases.push(release(pod));
     else next[result].push(uid);
   }
-  const indexes = pods.filter((pod) => pod.status?.phase === "Succeeded").map(completionIndex);
+  const indexes = [...tracked.values()].filter((pod) => pod.status?.phase === "Succeeded").map(completionIndex);
   return {
     ...counts,
     uncounted: next,
@@ -89,9 +90,6 @@ export function hasFailed(job: Job, pod: Pod): boolean {
 
 /** Removes the tracking finalizer. */
 export function release(pod: Pod): Action {
-  const { uid, resourceVersion, finalizers } = pod.metadata;
-  const patch = {
-    metadata: { uid, resourceVersion, finalizers: (finalizers ?? []).filter((name) => name !== trackingFinalizer) },
-  };
-  return { verb: "patch", type: resources.pods, key: keyOf(pod), patchType: "merge", patch };
+  const finalizers = (pod.metadata.finalizers ?? []).filter((name) => name !== trackingFinalizer);
+  return patchMetadata(resources.pods, pod, { finalizers });
 }

@@ -19,8 +19,9 @@ import {
   type Plan,
   type StorageClass,
 } from "@keelson/api";
+import { podsByClaim } from "../shared/claims.ts";
 import { eventAbout } from "../shared/events.ts";
-import { isTerminating } from "../shared/pods.ts";
+import { isFinished, isTerminating } from "../shared/pods.ts";
 import { statusUpdate, withStatus } from "../shared/status.ts";
 import { updateOf } from "../shared/update.ts";
 
@@ -52,8 +53,12 @@ function planBound(view: ObjectView, claim: PersistentVolumeClaim): Plan {
     return lost(claim, "ClaimMisbound", "Two claims are bound to the same volume, this one is bound incorrectly");
   if ((volume.spec.claimRef.uid ?? "") === "") return bind(claim, volume);
   // Once the claim is Bound, the resizer owns its capacity.
-  const capacity = claim.status?.phase === "Bound" ? claim.status.capacity : volume.spec.capacity;
-  const status = report(claim, "Bound", { accessModes: volume.spec.accessModes, capacity });
+  const { accessModes, capacity, volumeAttributesClassName: attributes } = volume.spec;
+  const initial = { capacity, ...(attributes === undefined ? {} : { currentVolumeAttributesClassName: attributes }) };
+  const status = report(claim, "Bound", {
+    accessModes,
+    ...(claim.status?.phase === "Bound" ? { capacity: claim.status.capacity } : initial),
+  });
   return { steps: [], ...status, why: status.status === undefined ? "" : `is bound to ${name}` };
 }
 
@@ -93,13 +98,23 @@ function planUnbound(view: ObjectView, claim: PersistentVolumeClaim): Plan {
   });
   if (volume !== undefined) return bind(claim, volume);
   if (waits && claim.metadata.annotations?.[volumeAnnotations.selectedNode] === undefined)
-    return pending(claim, {
-      reason: "WaitForFirstConsumer",
-      message: "waiting for first consumer to be created before binding",
-    });
+    return pending(claim, awaitedConsumer(view, key));
   if ((className ?? "") !== "") return provision(claim, className ?? "", storageClass);
   const message = "no persistent volumes available for this claim and no storage class is set";
   return pending(claim, { reason: "FailedBinding", message });
+}
+
+function awaitedConsumer(view: ObjectView, claim: ObjectKey): Note {
+  const pods = view
+    .by(resources.pods, podsByClaim.name, claim)
+    .filter((pod) => !isFinished(pod) && pod.spec?.nodeName === undefined);
+  if (pods.length === 0)
+    return { reason: "WaitForFirstConsumer", message: "waiting for first consumer to be created before binding" };
+  const names = pods.map(({ metadata }) => metadata.name).join(",");
+  return {
+    reason: "WaitForPodScheduled",
+    message: `waiting for ${pods.length === 1 ? "pod" : "pods"} ${names} to be scheduled`,
+  };
 }
 
 /** The user chose the volume. */
@@ -176,11 +191,12 @@ function pending(claim: PersistentVolumeClaim, note?: Note): Plan {
 function report(
   claim: PersistentVolumeClaim,
   phase: string,
-  { accessModes, capacity }: Pick<PersistentVolumeClaimStatus, "accessModes" | "capacity">,
+  { accessModes, capacity, ...more }: PersistentVolumeClaimStatus,
 ): ReturnType<typeof withStatus> {
   const { accessModes: _modes, capacity: _capacity, ...rest } = claim.status ?? {};
   const status = {
     ...rest,
+    ...more,
     phase,
     ...(accessModes === undefined ? {} : { accessModes }),
     ...(capacity === undefined ? {} : { capacity }),

@@ -12,6 +12,7 @@ import {
   type ObjectView,
   type PersistentVolume,
 } from "@keelson/api";
+import { podsByClaim } from "../shared/claims.ts";
 import { planClaim } from "./claim.ts";
 import { planVolume } from "./volume.ts";
 
@@ -32,7 +33,8 @@ export const availableVolumes = viewIndex(resources.persistentvolumes, "free", (
 export const persistentVolumeBinder: ControllerSpec = {
   name: "persistentvolume-binder",
   component: "persistentvolume-controller",
-  indexes: [unboundClaims, volumesByClaim, availableVolumes],
+  reads: [resources.pods],
+  indexes: [unboundClaims, volumesByClaim, availableVolumes, podsByClaim],
   triggers: [
     trigger(resources.persistentvolumeclaims, (change, view) => [
       change.key,

@@ -1,10 +1,12 @@
 // Generic ephemeral volumes: creates claims that are owned by one pod and deleted with it.
 import {
   idlePlan,
+  keyOf,
   resources,
   trigger,
   type Action,
   type ControllerSpec,
+  type EventNote,
   type ObjectKey,
   type ObjectView,
   type PersistentVolumeClaim,
@@ -13,6 +15,7 @@ import {
   type Volume,
 } from "@keelson/api";
 import { podsByClaim } from "../shared/claims.ts";
+import { eventAbout } from "../shared/events.ts";
 import { controllerReference, isControlledBy } from "../shared/owners.ts";
 import { isTerminating } from "../shared/pods.ts";
 
@@ -45,16 +48,23 @@ export function planEphemeralClaims(view: ObjectView, key: ObjectKey): Plan {
   const standing = wanted.map((claim) =>
     view.get(claims, `${claim.metadata.namespace ?? ""}/${claim.metadata.name ?? ""}`),
   );
-  const foreign = standing.find((claim) => claim !== undefined && !isControlledBy(claim, pod));
-  if (foreign !== undefined) {
-    const { namespace = "", name = "" } = foreign.metadata;
-    // The scheduler reports this on the pod.
-    return idlePlan(`PVC ${namespace}/${name} was not created for pod ${key} (pod is not owner)`);
-  }
   const missing = wanted.filter((_, i) => standing[i] === undefined);
-  if (missing.length === 0) return idlePlan();
-  const creations = missing.map((object): Action => ({ verb: "create", type: claims, object }));
-  return { steps: [creations], why: `${missing.length} ephemeral claims are missing` };
+  const failed = (claim: PersistentVolumeClaim, why: string): EventNote => {
+    const message = `ephemeral volume ${keyOf(claim).slice(key.length + 1)}: ${why}`;
+    return eventAbout(resources.pods, pod, { type: "Warning", reason: "FailedBinding", message });
+  };
+  const events = standing
+    .filter((claim) => claim !== undefined)
+    .filter((claim) => !isControlledBy(claim, pod))
+    .map((claim) => failed(claim, `PVC ${keyOf(claim)} was not created for pod ${key} (pod is not owner)`));
+  if (missing.length === 0) return { steps: [], events, why: events[0]?.message ?? "" };
+  const creations = missing.map((object): Action => ({
+    verb: "create",
+    type: claims,
+    object,
+    failureEvent: failed(object, `create PVC ${object.metadata.name ?? ""}: {error}`),
+  }));
+  return { steps: [creations], events, why: `${missing.length} ephemeral claims are missing` };
 }
 
 function isEphemeral(volume: Volume): boolean {

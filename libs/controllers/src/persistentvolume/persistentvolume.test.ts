@@ -257,7 +257,7 @@ it("an ephemeral volume's claim is made for its pod and belongs to it; another's
   const foreign = claim({}, { metadata: { name: "p-v" } });
   expect(planEphemeralClaims(tableView([pod, foreign], { indexes }), "d/p")).toMatchObject({
     steps: [],
-    why: "PVC d/p-v was not created for pod d/p (pod is not owner)",
+    events: [{ message: "ephemeral volume v: PVC d/p-v was not created for pod d/p (pod is not owner)" }],
   });
 });
 

@@ -11,7 +11,7 @@ import {
 } from "@keelson/api";
 import { orphanPods } from "../shared/indexes.ts";
 import { controllerReferenceOf } from "../shared/owners.ts";
-import { isActive, podCondition } from "../shared/pods.ts";
+import { isActive, isStopping, podCondition } from "../shared/pods.ts";
 import { ownersOfChange, podTrigger } from "../shared/triggers.ts";
 import { planReplicaSet, planReplicationController } from "./plan.ts";
 
@@ -33,7 +33,7 @@ function isRelevantChange(change: Change<Pod>): boolean {
   if (change.kind !== "updated") return true;
   const relevantFields = (pod: Pod): unknown => {
     const { uid, labels, ownerReferences } = pod.metadata;
-    return [uid, labels, ownerReferences, isActive(pod), podCondition(pod, "Ready")];
+    return [uid, labels, ownerReferences, isActive(pod), isStopping(pod), podCondition(pod, "Ready")];
   };
   return !jsonEqual(relevantFields(change.previous), relevantFields(change.object));
 }

@@ -22,7 +22,7 @@ import { burstReplicas, burstFraction } from "../limits.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart, type PodMaker } from "../shared/pod-from-template.ts";
-import { availableAtMs, isActive, isReady, isTerminating } from "../shared/pods.ts";
+import { availableAtMs, isActive, isReady, isStopping, isTerminating } from "../shared/pods.ts";
 import { rejectionBackoffEndMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { podsToDelete } from "./ranking.ts";
@@ -72,7 +72,9 @@ function planReplicas(view: ObjectView, subject: Subject): Plan {
   });
   const active = claims.mine.filter(isActive);
   const wanted = owner.spec?.replicas ?? 1;
-  const { status, wakeAtMs } = nextStatus(owner, active, context);
+  const { status: counted, wakeAtMs } = nextStatus(owner, active, context);
+  const isReplicaSet = type.kind === resources.replicasets.kind;
+  const status = isReplicaSet ? { ...counted, terminatingReplicas: claims.mine.filter(isStopping).length } : counted;
   const rest = { ...withStatus(statusUpdate(type, owner, status)), ...earliest(wakeAtMs) };
   if (isTerminating(owner)) return { steps: [], ...rest, why: "is being deleted: creates no pods" };
   if (claims.actions.length > 0)

@@ -1,6 +1,6 @@
 // Ranks pods for scale-down, least useful first, in upstream's order.
-import type { Pod } from "@keelson/api";
-import { createdMs, isReady, podCondition, restarts } from "../shared/pods.ts";
+import type { ContainerStatus, Pod } from "@keelson/api";
+import { createdMs, isReady, podCondition } from "../shared/pods.ts";
 import { parseTime } from "@keelson/api";
 
 const deletionCostAnnotation = "controller.kubernetes.io/pod-deletion-cost";
@@ -34,7 +34,8 @@ function compare(a: Ranked, b: Ranked, nowMs: number): number {
     deletionCost(a.pod) - deletionCost(b.pod) ||
     b.rank - a.rank ||
     ageClass(readySince(a.pod), nowMs) - ageClass(readySince(b.pod), nowMs) ||
-    restarts(b.pod) - restarts(a.pod) ||
+    restarts(b.pod.status?.containerStatuses) - restarts(a.pod.status?.containerStatuses) ||
+    restarts(sidecarStatuses(b.pod)) - restarts(sidecarStatuses(a.pod)) ||
     ageClass(createdMs(a.pod), nowMs) - ageClass(createdMs(b.pod), nowMs) ||
     byUid(a.pod, b.pod)
   );
@@ -47,6 +48,15 @@ function bound(pod: Pod): number {
 function deletionCost(pod: Pod): number {
   const cost = Number(pod.metadata.annotations?.[deletionCostAnnotation] ?? 0);
   return Number.isInteger(cost) ? cost : 0;
+}
+
+function restarts(statuses: readonly ContainerStatus[] = []): number {
+  return Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
+}
+
+function sidecarStatuses({ spec, status }: Pod): readonly ContainerStatus[] {
+  const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always");
+  return (status?.initContainerStatuses ?? []).filter(({ name }) => sidecars.some((one) => one.name === name));
 }
 
 function readySince(pod: Pod): number {

@@ -115,6 +115,7 @@ describe("a replica set", () => {
       fullyLabeledReplicas: 1,
       readyReplicas: 1,
       availableReplicas: 1,
+      terminatingReplicas: 1,
       observedGeneration: 2,
     });
   });
@@ -178,6 +179,7 @@ describe("a replica set", () => {
 
   it("says nothing when all is well", () => {
     const settled = {
+      terminatingReplicas: 0,
       replicas: 1,
       fullyLabeledReplicas: 1,
       readyReplicas: 1,

@@ -7,12 +7,19 @@ import { utf8 } from "@keelson/base";
 const alphabet = "bcdfghjklmnpqrstvwxz2456789";
 const generatedNameMax = 63;
 const suffixLength = 5;
+export const generatedPrefixMax = generatedNameMax - suffixLength;
+export const objectNameMax = 253;
 
 /** `base` plus five random letters; the base is cut so that the whole is a DNS label. */
 export function generatedName(base: string, prng: Prng): string {
   let suffix = "";
   for (let i = 0; i < suffixLength; i++) suffix += alphabet.charAt(prng.below(alphabet.length));
-  return base.slice(0, generatedNameMax - suffixLength) + suffix;
+  return base.slice(0, generatedPrefixMax) + suffix;
+}
+
+/** `base-suffix`, with the base cut so that the whole has at most `lengthMax` characters. */
+export function suffixedName(base: string, suffix: string, lengthMax: number): string {
+  return `${base.slice(0, lengthMax - suffix.length - 1)}-${suffix}`;
 }
 
 /** Maps each character of `text` into the safe alphabet. */

@@ -2,7 +2,6 @@
 // no longer match.
 import {
   apiVersionOf,
-  keyOf,
   type Action,
   type LabelSelector,
   type ObjectLike,
@@ -10,6 +9,7 @@ import {
   type ResourceType,
 } from "@keelson/api";
 import { selectorMatches } from "./labels.ts";
+import { patchMetadata } from "./update.ts";
 
 type Owned = ObjectLike & { readonly metadata: { readonly labels?: Readonly<Record<string, string>> | undefined } };
 
@@ -47,6 +47,8 @@ export type ClaimRequest<T> = {
   readonly type: ResourceType;
   /** Objects in the owner's namespace: those it controls and those without a controller. */
   readonly candidates: readonly T[];
+  /** Added to each adopted object. */
+  readonly finalizer?: string;
 };
 
 /** Adopts and releases candidates by label and owner reference. A terminating owner adopts nothing. */
@@ -71,7 +73,10 @@ export function claim<T extends Owned>(request: ClaimRequest<T>): Claims<T> {
         );
     } else if (controller === undefined && matches && !leaving && !going) {
       const reference = controllerReference(request.ownerType, owner);
-      actions.push(patchOwners(type, object, [...(object.metadata.ownerReferences ?? []), reference]));
+      const { finalizers = [], ownerReferences = [] } = object.metadata;
+      const more =
+        request.finalizer === undefined ? {} : { finalizers: [...new Set([...finalizers, request.finalizer])] };
+      actions.push(patchMetadata(type, object, { ownerReferences: [...ownerReferences, reference], ...more }));
     }
   }
   return { mine, actions };
@@ -79,7 +84,5 @@ export function claim<T extends Owned>(request: ClaimRequest<T>): Claims<T> {
 
 /** Replaces the owner references of exactly this version of the object. */
 export function patchOwners(type: ResourceType, object: ObjectLike, references: readonly OwnerReferenceLike[]): Action {
-  const { uid, resourceVersion } = object.metadata ?? {};
-  const patch = { metadata: { uid, resourceVersion, ownerReferences: references.length === 0 ? null : references } };
-  return { verb: "patch", type, key: keyOf(object), patchType: "merge", patch };
+  return patchMetadata(type, object, { ownerReferences: references.length === 0 ? null : references });
 }

@@ -32,8 +32,9 @@ export function availableAtMs(pod: Pod, minReadySeconds: number): number | undef
   return since === undefined ? undefined : since + minReadySeconds * 1000;
 }
 
-export function restarts(pod: Pod): number {
-  return (pod.status?.containerStatuses ?? []).reduce((most, status) => Math.max(most, status.restartCount), 0);
+/** Terminating and not finished: its containers may still run. */
+export function isStopping(pod: Pod): boolean {
+  return isTerminating(pod) && !isFinished(pod);
 }
 
 export function createdMs(object: { readonly metadata: { readonly creationTimestamp?: string | undefined } }): number {

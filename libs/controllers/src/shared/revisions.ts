@@ -11,7 +11,7 @@ import {
   type PodTemplateSpec,
   type ResourceType,
 } from "@keelson/api";
-import { sameJson, templateHash } from "./names.ts";
+import { objectNameMax, sameJson, suffixedName, templateHash } from "./names.ts";
 import { candidatesOf } from "./indexes.ts";
 import { claim, controllerReference } from "./owners.ts";
 
@@ -23,7 +23,7 @@ export type HistoryRequest = {
   readonly template: PodTemplateSpec;
   readonly labels: Readonly<Record<string, string>>;
   readonly collisionCount: number | undefined;
-  /** Names that pods still carry or status still mentions. */
+  /** Names or hashes of the revisions that pods still carry or the status still mentions. */
   readonly live: ReadonlySet<string>;
   readonly limit: number;
 };
@@ -51,8 +51,9 @@ export function claimRevisions(view: ObjectView, ownerType: ResourceType, owner:
 export function planHistory(view: ObjectView, request: HistoryRequest): History {
   const { owner, template } = request;
   const base = owner.metadata?.name ?? "";
+  const nameOf = (hash: string): string => suffixedName(base, hash, objectNameMax);
   const isTaken = (suffix: string): boolean =>
-    view.get(resources.controllerrevisions, `${owner.metadata?.namespace ?? ""}/${base}-${suffix}`) !== undefined;
+    view.get(resources.controllerrevisions, `${owner.metadata?.namespace ?? ""}/${nameOf(suffix)}`) !== undefined;
   const revisions = [...view.by(resources.controllerrevisions, "owner", owner.metadata?.uid ?? "")].sort(
     (a, b) => a.revision - b.revision,
   );
@@ -64,7 +65,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
   // The name can collide: a DaemonSet and a StatefulSet with one name, or two templates with one hash.
   for (let i = (request.collisionCount ?? 0) + 1; present === undefined && isTaken(hash); i++)
     hash = templateHash(template, i);
-  const name = `${base}-${hash}`;
+  const name = nameOf(hash);
   const actions: Action[] = [];
   if (present === undefined) actions.push(creation(request, { hash, name, data, revision: highest + 1 }));
   else if (present.revision < highest) {
@@ -72,7 +73,9 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
     actions.push({ verb: "update", type: resources.controllerrevisions, object: bumped });
   }
   const current = present?.metadata.name ?? name;
-  const spare = revisions.filter((revision) => revision !== present && !request.live.has(revision.metadata.name ?? ""));
+  const isLive = ({ metadata }: ControllerRevision): boolean =>
+    [metadata.name, metadata.labels?.[revisionHashLabel]].some((id) => id !== undefined && request.live.has(id));
+  const spare = revisions.filter((revision) => revision !== present && !isLive(revision));
   for (const revision of spare.slice(0, Math.max(0, spare.length - request.limit))) {
     actions.push({
       verb: "delete",

@@ -3,6 +3,7 @@
 import {
   idlePlan,
   resources,
+  scaledValue,
   type Action,
   type ObjectKey,
   type ObjectView,
@@ -13,14 +14,16 @@ import {
   type StatefulSet,
   type StatefulSetStatus,
 } from "@keelson/api";
+import { burstReplicas } from "../limits.ts";
 import { candidatesOf } from "../shared/indexes.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
+import { slowStart } from "../shared/pod-from-template.ts";
 import { availableAtMs, isFinished, isReady, isTerminating } from "../shared/pods.ts";
 import { claimRevisions, planHistory, revisionHashLabel, templateOf, type History } from "../shared/revisions.ts";
 import { replaceableAtMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { hasDoomedClaim, retentionPatches } from "./claims.ts";
-import { creationOf, deletionOf, ordinalOf } from "./pods.ts";
+import { claimCreations, creationOf, deletionOf, identityPatch, ordinalOf } from "./pods.ts";
 
 const type = resources.statefulsets;
 
@@ -89,45 +92,54 @@ type Steps = { readonly steps: readonly (readonly Action[])[]; readonly why: str
 function nextSteps(facts: Facts): Steps {
   const { set, byOrdinal, first, replicas } = facts;
   const ordered = (set.spec?.podManagementPolicy ?? "OrderedReady") === "OrderedReady";
-  const steps: (readonly Action[])[] = [];
-  for (let ordinal = first; ordinal < first + replicas; ordinal++) {
+  const actions: Action[] = [];
+  for (let ordinal = first; ordinal < first + replicas && actions.length < burstReplicas; ordinal++) {
     const pod = byOrdinal.get(ordinal);
     if (pod === undefined && hasDoomedClaim(facts.view, set, ordinal)) {
-      if (ordered) return { steps, why: `waits for the old claims of ordinal ${ordinal} to be deleted` };
+      if (ordered) return { steps: [], why: `waits for the old claims of ordinal ${ordinal} to be deleted` };
       continue;
     }
-    const next = stepFor(facts, ordinal, pod);
-    if (next.length > 0) steps.push(...next);
-    else if (ordered && pod !== undefined && !isUp(facts, pod))
-      return { steps, why: `waits for ${pod.metadata.name ?? ""}` };
-    if (ordered && next.length > 0) return { steps, why: `ordinal ${ordinal} is next` };
+    actions.push(...actionsFor(facts, ordinal, pod));
+    if (ordered && actions.length > 0) return { steps: inSteps(actions), why: `ordinal ${ordinal} is next` };
+    if (ordered && pod !== undefined && !isUp(facts, pod))
+      return { steps: [], why: `waits for ${pod.metadata.name ?? ""}` };
   }
-  if (steps.length > 0) return { steps: parallel(steps), why: `${steps.length} pods to create or replace` };
   const surplus = [...byOrdinal]
     .filter(([ordinal]) => ordinal < first || ordinal >= first + replicas)
-    .sort(([a], [b]) => b - a);
-  if (surplus.length > 0)
-    return scaleDown(
-      surplus.map(([, pod]) => pod),
-      set,
-      ordered,
-    );
-  return update(facts);
-}
-
-/** Merges the steps of several pods, keeping claims before pods. */
-function parallel(steps: readonly (readonly Action[])[]): readonly (readonly Action[])[] {
-  const of = (want: (action: Action) => boolean): readonly Action[] => steps.flat().filter(want);
-  return [of((action) => action.type.resource !== "pods"), of((action) => action.type.resource === "pods")].filter(
-    (step) => step.length > 0,
+    .sort(([a], [b]) => b - a)
+    .map(([, pod]) => pod);
+  if (ordered) return surplus.length > 0 ? scaleDown(facts, surplus) : update(facts);
+  actions.push(
+    ...surplus
+      .filter((pod) => !isTerminating(pod))
+      .slice(0, burstReplicas)
+      .map((pod) => deletionOf(set, pod)),
   );
+  return actions.length > 0
+    ? { steps: inSteps(actions), why: `${actions.length} pods or claims to change` }
+    : update(facts);
 }
 
-function stepFor(facts: Facts, ordinal: number, pod: Pod | undefined): readonly (readonly Action[])[] {
-  if (pod === undefined) return creationOf(facts.view, facts.set, { ordinal, ...revisionFor(facts, ordinal) });
-  if (isFinished(pod) && !isTerminating(pod) && (replaceableAtMs(pod) ?? 0) <= facts.nowMs)
-    return [[deletionOf(facts.set, pod)]];
-  return [];
+/** Deletions and repairs come first, then claims, and last the new pods, with slow start. */
+function inSteps(actions: readonly Action[]): Steps["steps"] {
+  const {
+    others = [],
+    pods = [],
+    persistentvolumeclaims: claims = [],
+  } = Object.groupBy(actions, (action) => (action.verb === "create" ? action.type.resource : "others"));
+  return [others, claims, ...slowStart(pods)].filter((step) => step.length > 0);
+}
+
+function actionsFor(facts: Facts, ordinal: number, pod: Pod | undefined): readonly Action[] {
+  const { view, set, nowMs } = facts;
+  if (pod === undefined)
+    return [...claimCreations(view, set, ordinal), creationOf(set, { ordinal, ...revisionFor(facts, ordinal) })];
+  if (isTerminating(pod)) return [];
+  if (isFinished(pod)) return (replaceableAtMs(pod) ?? 0) <= nowMs ? [deletionOf(set, pod)] : [];
+  // A claim can be deleted while its pod is not scheduled, and the pod would then wait forever.
+  const claims = pod.status?.phase === "Pending" ? claimCreations(view, set, ordinal) : [];
+  const repair = identityPatch(set, pod, ordinal);
+  return repair === undefined ? claims : [...claims, repair];
 }
 
 /** A pod below the partition is recreated from the current revision, not the update revision. */
@@ -144,16 +156,13 @@ function revisionFor(
   return template === undefined ? newest : { revision: currentRevision, template };
 }
 
-function scaleDown(surplus: readonly Pod[], set: StatefulSet, ordered: boolean): Steps {
-  if (!ordered) {
-    const going = surplus.filter((pod) => !isTerminating(pod)).map((pod) => deletionOf(set, pod));
-    return { steps: going.length === 0 ? [] : [going], why: `${surplus.length} pods too many` };
-  }
+function scaleDown(facts: Facts, surplus: readonly Pod[]): Steps {
+  const { set } = facts;
   const [highest] = surplus;
   if (highest === undefined || isTerminating(highest))
     return { steps: [], why: `waits for ${highest?.metadata.name ?? ""} to terminate` };
   // One unhealthy pod may be deleted; with several, wait for the lowest to become healthy.
-  const unhealthy = surplus.filter((pod) => pod.status?.phase !== "Running" || !isReady(pod));
+  const unhealthy = surplus.filter((pod) => !isUp(facts, pod));
   if (unhealthy[0] === highest && unhealthy.length > 1)
     return { steps: [], why: `waits for ${unhealthy.at(-1)?.metadata.name ?? ""} to be ready before it removes more` };
   return { steps: [[deletionOf(set, highest)]], why: `${surplus.length} pods too many: the highest goes first` };
@@ -163,7 +172,9 @@ function update(facts: Facts): Steps {
   const { set, byOrdinal, first, replicas, history } = facts;
   if ((set.spec?.updateStrategy?.type ?? "RollingUpdate") !== "RollingUpdate")
     return { steps: [], why: "updates on delete" };
-  const partition = set.spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  const { partition = 0, maxUnavailable = 1 } = set.spec?.updateStrategy?.rollingUpdate ?? {};
+  const budget = scaledValue(maxUnavailable, replicas, "down") ?? 1;
+  if (budget > 1) return updateSeveral(facts, { lowest: first + partition, budget });
   for (let ordinal = first + replicas - 1; ordinal >= first + partition; ordinal--) {
     const pod = byOrdinal.get(ordinal);
     if (pod === undefined) continue;
@@ -175,12 +186,32 @@ function update(facts: Facts): Steps {
   return { steps: [], why: "all pods are up to date" };
 }
 
-function isUp({ set, nowMs }: Facts, pod: Pod): boolean {
-  return (
-    !isTerminating(pod) &&
-    pod.status?.phase === "Running" &&
-    (availableAtMs(pod, set.spec?.minReadySeconds ?? 0) ?? Infinity) <= nowMs
-  );
+/** Deletes outdated pods, highest first, until `budget` pods are unavailable. One that already is costs nothing. */
+function updateSeveral(facts: Facts, { lowest, budget }: { readonly lowest: number; readonly budget: number }): Steps {
+  const { set, byOrdinal, first, replicas, history } = facts;
+  const wanted = [...byOrdinal].filter(([ordinal]) => ordinal >= first && ordinal < first + replicas);
+  const outdated = wanted
+    .filter(
+      ([ordinal, pod]) =>
+        ordinal >= lowest && !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] !== history.name,
+    )
+    .sort(([a], [b]) => b - a)
+    .map(([, pod]) => pod);
+  const spare = budget - (replicas - wanted.filter(([, pod]) => isUp(facts, pod)).length);
+  const { up = [], down = [] } = Object.groupBy(outdated, (pod) => (isUp(facts, pod) ? "up" : "down"));
+  const deletions = [...down, ...up.slice(0, Math.max(0, spare))].map((pod) => deletionOf(set, pod));
+  return {
+    steps: inSteps(deletions),
+    why: `${outdated.length} pods have an older template: delete ${deletions.length}`,
+  };
+}
+
+function isUp(facts: Facts, pod: Pod): boolean {
+  return !isTerminating(pod) && isAvailable(facts, pod);
+}
+
+function isAvailable({ set, nowMs }: Facts, pod: Pod): boolean {
+  return pod.status?.phase === "Running" && (availableAtMs(pod, set.spec?.minReadySeconds ?? 0) ?? Infinity) <= nowMs;
 }
 
 function nextAvailableMs({ set, nowMs, byOrdinal }: Facts): number | undefined {
@@ -192,7 +223,7 @@ function nextAvailableMs({ set, nowMs, byOrdinal }: Facts): number | undefined {
 
 function nextStatus(facts: Facts): StatefulSetStatus {
   const { set, byOrdinal, history, currentRevision, first, replicas } = facts;
-  const pods = [...byOrdinal.values()].filter((pod) => !isFinished(pod));
+  const pods = [...byOrdinal.values()];
   const of = (revision: string): number =>
     pods.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] === revision).length;
   const ready = pods.filter((pod) => pod.status?.phase === "Running" && isReady(pod)).length;
@@ -204,7 +235,7 @@ function nextStatus(facts: Facts): StatefulSetStatus {
   return {
     replicas: pods.length,
     ...positive("readyReplicas", ready),
-    availableReplicas: pods.filter((pod) => isUp(facts, pod)).length,
+    availableReplicas: pods.filter((pod) => isAvailable(facts, pod)).length,
     ...positive("currentReplicas", of(current)),
     ...positive("updatedReplicas", updated),
     currentRevision: current,

@@ -1,5 +1,6 @@
 // A StatefulSet's pods: the ordinal is in the name, and the identity in labels, hostname and claims.
 import {
+  keyOf,
   resources,
   type Action,
   type ObjectView,
@@ -10,6 +11,7 @@ import {
 import { eventAbout } from "../shared/events.ts";
 import { podFromTemplate } from "../shared/pod-from-template.ts";
 import { revisionHashLabel } from "../shared/revisions.ts";
+import { patchMetadata } from "../shared/update.ts";
 import { claimOf } from "./claims.ts";
 
 const type = resources.statefulsets;
@@ -24,41 +26,29 @@ export function ordinalOf(set: StatefulSet, pod: Pod): number | undefined {
   return /^(0|[1-9]\d*)$/.test(digits) ? Number(digits) : undefined;
 }
 
-/** The writes that create a pod: its missing claims, then the pod itself. */
+export function nameAt(set: StatefulSet, ordinal: number): string {
+  return `${set.metadata.name ?? ""}-${ordinal}`;
+}
+
+/** Creates the pod of an ordinal from a revision's template. */
 export function creationOf(
-  view: ObjectView,
   set: StatefulSet,
   made: { readonly ordinal: number; readonly revision: string; readonly template: PodTemplateSpec },
-): readonly (readonly Action[])[] {
+): Action {
   const { ordinal, revision, template } = made;
-  const name = `${set.metadata.name ?? ""}-${ordinal}`;
-  const namespace = set.metadata.namespace ?? "";
-  const claims = (set.spec?.volumeClaimTemplates ?? []).map((claim) => ({
-    volume: claim.metadata.name ?? "",
-    object: claimOf(set, claim, name),
-  }));
-  const missing = claims.filter(
-    ({ object }) =>
-      view.get(resources.persistentvolumeclaims, `${namespace}/${object.metadata.name ?? ""}`) === undefined,
-  );
-  const pod = podFromTemplate({ ownerType: type, owner: set, template }, { exact: name });
+  const name = nameAt(set, ordinal);
+  const claims = (set.spec?.volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name ?? "");
   const volumes = [
-    ...claims.map(({ volume, object }) => ({
-      name: volume,
-      persistentVolumeClaim: { claimName: object.metadata.name ?? "" },
-    })),
-    ...(template.spec?.volumes ?? []).filter((volume) => !claims.some((claim) => claim.volume === volume.name)),
+    ...claims.map((claim) => ({ name: claim, persistentVolumeClaim: { claimName: `${claim}-${name}` } })),
+    ...(template.spec?.volumes ?? []).filter((volume) => !claims.includes(volume.name)),
   ];
+  const pod = podFromTemplate({ ownerType: type, owner: set, template }, { exact: name });
   const object: Pod = {
     ...pod,
     metadata: {
       ...pod.metadata,
-      labels: {
-        ...pod.metadata.labels,
-        [podNameLabel]: name,
-        [podIndexLabel]: String(ordinal),
-        [revisionHashLabel]: revision,
-      },
+      generateName: `${set.metadata.name ?? ""}-`,
+      labels: { ...pod.metadata.labels, ...identityLabels(set, ordinal), [revisionHashLabel]: revision },
     },
     spec: {
       ...(template.spec ?? { containers: [] }),
@@ -67,36 +57,55 @@ export function creationOf(
       ...(volumes.length === 0 ? {} : { volumes }),
     },
   };
-  const create: Action = {
-    verb: "create",
-    type: resources.pods,
-    object,
-    event: eventAbout(type, set, {
-      reason: "SuccessfulCreate",
-      message: `create Pod ${name} in StatefulSet ${set.metadata.name ?? ""} successful`,
-    }),
-    failureEvent: eventAbout(type, set, {
-      type: "Warning",
-      reason: "FailedCreate",
-      message: `create Pod ${name} in StatefulSet ${set.metadata.name ?? ""} failed error: {error}`,
-    }),
-  };
-  const claimSteps: readonly Action[] = missing.map((claim) => ({
-    verb: "create",
-    type: resources.persistentvolumeclaims,
-    object: claim.object,
-  }));
-  return claimSteps.length === 0 ? [[create]] : [claimSteps, [create]];
+  return { verb: "create", type: resources.pods, object, ...podEvents(set, "Create", name) };
+}
+
+/** Creates the claims of an ordinal that do not exist. */
+export function claimCreations(view: ObjectView, set: StatefulSet, ordinal: number): readonly Action[] {
+  const pod = nameAt(set, ordinal);
+  return (set.spec?.volumeClaimTemplates ?? [])
+    .map((template) => claimOf(set, template, pod))
+    .filter((claim) => view.get(resources.persistentvolumeclaims, keyOf(claim)) === undefined)
+    .map((object) => {
+      const [claim, place] = [
+        `create Claim ${object.metadata.name ?? ""}`,
+        `Pod ${pod} in StatefulSet ${set.metadata.name ?? ""}`,
+      ];
+      const events = eventsOf(set, "Create", [
+        `${claim} ${place} success`,
+        `${claim} for ${place} failed error: {error}`,
+      ]);
+      return { verb: "create", type: resources.persistentvolumeclaims, object, ...events };
+    });
+}
+
+/** Restores the labels that identify a pod, which an adopted or relabeled pod may lack. */
+export function identityPatch(set: StatefulSet, pod: Pod, ordinal: number): Action | undefined {
+  if (pod.metadata.labels?.[podNameLabel] === pod.metadata.name) return undefined;
+  const patch = patchMetadata(resources.pods, pod, { labels: identityLabels(set, ordinal) });
+  return { ...patch, ...podEvents(set, "Update", nameAt(set, ordinal)) };
 }
 
 export function deletionOf(set: StatefulSet, pod: Pod): Action {
-  const { name = "", namespace = "", uid } = pod.metadata;
-  const message = `delete Pod ${name} in StatefulSet ${set.metadata.name ?? ""} successful`;
+  const { name = "", uid } = pod.metadata;
+  return { verb: "delete", type: resources.pods, key: keyOf(pod), uid, ...podEvents(set, "Delete", name) };
+}
+
+function identityLabels(set: StatefulSet, ordinal: number): Readonly<Record<string, string>> {
+  return { [podNameLabel]: nameAt(set, ordinal), [podIndexLabel]: String(ordinal) };
+}
+
+type Verb = "Create" | "Update" | "Delete";
+type Events = Pick<Action, "event" | "failureEvent">;
+
+function podEvents(set: StatefulSet, verb: Verb, pod: string): Events {
+  const what = `${verb.toLowerCase()} Pod ${pod} in StatefulSet ${set.metadata.name ?? ""}`;
+  return eventsOf(set, verb, [`${what} successful`, `${what} failed error: {error}`]);
+}
+
+function eventsOf(set: StatefulSet, verb: Verb, [success, failure]: readonly [string, string]): Events {
   return {
-    verb: "delete",
-    type: resources.pods,
-    key: `${namespace}/${name}`,
-    uid,
-    event: eventAbout(type, set, { reason: "SuccessfulDelete", message }),
+    event: eventAbout(type, set, { reason: `Successful${verb}`, message: success }),
+    failureEvent: eventAbout(type, set, { type: "Warning", reason: `Failed${verb}`, message: failure }),
   };
 }

@@ -21,7 +21,11 @@ async function isTerminatingClaim(t: Context, name: string): Promise<boolean> {
 const matches: readonly (readonly [field: string, value: unknown, volume: object])[] = [
   ["accessModes", ["ReadOnlyMany"], { accessModes: ["ReadWriteOnce", "ReadOnlyMany"] }],
   ["volumeMode", "Block", { volumeMode: "Block" }],
-  ["volumeAttributesClassName", "gold", { volumeAttributesClassName: "gold", local: undefined, csi: { driver: "csi.example", volumeHandle: "v" } }],
+  [
+    "volumeAttributesClassName",
+    "gold",
+    { volumeAttributesClassName: "gold", local: undefined, csi: { driver: "csi.example", volumeHandle: "v" } },
+  ],
   ["selector", { matchLabels: { disk: "fast" } }, {}],
 ];
 
@@ -46,7 +50,10 @@ export const scenarios: readonly Scenario[] = [
     name: `a claim binds only to a volume that matches its ${field}`,
     fields: [`PersistentVolumeClaimSpec.${field}`],
     run: async (t) => {
-      await Promise.all([createVolume(t, "plain"), createVolume(t, "matching", { ...size("2Gi"), ...volume }, { labels: { disk: "fast" } })]);
+      await Promise.all([
+        createVolume(t, "plain"),
+        createVolume(t, "matching", { ...size("2Gi"), ...volume }, { labels: { disk: "fast" } }),
+      ]);
       await createClaim(t, "data", { [field]: value });
       t.observe("volume", await boundTo(t, "data"));
       t.observe("status", (await t.get("PersistentVolumeClaim", "data")).status);
@@ -55,7 +62,10 @@ export const scenarios: readonly Scenario[] = [
   {
     name: "a claim prefers the volume with the fewest access modes",
     run: async (t) => {
-      await Promise.all([createVolume(t, "many", { accessModes: ["ReadWriteOnce", "ReadWriteMany"] }), createVolume(t, "one", size("9Gi"))]);
+      await Promise.all([
+        createVolume(t, "many", { accessModes: ["ReadWriteOnce", "ReadWriteMany"] }),
+        createVolume(t, "one", size("9Gi")),
+      ]);
       await createClaim(t, "data");
       t.observe("volume", await boundTo(t, "data"));
     },
@@ -194,7 +204,12 @@ export const scenarios: readonly Scenario[] = [
     name: "a pod is not scheduled while no node has volumes for all its claims",
     run: async (t) => {
       await createClass(t, late);
-      await Promise.all([createVolume(t, "a"), createVolume(t, "b", {}, { node: "node-2" }), createClaim(t, "one"), createClaim(t, "two")]);
+      await Promise.all([
+        createVolume(t, "a"),
+        createVolume(t, "b", {}, { node: "node-2" }),
+        createClaim(t, "one"),
+        createClaim(t, "two"),
+      ]);
       await t.sleep(1);
       await t.pod("user", using("one", "two"));
       t.observe("reason", await whyPending(t, "user"));
@@ -246,7 +261,12 @@ export const scenarios: readonly Scenario[] = [
       await observeEvent(t, "data", "ExternalProvisioning");
       const { metadata } = await t.get("PersistentVolumeClaim", "data");
       t.observe("annotations", metadata.annotations);
-      await createVolume(t, "made", { claimRef: { namespace: t.namespace, name: "data", uid: metadata.uid } }, { node: "node-2" }).catch(() => undefined);
+      await createVolume(
+        t,
+        "made",
+        { claimRef: { namespace: t.namespace, name: "data", uid: metadata.uid } },
+        { node: "node-2" },
+      ).catch(() => undefined);
       t.observe("bound", [await boundTo(t, "data"), await nodeOf(t, "user")]);
     },
   },

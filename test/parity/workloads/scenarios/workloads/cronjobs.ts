@@ -11,7 +11,11 @@ const scheduledKey = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
 function createCronJob(t: Context, spec: object = {}): Promise<unknown> {
   const jobTemplate = { metadata: { labels: { team: "a" }, annotations: { note: "b" } }, spec: jobSpec };
-  return t.create({ kind: "CronJob", metadata: { name: "web" }, spec: { schedule: "7 3 1 1 *", jobTemplate, ...spec } });
+  return t.create({
+    kind: "CronJob",
+    metadata: { name: "web" },
+    spec: { schedule: "7 3 1 1 *", jobTemplate, ...spec },
+  });
 }
 
 /** Makes the latest time of the schedule a missed one. */
@@ -34,7 +38,9 @@ async function observe(t: Context, step: string, jobCount: number, activeCount: 
     const [{ status = {} }, jobs] = await Promise.all([t.get("CronJob", "web"), t.list("Job")]);
     const isActive = (job: Job): boolean => status.active?.some(({ uid }) => uid === job.metadata.uid) === true;
     const state = {
-      jobs: jobs.map((job) => words(scheduledAt(job), isActive(job) && "active", ...Object.keys(conditionsOf(job.status?.conditions)).sort())),
+      jobs: jobs.map((job) =>
+        words(scheduledAt(job), isActive(job) && "active", ...Object.keys(conditionsOf(job.status?.conditions)).sort()),
+      ),
       status: Object.keys(status).sort(),
     };
     return { state, isCaughtUp: jobs.length === jobCount && (status.active?.length ?? 0) === activeCount };
@@ -174,7 +180,10 @@ export const scenarios: readonly Scenario[] = [
       await createCronJob(t, { schedule: "* * * * *" });
       const { status } = await t.until("CronJob", "web", (web) => web.status?.lastScheduleTime);
       const minutes = Date.parse(status?.lastScheduleTime ?? "") / 60_000;
-      t.observe("named after its minute", (await t.list("Job")).some((job) => nameOf(job) === `web-${minutes}`));
+      t.observe(
+        "named after its minute",
+        (await t.list("Job")).some((job) => nameOf(job) === `web-${minutes}`),
+      );
     },
   },
 ];

@@ -22,7 +22,12 @@ function nodeOf({ spec }: Pod): string | undefined {
   return term?.matchFields?.[0]?.values?.[0];
 }
 
-const limits: readonly (readonly [number | string, number | string])[] = [[0, 1], [0, "100%"], [1, 0], ["60%", 0]];
+const limits: readonly (readonly [number | string, number | string])[] = [
+  [0, 1],
+  [0, "100%"],
+  [1, 0],
+  ["60%", 0],
+];
 
 export const scenarios: readonly Scenario[] = [
   {
@@ -41,7 +46,9 @@ export const scenarios: readonly Scenario[] = [
   {
     name: "a daemon pod gets each automatic toleration once",
     run: async (t) => {
-      const tolerations = [{ key: "node.kubernetes.io/not-ready", operator: "Exists", effect: "NoExecute", tolerationSeconds: 5 }];
+      const tolerations = [
+        { key: "node.kubernetes.io/not-ready", operator: "Exists", effect: "NoExecute", tolerationSeconds: 5 },
+      ];
       await createWorkload(t, "DaemonSet", { template: template("v1", { hostNetwork: true, tolerations }) });
       const [pod] = await t.untilAll("Pod", (pods) => pods.length > 0);
       t.observe("tolerations", pod?.spec?.tolerations);
@@ -50,7 +57,9 @@ export const scenarios: readonly Scenario[] = [
   {
     name: "a DaemonSet follows the labels of nodes",
     run: async (t) => {
-      const web = await createWorkload(t, "DaemonSet", { template: template("v1", { nodeSelector: { [t.namespace]: "yes" } }) });
+      const web = await createWorkload(t, "DaemonSet", {
+        template: template("v1", { nodeSelector: { [t.namespace]: "yes" } }),
+      });
       await web.observe("no node");
       await labelNode(t, "node-2", "yes");
       await web.observe("labeled", { until: hasActive(1) });
@@ -70,7 +79,11 @@ export const scenarios: readonly Scenario[] = [
   },
   ...limits.map(([surge, unavailable]): Scenario => ({
     name: `a DaemonSet rolls with maxSurge ${surge} and maxUnavailable ${unavailable}`,
-    fields: ["DaemonSetSpec.template", "DaemonSetSpec.updateStrategy.rollingUpdate.maxSurge", "RollingUpdateDaemonSet.maxUnavailable"],
+    fields: [
+      "DaemonSetSpec.template",
+      "DaemonSetSpec.updateStrategy.rollingUpdate.maxSurge",
+      "RollingUpdateDaemonSet.maxUnavailable",
+    ],
     run: async (t) => {
       const web = await running(t, rolling(surge, unavailable));
       await web.rollOut("v2");
@@ -78,27 +91,29 @@ export const scenarios: readonly Scenario[] = [
       await web.observe("finished", { ready: true, until: ({ status }) => status["updatedNumberScheduled"] === 2 });
     },
   })),
-  ...limits.filter((_, i) => i % 2 === 0).flatMap(([surge, unavailable]): Scenario[] => [
-    {
-      name: `a DaemonSet with maxSurge ${surge} is rolled back halfway`,
-      run: async (t) => {
-        const web = await running(t, rolling(surge, unavailable));
-        await web.rollOut("v2");
-        await web.settle();
-        await web.rollOut("v1");
-        await web.observe("rolled back");
+  ...limits
+    .filter((_, i) => i % 2 === 0)
+    .flatMap(([surge, unavailable]): Scenario[] => [
+      {
+        name: `a DaemonSet with maxSurge ${surge} is rolled back halfway`,
+        run: async (t) => {
+          const web = await running(t, rolling(surge, unavailable));
+          await web.rollOut("v2");
+          await web.settle();
+          await web.rollOut("v1");
+          await web.observe("rolled back");
+        },
       },
-    },
-    {
-      name: `a DaemonSet with maxSurge ${surge} replaces unready old pods at once`,
-      run: async (t) => {
-        const web = await createWorkload(t, "DaemonSet", rolling(surge, unavailable));
-        await web.settle();
-        await web.rollOut("v2");
-        await web.observe("replaced");
+      {
+        name: `a DaemonSet with maxSurge ${surge} replaces unready old pods at once`,
+        run: async (t) => {
+          const web = await createWorkload(t, "DaemonSet", rolling(surge, unavailable));
+          await web.settle();
+          await web.rollOut("v2");
+          await web.observe("replaced");
+        },
       },
-    },
-  ]),
+    ]),
   {
     name: "a DaemonSet keeps its ready pod while another node's is unready",
     run: async (t) => {
@@ -137,7 +152,10 @@ export const scenarios: readonly Scenario[] = [
     name: "a DaemonSet keeps revisionHistoryLimit old revisions",
     fields: ["DaemonSetSpec.revisionHistoryLimit"],
     run: async (t) => {
-      const web = await createWorkload(t, "DaemonSet", { revisionHistoryLimit: 1, template: template("v1", { nodeSelector: { no: "node" } }) });
+      const web = await createWorkload(t, "DaemonSet", {
+        revisionHistoryLimit: 1,
+        template: template("v1", { nodeSelector: { no: "node" } }),
+      });
       for (const version of ["v2", "v3", "v2"]) {
         await web.settle();
         await web.rollOut(version);

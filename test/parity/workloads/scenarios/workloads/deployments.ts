@@ -1,6 +1,18 @@
 // Deployments: rollouts that are interrupted, scaled, paused and undone; history; adoption; progress.
 import type { Context, Scenario } from "../../scenario.ts";
-import { activePods, labels, letExit, limit, lingering, nameOf, selector, setAllReady, setReady, startsAndStops, template } from "./idle-pods.ts";
+import {
+  activePods,
+  labels,
+  letExit,
+  limit,
+  lingering,
+  nameOf,
+  selector,
+  setAllReady,
+  setReady,
+  startsAndStops,
+  template,
+} from "./idle-pods.ts";
 import { createWorkload, hasActive, hasCondition, type Workload } from "./workload.ts";
 
 const ready = { ready: true };
@@ -25,7 +37,14 @@ async function stuck(t: Context, spec: object): Promise<Workload> {
   return web;
 }
 
-const limits: readonly (readonly [number | string, number | string])[] = [[1, 0], [0, 1], [2, 2], ["25%", "25%"], ["0%", "10%"], ["100%", "100%"]];
+const limits: readonly (readonly [number | string, number | string])[] = [
+  [1, 0],
+  [0, 1],
+  [2, 2],
+  ["25%", "25%"],
+  ["0%", "10%"],
+  ["100%", "100%"],
+];
 
 export const scenarios: readonly Scenario[] = [
   {
@@ -42,7 +61,11 @@ export const scenarios: readonly Scenario[] = [
   },
   ...limits.map(([surge, unavailable]): Scenario => ({
     name: `a Deployment rolls with maxSurge ${surge} and maxUnavailable ${unavailable}`,
-    fields: ["Deployment.spec.template", "Deployment.spec.strategy.rollingUpdate.maxSurge", "RollingUpdateDeployment.maxUnavailable"],
+    fields: [
+      "Deployment.spec.template",
+      "Deployment.spec.strategy.rollingUpdate.maxSurge",
+      "RollingUpdateDeployment.maxUnavailable",
+    ],
     run: async (t) => {
       const web = await running(t, { replicas: 5, ...rolling(surge, unavailable) });
       await web.rollOut("v2");
@@ -124,14 +147,20 @@ export const scenarios: readonly Scenario[] = [
       const web = await running(t, { replicas: 2, strategy: { type: "Recreate" } });
       await web.rollOut("v2");
       await web.observe("finished", { ready: true, until: hasActive(2) });
-      t.observe("order", startsAndStops(t, ({ metadata }) => metadata.labels?.["version"] ?? ""));
+      t.observe(
+        "order",
+        startsAndStops(t, ({ metadata }) => metadata.labels?.["version"] ?? ""),
+      );
     },
   },
   {
     name: "Recreate waits for a terminating pod",
     slow: true,
     run: async (t) => {
-      const web = await createWorkload(t, "Deployment", { strategy: { type: "Recreate" }, template: template("v1", lingering) });
+      const web = await createWorkload(t, "Deployment", {
+        strategy: { type: "Recreate" },
+        template: template("v1", lingering),
+      });
       await web.settle({ until: hasCondition("Progressing", "NewReplicaSetAvailable") });
       const [old = ""] = await activePods(t);
       await web.rollOut("v2");
@@ -245,7 +274,9 @@ export const scenarios: readonly Scenario[] = [
     run: async (t) => {
       await limit(t, { "count/replicasets.apps": "0" });
       await createWorkload(t, "Deployment");
-      const { status } = await t.until("Deployment", "web", (web) => web.status?.conditions?.some(({ reason }) => reason === "ReplicaSetCreateError"));
+      const { status } = await t.until("Deployment", "web", (web) =>
+        web.status?.conditions?.some(({ reason }) => reason === "ReplicaSetCreateError"),
+      );
       const progressing = status?.conditions?.find(({ type }) => type === "Progressing");
       t.observe("condition", [progressing?.status, progressing?.message?.replaceAll(/"web-\w+"/g, "NAME")]);
       t.observe("event", (await t.event("web", "ReplicaSetCreateError")).type);
@@ -254,7 +285,11 @@ export const scenarios: readonly Scenario[] = [
   {
     name: "a Deployment adopts a ReplicaSet with its template",
     run: async (t) => {
-      await t.create({ kind: "ReplicaSet", metadata: { name: "early", labels }, spec: { selector, template: template() } });
+      await t.create({
+        kind: "ReplicaSet",
+        metadata: { name: "early", labels },
+        spec: { selector, template: template() },
+      });
       const web = await createWorkload(t, "Deployment", { replicas: 2 });
       await web.observe("adopted", ready);
       t.observe("names", (await t.list("ReplicaSet")).map(nameOf));
@@ -301,13 +336,20 @@ export const scenarios: readonly Scenario[] = [
       await t.patch("Deployment", "web", { metadata: cause("corrected") });
       await web.settle();
       const sets = await t.list("ReplicaSet");
-      t.observe("annotations", Object.fromEntries(sets.map(({ metadata }) => [metadata.labels?.["version"], metadata.annotations])));
+      t.observe(
+        "annotations",
+        Object.fromEntries(sets.map(({ metadata }) => [metadata.labels?.["version"], metadata.annotations])),
+      );
     },
   },
   {
     name: "a Deployment with the longest name gets a ReplicaSet and pods",
     run: async (t) => {
-      await t.create({ kind: "Deployment", metadata: { name: "a".repeat(253) }, spec: { selector, template: template() } });
+      await t.create({
+        kind: "Deployment",
+        metadata: { name: "a".repeat(253) },
+        spec: { selector, template: template() },
+      });
       const [pod] = await t.untilAll("Pod", (pods) => pods.length === 1);
       t.observe("lengths", [nameOf((await t.list("ReplicaSet"))[0] ?? {}).length, nameOf(pod ?? {}).length]);
     },
@@ -317,7 +359,8 @@ export const scenarios: readonly Scenario[] = [
     slow: true,
     run: async (t) => {
       const web = await running(t, {});
-      const kubectl = async (words: string): Promise<string> => (await t.onHost(`kubectl -n $NS rollout ${words} deployment/web`)).out;
+      const kubectl = async (words: string): Promise<string> =>
+        (await t.onHost(`kubectl -n $NS rollout ${words} deployment/web`)).out;
       t.observe("restart", await kubectl("restart"));
       await web.observe("restarted", ready);
       t.observe("undo", await kubectl("undo"));

@@ -20,10 +20,14 @@ async function pods(t: Context, readiness: Readonly<Record<string, boolean>>, me
 
 async function observeBudget(t: Context, step: string): Promise<void> {
   const read = async () => {
-    const [{ metadata, status }, all] = await Promise.all([t.get("PodDisruptionBudget", "budget"), t.list("Pod", "app=web")]);
+    const [{ metadata, status }, all] = await Promise.all([
+      t.get("PodDisruptionBudget", "budget"),
+      t.list("Pod", "app=web"),
+    ]);
     const { conditions, observedGeneration, ...counts } = status ?? {};
     const isFailed = conditions?.some(({ reason }) => reason === "SyncFailed") === true;
-    const isCounted = observedGeneration === metadata.generation && status?.currentHealthy === all.filter(isReady).length;
+    const isCounted =
+      observedGeneration === metadata.generation && status?.currentHealthy === all.filter(isReady).length;
     return { state: { ...counts, ...conditionsOf(conditions) }, isCaughtUp: isFailed || isCounted };
   };
   t.observe(step, await settle(t, read));
@@ -32,7 +36,12 @@ async function observeBudget(t: Context, step: string): Promise<void> {
 /** `evicted`, or the API server's reasons. */
 async function evict(t: Context, name: string, deleteOptions: object = {}): Promise<unknown> {
   try {
-    await t.api.call("POST", `${t.path("Pod", name)}/eviction`, { apiVersion: "policy/v1", kind: "Eviction", metadata: { name }, deleteOptions });
+    await t.api.call("POST", `${t.path("Pod", name)}/eviction`, {
+      apiVersion: "policy/v1",
+      kind: "Eviction",
+      metadata: { name },
+      deleteOptions,
+    });
     return "evicted";
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
@@ -108,9 +117,17 @@ export const scenarios: readonly Scenario[] = [
       await t.create({ kind: "CustomResourceDefinition", metadata: { name: `herds.${group}` }, spec });
       const herd = { apiVersion: `${group}/v1`, kind: "Herd" };
       const { metadata } = await t.eventually("a Herd", () =>
-        t.api.call<{ metadata: { uid: string } }>("POST", `/apis/${group}/v1/namespaces/${t.namespace}/herds`, { ...herd, metadata: { name: "herd" }, spec: { size: 4 } }),
+        t.api.call<{ metadata: { uid: string } }>("POST", `/apis/${group}/v1/namespaces/${t.namespace}/herds`, {
+          ...herd,
+          metadata: { name: "herd" },
+          spec: { size: 4 },
+        }),
       );
-      await pods(t, { a: true, b: true, c: true }, { ownerReferences: [{ ...herd, name: "herd", uid: metadata.uid, controller: true }] });
+      await pods(
+        t,
+        { a: true, b: true, c: true },
+        { ownerReferences: [{ ...herd, name: "herd", uid: metadata.uid, controller: true }] },
+      );
       await budget(t, { maxUnavailable: 2 });
       // Upstream learns of a new kind within half a minute.
       await t.until("PodDisruptionBudget", "budget", ({ status }) => status?.expectedPods);
@@ -206,7 +223,10 @@ export const scenarios: readonly Scenario[] = [
       await observeBudget(t, "unchanged");
       t.observe("eviction", await evict(t, "a"));
       await t.gone("Pod", "a");
-      t.observe("conditions", conditionsOf(t.history("Pod").find(({ type }) => type === "DELETED")?.object.status?.conditions));
+      t.observe(
+        "conditions",
+        conditionsOf(t.history("Pod").find(({ type }) => type === "DELETED")?.object.status?.conditions),
+      );
     },
   },
   {
@@ -214,9 +234,16 @@ export const scenarios: readonly Scenario[] = [
     slow: true,
     run: async (t) => {
       await pods(t, { a: true });
-      const condition = { type: "DisruptionTarget", status: "True", reason: "PreemptionByScheduler", lastTransitionTime: "2020-01-01T00:00:00Z" };
+      const condition = {
+        type: "DisruptionTarget",
+        status: "True",
+        reason: "PreemptionByScheduler",
+        lastTransitionTime: "2020-01-01T00:00:00Z",
+      };
       await t.patch("Pod", "a/status", { status: { conditions: [condition] } });
-      const pod = await t.until("Pod", "a", ({ status }) => conditionsOf(status?.conditions)["DisruptionTarget"]?.startsWith("False"));
+      const pod = await t.until("Pod", "a", ({ status }) =>
+        conditionsOf(status?.conditions)["DisruptionTarget"]?.startsWith("False"),
+      );
       t.observe("conditions", conditionsOf(pod.status?.conditions));
     },
   },

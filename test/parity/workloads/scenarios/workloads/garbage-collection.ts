@@ -9,8 +9,16 @@ const held = { finalizers: ["example.com/hold"] };
 const absent = { apiVersion: "v1", kind: "ConfigMap", name: "absent", uid: "11111111-2222-3333-4444-555555555555" };
 
 /** Creates a ConfigMap, and returns a blocking reference to it. */
-async function object(t: Context, name: string, ownerReferences: readonly OwnerReference[] = [], more: ObjectMeta = {}): Promise<OwnerReference> {
-  const { metadata } = await t.create({ kind: "ConfigMap", metadata: { name, labels: { test: "yes" }, ownerReferences, ...more } });
+async function object(
+  t: Context,
+  name: string,
+  ownerReferences: readonly OwnerReference[] = [],
+  more: ObjectMeta = {},
+): Promise<OwnerReference> {
+  const { metadata } = await t.create({
+    kind: "ConfigMap",
+    metadata: { name, labels: { test: "yes" }, ownerReferences, ...more },
+  });
   t.atEnd(() => release(t, name).catch(() => undefined));
   return { apiVersion: "v1", kind: "ConfigMap", name, uid: metadata.uid ?? "", blockOwnerDeletion: true };
 }
@@ -23,8 +31,11 @@ function release(t: Context, name: string): Promise<unknown> {
 async function observe(t: Context, step: string, expected: string): Promise<void> {
   const read = async () => {
     const all = (await t.list("ConfigMap", "test=yes")).map(({ metadata }) => metadata);
-    const label = ({ name, deletionTimestamp }: ObjectMeta): string => `${name}${deletionTimestamp === undefined ? "" : "!"}`;
-    const state = all.map((one) => words(label(one), ...(one.finalizers ?? []), ...(one.ownerReferences ?? []).map(({ name }) => `of ${name}`)));
+    const label = ({ name, deletionTimestamp }: ObjectMeta): string =>
+      `${name}${deletionTimestamp === undefined ? "" : "!"}`;
+    const state = all.map((one) =>
+      words(label(one), ...(one.finalizers ?? []), ...(one.ownerReferences ?? []).map(({ name }) => `of ${name}`)),
+    );
     return { state, isCaughtUp: all.map(label).join(" ") === expected };
   };
   t.observe(step, await settle(t, read));
@@ -57,10 +68,15 @@ export const scenarios: readonly Scenario[] = [
       await t.delete(kind, "web", { propagationPolicy });
       await t.gone(kind, "web");
       const read = async () => {
-        const lists = await Promise.all((["Pod", "ReplicaSet", "ControllerRevision"] as const).map((one) => t.list(one)));
+        const lists = await Promise.all(
+          (["Pod", "ReplicaSet", "ControllerRevision"] as const).map((one) => t.list(one)),
+        );
         const [pods = []] = lists;
         const state = lists.map((list) => list.map(({ metadata }) => metadata.ownerReferences?.[0]?.kind ?? "orphan"));
-        return { state, isCaughtUp: pods.length === podsLeft && pods.every(({ metadata }) => metadata.finalizers === undefined) };
+        return {
+          state,
+          isCaughtUp: pods.length === podsLeft && pods.every(({ metadata }) => metadata.finalizers === undefined),
+        };
       };
       t.observe("owners of pods, ReplicaSets and revisions", await settle(t, read));
       t.observe("pods ever created", t.history("Pod").filter(({ type }) => type === "ADDED").length);
@@ -185,11 +201,42 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
+    name: "a CustomResourceDefinition is collected with its owner, and so are its own dependents",
+    slow: true,
+    run: async (t) => {
+      const group = `${t.namespace}.example.com`;
+      const name = `things.${group}`;
+      const role = await t.create({ kind: "ClusterRole", metadata: { name: t.namespace } });
+      const ownerReferences = [
+        { apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", name: t.namespace, uid: role.metadata?.uid },
+      ];
+      const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } }];
+      const spec = { group, scope: "Namespaced", names: { plural: "things", kind: "Thing" }, versions };
+      const kind = "CustomResourceDefinition";
+      const { metadata } = await t.create({ kind, metadata: { name, ownerReferences }, spec });
+      await object(t, "a", [{ apiVersion: "apiextensions.k8s.io/v1", kind, name, uid: metadata?.uid ?? "" }]);
+      await observe(t, "owned", "a");
+      await t.delete("ClusterRole", t.namespace);
+      await t.gone(kind, name);
+      await observe(t, "collected", "");
+    },
+  },
+  {
     name: "a cluster-scoped owner's dependents are collected, and it cannot be a namespaced object's dependent",
     run: async (t) => {
       const { metadata } = await t.create({ kind: "ClusterRole", metadata: { name: t.namespace } });
-      await object(t, "b", [{ apiVersion: "rbac.authorization.k8s.io/v1", kind: "ClusterRole", name: t.namespace, uid: metadata?.uid ?? "" }]);
-      const invalid = await t.create({ kind: "ClusterRole", metadata: { name: `${t.namespace}-invalid`, ownerReferences: [await object(t, "a")] } });
+      await object(t, "b", [
+        {
+          apiVersion: "rbac.authorization.k8s.io/v1",
+          kind: "ClusterRole",
+          name: t.namespace,
+          uid: metadata?.uid ?? "",
+        },
+      ]);
+      const invalid = await t.create({
+        kind: "ClusterRole",
+        metadata: { name: `${t.namespace}-invalid`, ownerReferences: [await object(t, "a")] },
+      });
       await t.delete("ClusterRole", t.namespace);
       await remove(t, "a", "Background");
       await observe(t, "collected", "");

@@ -65,20 +65,33 @@ export const scenarios: readonly Scenario[] = [
   {
     name: "a Job with OnFailure counts restarts against its backoffLimit",
     run: async (t) => {
-      const web = await createWorkload(t, "Job", { backoffLimit: 2, template: template("v1", { restartPolicy: "OnFailure" }) });
+      const web = await createWorkload(t, "Job", {
+        backoffLimit: 2,
+        template: template("v1", { restartPolicy: "OnFailure" }),
+      });
       await web.settle({ until: hasActive(1) });
       const [pod = ""] = await activePods(t);
       for (const restartCount of [1, 2]) {
-        await t.patch("Pod", `${pod}/status`, { status: { phase: "Running", containerStatuses: [containerStatus({ restartCount })] } });
+        await t.patch("Pod", `${pod}/status`, {
+          status: { phase: "Running", containerStatuses: [containerStatus({ restartCount })] },
+        });
         await web.observe(`${restartCount} restarts`, restartCount === 2 ? failed : {});
       }
     },
   },
   {
     name: "a failure policy fails the Job for the first matching exit code",
-    fields: ["JobSpec.podFailurePolicy.rules.action", "PodFailurePolicyRule.onExitCodes.operator", "PodFailurePolicyRule.onExitCodes.values"],
+    fields: [
+      "JobSpec.podFailurePolicy.rules.action",
+      "PodFailurePolicyRule.onExitCodes.operator",
+      "PodFailurePolicyRule.onExitCodes.values",
+    ],
     run: async (t) => {
-      const web = await createWorkload(t, "Job", rules(onExit("Count", "In", 2), onExit("Ignore", "In", 3), onExit("FailJob", "NotIn", 1)));
+      const web = await createWorkload(
+        t,
+        "Job",
+        rules(onExit("Count", "In", 2), onExit("Ignore", "In", 3), onExit("FailJob", "NotIn", 1)),
+      );
       for (const code of [1, 2, 3]) await exitOne(t, code);
       await web.observe("retrying", { until: hasActive(1) });
       await exitOne(t, 42);
@@ -91,9 +104,15 @@ export const scenarios: readonly Scenario[] = [
     name: "a failure rule for another container does not match",
     fields: ["PodFailurePolicyRule.onExitCodes.containerName"],
     run: async (t) => {
-      const rule = (containerName: string, code: number) => ({ action: "FailJob", onExitCodes: { containerName, operator: "In", values: [code] } });
+      const rule = (containerName: string, code: number) => ({
+        action: "FailJob",
+        onExitCodes: { containerName, operator: "In", values: [code] },
+      });
       const containers = ["main", "other"].map((name) => ({ name, image: "web" }));
-      const web = await createWorkload(t, "Job", { ...rules(rule("other", 1), rule("main", 2)), template: template("v1", { restartPolicy: "Never", containers }) });
+      const web = await createWorkload(t, "Job", {
+        ...rules(rule("other", 1), rule("main", 2)),
+        template: template("v1", { restartPolicy: "Never", containers }),
+      });
       await exitOne(t, 1);
       await exitOne(t, 2);
       await web.observe("failed", failed);
@@ -105,7 +124,10 @@ export const scenarios: readonly Scenario[] = [
     fields: ["PodFailurePolicyRule.onPodConditions.type", "PodFailurePolicyRule.onPodConditions.status"],
     run: async (t) => {
       const unhealthy = { type: "Healthy", status: "False" };
-      const policy = rules({ action: "Ignore", onPodConditions: [{ type: "DisruptionTarget" }] }, { action: "FailJob", onPodConditions: [unhealthy] });
+      const policy = rules(
+        { action: "Ignore", onPodConditions: [{ type: "DisruptionTarget" }] },
+        { action: "FailJob", onPodConditions: [unhealthy] },
+      );
       const web = await createWorkload(t, "Job", { backoffLimit: 1, ...policy });
       await exitOne(t, 137, disrupted);
       await exitOne(t, 1, { conditions: [{ ...unhealthy, status: "True" }] });
@@ -133,7 +155,12 @@ export const scenarios: readonly Scenario[] = [
     name: "a Job fails when more than maxFailedIndexes fail by its policy",
     fields: ["JobSpec.maxFailedIndexes"],
     run: async (t) => {
-      const spec = { ...indexed(4, 4), backoffLimitPerIndex: 5, maxFailedIndexes: 1, ...rules(onExit("FailIndex", "In", 42)) };
+      const spec = {
+        ...indexed(4, 4),
+        backoffLimitPerIndex: 5,
+        maxFailedIndexes: 1,
+        ...rules(onExit("FailIndex", "In", 42)),
+      };
       const web = await createWorkload(t, "Job", spec);
       await exitIndex(t, 3, 42);
       await web.observe("one index failed", { until: ({ status }) => status["failed"] === 1 });
@@ -145,7 +172,10 @@ export const scenarios: readonly Scenario[] = [
     name: "a success policy completes the Job when its leader succeeds",
     fields: ["JobSpec.successPolicy.rules.succeededIndexes"],
     run: async (t) => {
-      const web = await createWorkload(t, "Job", { ...indexed(3, 3), successPolicy: { rules: [{ succeededIndexes: "0" }] } });
+      const web = await createWorkload(t, "Job", {
+        ...indexed(3, 3),
+        successPolicy: { rules: [{ succeededIndexes: "0" }] },
+      });
       await exitIndex(t, 2, 0);
       await web.observe("a worker succeeded");
       await exitIndex(t, 0, 0);
@@ -188,7 +218,9 @@ export const scenarios: readonly Scenario[] = [
       const ready = podReplacementPolicy === "Failed" ? 0 : 1;
       // Longer than the backoff after which a replacement would start.
       await t.sleep(12);
-      await web.observe("terminating", { until: ({ status }) => status["terminating"] === 1 && status["ready"] === ready });
+      await web.observe("terminating", {
+        until: ({ status }) => status["terminating"] === 1 && status["ready"] === ready,
+      });
       await letExit(t, pod);
       await t.gone("Pod", pod);
       await web.observe("replaced", { until: ({ status }) => status["terminating"] === 0 && status["ready"] === 1 });

@@ -1,7 +1,17 @@
 // Jobs: completions and parallelism, changes while they run, suspension, deadlines, adoption and cleanup.
 import { shell } from "../../manifests.ts";
 import type { Scenario } from "../../scenario.ts";
-import { activePods, labels, limit, nameOf, selector, setAllReady, setExited, template, unscheduled } from "./idle-pods.ts";
+import {
+  activePods,
+  labels,
+  limit,
+  nameOf,
+  selector,
+  setAllReady,
+  setExited,
+  template,
+  unscheduled,
+} from "./idle-pods.ts";
 import { complete, exitIndex, exitOne, failed, indexed } from "./job-pods.ts";
 import { createWorkload, hasActive, hasCondition, indexKey } from "./workload.ts";
 
@@ -112,7 +122,12 @@ export const scenarios: readonly Scenario[] = [
       await exitIndex(t, 3, 0);
       await web.observe("running", { until: hasActive(3) });
       const [pod] = await t.list("Pod", `${indexKey}=0`);
-      t.observe("pod", [pod?.metadata.generateName, pod?.metadata.annotations, pod?.spec?.hostname, pod?.spec?.containers[0]?.env]);
+      t.observe("pod", [
+        pod?.metadata.generateName,
+        pod?.metadata.annotations,
+        pod?.spec?.hostname,
+        pod?.spec?.containers[0]?.env,
+      ]);
     },
   },
   {
@@ -212,7 +227,10 @@ export const scenarios: readonly Scenario[] = [
       });
       await t.until("Job", "web", ({ status }) => status?.completionTime);
       await web.observe("complete", complete);
-      t.observe("logs", await Promise.all((await t.list("Pod")).map((pod) => t.logs(nameOf(pod), { container: "main" }))));
+      t.observe(
+        "logs",
+        await Promise.all((await t.list("Pod")).map((pod) => t.logs(nameOf(pod), { container: "main" }))),
+      );
     },
   },
 ];

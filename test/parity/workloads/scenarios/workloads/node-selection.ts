@@ -51,7 +51,14 @@ export const scenarios: readonly Scenario[] = [
       await label(t, { "node-2": "5" });
       const cases = { In: ["5"], NotIn: ["5"], Exists: [], DoesNotExist: [], Gt: ["4"], Lt: ["5"] };
       for (const [operator, values] of Object.entries(cases))
-        t.observe(operator, await place(t, operator.toLowerCase(), requiring({ matchExpressions: [{ key: t.namespace, operator, values }] })));
+        t.observe(
+          operator,
+          await place(
+            t,
+            operator.toLowerCase(),
+            requiring({ matchExpressions: [{ key: t.namespace, operator, values }] }),
+          ),
+        );
     },
   },
   {
@@ -66,12 +73,24 @@ export const scenarios: readonly Scenario[] = [
   },
   {
     name: "the heavier preferred node affinity wins",
-    fields: ["NodeAffinity.preferredDuringSchedulingIgnoredDuringExecution.weight", "PreferredSchedulingTerm.preference"],
+    fields: [
+      "NodeAffinity.preferredDuringSchedulingIgnoredDuringExecution.weight",
+      "PreferredSchedulingTerm.preference",
+    ],
     run: async (t) => {
-      const prefer = (node: string, weight: number) => ({ weight, preference: { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }] } });
-      for (const [heavy = "", light = ""] of [["node-1", "node-2"], ["node-2", "node-1"]]) {
+      const prefer = (node: string, weight: number) => ({
+        weight,
+        preference: { matchExpressions: [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }] },
+      });
+      for (const [heavy = "", light = ""] of [
+        ["node-1", "node-2"],
+        ["node-2", "node-1"],
+      ]) {
         const preferredDuringSchedulingIgnoredDuringExecution = [prefer(light, 1), prefer(heavy, 100)];
-        t.observe(heavy, await place(t, heavy, { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution } } }));
+        t.observe(
+          heavy,
+          await place(t, heavy, { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution } } }),
+        );
       }
     },
   },
@@ -80,7 +99,10 @@ export const scenarios: readonly Scenario[] = [
     fields: ["PodSpec.resources.requests"],
     run: async (t) => {
       const container = (resources: object) => [{ name: "large", image: "web", resources }];
-      t.observe("container", await place(t, "a", { containers: container({ requests: { cpu: "1000", memory: "1000Ti" } }) }));
+      t.observe(
+        "container",
+        await place(t, "a", { containers: container({ requests: { cpu: "1000", memory: "1000Ti" } }) }),
+      );
       t.observe("init container", await place(t, "b", { initContainers: container(tooMuch) }));
       t.observe("extended", await place(t, "c", { containers: container({ limits: { "example.com/card": "1" } }) }));
       t.observe("pod", await place(t, "d", { resources: tooMuch }));
@@ -118,7 +140,10 @@ export const scenarios: readonly Scenario[] = [
       await parkedPod(t, "p", unscheduled);
       await t.sleep(2);
       t.observe("before", [(await t.get("Pod", "p")).status?.conditions, t.events("p")]);
-      await t.api.call("POST", `${t.path("Pod", "p")}/binding`, { metadata: { name: "p" }, target: { name: "node-2" } });
+      await t.api.call("POST", `${t.path("Pod", "p")}/binding`, {
+        metadata: { name: "p" },
+        target: { name: "node-2" },
+      });
       t.observe("node", await nodeOf(t, "p"));
       t.observe("its kubelet", (await t.event("p", "FailedMount")).type);
     },
@@ -160,7 +185,10 @@ export const scenarios: readonly Scenario[] = [
       await t.sleep(3);
       await t.delete("Pod", "holder", { gracePeriodSeconds: 0 });
       const pods = await t.untilAll("Pod", (all) => all.length === 2 && all.some(({ spec }) => spec?.nodeName));
-      t.observe("scheduled", pods.filter(({ spec }) => spec?.nodeName).map(({ metadata }) => metadata.name));
+      t.observe(
+        "scheduled",
+        pods.filter(({ spec }) => spec?.nodeName).map(({ metadata }) => metadata.name),
+      );
     },
   },
   {
@@ -192,7 +220,9 @@ export const scenarios: readonly Scenario[] = [
     alone: true,
     slow: true,
     run: async (t) => {
-      const tolerating = (tolerationSeconds?: number) => ({ tolerations: [{ key: t.namespace, operator: "Exists", effect: "NoExecute", tolerationSeconds }] });
+      const tolerating = (tolerationSeconds?: number) => ({
+        tolerations: [{ key: t.namespace, operator: "Exists", effect: "NoExecute", tolerationSeconds }],
+      });
       const cases = { "at-once": {}, soon: tolerating(3), late: tolerating(1_000), never: tolerating() };
       for (const [name, spec] of Object.entries(cases)) await place(t, name, { ...on("node-2"), ...spec });
       await taintNode(t, "node-2", "NoExecute");

@@ -3,7 +3,8 @@ import type { PodSpec } from "@keelson/api";
 import type { Context } from "../../scenario.ts";
 
 export async function labelNode(t: Context, node: string, value: string): Promise<void> {
-  const set = (to: string | null): Promise<unknown> => t.patch("Node", node, { metadata: { labels: { [t.namespace]: to } } });
+  const set = (to: string | null): Promise<unknown> =>
+    t.patch("Node", node, { metadata: { labels: { [t.namespace]: to } } });
   t.atEnd(() => set(null));
   await set(value);
 }

@@ -20,7 +20,12 @@ function apart(one: PodAffinityTerm): Partial<PodSpec> {
 }
 
 function spread(more: object = {}): Partial<PodSpec> {
-  const constraint = { topologyKey, maxSkew: 1, whenUnsatisfiable: "DoNotSchedule", labelSelector: { matchLabels: web.labels } };
+  const constraint = {
+    topologyKey,
+    maxSkew: 1,
+    whenUnsatisfiable: "DoNotSchedule",
+    labelSelector: { matchLabels: web.labels },
+  };
   return { topologySpreadConstraints: [{ ...constraint, ...more }] };
 }
 
@@ -75,7 +80,12 @@ export const scenarios: readonly Scenario[] = [
       const labels = { peer: t.namespace };
       const named = (name: string) => ({ namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } } });
       await resident(t, "peer", "node-2", labels);
-      const cases = { listed: { namespaces: [t.namespace] }, unlisted: { namespaces: ["other"] }, selected: named(t.namespace), unselected: named("other") };
+      const cases = {
+        listed: { namespaces: [t.namespace] },
+        unlisted: { namespaces: ["other"] },
+        selected: named(t.namespace),
+        unselected: named("other"),
+      };
       for (const [name, more] of Object.entries(cases)) t.observe(name, await place(t, name, near(term(labels, more))));
     },
   },
@@ -86,24 +96,38 @@ export const scenarios: readonly Scenario[] = [
       await resident(t, "old", "node-1", { ...web.labels, version: "v1" });
       await resident(t, "new", "node-2", { ...web.labels, version: "v2" });
       for (const key of ["matchLabelKeys", "mismatchLabelKeys"])
-        t.observe(key, await place(t, key.toLowerCase(), near(term(web.labels, { [key]: ["version"] })), { labels: { version: "v2" } }));
+        t.observe(
+          key,
+          await place(t, key.toLowerCase(), near(term(web.labels, { [key]: ["version"] })), {
+            labels: { version: "v2" },
+          }),
+        );
     },
   },
   ...(["podAffinity", "podAntiAffinity"] as const).map((kind): Scenario => ({
     name: `the heavier preferred ${kind} wins`,
-    fields: ["weight", "podAffinityTerm"].map((name) => `Affinity.${kind}.preferredDuringSchedulingIgnoredDuringExecution.${name}`),
+    fields: ["weight", "podAffinityTerm"].map(
+      (name) => `Affinity.${kind}.preferredDuringSchedulingIgnoredDuringExecution.${name}`,
+    ),
     run: async (t) => {
       await resident(t, "a", "node-1", { app: "a" });
       await resident(t, "b", "node-2", { app: "b" });
       for (const heavy of ["a", "b"]) {
         const terms = ["a", "b"].map((app) => ({ weight: app === heavy ? 100 : 1, podAffinityTerm: term({ app }) }));
-        t.observe(heavy, await place(t, `p-${heavy}`, { affinity: { [kind]: { preferredDuringSchedulingIgnoredDuringExecution: terms } } }));
+        t.observe(
+          heavy,
+          await place(t, `p-${heavy}`, {
+            affinity: { [kind]: { preferredDuringSchedulingIgnoredDuringExecution: terms } },
+          }),
+        );
       }
     },
   })),
   {
     name: "a spread constraint limits the skew between nodes",
-    fields: ["maxSkew", "labelSelector", "whenUnsatisfiable", "topologyKey"].map((name) => `PodSpec.topologySpreadConstraints.${name}`),
+    fields: ["maxSkew", "labelSelector", "whenUnsatisfiable", "topologyKey"].map(
+      (name) => `PodSpec.topologySpreadConstraints.${name}`,
+    ),
     run: async (t) => {
       await resident(t, "a", "node-1");
       const crowding = (more: object) => ({ ...spread({ nodeAffinityPolicy: "Ignore", ...more }), ...on("node-1") });
@@ -121,7 +145,10 @@ export const scenarios: readonly Scenario[] = [
     run: async (t) => {
       await resident(t, "a", "node-1");
       for (const nodeAffinityPolicy of ["Ignore", "Honor"])
-        t.observe(nodeAffinityPolicy, await place(t, nodeAffinityPolicy.toLowerCase(), { ...spread({ nodeAffinityPolicy }), ...on("node-1") }, web));
+        t.observe(
+          nodeAffinityPolicy,
+          await place(t, nodeAffinityPolicy.toLowerCase(), { ...spread({ nodeAffinityPolicy }), ...on("node-1") }, web),
+        );
     },
   },
   {
@@ -138,7 +165,11 @@ export const scenarios: readonly Scenario[] = [
     fields: ["TopologySpreadConstraint.matchLabelKeys"],
     run: async (t) => {
       const version = (value: string) => ({ ...web.labels, version: value });
-      await Promise.all([resident(t, "a", "node-1", version("v1")), resident(t, "b", "node-1", version("v1")), resident(t, "c", "node-2", version("v2"))]);
+      await Promise.all([
+        resident(t, "a", "node-1", version("v1")),
+        resident(t, "b", "node-1", version("v1")),
+        resident(t, "c", "node-2", version("v2")),
+      ]);
       t.observe("node", await place(t, "d", spread({ matchLabelKeys: ["version"] }), { labels: version("v2") }));
     },
   },

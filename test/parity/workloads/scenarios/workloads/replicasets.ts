@@ -1,6 +1,17 @@
 // ReplicaSets and ReplicationControllers: scaling, adoption and release, the choice of pods to delete, and failures.
 import type { Scenario } from "../../scenario.ts";
-import { activePods, containerStatus, labels, limit, lingering, setAllReady, setExited, setReady, template, unscheduled } from "./idle-pods.ts";
+import {
+  activePods,
+  containerStatus,
+  labels,
+  limit,
+  lingering,
+  setAllReady,
+  setExited,
+  setReady,
+  template,
+  unscheduled,
+} from "./idle-pods.ts";
 import { createWorkload, hasActive, hasCondition } from "./workload.ts";
 
 function scenariosOf(kind: "ReplicaSet" | "ReplicationController"): readonly Scenario[] {
@@ -113,12 +124,18 @@ export const scenarios: readonly Scenario[] = [
   })),
   {
     name: "a ReplicaSet selects by expressions, and counts fully labeled pods",
-    fields: ["LabelSelector.matchLabels", ...["key", "operator", "values"].map((name) => `LabelSelector.matchExpressions.${name}`)],
+    fields: [
+      "LabelSelector.matchLabels",
+      ...["key", "operator", "values"].map((name) => `LabelSelector.matchExpressions.${name}`),
+    ],
     run: async (t) => {
       await t.pod("old", unscheduled, { labels: { ...labels, version: "v0" } });
       await t.pod("canary", unscheduled, { labels: { ...labels, version: "canary" } });
       const matchExpressions = [{ key: "version", operator: "NotIn", values: ["canary"] }];
-      const web = await createWorkload(t, "ReplicaSet", { replicas: 2, selector: { matchLabels: labels, matchExpressions } });
+      const web = await createWorkload(t, "ReplicaSet", {
+        replicas: 2,
+        selector: { matchLabels: labels, matchExpressions },
+      });
       await web.observe("adopted");
     },
   },
@@ -173,7 +190,10 @@ export const scenarios: readonly Scenario[] = [
     run: async (t) => {
       const web = await createWorkload(t, "ReplicaSet", { template: template("v1", { serviceAccountName: "late" }) });
       await web.observe("blocked", { until: hasCondition("ReplicaFailure") });
-      t.observe("message", (await t.get("ReplicaSet", "web")).status?.conditions?.[0]?.message?.replace(/"web-\w*"/, "POD"));
+      t.observe(
+        "message",
+        (await t.get("ReplicaSet", "web")).status?.conditions?.[0]?.message?.replace(/"web-\w*"/, "POD"),
+      );
       await t.create({ kind: "ServiceAccount", metadata: { name: "late" } });
       await web.observe("unblocked", { until: hasActive(1) });
     },
@@ -197,7 +217,9 @@ export const scenarios: readonly Scenario[] = [
       const web = await createWorkload(t, "ReplicaSet", { template: template("v1", lingering) });
       await web.settle({ until: ({ status }) => status["readyReplicas"] === 1 });
       await t.delete("Pod", (await activePods(t))[0] ?? "");
-      await web.observe("replaced", { until: ({ status, pods }) => pods.length === 2 && status["readyReplicas"] === 1 });
+      await web.observe("replaced", {
+        until: ({ status, pods }) => pods.length === 2 && status["readyReplicas"] === 1,
+      });
       t.observe("terminatingReplicas", (await t.get("ReplicaSet", "web")).status?.terminatingReplicas ?? null);
     },
   },

@@ -16,7 +16,7 @@ const equalReadingsMax = 120;
 /** Reads until the state has caught up and then stays the same for a second. */
 export async function settle(t: Context, read: () => Promise<Reading>): Promise<unknown> {
   let previous = await read();
-  for (let equal = 0; equal < equalReadingsMax; ) {
+  for (let equal = 0; equal < equalReadingsMax;) {
     await t.sleep(previous.isCaughtUp ? holdSeconds : pollSeconds);
     const next = await read();
     equal = isDeepStrictEqual(next, previous) ? equal + 1 : 0;

@@ -26,7 +26,12 @@ async function observeClaims(t: Context, step: string, count: number): Promise<v
   const read = async () => {
     const claims = await t.list("PersistentVolumeClaim");
     const state = claims.map(({ metadata: { name, ownerReferences = [] } }) =>
-      words(name, ...ownerReferences.map((one) => words("of", one.name, one.controller && "controller", one.blockOwnerDeletion && "blocking"))),
+      words(
+        name,
+        ...ownerReferences.map((one) =>
+          words("of", one.name, one.controller && "controller", one.blockOwnerDeletion && "blocking"),
+        ),
+      ),
     );
     return { state, isCaughtUp: claims.length === count };
   };
@@ -57,7 +62,9 @@ export const scenarios: readonly Scenario[] = [
   ...actions.flatMap((whenDeleted) =>
     actions.map((whenScaled): Scenario => ({
       name: `claims with whenDeleted ${whenDeleted} and whenScaled ${whenScaled}`,
-      fields: ["whenDeleted", "whenScaled"].map((name) => `StatefulSetSpec.persistentVolumeClaimRetentionPolicy.${name}`),
+      fields: ["whenDeleted", "whenScaled"].map(
+        (name) => `StatefulSetSpec.persistentVolumeClaimRetentionPolicy.${name}`,
+      ),
       run: async (t) => {
         const web = await running(t, policy(whenDeleted, whenScaled));
         await observeClaims(t, "created", 2);
@@ -105,7 +112,13 @@ export const scenarios: readonly Scenario[] = [
       await web.settle({ ready: true, until: hasActive(2) });
       const before = await t.list("PersistentVolumeClaim");
       t.observe("claims", before.map(nameOf));
-      t.observe("created", t.events("web").filter(({ message }) => /claim/i.test(message)).map(({ count }) => count));
+      t.observe(
+        "created",
+        t
+          .events("web")
+          .filter(({ message }) => /claim/i.test(message))
+          .map(({ count }) => count),
+      );
     },
   },
   {

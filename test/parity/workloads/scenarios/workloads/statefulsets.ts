@@ -1,12 +1,25 @@
 // StatefulSets: identity, the order of starts and stops, updates, and adoption.
 import type { Context, Scenario } from "../../scenario.ts";
-import { labels, letExit, limit, lingering, setExited, setReady, startsAndStops, template, unscheduled } from "./idle-pods.ts";
+import {
+  labels,
+  letExit,
+  limit,
+  lingering,
+  setExited,
+  setReady,
+  startsAndStops,
+  template,
+  unscheduled,
+} from "./idle-pods.ts";
 import { createWorkload, hasActive, type Workload } from "./workload.ts";
 
 const ready = { ready: true };
 const parallel = { podManagementPolicy: "Parallel" };
 
-async function running(t: Context, spec: { readonly replicas: number } & Readonly<Record<string, unknown>>): Promise<Workload> {
+async function running(
+  t: Context,
+  spec: { readonly replicas: number } & Readonly<Record<string, unknown>>,
+): Promise<Workload> {
   const web = await createWorkload(t, "StatefulSet", spec);
   await web.settle({ ready: true, until: hasActive(spec.replicas) });
   return web;
@@ -38,7 +51,10 @@ export const scenarios: readonly Scenario[] = [
       const { metadata, spec } = await t.until("Pod", "web-0", () => true);
       const { "controller-revision-hash": revision, ...rest } = metadata.labels ?? {};
       t.observe("identity", [spec?.hostname, spec?.subdomain, metadata.generateName, rest]);
-      t.observe("revision's labels", Object.keys((await t.get("ControllerRevision", revision ?? "")).metadata.labels ?? {}).sort());
+      t.observe(
+        "revision's labels",
+        Object.keys((await t.get("ControllerRevision", revision ?? "")).metadata.labels ?? {}).sort(),
+      );
     },
   },
   {
@@ -142,7 +158,11 @@ export const scenarios: readonly Scenario[] = [
     name: "a StatefulSet updates maxUnavailable pods at a time",
     fields: ["RollingUpdateStatefulSetStrategy.maxUnavailable"],
     run: async (t) => {
-      const web = await running(t, { replicas: 4, ...parallel, updateStrategy: { rollingUpdate: { maxUnavailable: 2 } } });
+      const web = await running(t, {
+        replicas: 4,
+        ...parallel,
+        updateStrategy: { rollingUpdate: { maxUnavailable: 2 } },
+      });
       await web.rollOut("v2");
       await web.settle();
       t.observe("updated", (await t.get("StatefulSet", "web")).status?.updatedReplicas);
@@ -256,7 +276,11 @@ export const scenarios: readonly Scenario[] = [
     name: "a parallel StatefulSet updates while a surplus pod is terminating",
     slow: true,
     run: async (t) => {
-      const web = await createWorkload(t, "StatefulSet", { replicas: 2, ...parallel, template: template("v1", lingering) });
+      const web = await createWorkload(t, "StatefulSet", {
+        replicas: 2,
+        ...parallel,
+        template: template("v1", lingering),
+      });
       await Promise.all([t.ready("web-0"), t.ready("web-1")]);
       await web.update({ replicas: 1, template: { metadata: { labels: { version: "v2" } } } });
       await web.observe("terminating", { until: hasActive(0) });

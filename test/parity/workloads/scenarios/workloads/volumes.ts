@@ -7,7 +7,12 @@ export function volumeName(t: Context, name: string): string {
 }
 
 export function claimSpec(t: Context, spec: object = {}): NonNullable<PersistentVolumeClaim["spec"]> {
-  return { storageClassName: t.namespace, accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } }, ...spec };
+  return {
+    storageClassName: t.namespace,
+    accessModes: ["ReadWriteOnce"],
+    resources: { requests: { storage: "1Gi" } },
+    ...spec,
+  };
 }
 
 export function createClaim(t: Context, name: string, spec: object = {}): Promise<PersistentVolumeClaim> {
@@ -17,7 +22,12 @@ export function createClaim(t: Context, name: string, spec: object = {}): Promis
 type VolumeOptions = { readonly node?: string; readonly labels?: object };
 
 /** Creates a local volume, whose directory does not exist, and waits until it has a phase. */
-export async function createVolume(t: Context, name: string, spec: object = {}, { node = "node-1", labels }: VolumeOptions = {}): Promise<void> {
+export async function createVolume(
+  t: Context,
+  name: string,
+  spec: object = {},
+  { node = "node-1", labels }: VolumeOptions = {},
+): Promise<void> {
   const matchExpressions = [{ key: "kubernetes.io/hostname", operator: "In", values: [node] }];
   await t.create({
     kind: "PersistentVolume",
@@ -42,7 +52,12 @@ export function volumeIn(t: Context, name: string, ...phases: readonly string[])
 }
 
 export function createClass(t: Context, fields: object = {}): Promise<unknown> {
-  return t.create({ kind: "StorageClass", metadata: { name: t.namespace }, provisioner: "kubernetes.io/no-provisioner", ...fields });
+  return t.create({
+    kind: "StorageClass",
+    metadata: { name: t.namespace },
+    provisioner: "kubernetes.io/no-provisioner",
+    ...fields,
+  });
 }
 
 /** Waits until the claim is Bound, and returns the short name of its volume. */
@@ -54,7 +69,13 @@ export async function boundTo(t: Context, claim: string): Promise<string | undef
 /** A pod that uses the claims. It never starts, because their directories do not exist. */
 export function using(...claims: readonly string[]): Partial<PodSpec> {
   return {
-    containers: [{ name: "main", image: "keelson.local/web:1", volumeMounts: claims.map((name) => ({ name, mountPath: `/${name}` })) }],
+    containers: [
+      {
+        name: "main",
+        image: "keelson.local/web:1",
+        volumeMounts: claims.map((name) => ({ name, mountPath: `/${name}` })),
+      },
+    ],
     volumes: claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
   };
 }

@@ -30,7 +30,12 @@ export type Workload = {
 
 export const indexKey = "batch.kubernetes.io/job-completion-index";
 
-export async function createWorkload(t: Context, kind: WorkloadKind, spec: object = {}, metadata: ObjectMeta = {}): Promise<Workload> {
+export async function createWorkload(
+  t: Context,
+  kind: WorkloadKind,
+  spec: object = {},
+  metadata: ObjectMeta = {},
+): Promise<Workload> {
   const defaults =
     kind === "Job"
       ? { template: template("v1", { restartPolicy: "Never" }) }
@@ -70,7 +75,9 @@ async function read(t: Context, kind: WorkloadKind, wait: Wait): Promise<Reading
     status: describeStatus(status, revisions),
     pods: pods.map((pod) => describePod(pod, kind)).sort(),
     ...(sets.length === 0 ? {} : { replicaSets: sets.map(describeSet).sort() }),
-    ...(revisions.length === 0 ? {} : { revisions: revisions.map((one) => `${one.revision}: ${versionIn(one)}`).sort() }),
+    ...(revisions.length === 0
+      ? {}
+      : { revisions: revisions.map((one) => `${one.revision}: ${versionIn(one)}`).sort() }),
   };
   const owners = [object, ...sets].map(({ metadata }) => metadata.uid);
   const owned = pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => owners.includes(uid)));
@@ -89,8 +96,14 @@ function countsAgree(kind: WorkloadKind, status: Status, pods: readonly Pod[]): 
   const active = pods.filter(isActive);
   switch (kind) {
     case "Job": {
-      const isCounted = ({ metadata }: Pod): boolean => metadata.finalizers === undefined || status["failedIndexes"] !== undefined;
-      return "ready" in status && counts("active", active) && counts("ready", active.filter(isReady)) && pods.filter(isFinished).every(isCounted);
+      const isCounted = ({ metadata }: Pod): boolean =>
+        metadata.finalizers === undefined || status["failedIndexes"] !== undefined;
+      return (
+        "ready" in status &&
+        counts("active", active) &&
+        counts("ready", active.filter(isReady)) &&
+        pods.filter(isFinished).every(isCounted)
+      );
     }
     case "DaemonSet":
       // The status counts nodes, which can have two pods.
@@ -111,8 +124,12 @@ function describeStatus(status: Status, revisions: readonly ControllerRevision[]
     return `${name}=${revision === undefined ? JSON.stringify(value) : versionIn(revision)}`;
   };
   return [
-    ...Object.entries(fields).map(([name, value]) => text(name, value)).sort(),
-    ...Object.entries(conditionsOf(conditions)).map(([type, value]) => `[${type} ${value}]`).sort(),
+    ...Object.entries(fields)
+      .map(([name, value]) => text(name, value))
+      .sort(),
+    ...Object.entries(conditionsOf(conditions))
+      .map(([type, value]) => `[${type} ${value}]`)
+      .sort(),
   ].join(" ");
 }
 
@@ -140,5 +157,7 @@ function describeSet({ metadata, spec }: ReplicaSet): string {
 }
 
 function versionIn({ data }: ControllerRevision): string | undefined {
-  return (data?.["spec"] as { readonly template?: PodTemplateSpec } | undefined)?.template?.metadata?.labels?.["version"];
+  return (data?.["spec"] as { readonly template?: PodTemplateSpec } | undefined)?.template?.metadata?.labels?.[
+    "version"
+  ];
 }
