@@ -12,3 +12,5 @@ export const batchMs = 20;
 export const rewriteMs = 10 * 60_000;
 /** Interval of the check for new pod sandboxes while a NetworkPolicy exists. A new pod is closed until it is found. */
 export const sandboxPollMs = 50;
+/** A CNI state file that stays empty this long is not being written. */
+export const tornFileMs = 2_000;

@@ -14,6 +14,7 @@ import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
 import { setRoutes, wantedRoutes } from "./machine/routes.ts";
 import { run } from "./machine/run.ts";
 import { Sandboxes } from "./machine/sandboxes.ts";
+import { removeTornFiles } from "./machine/torn-files.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
 import { replaceFile } from "./machine/whole-file.ts";
 import { differs, usedFieldsOfNode, firstAddress, nodeAddress, otherNodes, podCidrOf, type OtherNode } from "./node.ts";
@@ -88,6 +89,7 @@ class PodNetwork implements Service {
   start(): Promise<void> {
     const { scope } = this.#world;
     this.#informers.start(scope);
+    scope.run("repair CNI state", () => this.#repairCniState());
     scope.run("pod network", async () => {
       // Keep the previous routes and rules until the informers have synced; a partial view would break traffic.
       await this.#informers.synced();
@@ -107,6 +109,17 @@ class PodNetwork implements Service {
 
   notReady(): readonly string[] {
     return this.#reconcilers().flatMap(({ problem }) => problem ?? []);
+  }
+
+  async #repairCniState(): Promise<void> {
+    const { disk, scope, telemetry } = this.#world;
+    try {
+      for (const path of await removeTornFiles(disk, scope, this.#config.cniDataDir))
+        telemetry.logger.log("warn", "removed a CNI state file that a power cut left empty", { path });
+    } catch (cause) {
+      if (!(cause instanceof AppError)) throw cause;
+      telemetry.logger.log("warn", "cannot check the CNI state files", { cause });
+    }
   }
 
   #reconcilers(): readonly Reconciler[] {
