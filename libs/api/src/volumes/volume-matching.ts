@@ -67,7 +67,10 @@ export function findVolume(claim: PersistentVolumeClaim, search: VolumeSearch): 
         reaches(volume),
     )
     .toSorted(
-      (a, b) => modesOf(a) - modesOf(b) || compareQuantity(sizeOf(a), sizeOf(b)) || ((a.metadata.name ?? "") < (b.metadata.name ?? "") ? -1 : 1),
+      (a, b) =>
+        modesOf(a) - modesOf(b) ||
+        compareQuantity(sizeOf(a), sizeOf(b)) ||
+        ((a.metadata.name ?? "") < (b.metadata.name ?? "") ? -1 : 1),
     )[0];
 }
 

@@ -12,7 +12,13 @@ const byOther = { apiVersion: "example.com/v1", kind: "Backup", name: "b", uid: 
 const pod = {
   apiVersion: "v1",
   kind: "Pod",
-  metadata: { name: "db-0", namespace: "a", uid: "pod", labels: { app: "db", "statefulset.kubernetes.io/pod-name": "db-0" }, ownerReferences: [bySet] },
+  metadata: {
+    name: "db-0",
+    namespace: "a",
+    uid: "pod",
+    labels: { app: "db", "statefulset.kubernetes.io/pod-name": "db-0" },
+    ownerReferences: [bySet],
+  },
   status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
 };
 

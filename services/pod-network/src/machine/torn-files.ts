@@ -8,12 +8,20 @@ import { tornFileMs } from "../limits.ts";
 import { readFile } from "./whole-file.ts";
 
 /** Removes cached results and address reservations that are empty, and returns their paths. */
-export async function removeTornFiles(disk: Disk, scope: Pick<Scope, "sleep" | "stopped">, cniDataDir: string): Promise<readonly string[]> {
+export async function removeTornFiles(
+  disk: Disk,
+  scope: Pick<Scope, "sleep" | "stopped">,
+  cniDataDir: string,
+): Promise<readonly string[]> {
   const filesIn = async (directory: string, isState: (name: string) => boolean): Promise<readonly string[]> =>
-    (await disk.exists(directory)) ? (await disk.list(directory)).filter(isState).map((name) => `${directory}/${name}`) : [];
+    (await disk.exists(directory))
+      ? (await disk.list(directory)).filter(isState).map((name) => `${directory}/${name}`)
+      : [];
   const emptyAmong = async (paths: readonly string[]): Promise<readonly string[]> => {
     // Some file systems keep the size of a file and lose its contents.
-    const isEmpty = await Promise.all(paths.map(async (path) => (await readFile(disk, path))?.replaceAll("\0", "") === ""));
+    const isEmpty = await Promise.all(
+      paths.map(async (path) => (await readFile(disk, path))?.replaceAll("\0", "") === ""),
+    );
     return paths.filter((_, i) => isEmpty[i]);
   };
   const suspects = await emptyAmong([

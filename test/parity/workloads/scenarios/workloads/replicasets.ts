@@ -220,7 +220,6 @@ export const scenarios: readonly Scenario[] = [
       await web.observe("replaced", {
         until: ({ status, pods }) => pods.length === 2 && status["readyReplicas"] === 1,
       });
-      t.observe("terminatingReplicas", (await t.get("ReplicaSet", "web")).status?.terminatingReplicas ?? null);
     },
   },
 ];

@@ -116,8 +116,7 @@ function countsAgree(kind: WorkloadKind, status: Status, pods: readonly Pod[]): 
 }
 
 function describeStatus(status: Status, revisions: readonly ControllerRevision[]): string {
-  // Upstream 1.34 does not report terminatingReplicas; one scenario observes it.
-  const { conditions, observedGeneration: _generation, terminatingReplicas: _terminating, ...fields } = status;
+  const { conditions, observedGeneration: _generation, ...fields } = status;
   const text = (name: string, value: unknown): string => {
     if (name.endsWith("Time")) return name;
     const revision = revisions.find((one) => nameOf(one) === value);
