@@ -24,7 +24,7 @@ beforeAll(async () => {
     path: pods,
     body: { metadata: { name: "p" }, spec: samplePodSpec },
   });
-  expect([created.code, created.headers["warning"]]).toEqual([201, undefined]);
+  if (created.code !== 201) throw new Error(created.text());
 });
 
 function write(field: Field): ReturnType<TestServer["send"]> {

@@ -2,6 +2,7 @@
 import type { Context, Scenario } from "../../scenario.ts";
 import { unscheduled } from "./idle-pods.ts";
 import { nodeOf, whyPending } from "./placement.ts";
+import { touch } from "./settle.ts";
 import { boundTo, claimSpec, createClaim, createClass, createVolume, using, volumeIn, volumeName } from "./volumes.ts";
 
 const late = { volumeBindingMode: "WaitForFirstConsumer" };
@@ -122,8 +123,7 @@ export const scenarios: readonly Scenario[] = [
       await observeEvent(t, "data", "ProvisioningFailed");
       await t.patch("PersistentVolume", volumeName(t, "disk"), { spec: { claimRef: null } });
       await volumeIn(t, "disk", "Available", "Bound");
-      // Upstream otherwise looks at the claim again only after 15 seconds.
-      await t.patch("PersistentVolumeClaim", "data", { metadata: { labels: { touched: "yes" } } });
+      await touch(t, "PersistentVolumeClaim", "data");
       t.observe("volume", await boundTo(t, "data"));
     },
   },

@@ -1,8 +1,9 @@
 // DaemonSets: the choice of nodes, updates, failed pods, and adoption.
-import type { Pod } from "@keelson/api";
+import type { DaemonSetStatus, Pod } from "@keelson/api";
 import type { Context, Scenario } from "../../scenario.ts";
 import { activePods, labels, setAllReady, setExited, setReady, template, unscheduled } from "./idle-pods.ts";
 import { labelNode, pinnedTo, taintNode } from "./nodes.ts";
+import { touch } from "./settle.ts";
 import { createWorkload, hasActive, type Workload } from "./workload.ts";
 
 const ready = { ready: true };
@@ -17,9 +18,13 @@ function rolling(maxSurge: number | string, maxUnavailable: number | string): ob
   return { updateStrategy: { rollingUpdate: { maxSurge, maxUnavailable } } };
 }
 
-function nodeOf({ spec }: Pod): string | undefined {
+function touchUntil(t: Context, test: (status: Partial<DaemonSetStatus>) => boolean): Promise<unknown> {
+  return t.eventually("the node's change", async () => test((await touch(t, "DaemonSet", "web")).status ?? {}));
+}
+
+function nodeOf({ spec }: Pod): string {
   const [term] = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
-  return term?.matchFields?.[0]?.values?.[0];
+  return term?.matchFields?.[0]?.values?.[0] ?? "";
 }
 
 const limits: readonly (readonly [number | string, number | string])[] = [
@@ -65,6 +70,7 @@ export const scenarios: readonly Scenario[] = [
       await web.observe("labeled", { until: hasActive(1) });
       t.observe("nodes", (await t.list("Pod")).map(nodeOf));
       await labelNode(t, "node-2", "no");
+      await touchUntil(t, ({ desiredNumberScheduled }) => desiredNumberScheduled === 0);
       await web.observe("relabeled", { until: hasActive(0) });
     },
   },
@@ -199,7 +205,8 @@ export const scenarios: readonly Scenario[] = [
     run: async (t) => {
       const web = await running(t);
       await taintNode(t, "node-2", "NoSchedule");
-      await web.observe("tainted", { until: ({ status }) => status["numberMisscheduled"] === 1 });
+      await touchUntil(t, ({ numberMisscheduled }) => numberMisscheduled === 1);
+      await web.observe("tainted");
       await web.rollOut("v2");
       await web.observe("updated", ready);
     },

@@ -3,7 +3,7 @@ import { ApiError } from "../../../../conformance/framework/api.ts";
 import { isReady } from "../../pod-state.ts";
 import type { Context, Scenario } from "../../scenario.ts";
 import { activePods, labels, selector, setExited, setReady, unscheduled } from "./idle-pods.ts";
-import { conditionsOf, eventReasons, settle } from "./settle.ts";
+import { conditionsOf, eventReasons, settle, touch } from "./settle.ts";
 import { createWorkload, hasActive, type WorkloadKind } from "./workload.ts";
 
 function budget(t: Context, spec: object, name = "budget"): Promise<unknown> {
@@ -129,8 +129,11 @@ export const scenarios: readonly Scenario[] = [
         { ownerReferences: [{ ...herd, name: "herd", uid: metadata.uid, controller: true }] },
       );
       await budget(t, { maxUnavailable: 2 });
-      // Upstream learns of a new kind within half a minute.
-      await t.until("PodDisruptionBudget", "budget", ({ status }) => status?.expectedPods);
+      // Upstream learns of a new kind within half a minute, and tries again only when the budget changes.
+      await t.eventually(
+        "the count",
+        async () => (await touch(t, "PodDisruptionBudget", "budget")).status?.expectedPods,
+      );
       await observeBudget(t, "counted");
     },
   },

@@ -1,6 +1,7 @@
 // Waiting until controllers have done all that they will do, in order to observe a state and not a moment.
+import { randomUUID } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
-import type { Context } from "../../scenario.ts";
+import type { Context, ObjectOf } from "../../scenario.ts";
 
 export type Reading = {
   readonly state: unknown;
@@ -45,4 +46,9 @@ export function conditionsOf(conditions: readonly Condition[] = []): Readonly<Re
 
 export function words(...parts: readonly (string | number | false | undefined)[]): string {
   return parts.filter((part) => part !== undefined && part !== false && part !== "").join(" ");
+}
+
+/** Changes an annotation. Upstream's controllers otherwise notice some changes of other objects only much later. */
+export function touch<K extends string>(t: Context, kind: K, name: string): Promise<ObjectOf<K>> {
+  return t.patch(kind, name, { metadata: { annotations: { touched: randomUUID() } } });
 }

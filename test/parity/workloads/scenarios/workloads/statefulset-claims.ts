@@ -1,7 +1,7 @@
 // The claims of StatefulSets: their creation, and their retention when the policy changes.
 import type { Context, Scenario } from "../../scenario.ts";
 import { limit, nameOf, template } from "./idle-pods.ts";
-import { settle, words } from "./settle.ts";
+import { settle, touch, words } from "./settle.ts";
 import { createWorkload, hasActive, type Workload } from "./workload.ts";
 
 const volumeClaimTemplates = [
@@ -137,10 +137,8 @@ export const scenarios: readonly Scenario[] = [
       await t.delete("PersistentVolumeClaim", "data-web-0");
       const { metadata } = await t.get("Pod", "web-0");
       await t.sleep(1);
-      // Upstream does not watch claims, so it needs another reason to reconcile.
-      let touches = 0;
       await t.eventually("a new claim", async () => {
-        await t.patch("Pod", "web-0", { metadata: { annotations: { touch: String(++touches) } } });
+        await touch(t, "Pod", "web-0");
         return (await t.get("PersistentVolumeClaim", "data-web-0")).metadata.deletionTimestamp === undefined;
       });
       t.observe("same pod", (await t.get("Pod", "web-0")).metadata.uid === metadata.uid);

@@ -79,7 +79,9 @@ async function read(t: Context, kind: WorkloadKind, wait: Wait): Promise<Reading
       ? {}
       : { revisions: revisions.map((one) => `${one.revision}: ${versionIn(one)}`).sort() }),
   };
-  const owners = [object, ...sets].map(({ metadata }) => metadata.uid);
+  const owners = [object, ...sets.filter(({ metadata }) => metadata.ownerReferences)].map(
+    ({ metadata }) => metadata.uid,
+  );
   const owned = pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => owners.includes(uid)));
   const isObserved = ({ metadata, status }: { metadata: ObjectMeta; status?: object | undefined }): boolean =>
     metadata.generation === (status as Status | undefined)?.["observedGeneration"];
