@@ -16,8 +16,23 @@ function handToMain(folder, args) {
   // As `keelson up` starts them (libs/supervisor/src/installation.ts).
   const quick = `--import=${join(sources, "libs/supervisor/src/own-modules", `main${ending}`)}`;
   const main = join(sources, folder, `main${ending}`);
+  if (process.env.NOTIFY_SOCKET) replaceProcess(nodeBinary(), [quick, main, ...args], compiledOnce());
   nameLauncher();
   handOver(nodeBinary(), [quick, main, ...args], { env: compiledOnce() });
+}
+
+/**
+ * systemd accepts notifications only from the process that it started, so the program must keep this process's id.
+ * Node before 22.15 has no `process.execve`, hence the C library. Returns only if the call fails.
+ */
+function replaceProcess(command, args, env) {
+  const libc = require("koffi").load(null);
+  // Node marks the standard streams close-on-exec.
+  const [setFlags, noFlags] = [2, 0];
+  for (const stream of [0, 1, 2]) libc.func("int fcntl(int, int, ...)")(stream, setFlags, "int", noFlags);
+  const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+  const execve = libc.func("int execve(const char *, const char **, const char **)");
+  execve(command, [command, ...args, null], [...variables, null]);
 }
 
 /** For `top` and `ps`, which would show this process as `MainThread`. */

@@ -24,7 +24,7 @@ const listener = `use Socket; $| = 1;
 socket(my $s, AF_UNIX, SOCK_DGRAM, 0); bind($s, sockaddr_un($ARGV[0])) || die $!;
 while (defined recv($s, my $text, 4096, 0)) { print "$text\\n" }`;
 
-test.skipIf(!onPath("systemd-notify"))("systemd is told (skipped without systemd-notify)", async () => {
+test("systemd is told", async () => {
   const dataDir = temporaryDirectory("systemd");
   const socket = join(dataDir, "notify");
   const manager = spawn("perl", ["-e", listener, socket], { stdio: ["ignore", "pipe", "inherit"] });

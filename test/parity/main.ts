@@ -1,5 +1,6 @@
 // `npm run parity`: runs every case against etcd and against the store, with one member each and with three, and
 // prints what differs. Exit code 1 when an answer differs without a reason that is listed.
+// `npm run parity -- flags` starts both with every flag: `flags/main.ts`.
 // `npm run parity -- kubectl` compares whole control planes: `kubectl/main.ts`.
 // `npm run parity -- workloads` compares whole clusters with real containers: `workloads/compare.ts`.
 // `npm run parity -- api` compares the API servers field by field: `api/main.ts`.
@@ -9,6 +10,7 @@
 //   --port-base N     first of forty ports  --verbose      list every case
 import { parseArgs } from "node:util";
 import { compareApi } from "./api/main.ts";
+import { compareFlags } from "./flags/main.ts";
 import { allGroups } from "./groups.ts";
 import { findEtcd } from "./servers.ts";
 import { compareKubectl } from "./kubectl/main.ts";
@@ -17,6 +19,7 @@ import { compareWorkloads } from "./workloads/compare.ts";
 import { printFields } from "./workloads/fields/main.ts";
 
 if (process.argv[2] === "api") process.exit(await compareApi(process.argv.slice(3)));
+if (process.argv[2] === "flags") process.exit(await compareFlags(process.argv.slice(3)));
 if (process.argv[2] === "kubectl") process.exit(await compareKubectl(process.argv.slice(3)));
 if (process.argv[2] === "workloads") process.exit(await compareWorkloads(process.argv.slice(3)));
 if (process.argv[2] === "fields") process.exit(await printFields(process.argv.slice(3)));

@@ -64,6 +64,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
       "protobufjs/light.js",
       "bcrypt",
       "jose",
+      "koffi",
       "lmdb",
       "nats",
       /^@opentelemetry\//,

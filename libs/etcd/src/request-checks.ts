@@ -24,7 +24,7 @@ export function checkRangeStream(request: etcdserverpb.RangeRequest): Checked {
   const problem = checkRange(request);
   if (problem !== undefined) return problem;
   const { NONE, ASCEND } = etcdserverpb.SortOrder;
-  // A target without an order asks for no sorting.
+  // As in etcd, a target without an order is accepted. It sorts in ascending order.
   const inKeyOrder =
     request.sortOrder === NONE || (request.sortOrder === ASCEND && request.sortTarget === etcdserverpb.SortTarget.KEY);
   if (!inKeyOrder) return etcdErrors.streamSortOrder;

@@ -57,6 +57,11 @@ export interface OrderedStorage {
   flush(when?: FlushTime): Promise<void>;
   /** Bytes occupied on disk and bytes of it in use. */
   size(): { readonly totalBytes: number; readonly usedBytes: number };
+  /**
+   * Returns unused space to the file system, while reads and writes continue. Rejects with AppError
+   * `storage.defragment-failed`, which leaves the storage as it was. Absent where there is never unused space.
+   */
+  defragment?(): Promise<void>;
   /** Removes every entry of every table (a snapshot is about to be installed). Only inside `write`. */
   clear(): void;
   close(): Promise<void>;

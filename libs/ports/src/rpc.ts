@@ -144,9 +144,9 @@ export interface ServerTls extends TlsMaterial {
   readonly requireClientCertificate: boolean;
   /** Revoked certificates: serial numbers in upper-case hex without leading zeros. */
   readonly revoked?: ReadonlySet<string> | undefined;
-  /** Client certificates must have this common name, or be valid for this hostname. */
-  readonly allowedCommonName?: string | undefined;
-  readonly allowedHostname?: string | undefined;
+  /** Client certificates must have one of these common names, or be valid for one of these hosts. */
+  readonly allowedCommonNames?: readonly string[] | undefined;
+  readonly allowedHostnames?: readonly string[] | undefined;
   /** Cipher suites of TLS 1.2 by OpenSSL's names, joined by colons; absent: the platform's. */
   readonly ciphers?: string | undefined;
   /** Default: TLSv1.2 and TLSv1.3. */

@@ -34,6 +34,8 @@ export interface Gauge {
 
 export interface Histogram {
   record(value: number, labels?: Readonly<Record<string, string>>): void;
+  /** Exposes a series with no observations, so that a rate covers its first one. */
+  declare?(labels?: Readonly<Record<string, string>>): void;
 }
 
 export interface Metrics {

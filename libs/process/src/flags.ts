@@ -5,11 +5,20 @@ import { parseDuration } from "@keelson/base";
 
 type Common = { readonly help: string; readonly env?: string; readonly deprecated?: string };
 
+type IntegerFlag = {
+  readonly kind: "int";
+  readonly default: number;
+  readonly min?: number;
+  readonly max?: number;
+  /** A value outside the bounds is replaced by the nearest bound, with a warning, instead of being rejected. */
+  readonly clamp?: boolean;
+};
+
 export type Flag =
   | (Common & { readonly kind: "string"; readonly default: string | undefined; readonly oneOf?: readonly string[] })
   | (Common & { readonly kind: "list"; readonly default: readonly string[] })
   | (Common & { readonly kind: "bool"; readonly default: boolean })
-  | (Common & { readonly kind: "int"; readonly default: number; readonly min?: number; readonly max?: number })
+  | (Common & IntegerFlag)
   /** Milliseconds; a bare number is read in `unit`. */
   | (Common & { readonly kind: "duration"; readonly default: number; readonly unit?: "ms" | "s" });
 
@@ -60,13 +69,15 @@ export function parseFlags<const Spec extends FlagSpec>(spec: Spec, sources: Fla
     const fromEnvironment = sources.env?.[environmentName(name, spec[name], sources.envPrefix)];
     if (fromEnvironment !== undefined) raw.set(name, fromEnvironment);
   }
-  const positional = readArguments(spec, sources.argv, raw, problems);
+  const fromArguments = new Map<string, string>();
+  const positional = readArguments(spec, sources.argv, fromArguments, problems);
+  for (const [name, value] of fromArguments) raw.set(name, value);
   const values: Record<string, unknown> = Object.create(null) as Record<string, unknown>;
   for (const [name, flag] of Object.entries(spec)) {
     const text = raw.get(name);
     if (text !== undefined && flag.deprecated !== undefined)
       warnings.push(`--${name} is deprecated: ${flag.deprecated}`);
-    values[name] = text === undefined ? flag.default : readValue(name, flag, text, problems);
+    values[name] = text === undefined ? flag.default : readValue(name, flag, text, { problems, warnings });
   }
   if (problems.length > 0) return { ok: false, problems };
   return { ok: true, values: values as FlagValues<Spec>, positional, given: new Set(raw.keys()), warnings };
@@ -136,7 +147,10 @@ function join(flag: Flag, before: string | undefined, value: string): string {
   return flag.kind === "list" && before !== undefined ? `${before},${value}` : value;
 }
 
-function readValue(name: string, flag: Flag, text: string, problems: string[]): unknown {
+type Findings = { readonly problems: string[]; readonly warnings: string[] };
+
+function readValue(name: string, flag: Flag, text: string, findings: Findings): unknown {
+  const { problems } = findings;
   switch (flag.kind) {
     case "string":
       if (flag.oneOf !== undefined && !flag.oneOf.includes(text)) {
@@ -152,9 +166,10 @@ function readValue(name: string, flag: Flag, text: string, problems: string[]): 
       if (!/^(true|false|1|0|t|f)$/i.test(text)) problems.push(`--${name} must be true or false, not "${text}"`);
       return /^(true|1|t)$/i.test(text);
     case "int":
-      return readInteger(name, flag, text, problems);
+      return readInteger(name, flag, text, findings);
     case "duration": {
-      const bare = /^\d+$/.test(text) ? Number(text) * (flag.unit === "s" ? 1000 : 1) : undefined;
+      const count = parseInteger(text);
+      const bare = count >= 0 ? count * (flag.unit === "s" ? 1000 : 1) : undefined;
       const ms = flag.unit === undefined ? parseDuration(text) : (bare ?? parseDuration(text));
       if (ms === undefined) problems.push(`--${name} must be a duration such as 500ms or 1m30s, not "${text}"`);
       return ms ?? flag.default;
@@ -162,15 +177,22 @@ function readValue(name: string, flag: Flag, text: string, problems: string[]): 
   }
 }
 
-function readInteger(
-  name: string,
-  flag: { readonly default: number; readonly min?: number; readonly max?: number },
-  text: string,
-  problems: string[],
-): number {
-  const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN;
+/** Go's integer syntax: a sign, a base prefix and underscores between digits. A leading zero alone is decimal. */
+function parseInteger(text: string): number {
+  const [, sign, digits] = /^([+-]?)(\d+(?:_\d+)*|0[xob](?:_?[\da-f])+)$/i.exec(text) ?? [];
+  const magnitude = Number(digits?.replaceAll("_", ""));
+  return sign === "-" ? 0 - magnitude : magnitude;
+}
+
+function readInteger(name: string, flag: IntegerFlag, text: string, { problems, warnings }: Findings): number {
+  const value = parseInteger(text);
   const { min = Number.MIN_SAFE_INTEGER, max = Number.MAX_SAFE_INTEGER } = flag;
-  if (Number.isSafeInteger(value) && value >= min && value <= max) return value;
+  if (value >= min && value <= max) return value;
+  if (flag.clamp === true && !Number.isNaN(value)) {
+    const nearest = value < min ? min : max;
+    warnings.push(`--${name}=${text} is ${value < min ? "below the minimum" : "above the maximum"}; using ${nearest}`);
+    return nearest;
+  }
   const bounds = flag.min === undefined && flag.max === undefined ? "" : ` from ${min} to ${max}`;
   problems.push(`--${name} must be a whole number${bounds}, not "${text}"`);
   return flag.default;

@@ -89,6 +89,8 @@ export interface RaftGroupConfig {
   };
   /** As leader, reject membership changes that would lose quorum. Default true. */
   readonly strictReconfigCheck?: boolean;
+  /** As leader, reject a learner beyond this number. Default 1. */
+  readonly maxLearners?: number;
   /** As a learner, request promotion as soon as it has caught up. Default false. */
   readonly autoPromote?: boolean;
   /** Heartbeat interval; default 50. */

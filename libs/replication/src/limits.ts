@@ -67,7 +67,7 @@ export const walBufferBytesMax = 1 << 20;
 export const zeroFillBytes = 1 << 20;
 /** Delay before this member publishes its name and URLs again. */
 export const announceRetryMs = 500;
-/** The maximum number of learners in a group. */
+/** The default maximum number of learners in a group. */
 export const learnersMax = 1;
 /** After this many election timeouts without a leader, a member asks its peers whether it was removed. */
 export const leaderlessTimeoutsMax = 4;

@@ -4,7 +4,6 @@ import { AppError, type Init } from "@keelson/base";
 import { type ConfChange, type ConfState, confOf } from "@keelson/raft";
 import { raftpb } from "@keelson/wire";
 import type { Member, MemberChange, MemberChangeRefusal, MemberId } from "./member.ts";
-import { learnersMax } from "./limits.ts";
 import { decodeProposal } from "./proposals.ts";
 
 const { MemberChangeKind } = raftpb;
@@ -124,9 +123,7 @@ export function memberChangeProblem(members: readonly Member[], change: MemberCh
   const member = members.find((m) => m.id === id);
   if (change.kind === "add") {
     if (member !== undefined) return "member-exists";
-    if (urlsTaken(members, id, change.member.peerUrls)) return "peer-url-taken";
-    const learners = members.filter((m) => m.isLearner).length;
-    return change.member.isLearner && learners >= learnersMax ? "too-many-learners" : undefined;
+    return urlsTaken(members, id, change.member.peerUrls) ? "peer-url-taken" : undefined;
   }
   if (member === undefined) return "member-unknown";
   if (change.kind === "replace") return replaceProblem(members, change);
@@ -135,6 +132,12 @@ export function memberChangeProblem(members: readonly Member[], change: MemberCh
   if (change.kind === "update" && change.peerUrls !== undefined && urlsTaken(members, id, change.peerUrls))
     return "peer-url-taken";
   return undefined;
+}
+
+/** Only the leader checks the limit: it is a flag, so members may differ, but all must apply the same changes. */
+export function learnerLimitProblem(members: readonly Member[], change: MemberChange, learnersMax: number): MemberChangeRefusal | undefined {
+  if (change.kind !== "add" || !change.member.isLearner) return undefined;
+  return members.filter((m) => m.isLearner).length >= learnersMax ? "too-many-learners" : undefined;
 }
 
 function replaceProblem(
@@ -178,8 +181,11 @@ export function strictProblem(
     const here = voters.filter((m) => facts.hears(m.id)).length + (change.kind === "promote" ? 1 : 0);
     return voters.length === 1 || here >= quorumOf(voters.length + 1) ? undefined : "unhealthy";
   }
-  // As in etcd, no learner is added while a voter is down.
-  if (change.kind === "add") return voters.every((m) => facts.hears(m.id)) ? undefined : "unhealthy";
+  if (change.kind === "add") {
+    // As in etcd, a learner needs as many active voters as a new voter would.
+    const here = voters.filter((m) => facts.hears(m.id)).length;
+    return voters.length === 1 || here >= quorumOf(voters.length + 1) ? undefined : "unhealthy";
+  }
   if (change.kind === "replace") {
     // Both voter sets need an active quorum now. The new member counts only if it is already an active learner.
     const heard = (all: readonly Member[]): boolean =>

@@ -352,10 +352,8 @@ export class RaftMember {
     let result;
     if (proposal.kind === "membership") {
       const change = decodeMemberChange(proposal.payload);
-      const verdict = validateMemberChange(this.raft, this.#members, {
-        change,
-        strict: this.#parts.options.config.strictReconfigCheck ?? true,
-      });
+      const { strictReconfigCheck: strict = true, maxLearners } = this.#parts.options.config;
+      const verdict = validateMemberChange(this.raft, this.#members, { change, strict, maxLearners });
       if (verdict.kind === "refuse") return refuse(verdict.why);
       if (verdict.kind === "later") return { sequence, outcome: "not-leader", why: "" };
       const data = encodeProposal(mark, sequence, proposal.payload);

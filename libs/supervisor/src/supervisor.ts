@@ -132,7 +132,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
 
 /** Errors that a restart does not fix. It is retried a few times, since a lock may belong to a process that is exiting. */
 const permanentFailure =
-  /\((store\.(newer-data|foreign-data|other-format)|storage\.damaged|raft\.state-mismatch|dir\.(locked|unusable)|disk\.full)\)$/;
+  /\((store\.(newer-data|foreign-data|bad-initial-cluster|other-format)|storage\.damaged|raft\.state-mismatch|dir\.(locked|unusable)|disk\.full)\)$/;
 const startsBeforeGivingUp = 3;
 
 function refusesData({ lastExit = "", restarts }: ProcessState): boolean {

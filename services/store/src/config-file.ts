@@ -1,23 +1,24 @@
 // Reads etcd's configuration file into settings by flag name.
-import { parseFlags } from "@keelson/process";
+import { type FlagSpec, parseFlags } from "@keelson/process";
 import { storeFlags } from "./flags.ts";
 
 /** Reads a configuration file into a plain value. Throws an error that is fit to show to the user. */
 export type LoadFile = (path: string) => unknown;
 
+type Reading = { readonly flags: FlagSpec; readonly problems: string[]; readonly warnings: string[] };
+
 /** Settings by flag name from the file that `--config-file` names, if it does. */
 export function readConfigFile(
   argv: readonly string[],
   env: Readonly<Record<string, string>>,
-  loadFile: LoadFile,
-  problems: string[],
+  { loadFile, ...reading }: Reading & { readonly loadFile: LoadFile },
 ): Record<string, string> {
   const path = configFileOf(argv, env);
   if (path === undefined) return {};
   try {
-    return flatten(loadFile(path), problems);
+    return flatten(loadFile(path), reading);
   } catch (error) {
-    problems.push(`cannot read --config-file ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    reading.problems.push(`cannot read --config-file ${path}: ${error instanceof Error ? error.message : String(error)}`);
     return {};
   }
 }
@@ -35,44 +36,57 @@ function onlyConfigFile(argv: readonly string[]): string[] {
   return at < 0 ? [] : argv.slice(at, at + 2).filter((_argument, i) => i === 0 || !(argv[at] as string).includes("="));
 }
 
-/** etcd's file groups the TLS settings, some under shorter names. All other settings use their flag names. */
-const groups: Readonly<Record<string, string>> = {
-  "client-transport-security": "",
-  "peer-transport-security": "peer-",
-};
+/** The groups of etcd's file, with the prefix that turns their keys into flag names. */
+const groups: ReadonlyMap<string, string> = new Map([
+  ["client-transport-security", ""],
+  ["peer-transport-security", "peer-"],
+  ["socket-options", "socket-"],
+  ["discovery-config", "discovery-"],
+  ["discovery-secure", "discovery-"],
+  ["discovery-auth", "discovery-"],
+]);
 
-function flatten(value: unknown, problems: string[]): Record<string, string> {
+/** Keys within groups whose flag has another name. */
+const renamed: ReadonlyMap<string, string> = new Map([
+  ["allowed-cn", "client-cert-allowed-cn"],
+  ["allowed-hostname", "client-cert-allowed-hostname"],
+  ["crl-file", "client-crl-file"],
+  ["skip-client-san-verification", "peer-skip-client-san-verification"],
+  ["peer-allowed-cn", "peer-cert-allowed-cn"],
+  ["peer-allowed-hostname", "peer-cert-allowed-hostname"],
+  ["peer-client-crl-file", "peer-crl-file"],
+  ["discovery-username", "discovery-user"],
+]);
+
+function flatten(file: unknown, { flags, problems, warnings }: Reading): Record<string, string> {
   const settings: Record<string, string> = {};
-  if (typeof value !== "object" || value === null || Array.isArray(value)) {
-    problems.push("the configuration file must hold a map of settings");
-    return settings;
-  }
-  for (const [name, item] of Object.entries(value)) {
-    const prefix = groups[name];
-    if (prefix === undefined) {
-      if (item !== null && item !== "") settings[name] = scalar(item);
-    } else if (typeof item === "object" && item !== null) {
-      for (const [inner, setting] of Object.entries(item)) {
-        if (setting !== null && setting !== "") settings[settingName(prefix, inner)] = scalar(setting);
-      }
+  const visit = (map: object, group: string | undefined): void => {
+    for (const [key, value] of Object.entries(map) as [string, unknown][]) {
+      if (value === null || value === "") continue;
+      const joined = `${groups.get(group ?? "") ?? ""}${key}`;
+      const name = group === undefined ? joined : (renamed.get(joined) ?? joined);
+      const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
+      if (groups.has(name) && isMap(value)) visit(value, name);
+      else if (flag !== undefined) settings[name] = flagText(flag, value);
+      // etcd skips every unknown key. A misspelt TLS setting would leave a port open, so that is an error here.
+      else if (group?.endsWith("-security") === true) problems.push(`unknown setting in ${group}: ${key}`);
+      else warnings.push(`${name} in the configuration file has no effect: there is no such setting`);
     }
-  }
+  };
+  if (isMap(file)) visit(file, undefined);
+  else if (file !== null && file !== undefined) problems.push("the configuration file must hold a map of settings");
   return settings;
 }
 
-function settingName(prefix: string, inner: string): string {
-  switch (inner) {
-    case "allowed-cn":
-    case "allowed-hostname":
-      return `${prefix === "" ? "client-" : prefix}cert-${inner}`;
-    case "client-crl-file":
-    case "crl-file":
-      return `${prefix === "" ? "client-" : prefix}crl-file`;
-    default:
-      return `${prefix}${inner}`;
-  }
+function isMap(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function scalar(value: unknown): string {
-  return Array.isArray(value) ? value.map(String).join(",") : String(value);
+/** A value as it is written on the command line. etcd's file is YAML 1.1, and gives durations in nanoseconds. */
+function flagText(flag: FlagSpec[string], value: unknown): string {
+  if (Array.isArray(value)) return value.map(String).join(",");
+  if (flag.kind === "duration" && flag.unit === undefined && typeof value === "number") return `${value}ns`;
+  const text = String(value);
+  if (flag.kind !== "bool") return text;
+  return /^(y|yes|on)$/i.test(text) ? "true" : /^(n|no|off)$/i.test(text) ? "false" : text;
 }

@@ -1,6 +1,7 @@
 // Proves that etcd's flags, variables and configuration file are read as etcd reads them, and that everything
 // wrong is named at once.
 import { describe, expect, it } from "vitest";
+import { withInitialMembers } from "./bootstrap/initial-members.ts";
 import { parseStoreConfig, type StoreConfig } from "./config.ts";
 
 function config(...argv: string[]): StoreConfig {
@@ -38,7 +39,7 @@ describe("defaults", () => {
 
 it("takes the usual cost for passwords in place of one out of range, and says so", () => {
   expect(config("--bcrypt-cost=12").bcryptCost).toBe(12);
-  for (const cost of [0, 3, 17]) {
+  for (const cost of [0, 3, 32]) {
     expect(parseStoreConfig([`--bcrypt-cost=${cost}`], {})).toMatchObject({
       config: { bcryptCost: 10 },
       warnings: ["--bcrypt-cost must be from 4 to 16; using 10"],
@@ -58,16 +59,19 @@ describe("members", () => {
     expect(member.advertisePeerUrls).toEqual(["http://127.0.0.1:2", "http://127.0.0.1:3"]);
   });
 
-  it("must contain this one, with the URLs it advertises, and no URL twice", () => {
-    expect(problems("--name", "c", "--initial-cluster", cluster)).toEqual([
-      "--name c is not in --initial-cluster (a, b)",
-    ]);
-    expect(
-      problems("--name=a", "--initial-cluster", cluster, "--initial-advertise-peer-urls=http://127.0.0.1:9"),
-    ).toEqual(["--initial-cluster has a=http://127.0.0.1:1 but --initial-advertise-peer-urls is http://127.0.0.1:9"]);
-    expect(problems("--name=a", "--initial-cluster", "a=http://h:1,b=http://h:1")).toEqual([
+  it("must contain this one, with the URLs it advertises, and no URL twice, but only at the first start", async () => {
+    const addresses = async (host: string) => [host === "localhost" ? "127.0.0.1" : host];
+    const world = { names: { addresses } } as unknown as Parameters<typeof withInitialMembers>[0];
+    const first = (...argv: string[]) => withInitialMembers(world, config(...argv));
+    await expect(first("--name=c", "--initial-cluster", cluster)).rejects.toThrow("--name c is not in --initial-cluster (a, b)");
+    const advertising = (url: string) => first("--name=a", "--initial-cluster", cluster, "--initial-advertise-peer-urls", url);
+    await expect(advertising("http://127.0.0.1:9")).rejects.toThrow(
+      "--initial-cluster has a=http://127.0.0.1:1 but --initial-advertise-peer-urls is http://127.0.0.1:9",
+    );
+    expect((await advertising("http://localhost:1")).advertisePeerUrls).toEqual(["http://127.0.0.1:1"]);
+    await expect(first("--name=a", "--initial-cluster", "a=http://h:1,b=http://h:1")).rejects.toThrow(
       "--initial-cluster: http://h:1 is given twice (a, b)",
-    ]);
+    );
   });
 });
 
@@ -137,18 +141,38 @@ describe("sources", () => {
     const result = parseStoreConfig(["--logger=zap", "--enable-v2"], {});
     expect(result).toMatchObject({ ok: true });
     expect(result.ok && result.warnings).toEqual([
-      "--logger is deprecated: it has no effect here: logs are JSON lines on stderr",
-      "--enable-v2 is deprecated: it has no effect here: there is no v2 API",
+      "--logger has no effect: logs are JSON lines on stderr",
+      "--enable-v2 has no effect: there is no v2 API",
     ]);
   });
 
   it("refuse with a sentence what would surprise, and take the same flags with values that ask for nothing", () => {
-    expect(problems("--proxy=on", "--discovery=https://d.test/x", "--unsafe-no-fsync")).toEqual([
-      "--discovery is not supported: there is no discovery service: list the members with --initial-cluster or --discovery-srv",
+    expect(problems("--proxy=on", "--discovery=https://d.test/x")).toEqual([
+      "--discovery is not supported: there is no v2 discovery: use --initial-cluster, --discovery-srv or --discovery-endpoints",
       "--proxy is not supported: there is no v2 proxy",
-      "--unsafe-no-fsync is not supported: acknowledged writes are always synced to disk",
     ]);
     expect(problems("--proxy=off", "--unsafe-no-fsync=false", "--discovery=")).toEqual([]);
+  });
+
+  it("let the command line replace a list from the environment, and skip empty variables", () => {
+    const env = { ETCD_LISTEN_CLIENT_URLS: "http://0.0.0.0:1", ETCD_MAX_TXN_OPS: "", ETCD_LOG_LEVEL: "debug" };
+    expect(parseStoreConfig(["--listen-client-urls=http://127.0.0.1:2"], env)).toMatchObject({
+      config: { listenClientUrls: [{ address: "127.0.0.1:2" }], maxTxnOps: 128 },
+      logLevel: "debug",
+    });
+  });
+
+  it("read zero as etcd does, Go's integers, and durations in a file as nanoseconds", () => {
+    expect(config("--watch-progress-notify-interval=0", "--snapshot-count=0", "--max-txn-ops=0x1_0")).toMatchObject({
+      progressNotifyMs: 600_000,
+      snapshotCount: 10_000,
+      maxTxnOps: 16,
+    });
+    const file = { "watch-progress-notify-interval": 5e9, "auto-promote": "yes", typo: 1 };
+    expect(parseStoreConfig(["--config-file=f"], {}, () => file)).toMatchObject({
+      config: { progressNotifyMs: 5_000, autoPromote: true },
+      warnings: ["typo in the configuration file has no effect: there is no such setting"],
+    });
   });
 
   it("take a setting by its older name, too", () => {
@@ -171,7 +195,7 @@ describe("sources", () => {
       ...["distributed-tracing-sampling-rate", "distributed-tracing-service-name"],
     ];
     const switches = ["discovery-insecure-transport", "discovery-insecure-skip-tls-verify"];
-    expect(problems(...strings.map((name) => `--${name}=1`), ...switches.map((name) => `--${name}`))).toEqual([]);
+    expect(problems(...strings.map((name) => `--${name}=${name.endsWith("timeout") ? "1s" : 1}`), ...switches.map((name) => `--${name}`))).toEqual([]);
   });
 
   it("call other members with a certificate of its own, if there is one", () => {
@@ -239,7 +263,7 @@ describe("sources", () => {
       config: {
         heartbeatMs: 100,
         clientTls: undefined,
-        peerTls: { allowedCommonName: "peer", requireClientCertificate: true },
+        peerTls: { allowedCommonNames: ["peer"], requireClientCertificate: true },
         autoCompaction: { mode: "periodic", retentionMs: 3_600_000 },
       },
     });
@@ -260,7 +284,7 @@ describe("auto-compaction", () => {
       mode: "revision",
       revisions: 1000,
     });
-    expect(problems("--auto-compaction-mode=revision", "--auto-compaction-retention=1h")).toHaveLength(1);
+    expect(config("--auto-compaction-mode=revision", "--auto-compaction-retention=1h").autoCompaction).toBeUndefined();
   });
 });
 
@@ -273,7 +297,7 @@ describe("TLS", () => {
       `--cipher-suites=${suites}`,
       "--tls-min-version=TLS1.3",
       "--client-crl-file=crl",
-      "--client-cert-allowed-hostname=h",
+      "--client-cert-allowed-hostname=h,i",
     ];
     expect(config(...files, ...flags).clientTls).toEqual({
       certFile: "c",
@@ -281,17 +305,17 @@ describe("TLS", () => {
       caFile: "ca",
       requireClientCertificate: true,
       revocationFile: "crl",
-      allowedCommonName: undefined,
-      allowedHostname: "h",
+      allowedCommonNames: undefined,
+      allowedHostnames: ["h", "i"],
       ciphers: "ECDHE-RSA-AES128-GCM-SHA256:ECDHE-ECDSA-CHACHA20-POLY1305",
       minVersion: "TLSv1.3",
       maxVersion: "TLSv1.3",
     });
   });
 
-  it("refuses weak suites, crossed versions, and names without a CA", () => {
-    expect(problems("--cipher-suites=TLS_RSA_WITH_AES_128_CBC_SHA", ...files)).toEqual([
-      "--cipher-suites: TLS_RSA_WITH_AES_128_CBC_SHA is not the Go name of a suite with authenticated encryption",
+  it("refuses unknown suites, crossed versions, and names without a CA", () => {
+    expect(problems("--cipher-suites=AES128-SHA", ...files)).toEqual([
+      "--cipher-suites: AES128-SHA is not the Go name of a cipher suite",
     ]);
     expect(problems("--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2", ...files)).toEqual([
       "--tls-min-version must not be above --tls-max-version",

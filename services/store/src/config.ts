@@ -4,13 +4,13 @@ import type { HistoryIndexKind } from "@keelson/mvcc";
 import { parseDuration } from "@keelson/base";
 import { bcryptCosts } from "@keelson/ports";
 import { flagsHelp, parseFlags, type FlagSpec, type FlagValues, type TlsFiles } from "@keelson/process";
+import { type BootstrapConfig, bootstrapConfig } from "./bootstrap/bootstrap-config.ts";
 import { type LoadFile, readConfigFile } from "./config-file.ts";
 import { storeFlags } from "./flags.ts";
-import { findRefusals, ignoredFlags, refusedFlags } from "./unsupported-flags.ts";
+import { findIgnored, findRefusals, ignoredFlags, refusedFlags, withoutObsoleteFlags } from "./unsupported-flags.ts";
 import type { WebRules } from "./gateway/web-guard.ts";
-import type { SrvDiscovery } from "./srv-discovery.ts";
-import { asClient, requireTls, tlsFiles } from "./tls-config.ts";
-import { parseInitialCluster, parseUrls, type ClusterEntry, type StoreUrl } from "./urls.ts";
+import { asClient, requireTls, tlsFiles, tlsWarnings } from "./tls-config.ts";
+import { parseUrls, type StoreUrl } from "./urls.ts";
 
 export type AutoCompaction =
   | { readonly mode: "periodic"; readonly retentionMs: number; readonly historyBytesMax: number | undefined }
@@ -35,7 +35,7 @@ export type EventLogConfig = {
   readonly isCaptured?: boolean;
 };
 
-export type StoreConfig = {
+export type StoreConfig = BootstrapConfig & {
   readonly name: string;
   readonly dataDir: string;
   readonly walDir: string;
@@ -44,20 +44,16 @@ export type StoreConfig = {
   readonly listenHttpUrls: readonly StoreUrl[];
   readonly advertiseClientUrls: readonly string[];
   readonly listenPeerUrls: readonly StoreUrl[];
-  readonly advertisePeerUrls: readonly string[];
   /** True when the peer URLs were given explicitly, not derived from other flags. */
   readonly tellsPeerUrls: boolean;
   readonly peerAddressesFile: string | undefined;
-  readonly initialCluster: readonly ClusterEntry[];
-  /** When set, the initial members come from DNS, and `initialCluster` holds only this member. */
-  readonly discovery: SrvDiscovery | undefined;
   readonly initialClusterState: "new" | "existing";
   /** Start a single-member cluster from the existing data. */
   readonly forceNewCluster: boolean;
   readonly strictReconfigCheck: boolean;
+  readonly maxLearners: number;
   /** A learner requests its own promotion. */
   readonly autoPromote: boolean;
-  readonly token: string;
   readonly heartbeatMs: number;
   readonly electionMs: number;
   /** Undefined: keep the data directory's index. */
@@ -91,10 +87,12 @@ export type StoreConfig = {
 };
 
 export type StoreConfigResult =
-  | { readonly ok: true; readonly config: StoreConfig; readonly warnings: readonly string[] }
+  | { readonly ok: true; readonly config: StoreConfig; readonly warnings: readonly string[]; readonly logLevel: string | undefined }
   | { readonly ok: false; readonly problems: readonly string[] };
 
-const allFlags = { ...refusedFlags, ...ignoredFlags, ...storeFlags } as const;
+/** All programs share --log-level on the command line. The store also reads it from etcd's variable and file. */
+const logLevelFlag = { kind: "string", default: undefined, help: "" } as const;
+const allFlags = { ...refusedFlags, ...ignoredFlags, ...storeFlags, "log-level": logLevelFlag } as const;
 type Values = FlagValues<typeof storeFlags>;
 
 const defaultQuotaBytes = 2 * 1024 ** 3;
@@ -111,43 +109,56 @@ export function parseStoreConfig(
   env: Readonly<Record<string, string>>,
   loadFile: LoadFile = () => ({}),
 ): StoreConfigResult {
-  const problems: string[] = [];
-  const file = readConfigFile(argv, env, loadFile, problems);
-  const parsed = parseFlags(allFlags, { argv, env, envPrefix: "ETCD", file });
+  const findings: Findings = { problems: [], warnings: [] };
+  const { problems, warnings } = findings;
+  // As in etcd, an empty variable counts as unset.
+  const variables = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ""));
+  const file = readConfigFile(argv, variables, { loadFile, flags: allFlags, ...findings });
+  const sources = { argv: withoutObsoleteFlags(argv, warnings), env: variables, envPrefix: "ETCD", file };
+  const parsed = parseFlags(allFlags, sources);
   if (!parsed.ok) return { ok: false, problems: [...problems, ...parsed.problems] };
   problems.push(...findRefusals(parsed.values as unknown as Parameters<typeof findRefusals>[0], parsed.given));
   if (parsed.positional.length > 0) problems.push(`unexpected argument: ${parsed.positional.join(" ")}`);
-  const values = withoutEmpty(parsed.values as unknown as Values);
-  const config = build(values, parsed.given, problems);
-  const warnings = [...parsed.warnings];
-  // etcd also starts with an invalid cost.
-  if (!isBcryptCost(values["bcrypt-cost"]))
-    warnings.push(`--bcrypt-cost must be from ${bcryptCosts.min} to ${bcryptCosts.max}; using ${bcryptCosts.usual}`);
-  return problems.length > 0 ? { ok: false, problems } : { ok: true, config, warnings };
+  warnings.push(...parsed.warnings, ...findIgnored(parsed.given));
+  const config = build(withDefaults(parsed.values as unknown as Values), parsed.given, findings);
+  if (problems.length > 0) return { ok: false, problems };
+  return { ok: true, config, warnings, logLevel: parsed.values["log-level"] };
 }
 
-/** As in etcd, an empty value of an optional flag counts as unset. Flags that have a default keep the empty value. */
-function withoutEmpty(values: Values): Values {
-  const isOptional = (name: string): boolean => (allFlags as FlagSpec)[name]?.default === undefined;
-  const entries = Object.entries(values).filter(([name, value]) => value !== "" || !isOptional(name));
+/** Flags for which etcd reads 0 or an empty string as the default. */
+const zeroMeansDefault =
+  /^(experimental-)?(name|snapshot-count|snapshot-catchup-entries|auth-token|auth-token-ttl|auto-compaction-retention|watch-progress-notify-interval|warning-unary-request-duration)$/;
+
+/** Replaces the values that stand for "unset", which includes the empty value of every flag without a default. */
+function withDefaults(values: Values): Values {
+  const entries = Object.entries(values).map(([name, value]) => {
+    const fallback = (allFlags as FlagSpec)[name]?.default;
+    const isZero = value === "" || (typeof value === "number" && value <= 0);
+    return [name, isZero && (fallback === undefined || zeroMeansDefault.test(name)) ? fallback : value];
+  });
   return Object.fromEntries(entries) as Values;
 }
 
-function build(values: Values, given: ReadonlySet<string>, problems: string[]): StoreConfig {
+type Findings = { readonly problems: string[]; readonly warnings: string[] };
+
+function build(values: Values, given: ReadonlySet<string>, findings: Findings): StoreConfig {
+  const { problems, warnings } = findings;
   const listenClientUrls = parseUrls("listen-client-urls", values["listen-client-urls"], problems);
   const listenPeerUrls = parseUrls("listen-peer-urls", values["listen-peer-urls"], problems);
   const advertiseClientUrls =
     values["advertise-client-urls"].length > 0 ? values["advertise-client-urls"] : values["listen-client-urls"];
   parseUrls("advertise-client-urls", advertiseClientUrls, problems);
-  const cluster = membership(values, problems);
+  const bootstrap = bootstrapConfig(values, problems);
   const dataDir = values["data-dir"] ?? `${values.name}.etcd`;
-  const clientTls = tlsFiles(values, { prefix: "", listenUrls: listenClientUrls, dataDir }, problems);
-  const peerTls = tlsFiles(values, { prefix: "peer-", listenUrls: listenPeerUrls, dataDir }, problems);
+  const ports = [
+    { prefix: "", listenUrls: listenClientUrls, dataDir },
+    { prefix: "peer-", listenUrls: listenPeerUrls, dataDir },
+  ] as const;
+  const [clientTls, peerTls] = ports.map((port) => tlsFiles(values, port, problems));
+  warnings.push(...tlsWarnings(values, ports));
   requireTls("listen-client-urls", listenClientUrls, clientTls, "cert-file and --key-file", problems);
-  const optionalUrls = (flag: "listen-metrics-urls" | "listen-client-http-urls"): StoreUrl[] =>
-    values[flag].length === 0 ? [] : parseUrls(flag, values[flag], problems);
-  const metricsUrls = optionalUrls("listen-metrics-urls");
-  const listenHttpUrls = optionalUrls("listen-client-http-urls");
+  const metricsUrls = parseUrls("listen-metrics-urls", values["listen-metrics-urls"], problems);
+  const listenHttpUrls = parseUrls("listen-client-http-urls", values["listen-client-http-urls"], problems);
   requireTls("listen-client-http-urls", listenHttpUrls, clientTls, "cert-file and --key-file", problems);
   requireTls("listen-metrics-urls", metricsUrls, clientTls, "cert-file and --key-file", problems);
   requireTls("listen-peer-urls", listenPeerUrls, peerTls, "peer-cert-file and --peer-key-file", problems);
@@ -160,8 +171,10 @@ function build(values: Values, given: ReadonlySet<string>, problems: string[]): 
   if (electionMs > 50_000) problems.push("--election-timeout must be at most 50s");
   const quota = values["quota-backend-bytes"];
   const renamed = (
-    name: "snapshot-catchup-entries" | "watch-progress-notify-interval" | "warning-unary-request-duration",
+    name: "max-learners" | "snapshot-catchup-entries" | "watch-progress-notify-interval" | "warning-unary-request-duration",
   ): number => (given.has(name) ? values[name] : values[`experimental-${name}`]);
+  if (!["basic", "extensive"].includes(values.metrics))
+    warnings.push(`--metrics must be basic or extensive, not "${values.metrics}"; using basic`);
   return {
     name: values.name,
     dataDir,
@@ -170,28 +183,27 @@ function build(values: Values, given: ReadonlySet<string>, problems: string[]): 
     listenHttpUrls,
     advertiseClientUrls,
     listenPeerUrls,
-    ...cluster,
-    tellsPeerUrls: values["initial-advertise-peer-urls"].length > 0 && values["discovery-srv"] === undefined,
+    ...bootstrap,
+    tellsPeerUrls: values["initial-advertise-peer-urls"].length > 0 && bootstrap.discovery === undefined,
     peerAddressesFile: values["peer-addresses-file"],
-    discovery: discovery(values, problems),
     initialClusterState: values["initial-cluster-state"] === "existing" ? "existing" : "new",
     forceNewCluster: values["force-new-cluster"],
     strictReconfigCheck: values["strict-reconfig-check"],
     autoPromote: values["auto-promote"],
-    token: values["initial-cluster-token"],
+    maxLearners: renamed("max-learners"),
     heartbeatMs,
     electionMs,
     historyIndex: (["sparse", "full"] as const).find((kind) => kind === values["history-index"]),
     snapshotCount: values["snapshot-count"],
     snapshotCatchupEntries: renamed("snapshot-catchup-entries"),
     quotaBytes: quota < 0 ? undefined : quota === 0 ? defaultQuotaBytes : quota,
-    autoCompaction: autoCompaction(values, problems),
+    autoCompaction: autoCompaction(values, findings),
     maxRequestBytes: values["max-request-bytes"],
     maxTxnOps: values["max-txn-ops"],
     clientTls,
     certificateUsers: values["client-cert-auth"],
-    authToken: authToken(values, problems),
-    bcryptCost: isBcryptCost(values["bcrypt-cost"]) ? values["bcrypt-cost"] : bcryptCosts.usual,
+    authToken: authToken(values, findings),
+    bcryptCost: bcryptCost(values["bcrypt-cost"], warnings),
     peerTls,
     peerClientTls: asClient(peerTls, values, problems),
     metricsUrls,
@@ -219,22 +231,30 @@ function raftTiming(values: Values, given: ReadonlySet<string>): Pick<StoreConfi
 const jwtTtlMs = 5 * 60_000;
 const jwtOptions: ReadonlySet<string> = new Set(["sign-method", "priv-key", "pub-key", "ttl"]);
 
-function isBcryptCost(cost: number): boolean {
-  return cost >= bcryptCosts.min && cost <= bcryptCosts.max;
+/** The highest cost that the algorithm defines. */
+const bcryptCostLimit = 31;
+
+/** etcd also starts with an invalid cost, and then uses the default. */
+function bcryptCost(asked: number, warnings: string[]): number {
+  const { min, max, usual } = bcryptCosts;
+  const cost = asked < min || asked > bcryptCostLimit ? usual : Math.min(asked, max);
+  if (cost !== asked) warnings.push(`--bcrypt-cost must be from ${min} to ${max}; using ${cost}`);
+  return cost;
 }
 
 /** `simple`, or `jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m`. */
-function authToken(values: Values, problems: string[]): AuthTokenConfig {
+function authToken(values: Values, { problems, warnings }: Findings): AuthTokenConfig {
   const text = values["auth-token"];
   const [kind, ...pairs] = text.split(",");
-  if (kind === "simple" && pairs.length === 0) return { kind, ttlMs: values["auth-token-ttl"] * 1000 };
   const options = new Map<string, string>();
   for (const pair of pairs) {
     const [name = "", value, ...rest] = pair.split("=");
-    const fine = value !== undefined && rest.length === 0 && jwtOptions.has(name) && !options.has(name);
-    if (fine) options.set(name, value);
-    else problems.push(`--auth-token: "${pair}" is not one of ${[...jwtOptions].join(", ")} with one value`);
+    if (value === undefined || rest.length > 0 || options.has(name))
+      problems.push(`--auth-token: "${pair}" is not an option with one value`);
+    else if (kind !== "jwt" || !jwtOptions.has(name)) warnings.push(`--auth-token: the option ${name} has no effect`);
+    options.set(name, value ?? "");
   }
+  if (kind === "simple") return { kind, ttlMs: values["auth-token-ttl"] * 1000 };
   const signMethod = options.get("sign-method");
   const ttl = options.get("ttl");
   const ttlMs = ttl === undefined ? jwtTtlMs : parseDuration(ttl);
@@ -246,48 +266,19 @@ function authToken(values: Values, problems: string[]): AuthTokenConfig {
   return { kind: "jwt", signMethod: signMethod ?? "", privateKeyFile, publicKeyFile, ttlMs: ttlMs ?? jwtTtlMs };
 }
 
-type Membership = Pick<StoreConfig, "advertisePeerUrls" | "initialCluster">;
-
-function membership(values: Values, problems: string[]): Membership {
-  const { name } = values;
-  const given = parseInitialCluster(values["initial-cluster"], problems);
-  const own = given.find((entry) => entry.name === name);
-  const asked = values["initial-advertise-peer-urls"];
-  const advertisePeerUrls = asked.length > 0 ? asked : (own?.peerUrls ?? values["listen-peer-urls"]);
-  parseUrls("initial-advertise-peer-urls", advertisePeerUrls, problems);
-  if (given.length === 0) return { advertisePeerUrls, initialCluster: [{ name, peerUrls: advertisePeerUrls }] };
-  if (own === undefined) {
-    problems.push(`--name ${name} is not in --initial-cluster (${given.map((entry) => entry.name).join(", ")})`);
-  } else if (
-    values["peer-addresses-file"] === undefined &&
-    [...own.peerUrls].sort().join() !== [...advertisePeerUrls].sort().join()
-  ) {
-    problems.push(
-      `--initial-cluster has ${name}=${own.peerUrls.join(",")} but --initial-advertise-peer-urls is ${advertisePeerUrls.join(",")}`,
-    );
-  }
-  return { advertisePeerUrls, initialCluster: given };
-}
-
-function discovery(values: Values, problems: string[]): SrvDiscovery | undefined {
-  const domain = values["discovery-srv"];
-  if (domain === undefined) return undefined;
-  if (values["initial-cluster"].length > 0)
-    problems.push("--discovery-srv and --initial-cluster cannot be given together");
-  return { domain, name: values["discovery-srv-name"] };
-}
-
-function autoCompaction(values: Values, problems: string[]): AutoCompaction | undefined {
+function autoCompaction(values: Values, { problems, warnings }: Findings): AutoCompaction | undefined {
   const text = values["auto-compaction-retention"];
-  const count = /^\d+$/.test(text) ? Number(text) : undefined;
-  if (values["auto-compaction-mode"] === "revision") {
-    if (count === undefined) problems.push(`--auto-compaction-retention must be a number of revisions, not "${text}"`);
-    return count === undefined || count === 0 ? undefined : { mode: "revision", revisions: count };
-  }
+  const count = /^\+?\d+$/.test(text) ? Number(text) : undefined;
   const retentionMs = count === undefined ? parseDuration(text) : count * 3_600_000;
   if (retentionMs === undefined)
-    problems.push(`--auto-compaction-retention must be hours or a duration such as 30m, not "${text}"`);
+    problems.push(`--auto-compaction-retention must be a number or a duration such as 30m, not "${text}"`);
   if (retentionMs === undefined || retentionMs <= 0) return undefined;
+  if (values["auto-compaction-mode"] === "revision") {
+    if (count !== undefined) return { mode: "revision", revisions: count };
+    // etcd keeps one revision per nanosecond of the duration, which is never reached.
+    warnings.push(`--auto-compaction-retention=${text} has no effect: revision mode needs a number of revisions`);
+    return undefined;
+  }
   const historyBytes = values["auto-compaction-bytes"];
   return { mode: "periodic", retentionMs, historyBytesMax: historyBytes === 0 ? undefined : historyBytes };
 }

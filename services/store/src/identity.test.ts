@@ -63,6 +63,17 @@ describe("the identity of a member", () => {
     });
   });
 
+  test("that has a WAL comes from the data directory, unless the flags name another member of its cluster", async () => {
+    const disk = createMemoryDisk();
+    const { clusterId, memberId } = await claimIdentity(disk, config("new"), nobody);
+    await disk.makeDirectory("/m3/wal");
+    await (await disk.open("/m3/wal/1.wal", { create: true })).close();
+    for (const later of [config("new", [1, 2, 3, 4]), config("new", [1]), config("new", [1, 2, 3], "--initial-cluster-token=t")])
+      expect(await claimIdentity(disk, later, nobody)).toMatchObject({ clusterId, memberId });
+    const other = { ...config("new"), name: "m2", advertisePeerUrls: [url(2)] };
+    await expect(claimIdentity(disk, other, nobody)).rejects.toThrow("belongs to member");
+  });
+
   test("that joins is what the cluster says, also after it ended before its log had begun", async () => {
     const disk = createMemoryDisk();
     const joined = await claimIdentity(disk, config("existing"), async () => described());

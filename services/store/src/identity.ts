@@ -1,5 +1,4 @@
-// This member's identity. The flags determine it at the first start, and the data directory afterwards. Flags that
-// describe another cluster are rejected before anything is opened.
+// This member's identity. The flags determine it at the first start, and the data directory afterwards.
 import { AppError, strictText } from "@keelson/base";
 import type { Disk } from "@keelson/ports";
 import {
@@ -19,7 +18,7 @@ export function identityFromFlags(config: StoreConfig): StoreIdentity {
 }
 
 /**
- * Reads or writes the directory's identity. Throws AppError `store.foreign-data` when flags and directory disagree,
+ * Reads or writes the directory's identity. Throws AppError `store.foreign-data` when the directory is another member's,
  * `store.cannot-join` when the cluster to join does not know this member, and `store.not-alone` when
  * `--force-new-cluster` finds another member still running.
  */
@@ -41,17 +40,16 @@ export async function claimIdentity(
     }
     // After a forced new cluster, the flags may list the old members or only this one.
     if (stored.isForced === true) return { ...wanted, ...stored };
-    if (await hasMoved(disk, config, stored)) return { ...wanted, ...stored };
-    const here = config.dataDir;
-    if (config.initialClusterState === "new" && stored.clusterId !== wanted.clusterId) {
-      throw foreign(
-        `the data directory ${here} belongs to cluster ${hex(stored.clusterId)}; the flags describe cluster ${hex(wanted.clusterId)}`,
-      );
-    }
-    if (config.initialClusterState === "new" && stored.memberId !== wanted.memberId) {
-      throw foreign(
-        `the data directory ${here} belongs to member ${hex(stored.memberId)}; the flags describe member ${hex(wanted.memberId)}`,
-      );
+    // Until there is a WAL, the members of a new cluster are known only from the flags.
+    if (config.initialClusterState === "new") {
+      const here = `the data directory ${config.dataDir}`;
+      const hasLog = await holds(disk, config.walDir, ".wal");
+      const isSameCluster = stored.clusterId === wanted.clusterId;
+      if (!isSameCluster && !hasLog && stored.initialMembers === undefined)
+        throw foreign(`${here} belongs to cluster ${hex(stored.clusterId)}; the flags describe cluster ${hex(wanted.clusterId)}`);
+      // Name and URLs are those of another member of this cluster, so the wrong volume is mounted.
+      if (isSameCluster && stored.memberId !== wanted.memberId && (stored.name !== config.name || !hasLog))
+        throw foreign(`${here} belongs to member ${hex(stored.memberId)}; the flags describe member ${hex(wanted.memberId)}`);
     }
     return { ...wanted, ...stored };
   }
@@ -64,15 +62,6 @@ export async function claimIdentity(
   await writeIdentity(disk, path, identity);
   await disk.syncDirectory(config.dataDir);
   return identity;
-}
-
-/**
- * True when the member's address may have changed, so that the data directory's identity overrides the URLs from the
- * flags or DNS. A member without a WAL still needs its original URLs.
- */
-async function hasMoved(disk: Disk, config: StoreConfig, { name = config.name }: StoredIdentity): Promise<boolean> {
-  const mayMove = config.peerAddressesFile !== undefined || config.discovery !== undefined;
-  return mayMove && name === config.name && (await holds(disk, config.walDir, ".wal"));
 }
 
 async function holds(disk: Disk, directory: string, ending: string): Promise<boolean> {

@@ -29,3 +29,7 @@ export const gatewayPieceLength = 256 * 1024;
 /** Slow request log lines per window. Further ones are counted and reported with the next line. */
 export const slowRequestLinesMax = 10;
 export const slowRequestWindowMs = 10_000;
+
+/** How often the discovery service is polled, and how many failures in a row end the start. */
+export const discoveryPollMs = 500;
+export const discoveryFailuresMax = 240;

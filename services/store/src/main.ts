@@ -40,6 +40,7 @@ await runMain({
       "Latency of backend commits, in seconds.",
       commitSeconds,
     );
+    commits.declare?.();
     return createStoreService(
       {
         ...world,

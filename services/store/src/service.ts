@@ -30,6 +30,7 @@ import { startStoreNode, type StoreNode } from "./member/store-node.ts";
 import type { AuthTokenKind } from "./member/auth-tokens.ts";
 import { identityFile, type StoreIdentity } from "./member/store-identity.ts";
 import { announced } from "./announcement.ts";
+import { withInitialMembers } from "./bootstrap/initial-members.ts";
 import type { EventLogConfig, StoreConfig } from "./config.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
 import { portsOf } from "./urls.ts";
@@ -54,7 +55,6 @@ import { lockService } from "./rpc/lock.ts";
 import { maintenanceService } from "./rpc/maintenance.ts";
 import { StopSignal } from "./rpc/stop-signal.ts";
 import { watchService } from "./rpc/watch.ts";
-import { withDiscoveredMembers } from "./srv-discovery.ts";
 
 /** The store's injected dependencies. */
 export type StoreWorld = {
@@ -67,7 +67,7 @@ export type StoreWorld = {
   readonly rpcServer: RpcServer;
   readonly rpcClient: RpcClient;
   readonly netProbe: NetProbe;
-  /** Only `--discovery-srv` needs it. */
+  /** Resolves the names of the initial members. */
   readonly names?: Names;
   readonly httpServer: HttpServer;
   readonly readFile: (path: string) => string;
@@ -110,7 +110,7 @@ export function createStoreService(world: StoreWorld, flags: StoreConfig): Servi
   return {
     start: async () => {
       const isFirst = !(await world.disk.exists(`${flags.dataDir}/${identityFile}`));
-      const config = isFirst ? await withDiscoveredMembers(world.names, flags) : flags;
+      const config = isFirst ? await withInitialMembers(world, flags) : flags;
       for (const directory of [config.dataDir, config.walDir])
         world.requireRoom?.(directory, isFirst ? firstStartBytesMin : startBytesMin);
       await requireKnownFormat(world.disk, config.dataDir);
@@ -284,7 +284,7 @@ async function startMember(
         probe: world.netProbe,
         scope,
         telemetry: world.telemetry,
-        listenAddresses: config.listenPeerUrls.map(({ address }) => address),
+        listenAddresses: portsOf(config.listenPeerUrls).map(({ address }) => address),
         serverTls: config.listenPeerUrls.some(({ secure }) => secure) ? peerTls : undefined,
         clientTls: peerClientTls,
         urlsOf: (peer) => peers.urlsOf(peer),
@@ -312,6 +312,7 @@ async function startMember(
       },
       autoPromote: config.autoPromote,
       strictReconfigCheck: config.strictReconfigCheck,
+      maxLearners: config.maxLearners,
       heartbeatMs: config.heartbeatMs,
       electionMs: config.electionMs,
       snapshotCount: config.snapshotCount,

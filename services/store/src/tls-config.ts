@@ -1,5 +1,6 @@
 // Converts the TLS flags of the client and peer ports to listener settings. Pure.
 import type { FlagValues, TlsFiles } from "@keelson/process";
+import { openSslCiphers } from "./cipher-suites.ts";
 import type { storeFlags } from "./flags.ts";
 import type { StoreUrl } from "./urls.ts";
 
@@ -20,8 +21,9 @@ export function tlsFiles(values: Values, port: TlsPort, problems: string[]): Tls
   const caFile = values[`${prefix}trusted-ca-file`];
   const clientAuth = values[`${prefix}client-cert-auth`];
   const revocationFile = prefix === "" ? values["client-crl-file"] : values["peer-crl-file"];
-  const allowedHostname = prefix === "" ? values["client-cert-allowed-hostname"] : values["peer-cert-allowed-hostname"];
-  const allowedCommonName = prefix === "" ? undefined : values["peer-cert-allowed-cn"];
+  const side = prefix === "" ? "client" : "peer";
+  const allowedHostname = values[`${side}-cert-allowed-hostname`];
+  const allowedCommonName = values[`${side}-cert-allowed-cn`];
   if ((certFile === undefined) !== (keyFile === undefined)) {
     problems.push(`--${prefix}cert-file and --${prefix}key-file must be given together`);
   }
@@ -31,12 +33,12 @@ export function tlsFiles(values: Values, port: TlsPort, problems: string[]): Tls
     problems.push(`certificate name and revocation checks (${verified}) need --${prefix}trusted-ca-file`);
   }
   if (allowedCommonName !== undefined && allowedHostname !== undefined) {
-    problems.push("--peer-cert-allowed-cn and --peer-cert-allowed-hostname cannot be given together");
+    problems.push(`--${side}-cert-allowed-cn and --${side}-cert-allowed-hostname cannot be given together`);
   }
   if (certFile === undefined || keyFile === undefined) return undefined;
   // As in etcd: naming a CA is enough to require certificates.
   const requireClientCertificate = clientAuth || caFile !== undefined;
-  const names = { allowedCommonName, allowedHostname };
+  const names = { allowedCommonNames: nameList(allowedCommonName), allowedHostnames: nameList(allowedHostname) };
   return {
     certFile,
     keyFile,
@@ -47,6 +49,10 @@ export function tlsFiles(values: Values, port: TlsPort, problems: string[]): Tls
     ...names,
     ...protocol(values, problems),
   };
+}
+
+function nameList(text: string | undefined): string[] | undefined {
+  return text?.split(",").filter((name) => name !== "");
 }
 
 const yearMs = 365 * 24 * 3_600_000;
@@ -91,25 +97,33 @@ export function requireTls(
 }
 
 function protocol(values: Values, problems: string[]): Pick<TlsFiles, "ciphers" | "minVersion" | "maxVersion"> {
-  const suites = values["cipher-suites"].map((name) => openSslName(name) ?? unknownSuite(name, problems));
+  const { ciphers, unknown } = openSslCiphers(values["cipher-suites"]);
   const minVersion = values["tls-min-version"] === "TLS1.3" ? "TLSv1.3" : "TLSv1.2";
   const maxVersion = values["tls-max-version"] === "TLS1.2" ? "TLSv1.2" : "TLSv1.3";
-  if (minVersion > maxVersion) problems.push("--tls-min-version must not be above --tls-max-version");
-  return { ciphers: suites.length === 0 ? undefined : suites.join(":"), minVersion, maxVersion };
+  const found = unknown.map((name) => `--cipher-suites: ${name} is not the Go name of a cipher suite`);
+  if (minVersion > maxVersion) found.push("--tls-min-version must not be above --tls-max-version");
+  // A list without a suite of TLS 1.2 leaves only TLS 1.3.
+  const isOnly13 = values["cipher-suites"].length > 0 && ciphers.length === 0;
+  if (isOnly13 && maxVersion === "TLSv1.2") found.push("--cipher-suites has no usable suite for --tls-max-version=TLS1.2");
+  // Both ports share these flags.
+  problems.push(...found.filter((problem) => !problems.includes(problem)));
+  return {
+    ciphers: ciphers.length === 0 ? undefined : ciphers.join(":"),
+    minVersion: isOnly13 ? "TLSv1.3" : minVersion,
+    maxVersion,
+  };
 }
 
-function unknownSuite(name: string, problems: string[]): string {
-  const text = `--cipher-suites: ${name} is not the Go name of a suite with authenticated encryption`;
-  if (!problems.includes(text)) problems.push(text);
-  return name;
-}
-
-/** `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` is `ECDHE-RSA-AES128-GCM-SHA256`; undefined for weaker ones. */
-function openSslName(name: string): string | undefined {
-  const parts =
-    /^TLS_(ECDHE_(?:RSA|ECDSA))_WITH_(?:AES_(128|256)_GCM_SHA(256|384)|(CHACHA20_POLY1305)(?:_SHA256)?)$/.exec(name);
-  if (parts === null) return undefined;
-  const [, exchange = "", bits, hash, chacha] = parts;
-  const cipher = chacha === undefined ? `AES${bits}-GCM-SHA${hash}` : "CHACHA20-POLY1305";
-  return `${exchange.replace("_", "-")}-${cipher}`;
+/** Warnings for TLS settings that are valid, but protect nothing. */
+export function tlsWarnings(values: Values, ports: readonly TlsPort[]): string[] {
+  const warnings = openSslCiphers(values["cipher-suites"]).unavailable.map(
+    (name) => `--cipher-suites: ${name} has no effect: RC4 and 3DES are not supported`,
+  );
+  for (const { prefix, listenUrls } of ports) {
+    const plain = listenUrls.find(({ secure }) => !secure);
+    const flag = ([`${prefix}trusted-ca-file`, `${prefix}cert-file`] as const).find((name) => values[name] !== undefined);
+    if (plain !== undefined && flag !== undefined)
+      warnings.push(`--${flag} has no effect on ${plain.text}, which is served without TLS`);
+  }
+  return warnings;
 }

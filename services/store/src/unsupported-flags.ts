@@ -2,31 +2,8 @@
 // manifests start. Those whose absence would surprise the operator are rejected with a reason.
 import type { FlagSpec } from "@keelson/process";
 
-type Ignored = {
-  readonly kind: "string";
-  readonly default: undefined;
-  readonly help: string;
-  readonly deprecated: string;
-};
-type IgnoredSwitch = {
-  readonly kind: "bool";
-  readonly default: false;
-  readonly help: string;
-  readonly deprecated: string;
-};
-
-const ignored = (why: string): Ignored => ({
-  kind: "string",
-  default: undefined,
-  help: why,
-  deprecated: `it has no effect here: ${why}`,
-});
-const ignoredSwitch = (why: string): IgnoredSwitch => ({
-  kind: "bool",
-  default: false,
-  help: why,
-  deprecated: `it has no effect here: ${why}`,
-});
+const ignored = (why: string) => ({ kind: "string", default: undefined, help: why }) as const;
+const ignoredSwitch = (why: string) => ({ kind: "bool", default: false, help: why }) as const;
 
 const logs = "logs are JSON lines on stderr";
 const online = "compaction runs online and freed space is reused";
@@ -34,12 +11,13 @@ const hashes = "members always compare their state hashes";
 const files = "only --snapshot-count controls log compaction";
 const pings = "keepalive pings use etcd's default intervals";
 const proxy = "there is no v2 proxy";
-const noDiscovery = "there is no discovery service";
+const noDiscovery = "there is no v2 discovery";
+const polling = "discovery polls, and --discovery-request-timeout limits each request";
+const defrag = "run etcdctl defrag, which does not interrupt service";
 const tracing = "use --otlp-endpoint and the OTEL_ variables";
 
 /** Accepted, without effect. */
 export const ignoredFlags = {
-  "log-level": { kind: "string", default: "info", help: "debug, info, warn or error" },
   logger: ignored(logs),
   "log-outputs": ignored(logs),
   "log-format": ignored(logs),
@@ -55,19 +33,17 @@ export const ignoredFlags = {
   "enable-v2": ignoredSwitch("there is no v2 API"),
   "v2-deprecation": ignored("there is no v2 API"),
   "max-concurrent-streams": ignored("streams are not limited per client; heavy clients are queued fairly"),
-  "max-learners": ignored("one learner at a time"),
-  "experimental-max-learners": ignored("one learner at a time"),
   "backend-batch-interval": ignored("the database's commit interval is not configurable"),
   "backend-batch-limit": ignored("the database's commit interval is not configurable"),
   "backend-bbolt-freelist-type": ignored(online),
   "experimental-backend-bbolt-freelist-type": ignored(online),
-  "bootstrap-defrag-threshold-megabytes": ignored(online),
-  "experimental-bootstrap-defrag-threshold-megabytes": ignored(online),
+  "bootstrap-defrag-threshold-megabytes": ignored(defrag),
+  "experimental-bootstrap-defrag-threshold-megabytes": ignored(defrag),
   "compaction-batch-limit": ignored(online),
   "experimental-compaction-batch-limit": ignored(online),
   "compaction-sleep-interval": ignored(online),
   "experimental-compaction-sleep-interval": ignored(online),
-  "experimental-stop-grpc-service-on-defrag": ignoredSwitch(online),
+  "experimental-stop-grpc-service-on-defrag": ignoredSwitch("defragmentation does not interrupt service"),
   "experimental-initial-corrupt-check": ignoredSwitch(hashes),
   "experimental-corrupt-check-time": ignored(hashes),
   "corrupt-check-time": ignored(hashes),
@@ -103,17 +79,10 @@ export const ignoredFlags = {
   "distributed-tracing-instance-id": ignored(tracing),
   "distributed-tracing-sampling-rate": ignored(tracing),
   "discovery-fallback": ignored(noDiscovery),
-  "discovery-dial-timeout": ignored(noDiscovery),
-  "discovery-request-timeout": ignored(noDiscovery),
-  "discovery-keepalive-time": ignored(noDiscovery),
-  "discovery-keepalive-timeout": ignored(noDiscovery),
-  "discovery-insecure-transport": ignoredSwitch(noDiscovery),
-  "discovery-insecure-skip-tls-verify": ignoredSwitch(noDiscovery),
-  "discovery-cert": ignored(noDiscovery),
-  "discovery-key": ignored(noDiscovery),
-  "discovery-cacert": ignored(noDiscovery),
-  "discovery-user": ignored(noDiscovery),
-  "discovery-password": ignored(noDiscovery),
+  "discovery-dial-timeout": ignored(polling),
+  "discovery-keepalive-time": ignored(polling),
+  "discovery-keepalive-timeout": ignored(polling),
+  "unsafe-no-fsync": ignoredSwitch("acknowledged writes are always synced to disk"),
   "proxy-failure-wait": ignored(proxy),
   "proxy-refresh-interval": ignored(proxy),
   "proxy-dial-timeout": ignored(proxy),
@@ -121,31 +90,44 @@ export const ignoredFlags = {
   "proxy-read-timeout": ignored(proxy),
 } as const satisfies FlagSpec;
 
-type Refused = { readonly kind: "string" | "bool"; readonly harmless: readonly string[]; readonly why: string };
+/** Flags of etcd 0.4, which etcd itself accepts and ignores, with or without `=VALUE`. */
+const obsoleteFlag =
+  /^--?(cluster-(?:active-size|remove-delay|sync-interval)|config|force|max-(?:result-buffer|retry-attempts)|peer-(?:heartbeat-interval|election-timeout)|retry-interval|snapshot|vv?|test\.(?:coverprofile|outputdir))(?:=|$)/;
+
+/** The arguments without the obsolete flags, each of which gets a warning. */
+export function withoutObsoleteFlags(argv: readonly string[], warnings: string[]): string[] {
+  return argv.filter((argument) => {
+    const name = obsoleteFlag.exec(argument)?.[1];
+    if (name !== undefined) warnings.push(`--${name} has no effect: it is obsolete in etcd too`);
+    return name === undefined;
+  });
+}
+
+/** One warning for each flag without effect that is set. */
+export function findIgnored(given: ReadonlySet<string>): string[] {
+  return Object.entries(ignoredFlags)
+    .filter(([name]) => given.has(name))
+    .map(([name, { help }]) => `--${name} has no effect: ${help}`);
+}
+
+type Refused = { readonly harmless: readonly string[]; readonly why: string };
 
 const discovery: Refused = {
-  kind: "string",
   harmless: [""],
-  why: "there is no discovery service: list the members with --initial-cluster or --discovery-srv",
+  why: "there is no v2 discovery: use --initial-cluster, --discovery-srv or --discovery-endpoints",
 };
 
 /** The rejected flags, each with its reason and its harmless values. */
 export const refusals: Readonly<Record<string, Refused>> = {
   discovery,
   "discovery-proxy": discovery,
-  "discovery-token": discovery,
-  "discovery-endpoints": discovery,
-  proxy: { kind: "string", harmless: ["off", ""], why: proxy },
-  "experimental-enable-v2v3": { kind: "string", harmless: [""], why: "there is no v2 API" },
-  "unsafe-no-fsync": { kind: "bool", harmless: ["false"], why: "acknowledged writes are always synced to disk" },
+  proxy: { harmless: ["off", ""], why: proxy },
+  "experimental-enable-v2v3": { harmless: [""], why: "there is no v2 API" },
 };
 
-/** Declares the rejected flags to the parser, so that it knows their names and which ones take no value. */
+/** Declares the rejected flags to the parser. */
 export const refusedFlags: FlagSpec = Object.fromEntries(
-  Object.entries(refusals).map(([name, { kind, why }]) => [
-    name,
-    kind === "bool" ? { kind, default: false, help: why } : { kind, default: undefined, help: why },
-  ]),
+  Object.entries(refusals).map(([name, { why }]) => [name, ignored(why)]),
 );
 
 /** One problem for each rejected flag that is set to a value other than a harmless one. */

@@ -10,18 +10,18 @@ export type StoreUrl = {
 
 /** Undefined when malformed. */
 export function parseStoreUrl(text: string): StoreUrl | undefined {
-  const unix = /^(unixs?):\/\/(.+)$/.exec(text);
+  const unix = /^(unixs?):(?:\/\/)?(.+)$/.exec(text);
   if (unix !== null) return { text, secure: unix[1] === "unixs", address: `unix:${unix[2]}` };
-  const tcp = /^(https?):\/\/(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):(\d{1,5})\/?$/.exec(text);
+  const tcp = /^(https?):\/\/(\[[0-9a-f:.]+(?:%25[\w.-]+)?\]|[a-z0-9._-]*):(\d{1,5})\/?$/i.exec(text);
   if (tcp === null || Number(tcp[3]) > 65_535) return undefined;
-  return { text, secure: tcp[1] === "https", address: `${tcp[2]}:${tcp[3]}` };
+  const host = tcp[2]?.replace("%25", "%") || "0.0.0.0";
+  return { text, secure: tcp[1]?.toLowerCase() === "https", address: `${host}:${tcp[3]}` };
 }
 
 /** Reads a list flag; every malformed entry is one problem. */
 export function parseUrls(flag: string, texts: readonly string[], problems: string[]): StoreUrl[] {
   const urls: StoreUrl[] = [];
-  if (texts.length === 0) problems.push(`--${flag} must name at least one URL`);
-  for (const text of texts) {
+  for (const text of new Set(texts)) {
     const url = parseStoreUrl(text);
     if (url === undefined) problems.push(`--${flag}: "${text}" is not a URL of the form http://host:port`);
     else urls.push(url);

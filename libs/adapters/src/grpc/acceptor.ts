@@ -3,7 +3,7 @@
 // TLS on a port that accepts both. Owning the socket gives exact errors for a port in use. Used only by rpc-server.ts.
 import { once } from "node:events";
 import { unlinkSync } from "node:fs";
-import { connect, createServer, type Server, type Socket } from "node:net";
+import { connect, createServer, isIP, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type SecureContextOptions, type TLSSocket } from "node:tls";
 import { AppError, messageOf } from "@keelson/base";
 import type { RpcTraffic, ServerTls } from "@keelson/ports";
@@ -160,12 +160,15 @@ function secureContext(tls: ServerTls): SecureContextOptions {
 /** Whether a verified certificate is not revoked and has the required name. */
 function isAllowed(socket: TLSSocket, tls: ServerTls): boolean {
   if (tls.revoked !== undefined && hasRevoked(socket, tls.revoked)) return false;
-  if (tls.allowedCommonName === undefined && tls.allowedHostname === undefined) return true;
+  const { allowedCommonNames, allowedHostnames } = tls;
+  if (allowedCommonNames === undefined && allowedHostnames === undefined) return true;
   const certificate = socket.authorized ? socket.getPeerX509Certificate() : undefined;
   if (certificate === undefined) return false;
   const commonName = socket.getPeerCertificate().subject.CN as string | string[] | undefined;
-  if (tls.allowedCommonName !== undefined && commonName !== tls.allowedCommonName) return false;
-  return tls.allowedHostname === undefined || certificate.checkHost(tls.allowedHostname) !== undefined;
+  if (allowedCommonNames?.every((name) => name !== commonName) === true) return false;
+  const isValidFor = (host: string): boolean =>
+    (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+  return allowedHostnames?.some(isValidFor) ?? true;
 }
 
 /** Checks the whole chain, not only the client's certificate. */

@@ -7,6 +7,7 @@ import { headerBytesMax, headersTimeoutMs, requestTimeoutMs, slowRequestsEveryMs
 import { createServer } from "../http/node-http.ts";
 import { wrapRequest } from "../http/request.ts";
 import { wrapResponse } from "../http/response.ts";
+import { isUpgradeRequest, serveUpgrades } from "../http/upgrade.ts";
 
 /** A server without a socket of its own: connections are given to it. */
 export function createPlainHttpServer(options: RpcListenOptions, logger: Logger): Server {
@@ -17,7 +18,13 @@ export function createPlainHttpServer(options: RpcListenOptions, logger: Logger)
     connectionsCheckingInterval: slowRequestsEveryMs,
   };
   const { http } = options;
-  if (http !== undefined) return createServer(bounds, serveHandler(http, logger));
+  if (http !== undefined) {
+    // `serveHandler` enforces the request timeout, and exempts a call that streams in both directions.
+    const settings = { ...bounds, requestTimeout: 0, shouldUpgradeCallback: isUpgradeRequest };
+    const server = createServer(settings, serveHandler(http, logger));
+    serveUpgrades(server, http);
+    return server;
+  }
   return createServer(bounds, (request, response) => {
     const answer = options.plainHttp?.(request.method ?? "GET", request.url ?? "/");
     if (answer === undefined) {
@@ -37,6 +44,10 @@ export function createPlainHttpServer(options: RpcListenOptions, logger: Logger)
 function serveHandler(handler: HttpHandler, logger: Logger) {
   return (request: IncomingMessage, response: ServerResponse): void => {
     const wrapped = wrapResponse(response, true);
+    const deadline = setTimeout(() => {
+      if (!request.complete && (!response.headersSent || response.writableEnded)) request.destroy();
+    }, requestTimeoutMs).unref();
+    request.once("close", () => clearTimeout(deadline));
     handler(wrapRequest(request), wrapped).catch((error: unknown) => {
       logger.log("error", "http handler failed", { url: request.url, cause: error });
       if (!response.headersSent) wrapped.head(500, {});

@@ -121,8 +121,9 @@ describe("names, revocations and replacement", () => {
     if (server === undefined || alice === undefined || bob === undefined) throw new Error("no certificates");
     const cases: readonly [Partial<ServerTls>, alice: string, bob: string][] = [
       [{}, "alice", "bob"],
-      [{ allowedCommonName: "bob" }, "refused", "bob"],
-      [{ allowedHostname: "alice.test" }, "alice", "refused"],
+      [{ allowedCommonNames: ["carol", "bob"] }, "refused", "bob"],
+      [{ allowedHostnames: ["192.0.2.1", "alice.test"] }, "alice", "refused"],
+      [{ allowedHostnames: ["127.0.0.1"] }, "alice", "bob"],
       [{ revoked: new Set(read(await testCa.revoke(alice.certificate, "pem"))) }, "refused", "bob"],
       [{ revoked: new Set(read(await testCa.revoke(bob.certificate, "der"))) }, "alice", "refused"],
     ];

@@ -33,3 +33,9 @@ export const reasonLimitMs = 100;
 
 /** Trailing pages that a database may count but never have written, because they were freed first. */
 export const unwrittenPagesMax = 64;
+
+/** Uncommitted bytes at which a defragmentation is abandoned, so that commits resume long before the storage fails. */
+export const defragmentBacklogBytesMax = 256 * 1024 * 1024;
+/** One step of a defragmentation, between which the event loop runs. */
+export const copyRowsMax = 5_000;
+export const copyBytesMax = 8 * 1024 * 1024;

@@ -2,9 +2,10 @@
 // are periodically sealed and committed as one lmdb transaction on lmdb's own thread, so the event loop never waits for
 // a page write or an fsync. Deferred changes are written just before sealing. lmdb therefore always holds the state
 // after some complete write, and after a crash the Raft log is replayed on top of it. README.md has the measurements.
-import { open, type RootDatabase } from "lmdb";
 import { AppError, assert, messageOf } from "@keelson/base";
 import type { DeferredChanges, FlushTime, OrderedStorage, OrderedTable } from "@keelson/ports";
+import { installCompactCopy, removeCompactCopy, writeCompactCopy } from "./compact-copy.ts";
+import { openRoot, openTree, reasonOf, type Root } from "./environment.ts";
 import {
   backlogBytesMax,
   burstChangesMin,
@@ -13,12 +14,9 @@ import {
   commitChangesMax,
   commitDelayMs,
   commitRowsMax,
-  mapBytesInitial,
-  reasonLimitMs,
-  tablesMax,
+  defragmentBacklogBytesMax,
 } from "./limits.ts";
 import { LmdbTable, type OpenChanges, type TreeStats } from "./lmdb-table.ts";
-import { bytesEncoder, keyEncoder } from "./plain-bytes.ts";
 import { requireWholeFile } from "./whole-file.ts";
 
 export type LmdbOptions = {
@@ -32,14 +30,11 @@ export function openLmdbStorage(options: LmdbOptions): OrderedStorage {
   return new LmdbStorage(options);
 }
 
-/**
- * Without this, after a crash lmdb trusts unsynced pages as long as the machine has not rebooted, but a detached volume
- * or a disk snapshot does not have them. The Raft log is replayed anyway. The option is missing from lmdb-js's types.
- */
-const safeRestore: object = { safeRestore: true };
-
 class LmdbStorage implements OrderedStorage {
-  readonly #root: RootDatabase<Uint8Array, Uint8Array>;
+  readonly #directory: string;
+  #root: Root;
+  /** The defragmentation that follows the next commit. It resolves with its failure, if any. */
+  #defragmentation: PromiseWithResolvers<AppError | undefined> | undefined;
   readonly #onCommit: (seconds: number) => void;
   readonly #tables = new Map<string, LmdbTable>();
   #deferred: DeferredChanges | undefined;
@@ -52,29 +47,21 @@ class LmdbStorage implements OrderedStorage {
   #timer: NodeJS.Timeout | undefined;
   #calmTimer: NodeJS.Timeout | undefined;
   #failure: AppError | undefined;
+  #closing = false;
   #closed = false;
 
   constructor({ directory, onCommit = () => {} }: LmdbOptions) {
     this.#onCommit = onCommit;
     requireWholeFile(directory);
-    this.#root = open<Uint8Array, Uint8Array>({
-      path: directory,
-      maxDbs: tablesMax,
-      mapSize: mapBytesInitial,
-      encoding: "binary",
-      keyEncoding: "binary",
-      cache: false,
-      ...safeRestore,
-    });
+    removeCompactCopy(directory);
+    this.#directory = directory;
+    this.#root = openRoot(directory);
   }
 
   table(name: string): OrderedTable {
     const known = this.#tables.get(name);
     if (known !== undefined) return known;
-    // lmdb-js takes an encoder of the caller's, though its types do not say so.
-    const options = { name, encoder: bytesEncoder, keyEncoder, cache: false };
-    const store = this.#root.openDB<Uint8Array, Uint8Array>(options);
-    const table = new LmdbTable(store, this.#open);
+    const table = new LmdbTable(openTree(this.#root, name), this.#open);
     this.#tables.set(name, table);
     return table;
   }
@@ -118,6 +105,15 @@ class LmdbStorage implements OrderedStorage {
     return { totalBytes, usedBytes: Math.max(totalBytes - this.#freeBytes(stats), 0) + waiting };
   }
 
+  async defragment(): Promise<void> {
+    assert(!this.#closed, "the storage is open");
+    const { promise } = (this.#defragmentation ??= Promise.withResolvers());
+    this.#written = true;
+    await this.flush();
+    const failure = await promise;
+    if (failure !== undefined) throw failure;
+  }
+
   clear(): void {
     for (const table of this.#tables.values()) table.clear();
   }
@@ -125,6 +121,7 @@ class LmdbStorage implements OrderedStorage {
   async close(): Promise<void> {
     if (this.#closed) return;
     try {
+      this.#closing = true;
       await this.flush();
     } finally {
       this.#closed = true;
@@ -207,6 +204,8 @@ class LmdbStorage implements OrderedStorage {
 
   async #committed(): Promise<void> {
     const since = performance.now();
+    const defragmentation = this.#defragmentation;
+    this.#defragmentation = undefined;
     try {
       await this.#root.batch(() => {
         for (const table of this.#tables.values()) table.enqueue();
@@ -215,9 +214,32 @@ class LmdbStorage implements OrderedStorage {
       this.#root.resetReadTxn();
       for (const table of this.#tables.values()) table.committed();
       this.#sealedBytes = 0;
+      defragmentation?.resolve(await this.#moveToCompactCopy());
     } catch (error) {
       this.#fail(`lmdb: ${await reasonOf(error)}`, error);
+      defragmentation?.resolve(this.#failure);
     }
+  }
+
+  /** Runs as the end of a commit, so lmdb does not change meanwhile and new changes collect in the open layers. */
+  async #moveToCompactCopy(): Promise<AppError | undefined> {
+    const old = this.#root;
+    await old.flushed;
+    try {
+      await writeCompactCopy(old, this.#directory, () => {
+        if (this.#closing) throw new Error("the storage is closing");
+        if (this.#waiting > defragmentBacklogBytesMax) throw new Error("too much was written meanwhile");
+      });
+    } catch (error) {
+      removeCompactCopy(this.#directory);
+      return new AppError("storage.defragment-failed", `cannot defragment: ${await reasonOf(error)}`, { cause: error });
+    }
+    installCompactCopy(this.#directory);
+    removeCompactCopy(this.#directory);
+    this.#root = openRoot(this.#directory);
+    for (const [name, table] of this.#tables) table.moveTo(openTree(this.#root, name));
+    await old.close();
+    return undefined;
   }
 
   /** Free pages are listed in the free tree; its size is all that is known without walking it. */
@@ -228,13 +250,6 @@ class LmdbStorage implements OrderedStorage {
     }
     return Math.max((stats.lastPageNumber + 1 - used) * stats.pageSize, 0);
   }
-}
-
-/** lmdb's error says only that a commit failed; the cause arrives a moment later in an attached promise. */
-async function reasonOf(error: unknown): Promise<string> {
-  const { commitError } = error as { readonly commitError?: Promise<never> };
-  const fallback = new Promise<string>((resolve) => setTimeout(resolve, reasonLimitMs, messageOf(error)));
-  return await Promise.race([fallback, ...(commitError === undefined ? [] : [commitError.catch(messageOf)])]);
 }
 
 interface EnvironmentStats extends TreeStats {

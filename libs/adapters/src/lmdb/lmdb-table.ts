@@ -28,7 +28,7 @@ export interface TreeStats {
 }
 
 export class LmdbTable implements OrderedTable {
-  readonly #store: Store;
+  #store: Store;
   readonly #changes: OpenChanges;
   #open = new ChangeLayer({ cleared: false });
   /**
@@ -123,6 +123,11 @@ export class LmdbTable implements OrderedTable {
   committed(): void {
     this.#committed = this.#sealed;
     this.#sealed = undefined;
+  }
+
+  /** Continues on a copy of the tree with the same contents. */
+  moveTo(store: Store): void {
+    this.#store = store;
   }
 
   stats(): TreeStats {

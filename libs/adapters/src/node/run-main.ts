@@ -35,7 +35,9 @@ export type BaseWorld = {
 };
 
 export type ParsedConfig<Config> =
-  | { readonly ok: true; readonly config: Config; readonly warnings?: readonly string[] }
+  | { readonly ok: true; readonly config: Config; readonly warnings?: readonly string[];
+/** A level from the service's own configuration. --log-level takes precedence. */
+readonly logLevel?: string | undefined }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 export type MainOptions<Config> = {
@@ -100,7 +102,7 @@ export async function runMain<Config>(options: MainOptions<Config>): Promise<voi
   const telemetry = await createNodeTelemetry({
     service: options.name,
     instance: flags["instance-name"] ?? `${options.name}-${process.pid}`,
-    level: readLevel(flags["log-level"]),
+    level: readLevel(common.given.has("log-level") ? flags["log-level"] : (parsed.logLevel ?? "")),
     otlpEndpoint,
   });
   for (const warning of parsed.warnings ?? []) telemetry.logger.log("warn", warning);

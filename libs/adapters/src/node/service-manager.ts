@@ -1,7 +1,8 @@
-// sd_notify: tells systemd that a service is ready, stopping or alive. Node has no Unix datagram sockets, so
-// `systemd-notify` sends the messages.
-import { spawn } from "node:child_process";
+// sd_notify: tells systemd that a service is ready, stopping or alive. By default systemd accepts these messages only
+// from a service's main process, so this process sends them itself.
 import { fstatSync } from "node:fs";
+import { messageOf } from "@keelson/base";
+import { sendUnixDatagram } from "./unix-datagram.ts";
 
 export type ServiceManager = {
   /** Reports readiness, and starts the watchdog pings if a watchdog is configured. */
@@ -23,24 +24,20 @@ export function takeServiceManager(
   for (const name of variables) delete env[name];
   if (socket === "") return undefined;
   let failed = false;
-  const notify = (...words: readonly string[]): void => {
-    const fail = (why: string): void => {
-      if (!failed) onFailure(`failed to send ${words[0]} to systemd: ${why}`);
+  const notify = (...lines: readonly string[]): void => {
+    try {
+      sendUnixDatagram(socket, lines.join("\n"));
+    } catch (error) {
+      if (!failed) onFailure(`failed to send ${lines[0]} to systemd: ${messageOf(error)}`);
       failed = true;
-    };
-    const child = spawn("systemd-notify", words, {
-      env: { PATH: env["PATH"], NOTIFY_SOCKET: socket },
-      stdio: ["ignore", "ignore", "ignore"],
-    });
-    child.once("error", (error) => fail(error.message));
-    child.once("exit", (code) => (code === 0 ? undefined : fail(`systemd-notify exited with ${code}`)));
+    }
   };
-  // The process that systemd started may be the launcher that started this one.
+  // The process that systemd started may be a wrapper script that started this one.
   const isOurs = watched === undefined || [process.pid, process.ppid].includes(Number(watched));
   const intervalMs = isOurs ? Math.floor(Number(watchdog ?? 0) / 1_000 / 2) : 0;
   return {
     ready: (status) => {
-      notify("--ready", `--status=${status}`);
+      notify("READY=1", `STATUS=${status}`);
       if (intervalMs > 0) setInterval(() => notify("WATCHDOG=1"), intervalMs).unref();
     },
     stopping: () => notify("STOPPING=1"),

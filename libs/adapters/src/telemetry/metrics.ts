@@ -85,6 +85,10 @@ class HistogramInstrument {
     distribution.count++;
   }
 
+  declare(labels?: Labels): void {
+    this.#table.get(labels);
+  }
+
   read(): Metric {
     return { ...this.#description, type: "histogram", series: this.#table.all() };
   }

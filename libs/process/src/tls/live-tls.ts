@@ -12,9 +12,9 @@ export type TlsFiles = {
   readonly requireClientCertificate: boolean;
   /** The certificate revocation list. */
   readonly revocationFile: string | undefined;
-  /** The common name that a client certificate must have, or the host name it must be valid for. */
-  readonly allowedCommonName: string | undefined;
-  readonly allowedHostname: string | undefined;
+  /** A client certificate must have one of these common names, or be valid for one of these hosts. */
+  readonly allowedCommonNames: readonly string[] | undefined;
+  readonly allowedHostnames: readonly string[] | undefined;
   /** OpenSSL's names of cipher suites of TLS 1.2, joined by colons; undefined: the platform's. */
   readonly ciphers: string | undefined;
   readonly minVersion: TlsVersion;
@@ -31,8 +31,8 @@ export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 export const usualTls: Omit<TlsFiles, "certFile" | "keyFile" | "caFile"> = {
   requireClientCertificate: false,
   revocationFile: undefined,
-  allowedCommonName: undefined,
-  allowedHostname: undefined,
+  allowedCommonNames: undefined,
+  allowedHostnames: undefined,
   ciphers: undefined,
   minVersion: "TLSv1.2",
   maxVersion: "TLSv1.3",
@@ -63,8 +63,8 @@ export class LivePair extends LiveFiles<Material> implements TlsMaterial {
 /** A listener's certificate and its requirements for client certificates. */
 export class LiveTls extends LivePair implements ServerTls {
   readonly requireClientCertificate: boolean;
-  readonly allowedCommonName: string | undefined;
-  readonly allowedHostname: string | undefined;
+  readonly allowedCommonNames: readonly string[] | undefined;
+  readonly allowedHostnames: readonly string[] | undefined;
   readonly ciphers: string | undefined;
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
@@ -94,8 +94,8 @@ export class LiveTls extends LivePair implements ServerTls {
       revoked: revoked(),
     }));
     this.requireClientCertificate = files.requireClientCertificate;
-    this.allowedCommonName = files.allowedCommonName;
-    this.allowedHostname = files.allowedHostname;
+    this.allowedCommonNames = files.allowedCommonNames;
+    this.allowedHostnames = files.allowedHostnames;
     this.ciphers = files.ciphers;
     this.minVersion = files.minVersion;
     this.maxVersion = files.maxVersion;

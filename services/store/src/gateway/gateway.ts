@@ -18,8 +18,9 @@ import { JsonError, jsonMethods, messageFromJson, messageToJson, messageToJsonPi
 import { gatewayAnswerBytesMax, gatewayBodyOverheadBytes, gatewayPieceLength } from "../limits.ts";
 import { GatewayCall } from "./gateway-call.ts";
 import { errorBody, errorLine, failureOf } from "./http-status.ts";
-import { splitJsonValues } from "./json-values.ts";
+import { jsonObjects } from "./json-values.ts";
 import { gatewayRoutes } from "./routes.ts";
+import { isWebSocketRequest, overWebSocket } from "./web-socket.ts";
 
 export type GatewayOptions = {
   readonly registrations: readonly RpcRegistration[];
@@ -50,8 +51,13 @@ export function createGateway(options: GatewayOptions) {
   // Base64 adds a third, and field names add more.
   const bodyBytesMax = 2 * options.maxRequestBytes + gatewayBodyOverheadBytes;
   return (headers: Readonly<Record<string, string>>): HttpHandler =>
-    async (request, response) => {
-      const codec = codecs.get(gatewayRoutes.get(request.path) ?? "");
+    async (httpRequest, httpResponse) => {
+      const codec = codecs.get(gatewayRoutes.get(httpRequest.path) ?? "");
+      const { switchProtocols } = httpResponse;
+      const { request, response } =
+        codec !== undefined && switchProtocols !== undefined && isWebSocketRequest(httpRequest)
+          ? overWebSocket(httpRequest, switchProtocols)
+          : { request: httpRequest, response: httpResponse };
       if (codec === undefined || request.method !== "POST") {
         const [status, text] = codec === undefined ? [404, "Not Found\n"] : [405, "Method Not Allowed\n"];
         response.head(status as number, { ...plain, ...headers });
@@ -61,9 +67,9 @@ export function createGateway(options: GatewayOptions) {
       const answer = new ResponseWriter(response, headers);
       const call = new GatewayCall(request, response);
       try {
-        const body = await readText(request, bodyBytesMax);
-        if (codec.registration.kind === "unary") await serveUnary(codec, body, { call, answer, pause: options.pause });
-        else await serveStream(codec, body, { call, answer });
+        if (codec.registration.kind === "unary")
+          await serveUnary(codec, await readText(request, bodyBytesMax), { call, answer, pause: options.pause });
+        else await serveStream(codec, requestTexts(codec, request, bodyBytesMax), { call, answer });
       } catch (error) {
         answer.fail(error);
       } finally {
@@ -140,23 +146,28 @@ async function serveUnary(codec: Codec, body: string, { call, answer, pause }: U
   answer.end();
 }
 
-async function serveStream(codec: Codec, body: string, { call, answer }: Ends): Promise<void> {
+/** The requests of a streaming call, as they arrive. */
+async function* requestTexts(codec: Codec, request: HttpRequest, bytesMax: number): AsyncGenerator<string> {
+  if (codec.method.requestStream) yield* jsonObjects(request.pieces(), bytesMax);
+  else yield await readText(request, bytesMax);
+}
+
+async function serveStream(codec: Codec, texts: AsyncGenerator<string>, { call, answer }: Ends): Promise<void> {
   const handler = codec.registration.handler as unknown as StreamHandler<unknown, unknown>;
-  const { values, rest } = codec.method.requestStream ? splitJsonValues(body) : { values: [body], rest: "" };
-  // As in etcd, trailing data after a valid request does not fail the call up front.
-  if (values.length === 0 && rest !== "") throw new JsonError("the body is not a JSON object");
-  const requests = values.map(codec.decode);
+  // The first request is read before the response begins, so that an invalid one gets an error status.
+  const first = await texts.next();
+  const decoded = first.done === true ? [] : [codec.decode(first.value)];
+  async function* requests(): AsyncGenerator<unknown> {
+    yield* decoded;
+    for await (const text of texts) yield codec.decode(text);
+  }
   const sink = {
     send: (message: unknown) => answer.piece(`{"result":${messageToJson(codec.answers, codec.read(message))}}\n`),
     drained: () => answer.drained(),
     flushHeaders: () => answer.begin(),
   };
-  await call.limited(handler(each(requests), sink, call));
+  await call.limited(handler(requests(), sink, call));
   answer.end();
-}
-
-async function* each(requests: readonly unknown[]): AsyncGenerator<unknown> {
-  yield* requests;
 }
 
 async function joined(pieces: RpcPieces): Promise<Uint8Array> {

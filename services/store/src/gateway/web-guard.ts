@@ -22,6 +22,9 @@ export function checkWebRequest(request: Pick<HttpRequest, "headers">, rules: We
   }
   const origin = request.headers["origin"];
   if (origin === undefined) return { allowed: true, headers: {} };
+  // WebSocket libraries send the server's own address as the origin. No page is served there.
+  const isOwnOrigin = origin === `${secure ? "https" : "http"}://${request.headers["host"]}`;
+  if (isOwnOrigin && (secure || host === "localhost" || isAddress(host))) return { allowed: true, headers: {} };
   if (!rules.origins.includes("*") && !rules.origins.includes(origin)) {
     return { allowed: false, status: 403, message: "the origin is not in --cors\n" };
   }

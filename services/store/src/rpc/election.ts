@@ -4,7 +4,7 @@ import { RpcError, rpcStatus, streaming, unary, type RpcCallContext, type RpcReg
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, mvccpb, v3electionpb } from "@keelson/wire";
 import { messageOf } from "./outcome.ts";
-import { claim, claimPrefix, readOne, recipe, release, waitForTurn, watchUntil, withLease } from "./recipe.ts";
+import { claim, claimPrefix, isStillHeld, readOne, recipe, release, waitForTurn, watchUntil, withLease } from "./recipe.ts";
 
 const { CompareResult, CompareTarget, SortOrder, SortTarget, TxnResponse } = etcdserverpb;
 const { Election } = v3electionpb;
@@ -34,6 +34,7 @@ export function electionService(node: StoreNode): RpcRegistration[] {
             await release(node, own.key);
             throw error;
           }
+          if (!isStillHeld(node, own)) throw new RpcError(rpcStatus.unknown, "election: session is expired");
           return { header: node.headers.at(own.seenAt), leader };
         }),
       ),

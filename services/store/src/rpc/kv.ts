@@ -151,7 +151,21 @@ async function streamRange(
   refuseOutdated(node, context);
   const header = node.headers.at();
   const pinned = valueOf(node.state.pin(request.revision));
+  const send = async (bytes: Uint8Array): Promise<void> => {
+    if (!sink.send(bytes)) await taken(sink, node.options.clock);
+    admission.passing.add(bytes.length);
+  };
   try {
+    if (request.sortTarget !== etcdserverpb.SortTarget.KEY) {
+      // Sorting needs the whole range, so it is read in one step, as for Range.
+      const { kvs, more, count } = valueOf(pinned.range(request, {}));
+      const chunks = chunksOf(kvs);
+      for (const [i, chunk] of chunks.entries()) {
+        if (context.cancelled) return;
+        await send(encodeRangeStreamResponse(chunk, i === chunks.length - 1 ? { header, more, count } : undefined));
+      }
+      return;
+    }
     let keys = rangeStreamFirstKeys;
     let { key } = request;
     let sent = 0;
@@ -159,16 +173,14 @@ async function streamRange(
     for (let first = true; !context.cancelled; first = false) {
       const left = request.limit > 0 ? request.limit - sent : Number.POSITIVE_INFINITY;
       const limit = request.countOnly ? request.limit : Math.min(keys, left);
-      const slice = { ...request, key, limit, sortTarget: etcdserverpb.SortTarget.KEY };
+      const slice = { ...request, key, limit };
       const answer = valueOf(pinned.range(slice, { skipCount: !first, maxBytes: sliceBytesMax }));
       if (first) total = answer.count;
       sent += answer.kvs.length;
       const { lastKey } = answer;
       const done = !answer.more || lastKey === undefined || sent === request.limit;
       const last = done ? { header, more: answer.more, count: total } : undefined;
-      const bytes = encodeRangeStreamResponse(answer.kvs, last);
-      if (!sink.send(bytes)) await taken(sink, node.options.clock);
-      admission.passing.add(bytes.length);
+      await send(encodeRangeStreamResponse(answer.kvs, last));
       if (done) return;
       key = keyAfter(lastKey);
       keys = Math.min(keys * 2, sliceKeysMax);
@@ -177,4 +189,20 @@ async function streamRange(
   } finally {
     pinned.release();
   }
+}
+
+/** Splits encoded key-values into chunks of about one slice each. There is always at least one. */
+function chunksOf(kvs: readonly Uint8Array[]): Uint8Array[][] {
+  let chunk: Uint8Array[] = [];
+  const chunks = [chunk];
+  let bytes = 0;
+  for (const kv of kvs) {
+    if (bytes >= sliceBytesMax) {
+      chunks.push((chunk = []));
+      bytes = 0;
+    }
+    chunk.push(kv);
+    bytes += kv.length;
+  }
+  return chunks;
 }

@@ -3,7 +3,7 @@
 import { RpcError, rpcStatus, unary, type RpcRegistration } from "@keelson/ports";
 import type { StoreNode } from "../member/store-node.ts";
 import { v3lockpb } from "@keelson/wire";
-import { claim, claimPrefix, readOne, recipe, release, waitForTurn, withLease } from "./recipe.ts";
+import { claim, claimPrefix, isStillHeld, recipe, release, waitForTurn, withLease } from "./recipe.ts";
 
 const nothing = new Uint8Array(0);
 
@@ -25,7 +25,7 @@ export function lockService(node: StoreNode): RpcRegistration[] {
             await release(node, own.key);
             throw error;
           }
-          if (readOne(node, { key: own.key }) === undefined)
+          if (!isStillHeld(node, own))
             throw new RpcError(rpcStatus.unknown, "mutex: session is expired");
           return { header: node.headers.at(), key: own.key };
         }),

@@ -25,6 +25,7 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
   const { metrics } = node.options.telemetry;
   const timed = (name: string, help: string) => {
     const histogram = metrics.histogram(name, help, hashSeconds);
+    histogram.declare?.();
     return async <T>(work: Promise<T>): Promise<T> => {
       const since = node.options.clock.monoMs();
       const result = await work;
@@ -34,6 +35,10 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
   };
   const hashing = timed("etcd_mvcc_hash_duration_seconds", "Time to hash all data.");
   const hashingAt = timed("etcd_mvcc_hash_rev_duration_seconds", "Time to hash the data up to a revision.");
+  const defragmenting = timed("etcd_disk_backend_defrag_duration_seconds", "Time to defragment the database.");
+  const inFlight = metrics.gauge("etcd_disk_defrag_inflight", "Defragmentations in progress.");
+  let defragmentations = 0;
+  inFlight.set(0);
   return [
     unary(Maintenance.Status, async () => status(node)),
     unary(Maintenance.Alarm, async (request, context) => {
@@ -44,8 +49,11 @@ export function maintenanceService(node: StoreNode, secrets: Secrets): RpcRegist
       const result = await node.proposer.propose({ alarm: request, actor: node.tokens.of(context) });
       return { ...messageOf("alarm", result), header: node.headers.at(result.revision) };
     }),
-    // Freed space is reused online: there is nothing to do, and nothing to wait for.
-    unary(Maintenance.Defragment, async () => ({})),
+    unary(Maintenance.Defragment, async () => {
+      inFlight.set(++defragmentations);
+      await defragmenting(defragment(node)).finally(() => inFlight.set(--defragmentations));
+      return {};
+    }),
     unary(Maintenance.Hash, async () => {
       const header = node.headers.at();
       const { hash } = await hashing(hashKv(node, 0));
@@ -106,6 +114,18 @@ function status(node: StoreNode): Parameters<typeof etcdserverpb.StatusResponse.
       targetVersion: node.state.downgradeTarget ?? "",
     },
   };
+}
+
+async function defragment(node: StoreNode): Promise<void> {
+  // A follower may not have applied the compaction that the caller has just made through another member.
+  if (node.group.status().leader !== undefined) await node.barrier.wait();
+  await node.sweep.finished();
+  try {
+    await node.options.storage.defragment?.();
+  } catch (error) {
+    if (!(error instanceof AppError) || error.code !== "storage.defragment-failed") throw error;
+    throw new RpcError(rpcStatus.unknown, error.message);
+  }
 }
 
 async function hashKv(node: StoreNode, revision: number) {

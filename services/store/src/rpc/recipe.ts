@@ -83,6 +83,11 @@ export async function waitForTurn(
   }
 }
 
+/** False when the claim's key was deleted while it waited, usually because its lease ended. */
+export function isStillHeld(node: StoreNode, { key, revision }: Claim): boolean {
+  return readOne(node, { key })?.createRevision === revision;
+}
+
 type ReadOptions = Parameters<typeof etcdserverpb.RangeRequest.encode>[0];
 
 /** First key of a local range read. */

@@ -59,6 +59,12 @@ export class RpcMetrics {
     this.#seconds = timed
       ? metrics.histogram("grpc_server_handling_seconds", "Time to handle an RPC.", handlingSeconds)
       : undefined;
+    // As in etcd, every series exists from the start. An alert on a rate would otherwise miss the first failures.
+    for (const [path, ofMethod] of labels) {
+      started.declare(path);
+      for (const code of codeNames.keys()) handled.declare(path, code);
+      this.#seconds?.declare?.(ofMethod);
+    }
     metrics.onCollect(() => {
       this.#ranges.add(handled.sum(KV.Range.path, rpcStatus.ok) + handled.sum(KV.RangeStream.path, rpcStatus.ok));
       started.flush();
@@ -104,10 +110,15 @@ class Tally {
     return this.#sums.get(path)?.[code] ?? 0;
   }
 
-  add(path: string, code = noCode): void {
+  /** Creates the series at the next flush. */
+  declare(path: string, code = noCode): void {
+    this.add(path, code, 0);
+  }
+
+  add(path: string, code = noCode, count = 1): void {
     let sums = this.#sums.get(path);
     if (sums === undefined) this.#sums.set(path, (sums = []));
-    sums[code] = (sums[code] ?? 0) + 1;
+    sums[code] = (sums[code] ?? 0) + count;
   }
 
   flush(): void {

@@ -1,9 +1,9 @@
 // `--discovery-srv`: takes the initial members from DNS instead of `--initial-cluster`. Only a member without data
 // queries it.
-import { AppError, messageOf, must } from "@keelson/base";
+import { AppError, messageOf } from "@keelson/base";
 import type { Names } from "@keelson/ports";
-import type { StoreConfig } from "./config.ts";
-import { type ClusterEntry, parseStoreUrl } from "./urls.ts";
+import type { StoreConfig } from "../config.ts";
+import { type ClusterEntry, parseStoreUrl } from "../urls.ts";
 
 export type SrvDiscovery = {
   readonly domain: string;
@@ -15,13 +15,6 @@ const schemes = [
   { service: "etcd-server-ssl", scheme: "https" },
   { service: "etcd-server", scheme: "http" },
 ] as const;
-
-/** The configuration of a member that has no data, with the members that DNS names. */
-export async function withDiscoveredMembers(names: Names | undefined, config: StoreConfig): Promise<StoreConfig> {
-  const { discovery } = config;
-  if (discovery === undefined) return config;
-  return { ...config, ...(await discoverMembers(must(names, "a DNS resolver is available"), discovery, config)) };
-}
 
 /**
  * The members, and this member's URLs among them, which are matched by address as in etcd. Rejects with AppError
@@ -62,7 +55,7 @@ export async function discoverMembers(
 }
 
 /** Scheme, addresses and port of a URL. */
-async function resolvedAddresses(names: Names, url: string): Promise<string[]> {
+export async function resolvedAddresses(names: Names, url: string): Promise<string[]> {
   const { address = "", secure = false } = parseStoreUrl(url) ?? {};
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");

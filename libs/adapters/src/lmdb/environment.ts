@@ -1,0 +1,39 @@
+// Opens an lmdb environment and its named trees, with binary keys and values.
+import { type Database, open, type RootDatabase } from "lmdb";
+import { messageOf } from "@keelson/base";
+import { mapBytesInitial, reasonLimitMs, tablesMax } from "./limits.ts";
+import { bytesEncoder, keyEncoder } from "./plain-bytes.ts";
+
+export type Root = RootDatabase<Uint8Array, Uint8Array>;
+export type Tree = Database<Uint8Array, Uint8Array>;
+
+/**
+ * Without this, after a crash lmdb trusts unsynced pages as long as the machine has not rebooted, but a detached volume
+ * or a disk snapshot does not have them. The Raft log is replayed anyway. The option is missing from lmdb-js's types.
+ */
+const safeRestore: object = { safeRestore: true };
+
+export function openRoot(directory: string): Root {
+  return open<Uint8Array, Uint8Array>({
+    path: directory,
+    maxDbs: tablesMax,
+    mapSize: mapBytesInitial,
+    encoding: "binary",
+    keyEncoding: "binary",
+    cache: false,
+    ...safeRestore,
+  });
+}
+
+export function openTree(root: Root, name: string): Tree {
+  // lmdb-js takes an encoder of the caller's, though its types do not say so.
+  const options = { name, encoder: bytesEncoder, keyEncoder, cache: false };
+  return root.openDB<Uint8Array, Uint8Array>(options);
+}
+
+/** lmdb's error says only that a commit failed; the cause arrives a moment later in an attached promise. */
+export async function reasonOf(error: unknown): Promise<string> {
+  const { commitError } = error as { readonly commitError?: Promise<never> };
+  const fallback = new Promise<string>((resolve) => setTimeout(resolve, reasonLimitMs, messageOf(error)));
+  return await Promise.race([fallback, ...(commitError === undefined ? [] : [commitError.catch(messageOf)])]);
+}
