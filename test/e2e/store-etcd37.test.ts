@@ -44,12 +44,14 @@ test("a candidate whose lease was revoked while it waited does not become leader
 
 test("a streamed range is sorted by its target, and defragmentation shrinks the database", async () => {
   const range = { key: utf8("big/"), rangeEnd: utf8("big0") };
-  for (let i = 0; i < 9; i++) await channel.unary(KV.Put, { key: utf8(`big/${i}`), value: new Uint8Array(600_000).fill(9 - i) });
+  for (let i = 0; i < 9; i++)
+    await channel.unary(KV.Put, { key: utf8(`big/${i}`), value: new Uint8Array(600_000).fill(9 - i) });
   const stream = channel.stream(KV.RangeStream);
   stream.send({ ...range, sortTarget: SortTarget.VALUE });
   stream.end();
   const values: unknown[] = [];
-  for await (const { rangeResponse } of stream.responses) values.push(...(rangeResponse?.kvs ?? []).map(({ value }) => value[0]));
+  for await (const { rangeResponse } of stream.responses)
+    values.push(...(rangeResponse?.kvs ?? []).map(({ value }) => value[0]));
   expect(values).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
   await channel.unary(Maintenance.Defragment, {});
   expect((await channel.unary(Maintenance.Status, {})).dbSize).toBeGreaterThan(5_000_000);
@@ -126,7 +128,8 @@ while True:
 });
 
 test("--max-learners limits the learners, and a member with data restarts with other --initial flags", async () => {
-  const add = (member: number) => channel.unary(Cluster.MemberAdd, { peerURLs: [store.peerUrl(member)], isLearner: true });
+  const add = (member: number) =>
+    channel.unary(Cluster.MemberAdd, { peerURLs: [store.peerUrl(member)], isLearner: true });
   await add(2);
   await add(3);
   await expect(add(4)).rejects.toThrow("too many learner members");

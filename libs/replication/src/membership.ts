@@ -135,7 +135,11 @@ export function memberChangeProblem(members: readonly Member[], change: MemberCh
 }
 
 /** Only the leader checks the limit: it is a flag, so members may differ, but all must apply the same changes. */
-export function learnerLimitProblem(members: readonly Member[], change: MemberChange, learnersMax: number): MemberChangeRefusal | undefined {
+export function learnerLimitProblem(
+  members: readonly Member[],
+  change: MemberChange,
+  learnersMax: number,
+): MemberChangeRefusal | undefined {
   if (change.kind !== "add" || !change.member.isLearner) return undefined;
   return members.filter((m) => m.isLearner).length >= learnersMax ? "too-many-learners" : undefined;
 }

@@ -10,7 +10,11 @@ export type ChangeVerdict =
   /** Leadership is being transferred. Retry with the next leader. */
   | { readonly kind: "later" };
 
-type ChangeRules = { readonly change: MemberChange; readonly strict: boolean; readonly maxLearners?: number | undefined };
+type ChangeRules = {
+  readonly change: MemberChange;
+  readonly strict: boolean;
+  readonly maxLearners?: number | undefined;
+};
 
 /** On a non-leader every change passes, and the core then rejects it. */
 export function validateMemberChange(
@@ -24,7 +28,10 @@ export function validateMemberChange(
     hears: (id: bigint) => raft.hears(id),
     quorumWithout: (without: bigint | undefined) => raft.quorumHeardWithout(without),
   };
-  const why = memberChangeProblem(members, change) ?? learnerLimitProblem(members, change, maxLearners) ?? (strict ? strictProblem(members, change, facts) : undefined);
+  const why =
+    memberChangeProblem(members, change) ??
+    learnerLimitProblem(members, change, maxLearners) ??
+    (strict ? strictProblem(members, change, facts) : undefined);
   if (why !== undefined) return { kind: "refuse", why };
   if (change.kind === "promote" && !raft.isCaughtUp(change.id)) return { kind: "refuse", why: "learner-behind" };
   if (change.kind === "replace" && isLearner(members, change.by.id) && !raft.isCaughtUp(change.by.id))

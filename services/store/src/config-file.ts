@@ -18,7 +18,9 @@ export function readConfigFile(
   try {
     return flatten(loadFile(path), reading);
   } catch (error) {
-    reading.problems.push(`cannot read --config-file ${path}: ${error instanceof Error ? error.message : String(error)}`);
+    reading.problems.push(
+      `cannot read --config-file ${path}: ${error instanceof Error ? error.message : String(error)}`,
+    );
     return {};
   }
 }

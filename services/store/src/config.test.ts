@@ -63,8 +63,11 @@ describe("members", () => {
     const addresses = async (host: string) => [host === "localhost" ? "127.0.0.1" : host];
     const world = { names: { addresses } } as unknown as Parameters<typeof withInitialMembers>[0];
     const first = (...argv: string[]) => withInitialMembers(world, config(...argv));
-    await expect(first("--name=c", "--initial-cluster", cluster)).rejects.toThrow("--name c is not in --initial-cluster (a, b)");
-    const advertising = (url: string) => first("--name=a", "--initial-cluster", cluster, "--initial-advertise-peer-urls", url);
+    await expect(first("--name=c", "--initial-cluster", cluster)).rejects.toThrow(
+      "--name c is not in --initial-cluster (a, b)",
+    );
+    const advertising = (url: string) =>
+      first("--name=a", "--initial-cluster", cluster, "--initial-advertise-peer-urls", url);
     await expect(advertising("http://127.0.0.1:9")).rejects.toThrow(
       "--initial-cluster has a=http://127.0.0.1:1 but --initial-advertise-peer-urls is http://127.0.0.1:9",
     );
@@ -195,7 +198,12 @@ describe("sources", () => {
       ...["distributed-tracing-sampling-rate", "distributed-tracing-service-name"],
     ];
     const switches = ["discovery-insecure-transport", "discovery-insecure-skip-tls-verify"];
-    expect(problems(...strings.map((name) => `--${name}=${name.endsWith("timeout") ? "1s" : 1}`), ...switches.map((name) => `--${name}`))).toEqual([]);
+    expect(
+      problems(
+        ...strings.map((name) => `--${name}=${name.endsWith("timeout") ? "1s" : 1}`),
+        ...switches.map((name) => `--${name}`),
+      ),
+    ).toEqual([]);
   });
 
   it("call other members with a certificate of its own, if there is one", () => {

@@ -87,7 +87,12 @@ export type StoreConfig = BootstrapConfig & {
 };
 
 export type StoreConfigResult =
-  | { readonly ok: true; readonly config: StoreConfig; readonly warnings: readonly string[]; readonly logLevel: string | undefined }
+  | {
+      readonly ok: true;
+      readonly config: StoreConfig;
+      readonly warnings: readonly string[];
+      readonly logLevel: string | undefined;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 /** All programs share --log-level on the command line. The store also reads it from etcd's variable and file. */
@@ -171,7 +176,11 @@ function build(values: Values, given: ReadonlySet<string>, findings: Findings): 
   if (electionMs > 50_000) problems.push("--election-timeout must be at most 50s");
   const quota = values["quota-backend-bytes"];
   const renamed = (
-    name: "max-learners" | "snapshot-catchup-entries" | "watch-progress-notify-interval" | "warning-unary-request-duration",
+    name:
+      | "max-learners"
+      | "snapshot-catchup-entries"
+      | "watch-progress-notify-interval"
+      | "warning-unary-request-duration",
   ): number => (given.has(name) ? values[name] : values[`experimental-${name}`]);
   if (!["basic", "extensive"].includes(values.metrics))
     warnings.push(`--metrics must be basic or extensive, not "${values.metrics}"; using basic`);

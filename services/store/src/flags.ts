@@ -45,7 +45,11 @@ export const storeFlags = {
   "initial-cluster": { kind: "list", default: [], help: "initial members as name=peerURL,..." },
   "discovery-srv": path("DNS domain whose SRV records (_etcd-server-ssl._tcp) list the initial members"),
   "discovery-srv-name": text("suffix of the SRV service name: _etcd-server-ssl-NAME._tcp", ""),
-  "discovery-endpoints": { kind: "list", default: [], help: "gRPC endpoints of a store that serves as discovery service" },
+  "discovery-endpoints": {
+    kind: "list",
+    default: [],
+    help: "gRPC endpoints of a store that serves as discovery service",
+  },
   "discovery-token": path("name of this cluster in the discovery service"),
   "discovery-request-timeout": { kind: "duration", default: 5_000, help: "timeout of a discovery request" },
   "discovery-insecure-transport": {
@@ -91,7 +95,10 @@ export const storeFlags = {
     help: "sparse writes faster; full can also be read by earlier releases; keep uses the existing index (sparse if new)",
   },
   "snapshot-count": count("applied entries between two log compactions", 10_000),
-  "snapshot-catchup-entries": count("entries kept after a log compaction, so that a slow follower needs no snapshot", 5_000),
+  "snapshot-catchup-entries": count(
+    "entries kept after a log compaction, so that a slow follower needs no snapshot",
+    5_000,
+  ),
   "experimental-snapshot-catchup-entries": count("older name of --snapshot-catchup-entries", 5_000),
   "quota-backend-bytes": {
     kind: "int",
@@ -112,7 +119,10 @@ export const storeFlags = {
     min: 0,
     help: "history size in bytes above which the oldest revisions are compacted early (periodic mode); 0: no limit",
   },
-  "max-request-bytes": count("maximum request size in bytes, at most 64 MiB", 1_572_864, { min: 1024, max: 64 * 1024 * 1024 }),
+  "max-request-bytes": count("maximum request size in bytes, at most 64 MiB", 1_572_864, {
+    min: 1024,
+    max: 64 * 1024 * 1024,
+  }),
   "max-txn-ops": count("maximum number of operations in a transaction", 128),
   "cert-file": path("server certificate for clients (PEM)"),
   "key-file": path("private key of --cert-file"),
@@ -122,7 +132,9 @@ export const storeFlags = {
   "trusted-ca-file": path("CA that client certificates are verified against"),
   "client-crl-file": path("certificate revocation list for clients (DER or PEM)"),
   "client-cert-allowed-cn": path("common names, separated by commas; a client's certificate must have one"),
-  "client-cert-allowed-hostname": path("host names or addresses, separated by commas; a client's certificate must be valid for one"),
+  "client-cert-allowed-hostname": path(
+    "host names or addresses, separated by commas; a client's certificate must be valid for one",
+  ),
   "peer-cert-file": path("certificate for peer traffic (PEM), server and client"),
   "peer-key-file": path("private key of --peer-cert-file"),
   "peer-auto-tls": yes("use a generated self-signed certificate for peer traffic; peers are then not verified"),
@@ -132,7 +144,9 @@ export const storeFlags = {
   "peer-trusted-ca-file": path("CA that peers are verified against"),
   "peer-crl-file": path("certificate revocation list for peers (DER or PEM)"),
   "peer-cert-allowed-cn": path("common names, separated by commas; a peer's certificate must have one"),
-  "peer-cert-allowed-hostname": path("host names or addresses, separated by commas; a peer's certificate must be valid for one"),
+  "peer-cert-allowed-hostname": path(
+    "host names or addresses, separated by commas; a peer's certificate must be valid for one",
+  ),
   "listen-metrics-urls": {
     kind: "list",
     default: [],

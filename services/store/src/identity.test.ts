@@ -68,7 +68,11 @@ describe("the identity of a member", () => {
     const { clusterId, memberId } = await claimIdentity(disk, config("new"), nobody);
     await disk.makeDirectory("/m3/wal");
     await (await disk.open("/m3/wal/1.wal", { create: true })).close();
-    for (const later of [config("new", [1, 2, 3, 4]), config("new", [1]), config("new", [1, 2, 3], "--initial-cluster-token=t")])
+    for (const later of [
+      config("new", [1, 2, 3, 4]),
+      config("new", [1]),
+      config("new", [1, 2, 3], "--initial-cluster-token=t"),
+    ])
       expect(await claimIdentity(disk, later, nobody)).toMatchObject({ clusterId, memberId });
     const other = { ...config("new"), name: "m2", advertisePeerUrls: [url(2)] };
     await expect(claimIdentity(disk, other, nobody)).rejects.toThrow("belongs to member");

@@ -46,10 +46,14 @@ export async function claimIdentity(
       const hasLog = await holds(disk, config.walDir, ".wal");
       const isSameCluster = stored.clusterId === wanted.clusterId;
       if (!isSameCluster && !hasLog && stored.initialMembers === undefined)
-        throw foreign(`${here} belongs to cluster ${hex(stored.clusterId)}; the flags describe cluster ${hex(wanted.clusterId)}`);
+        throw foreign(
+          `${here} belongs to cluster ${hex(stored.clusterId)}; the flags describe cluster ${hex(wanted.clusterId)}`,
+        );
       // Name and URLs are those of another member of this cluster, so the wrong volume is mounted.
       if (isSameCluster && stored.memberId !== wanted.memberId && (stored.name !== config.name || !hasLog))
-        throw foreign(`${here} belongs to member ${hex(stored.memberId)}; the flags describe member ${hex(wanted.memberId)}`);
+        throw foreign(
+          `${here} belongs to member ${hex(stored.memberId)}; the flags describe member ${hex(wanted.memberId)}`,
+        );
     }
     return { ...wanted, ...stored };
   }

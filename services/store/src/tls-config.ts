@@ -104,7 +104,8 @@ function protocol(values: Values, problems: string[]): Pick<TlsFiles, "ciphers" 
   if (minVersion > maxVersion) found.push("--tls-min-version must not be above --tls-max-version");
   // A list without a suite of TLS 1.2 leaves only TLS 1.3.
   const isOnly13 = values["cipher-suites"].length > 0 && ciphers.length === 0;
-  if (isOnly13 && maxVersion === "TLSv1.2") found.push("--cipher-suites has no usable suite for --tls-max-version=TLS1.2");
+  if (isOnly13 && maxVersion === "TLSv1.2")
+    found.push("--cipher-suites has no usable suite for --tls-max-version=TLS1.2");
   // Both ports share these flags.
   problems.push(...found.filter((problem) => !problems.includes(problem)));
   return {
@@ -121,7 +122,9 @@ export function tlsWarnings(values: Values, ports: readonly TlsPort[]): string[]
   );
   for (const { prefix, listenUrls } of ports) {
     const plain = listenUrls.find(({ secure }) => !secure);
-    const flag = ([`${prefix}trusted-ca-file`, `${prefix}cert-file`] as const).find((name) => values[name] !== undefined);
+    const flag = ([`${prefix}trusted-ca-file`, `${prefix}cert-file`] as const).find(
+      (name) => values[name] !== undefined,
+    );
     if (plain !== undefined && flag !== undefined)
       warnings.push(`--${flag} has no effect on ${plain.text}, which is served without TLS`);
   }

@@ -51,7 +51,10 @@ export async function compareFlags(argv: readonly string[]): Promise<number> {
   };
   const flags = flagsOf(etcd);
   for (const batch of [...typedBatches(etcd, flags), ...writtenSettings.map((setting) => [setting])])
-    await compare(run, batch.filter((setting) => textOf(setting).includes(values.only)));
+    await compare(
+      run,
+      batch.filter((setting) => textOf(setting).includes(values.only)),
+    );
   process.stdout.write(
     `${flags.length} flags: ${counts.equal} settings start both, ${counts["rejected by etcd"]} are rejected by etcd, ${counts.known} known differences, ${counts.different} different\n`,
   );
@@ -68,7 +71,9 @@ async function compare(run: Run, settings: readonly Setting[]): Promise<void> {
   if (ours?.isReady === true) {
     for (const setting of settings) {
       const names = setting.args.map((argument) => `--${argument.replace(/^-+|=.*/gs, "")} `);
-      const silent = names.filter((name) => !run.help.includes(`  ${name}`) && !ours.log.includes(`${name}has no effect`));
+      const silent = names.filter(
+        (name) => !run.help.includes(`  ${name}`) && !ours.log.includes(`${name}has no effect`),
+      );
       if (silent.length === 0) run.report("equal", setting);
       else run.report("different", setting, `\n  ignored without a warning: ${silent.join("")}`);
     }
@@ -76,7 +81,8 @@ async function compare(run: Run, settings: readonly Setting[]): Promise<void> {
     const half = settings.length >> 1;
     await compare(run, settings.slice(0, half));
     await compare(run, settings.slice(half));
-  } else if (ours === undefined) run.report("rejected by etcd", only, theirs.log.trim().split("\n").at(-1)?.slice(0, 300));
+  } else if (ours === undefined)
+    run.report("rejected by etcd", only, theirs.log.trim().split("\n").at(-1)?.slice(0, 300));
   else {
     const known = flagDifferences.find(({ argument }) => only.args.some((text) => argument.test(text)));
     const isKnown = known !== undefined && ours.log.includes(known.message);

@@ -13,7 +13,14 @@ const valuesByType = {
 } as const;
 
 /** Flags that etcd parses, but that its help leaves out or that make it exit by design. */
-const unlisted = ["client-cert-file", "client-key-file", "peer-client-cert-file", "peer-client-key-file", "discovery-fallback", "v2-deprecation"];
+const unlisted = [
+  "client-cert-file",
+  "client-key-file",
+  "peer-client-cert-file",
+  "peer-client-key-file",
+  "discovery-fallback",
+  "v2-deprecation",
+];
 const notSettings: ReadonlySet<string> = new Set(["version", "help"]);
 
 export function flagsOf(etcd: string): string[] {
@@ -46,7 +53,11 @@ const together = (...args: readonly string[]): Setting => ({ args });
 const file = (text: string): Setting => ({ args: ["--config-file=@config"], file: text });
 
 const https = ["--listen-client-urls=https://127.0.0.1:2379", "--advertise-client-urls=https://127.0.0.1:2379"];
-const peerHttps = ["--listen-peer-urls=https://127.0.0.1:2380", "--initial-advertise-peer-urls=https://127.0.0.1:2380", "--name=secure"];
+const peerHttps = [
+  "--listen-peer-urls=https://127.0.0.1:2380",
+  "--initial-advertise-peer-urls=https://127.0.0.1:2380",
+  "--name=secure",
+];
 const clientTls = [...https, "--cert-file=@cert", "--key-file=@key"];
 const peerTls = [...peerHttps, "--peer-cert-file=@cert", "--peer-key-file=@key"];
 const clientCa = [...clientTls, "--trusted-ca-file=@ca"];
@@ -55,9 +66,14 @@ const modernSuite = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
 const allSuites = [
   ...["AES_128_GCM_SHA256", "AES_256_GCM_SHA384", "CHACHA20_POLY1305_SHA256"],
   ...["RSA", "ECDHE_RSA", "ECDHE_ECDSA"].flatMap((exchange) =>
-    ["RC4_128_SHA", "AES_128_CBC_SHA", "AES_256_CBC_SHA", "AES_128_CBC_SHA256", "AES_128_GCM_SHA256", "AES_256_GCM_SHA384"].map(
-      (cipher) => `${exchange}_WITH_${cipher}`,
-    ),
+    [
+      "RC4_128_SHA",
+      "AES_128_CBC_SHA",
+      "AES_256_CBC_SHA",
+      "AES_128_CBC_SHA256",
+      "AES_128_GCM_SHA256",
+      "AES_256_GCM_SHA384",
+    ].map((cipher) => `${exchange}_WITH_${cipher}`),
   ),
   ...["RSA", "ECDHE_RSA"].map((exchange) => `${exchange}_WITH_3DES_EDE_CBC_SHA`),
   ...["RSA", "ECDSA"].flatMap((key) => ["", "_SHA256"].map((hash) => `ECDHE_${key}_WITH_CHACHA20_POLY1305${hash}`)),
@@ -81,9 +97,17 @@ export const writtenSettings: readonly Setting[] = [
   ]),
   ...each("listen-peer-urls", ["http://:2380", "unix://localhost:2380", "http://127.0.0.1:2380,http://127.0.0.2:2380"]),
   ...each("listen-client-http-urls", ["http://127.0.0.1:2382"]),
-  ...each("advertise-client-urls", ["http://a.test:1,https://b.test:2", "unix:/run/etcd.sock", "http://[fe80::1%25lo]:2379"]),
+  ...each("advertise-client-urls", [
+    "http://a.test:1,https://b.test:2",
+    "unix:/run/etcd.sock",
+    "http://[fe80::1%25lo]:2379",
+  ]),
   ...each("initial-advertise-peer-urls", ["http://127.0.0.1:1,http://127.0.0.2:2"], "--name=other"),
-  ...each("initial-cluster", ["default=http://localhost:2380", "default=http://127.0.0.1:2380"], "--initial-advertise-peer-urls=http://localhost:2380"),
+  ...each(
+    "initial-cluster",
+    ["default=http://localhost:2380", "default=http://127.0.0.1:2380"],
+    "--initial-advertise-peer-urls=http://localhost:2380",
+  ),
   together("--name=other", "--initial-cluster=default=http://localhost:2380"),
   ...each("initial-cluster-state", ["new"]),
   ...each("initial-cluster-token", ["a token"]),
@@ -100,15 +124,45 @@ export const writtenSettings: readonly Setting[] = [
   ...each("log-level", ["debug", "warn", "error", "panic", "fatal"]),
   together("--logger=zap", "--log-format=console", "--log-outputs=stdout,etcd.log"),
   together("--log-outputs=etcd.log", "--enable-log-rotation", '--log-rotation-config-json={"maxsize":1}'),
-  together("--enable-distributed-tracing", "--distributed-tracing-address=127.0.0.1:4317", "--distributed-tracing-service-name=s", "--distributed-tracing-instance-id=i"),
+  together(
+    "--enable-distributed-tracing",
+    "--distributed-tracing-address=127.0.0.1:4317",
+    "--distributed-tracing-service-name=s",
+    "--distributed-tracing-instance-id=i",
+  ),
   ...each("feature-gates", ["InitialCorruptCheck=true,LeaseCheckpoint=true", "AllAlpha=true"]),
-  ...each("auth-token", ["simple", "simple,a=b", jwt, `${jwt},ttl=1h`, `${jwt},other=1`, "jwt,pub-key=@cert,sign-method=ES256", "jwt,priv-key=@key,sign-method=HS256"]),
-  ...each("cipher-suites", [allSuites.join(), modernSuite, `${modernSuite},TLS_AES_128_GCM_SHA256`, "TLS_AES_128_GCM_SHA256"], ...clientTls, ...peerTls),
+  ...each("auth-token", [
+    "simple",
+    "simple,a=b",
+    jwt,
+    `${jwt},ttl=1h`,
+    `${jwt},other=1`,
+    "jwt,pub-key=@cert,sign-method=ES256",
+    "jwt,priv-key=@key,sign-method=HS256",
+  ]),
+  ...each(
+    "cipher-suites",
+    [allSuites.join(), modernSuite, `${modernSuite},TLS_AES_128_GCM_SHA256`, "TLS_AES_128_GCM_SHA256"],
+    ...clientTls,
+    ...peerTls,
+  ),
   ...each("tls-min-version", ["TLS1.2", "TLS1.3"], ...clientTls),
   ...each("tls-max-version", ["TLS1.2", "TLS1.3"], ...clientTls),
   together(...https, "--auto-tls", ...peerHttps, "--peer-auto-tls", "--self-signed-cert-validity=200"),
-  together(...clientCa, "--client-cert-auth", "--client-crl-file=later.crl", "--client-cert-file=@cert", "--client-key-file=@key"),
-  together(...peerCa, "--peer-client-cert-auth", "--peer-crl-file=later.crl", "--peer-client-cert-file=@cert", "--peer-client-key-file=@key"),
+  together(
+    ...clientCa,
+    "--client-cert-auth",
+    "--client-crl-file=later.crl",
+    "--client-cert-file=@cert",
+    "--client-key-file=@key",
+  ),
+  together(
+    ...peerCa,
+    "--peer-client-cert-auth",
+    "--peer-crl-file=later.crl",
+    "--peer-client-cert-file=@cert",
+    "--peer-client-key-file=@key",
+  ),
   ...each("client-cert-allowed-hostname", ["a.test,127.0.0.1"], ...clientCa),
   ...each("peer-cert-allowed-hostname", ["a.test,127.0.0.1"], ...peerCa),
   ...each("peer-cert-allowed-cn", ["a,b"], ...peerCa),
@@ -118,7 +172,9 @@ export const writtenSettings: readonly Setting[] = [
   file(""),
   file("watch-progress-notify-interval: 5000000000\nstrict-reconfig-check: no\nquota-backend-bytes: 8589934592"),
   file("enable-v2: false\nunknown-key: [1]\nlog-outputs: [stderr]\nlog-level: warn\ncipher-suites: []"),
-  file("socket-options: {reuse-port: true}\ndiscovery-config: {dial-timeout: 2000000000, secure: {insecure-transport: true}, auth: {username: u}}"),
+  file(
+    "socket-options: {reuse-port: true}\ndiscovery-config: {dial-timeout: 2000000000, secure: {insecure-transport: true}, auth: {username: u}}",
+  ),
   file("client-transport-security: {cert-file: '@cert', key-file: '@key', trusted-ca-file: '@ca', allowed-cn: [a, b]}"),
   file("peer-transport-security: {auto-tls: true, skip-client-san-verification: true}"),
 ];

@@ -17,7 +17,10 @@ export type StartOptions = {
 
 const metricsUrl = "http://127.0.0.1:2381";
 
-export async function startWith(settings: readonly Setting[], { command, files, limitMs }: StartOptions): Promise<Start> {
+export async function startWith(
+  settings: readonly Setting[],
+  { command, files, limitMs }: StartOptions,
+): Promise<Start> {
   const directory = mkdtempSync(join(tmpdir(), "keelson-parity-flags-"));
   const paths: Record<string, string> = { ...files, config: join(directory, "config.yaml") };
   const withPaths = (text: string): string => text.replaceAll(/@(\w+)/g, (_, name: string) => paths[name] ?? name);
@@ -48,5 +51,8 @@ export async function startWith(settings: readonly Setting[], { command, files, 
 }
 
 function responds(path: string): Promise<boolean> {
-  return fetch(metricsUrl + path, { signal: AbortSignal.timeout(2_000) }).then(({ ok }) => ok, () => false);
+  return fetch(metricsUrl + path, { signal: AbortSignal.timeout(2_000) }).then(
+    ({ ok }) => ok,
+    () => false,
+  );
 }

@@ -24,7 +24,7 @@ export async function writeCompactCopy(source: Root, directory: string, check: (
 }
 
 async function copyTree(source: Tree, copy: Tree, check: () => void): Promise<void> {
-  for (let last: Uint8Array | undefined, bytes = 1; bytes > 0; ) {
+  for (let last: Uint8Array | undefined, bytes = 1; bytes > 0;) {
     check();
     const writes = new Set<Promise<boolean>>();
     const range = { start: last ?? Uint8Array.of(0), exclusiveStart: last !== undefined, limit: copyRowsMax };

@@ -35,9 +35,13 @@ export type BaseWorld = {
 };
 
 export type ParsedConfig<Config> =
-  | { readonly ok: true; readonly config: Config; readonly warnings?: readonly string[];
-/** A level from the service's own configuration. --log-level takes precedence. */
-readonly logLevel?: string | undefined }
+  | {
+      readonly ok: true;
+      readonly config: Config;
+      readonly warnings?: readonly string[];
+      /** A level from the service's own configuration. --log-level takes precedence. */
+      readonly logLevel?: string | undefined;
+    }
   | { readonly ok: false; readonly problems: readonly string[] };
 
 export type MainOptions<Config> = {

@@ -36,9 +36,13 @@ export function bootstrapConfig(values: Values, problems: string[]): BootstrapCo
   const listed = parseInitialCluster(items, initialClusterProblems);
   const own = listed.find((entry) => entry.name === name);
   if (listed.length > 0 && own === undefined)
-    initialClusterProblems.push(`--name ${name} is not in --initial-cluster (${listed.map((entry) => entry.name).join(", ")})`);
+    initialClusterProblems.push(
+      `--name ${name} is not in --initial-cluster (${listed.map((entry) => entry.name).join(", ")})`,
+    );
   const asked = values["initial-advertise-peer-urls"];
-  const urls = [asked, own?.peerUrls ?? [], values["listen-peer-urls"]].find(({ length }) => length > 0) ?? [defaultPeerUrl];
+  const urls = [asked, own?.peerUrls ?? [], values["listen-peer-urls"]].find(({ length }) => length > 0) ?? [
+    defaultPeerUrl,
+  ];
   const advertisePeerUrls = parseUrls("initial-advertise-peer-urls", urls, problems).map(({ text }) => text);
   const tokenDiscovery = tokenDiscoveryOf(values, problems);
   return {
@@ -60,7 +64,8 @@ function tokenDiscoveryOf(values: Values, problems: string[]): TokenDiscovery | 
   }
   const { "discovery-cacert": caFile, "discovery-cert": certFile, "discovery-key": keyFile } = values;
   const isUnverified = values["discovery-insecure-skip-tls-verify"];
-  const wantsTls = (caFile ?? certFile ?? keyFile) !== undefined || isUnverified || !values["discovery-insecure-transport"];
+  const wantsTls =
+    (caFile ?? certFile ?? keyFile) !== undefined || isUnverified || !values["discovery-insecure-transport"];
   const urls = texts.map((text) => (parseStoreUrl(text) === undefined ? `http${wantsTls ? "s" : ""}://${text}` : text));
   const { "discovery-user": name, "discovery-password": password = "" } = values;
   return {

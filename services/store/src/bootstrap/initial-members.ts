@@ -13,7 +13,10 @@ export async function withInitialMembers(
   const { discovery, tokenDiscovery, initialClusterProblems } = config;
   if (initialClusterProblems.length > 0) throw badInitialCluster(initialClusterProblems.join("; "));
   if (discovery !== undefined)
-    return { ...config, ...(await discoverMembers(must(world.names, "a DNS resolver is available"), discovery, config)) };
+    return {
+      ...config,
+      ...(await discoverMembers(must(world.names, "a DNS resolver is available"), discovery, config)),
+    };
   if (tokenDiscovery !== undefined)
     return { ...config, initialCluster: await registerAndWait(world, tokenDiscovery, config) };
   return { ...config, advertisePeerUrls: await listedPeerUrls(world.names, config) };

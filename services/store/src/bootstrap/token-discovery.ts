@@ -12,7 +12,9 @@ const { Auth, KV, SortOrder, SortTarget } = etcdserverpb;
 export type TokenDiscovery = {
   readonly token: string;
   readonly endpoints: readonly StoreUrl[];
-  readonly tls: Readonly<Record<"caFile" | "certFile" | "keyFile", string | undefined>> & { readonly isUnverified: boolean };
+  readonly tls: Readonly<Record<"caFile" | "certFile" | "keyFile", string | undefined>> & {
+    readonly isUnverified: boolean;
+  };
   readonly user: { readonly name: string; readonly password: string } | undefined;
   readonly requestTimeoutMs: number;
 };
@@ -27,7 +29,11 @@ export type DiscoveryWorld = {
 type Self = { readonly name: string; readonly advertisePeerUrls: readonly string[] };
 
 /** Registers this member and waits for the others. Rejects with AppError `store.not-discovered`. */
-export async function registerAndWait(world: DiscoveryWorld, discovery: TokenDiscovery, self: Self): Promise<ClusterEntry[]> {
+export async function registerAndWait(
+  world: DiscoveryWorld,
+  discovery: TokenDiscovery,
+  self: Self,
+): Promise<ClusterEntry[]> {
   const channels = discovery.endpoints.map((endpoint) => connect(world, discovery, endpoint));
   const { logger } = world.telemetry;
   logger.log("info", "waiting for the initial members to register with the discovery service");
@@ -72,7 +78,11 @@ async function poll(channel: RpcChannel, discovery: TokenDiscovery, self: Self):
   if (!Number.isInteger(size) || size < 1) throw undiscovered(`${registry}/_config/size is not set to a cluster size`);
   const key = utf8(`${registry}/members/`);
   const oldestFirst = { sortTarget: SortTarget.CREATE, sortOrder: SortOrder.ASCEND };
-  const { kvs } = await channel.unary(KV.Range, { key, rangeEnd: prefixEnd(key), limit: size, ...oldestFirst }, options);
+  const { kvs } = await channel.unary(
+    KV.Range,
+    { key, rangeEnd: prefixEnd(key), limit: size, ...oldestFirst },
+    options,
+  );
   const ownKey = `${registry}/members/${memberId(self.advertisePeerUrls, token).toString(16)}`;
   if (!kvs.some((kv) => strictText(kv.key) === ownKey)) {
     if (kvs.length === size) throw undiscovered(`the cluster is full: ${size} other members have registered`);
@@ -82,7 +92,10 @@ async function poll(channel: RpcChannel, discovery: TokenDiscovery, self: Self):
   }
   if (kvs.length < size) return undefined;
   const problems: string[] = [];
-  const members = parseInitialCluster(kvs.flatMap(({ value }) => (strictText(value) ?? "").split(",")), problems);
+  const members = parseInitialCluster(
+    kvs.flatMap(({ value }) => (strictText(value) ?? "").split(",")),
+    problems,
+  );
   if (members.length !== size) problems.push("two members have the same name");
   if (problems.length > 0) throw undiscovered(`invalid registrations: ${problems.join("; ")}`);
   return members;

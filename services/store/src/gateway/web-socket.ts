@@ -19,7 +19,9 @@ export function overWebSocket(
   switchProtocols: NonNullable<HttpResponse["switchProtocols"]>,
 ): { readonly request: HttpRequest; readonly response: HttpResponse } {
   const token = /^Bearer,\s*(\S+)/.exec(request.headers["sec-websocket-protocol"] ?? "")?.[1];
-  const socket = new WebSocketExchange(switchProtocols(token === undefined ? {} : { "sec-websocket-protocol": "Bearer" }));
+  const socket = new WebSocketExchange(
+    switchProtocols(token === undefined ? {} : { "sec-websocket-protocol": "Bearer" }),
+  );
   return {
     request: {
       ...request,

@@ -4,7 +4,17 @@ import { RpcError, rpcStatus, streaming, unary, type RpcCallContext, type RpcReg
 import type { StoreNode } from "../member/store-node.ts";
 import { etcdserverpb, mvccpb, v3electionpb } from "@keelson/wire";
 import { messageOf } from "./outcome.ts";
-import { claim, claimPrefix, isStillHeld, readOne, recipe, release, waitForTurn, watchUntil, withLease } from "./recipe.ts";
+import {
+  claim,
+  claimPrefix,
+  isStillHeld,
+  readOne,
+  recipe,
+  release,
+  waitForTurn,
+  watchUntil,
+  withLease,
+} from "./recipe.ts";
 
 const { CompareResult, CompareTarget, SortOrder, SortTarget, TxnResponse } = etcdserverpb;
 const { Election } = v3electionpb;

@@ -25,8 +25,7 @@ export function lockService(node: StoreNode): RpcRegistration[] {
             await release(node, own.key);
             throw error;
           }
-          if (!isStillHeld(node, own))
-            throw new RpcError(rpcStatus.unknown, "mutex: session is expired");
+          if (!isStillHeld(node, own)) throw new RpcError(rpcStatus.unknown, "mutex: session is expired");
           return { header: node.headers.at(), key: own.key };
         }),
       ),
