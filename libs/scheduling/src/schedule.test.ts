@@ -134,7 +134,7 @@ describe("filters", () => {
         node("c", { spec: { unschedulable: true } }),
       ]),
       pod: pod("p"),
-      says: "0/3 nodes are available: 1 node(s) had untolerated taint {gone: }, 1 node(s) had untolerated taint {k: v}, 1 node(s) were unschedulable.",
+      says: "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) had untolerated taint(s).",
     },
     {
       what: "a node selector",
@@ -395,7 +395,7 @@ it("a claim for one pod alone keeps others away, unless that pod has to leave", 
   const second = (priority: number): Pod => pod("second", { spec: { volumes, priority } });
   const decision = decide(view, second(0));
   expect(messageOf(decision)).toBe(
-    "0/2 nodes are available: 2 node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode.",
+    "0/2 nodes are available: 2 node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod.",
   );
   if (decision.kind === "placed") throw new Error("the claim is in use");
   const { rejections } = decision;

@@ -26,7 +26,7 @@ export type VolumePlan = {
 };
 
 export type VolumeProblem =
-  | "node(s) had volume node affinity conflict"
+  | "node(s) didn't match PersistentVolume's node affinity"
   | "node(s) didn't find available persistent volumes to bind"
   | "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
 
@@ -42,7 +42,7 @@ export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): Volume
     if (isFullyBound(claim)) {
       const volume = volumes.volume(claim.spec?.volumeName ?? "");
       if (volume === undefined) return "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
-      if (!matchesVolumeAffinity(volume, node)) return "node(s) had volume node affinity conflict";
+      if (!matchesVolumeAffinity(volume, node)) return "node(s) didn't match PersistentVolume's node affinity";
       continue;
     }
     const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];

@@ -98,7 +98,7 @@ function usedAlone(pod: PodInfo, node: NodeState, { cache, nodes }: World): stri
     ),
   );
   return isUsed && node !== undefined
-    ? "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode"
+    ? "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"
     : undefined;
 }
 

@@ -49,6 +49,7 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
     owner: set,
     template: set.spec.template,
     labels: set.spec.template.metadata?.labels ?? {},
+    hashLabel: revisionHashLabel,
     collisionCount: set.status?.collisionCount,
     live: new Set(claims.mine.map((pod) => pod.metadata.labels?.[revisionHashLabel] ?? "")),
     limit: set.spec.revisionHistoryLimit ?? defaultHistory,

@@ -65,7 +65,7 @@ function planReleased(volume: PersistentVolume, context: PlanContext): Plan {
     });
   if (volume.metadata.annotations?.[volumeAnnotations.provisionedBy] !== undefined) return idlePlan();
   const name = JSON.stringify(volume.metadata.name);
-  const message = `error getting deleter volume plugin for volume ${name}: no deletable volume plugin matched`;
+  const message = `error getting deleter volume plugin for volume ${name}: no volume plugin matched`;
   return fail(volume, context, { reason: "VolumeFailedDelete", message });
 }
 

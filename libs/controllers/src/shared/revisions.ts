@@ -22,6 +22,8 @@ export type HistoryRequest = {
   readonly owner: ObjectLike;
   readonly template: PodTemplateSpec;
   readonly labels: Readonly<Record<string, string>>;
+  /** The label that holds a revision's hash. */
+  readonly hashLabel: string;
   readonly collisionCount: number | undefined;
   /** Names or hashes of the revisions that pods still carry or the status still mentions. */
   readonly live: ReadonlySet<string>;
@@ -74,7 +76,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
   }
   const current = present?.metadata.name ?? name;
   const isLive = ({ metadata }: ControllerRevision): boolean =>
-    [metadata.name, metadata.labels?.[revisionHashLabel]].some((id) => id !== undefined && request.live.has(id));
+    [metadata.name, metadata.labels?.[request.hashLabel]].some((id) => id !== undefined && request.live.has(id));
   const spare = revisions.filter((revision) => revision !== present && !isLive(revision));
   for (const revision of spare.slice(0, Math.max(0, spare.length - request.limit))) {
     actions.push({
@@ -84,7 +86,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
       uid: revision.metadata.uid,
     });
   }
-  return { hash: present?.metadata.labels?.[revisionHashLabel] ?? hash, name: current, actions, revisions };
+  return { hash: present?.metadata.labels?.[request.hashLabel] ?? hash, name: current, actions, revisions };
 }
 
 /** The template that a revision keeps. */
@@ -107,7 +109,7 @@ function creation(
     metadata: {
       name: made.name,
       namespace: request.owner.metadata?.namespace ?? "",
-      labels: { ...request.labels, [revisionHashLabel]: made.hash },
+      labels: { ...request.labels, [request.hashLabel]: made.hash },
       ...(request.owner.metadata?.annotations === undefined
         ? {}
         : { annotations: withoutApplied(request.owner.metadata.annotations) }),

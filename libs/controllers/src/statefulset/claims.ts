@@ -91,6 +91,7 @@ function wantedOwners(set: StatefulSet, { ordinal, pod, ours }: Replica): readon
   if (pod === undefined || isTerminating(set))
     return ours.filter(({ kind }) => (kind === "Pod" ? policy?.whenScaled : policy?.whenDeleted) === "Delete");
   const first = ordinals?.start ?? 0;
+  // The reference does not block: the claim is protected until the pod is gone, so each would wait for the other.
   if (policy?.whenScaled === "Delete" && (ordinal < first || ordinal >= first + replicas))
     return [{ ...controllerReference(resources.pods, pod), blockOwnerDeletion: false }];
   return setOwnership(set);
@@ -98,7 +99,7 @@ function wantedOwners(set: StatefulSet, { ordinal, pod, ours }: Replica): readon
 
 function setOwnership(set: StatefulSet): readonly OwnerReferenceLike[] {
   if (set.spec?.persistentVolumeClaimRetentionPolicy?.whenDeleted !== "Delete") return [];
-  return [{ ...controllerReference(resources.statefulsets, set), blockOwnerDeletion: false }];
+  return [controllerReference(resources.statefulsets, set)];
 }
 
 function isPodOf(set: StatefulSet, ordinal: number, { kind, name }: OwnerReferenceLike): boolean {

@@ -62,6 +62,7 @@ export function planStatefulSet(view: ObjectView, key: ObjectKey, context: PlanC
     owner: set,
     template: set.spec.template,
     labels: set.spec.template.metadata?.labels ?? {},
+    hashLabel: "controller.kubernetes.io/hash",
     collisionCount: set.status?.collisionCount,
     live,
     limit: set.spec.revisionHistoryLimit ?? 10,

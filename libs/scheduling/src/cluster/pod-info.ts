@@ -10,7 +10,6 @@ import {
   type Pod,
   type PodAffinityTerm,
   type PodSpec,
-  type Taint,
   type Toleration,
   type TopologySpreadConstraint,
   type Labels,
@@ -172,9 +171,4 @@ function hostPortsOf(pod: Pod): readonly HostPort[] {
       }))
       .filter(({ port }) => port > 0),
   );
-}
-
-/** Formats a taint for messages. */
-export function taintText(taint: Taint): string {
-  return `{${taint.key}: ${taint.value ?? ""}}`;
 }

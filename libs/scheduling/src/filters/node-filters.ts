@@ -1,7 +1,6 @@
 // Filters that depend on one node only: its name, spec.unschedulable, labels, taints and host ports.
 import { hasLabels, nodeMatchesTerm, tolerates, untolerated } from "@keelson/api";
 import type { PodInfo } from "../cluster/pod-info.ts";
-import { taintText } from "../cluster/pod-info.ts";
 import type { NodeView } from "../cluster/node-state.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
 
@@ -30,6 +29,9 @@ export const nodeUnschedulable: FilterPlugin = {
   },
 };
 
+/** As upstream, the message does not name the taint: a pod's author may not be allowed to read nodes. */
+const tainted = reject("TaintToleration", "node(s) had untolerated taint(s)", false);
+
 export const taintToleration: FilterPlugin = {
   name: "TaintToleration",
   helpedBy: ["node-added", "node-changed", "pod-changed"],
@@ -37,10 +39,7 @@ export const taintToleration: FilterPlugin = {
     ({ tolerations }) =>
     (node) => {
       if (node.taints.length === 0) return undefined;
-      const taint = untolerated(node.taints, tolerations, ["NoSchedule", "NoExecute"]);
-      return taint === undefined
-        ? undefined
-        : reject("TaintToleration", `node(s) had untolerated taint ${taintText(taint)}`, false);
+      return untolerated(node.taints, tolerations, ["NoSchedule", "NoExecute"]) === undefined ? undefined : tainted;
     },
 };
 

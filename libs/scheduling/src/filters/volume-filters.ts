@@ -57,7 +57,7 @@ function problemOfPod(pod: PodInfo, { volumes }: ClusterView): string | undefine
 const restrictions = "VolumeRestrictions";
 const inUse = reject(
   restrictions,
-  "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode",
+  "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod",
   true,
 );
 

@@ -1,8 +1,8 @@
 // DaemonSets: the choice of nodes, updates, failed pods, and adoption.
-import type { DaemonSetStatus, Pod } from "@keelson/api";
+import type { DaemonSetStatus } from "@keelson/api";
 import type { Context, Scenario } from "../../scenario.ts";
 import { activePods, labels, setAllReady, setExited, setReady, template, unscheduled } from "./idle-pods.ts";
-import { labelNode, pinnedTo, taintNode } from "./nodes.ts";
+import { labelNode, pinnedNode, pinnedTo, taintNode } from "./nodes.ts";
 import { touch } from "./settle.ts";
 import { createWorkload, hasActive, type Workload } from "./workload.ts";
 
@@ -22,11 +22,6 @@ function touchUntil(t: Context, test: (status: Partial<DaemonSetStatus>) => bool
   return t.eventually("the node's change", async () => test((await touch(t, "DaemonSet", "web")).status ?? {}));
 }
 
-function nodeOf({ spec }: Pod): string {
-  const [term] = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
-  return term?.matchFields?.[0]?.values?.[0] ?? "";
-}
-
 const limits: readonly (readonly [number | string, number | string])[] = [
   [0, 1],
   [0, "100%"],
@@ -43,7 +38,7 @@ export const scenarios: readonly Scenario[] = [
       await web.observe("created");
       await web.observe("ready", ready);
       const pods = await t.list("Pod");
-      t.observe("nodes", pods.map(nodeOf).sort());
+      t.observe("nodes", pods.map(pinnedNode).sort());
       t.observe("labels", Object.keys(pods[0]?.metadata.labels ?? {}).sort());
       await web.observeEvents("SuccessfulCreate");
     },
@@ -68,7 +63,7 @@ export const scenarios: readonly Scenario[] = [
       await web.observe("no node");
       await labelNode(t, "node-2", "yes");
       await web.observe("labeled", { until: hasActive(1) });
-      t.observe("nodes", (await t.list("Pod")).map(nodeOf));
+      t.observe("nodes", (await t.list("Pod")).map(pinnedNode));
       await labelNode(t, "node-2", "no");
       await touchUntil(t, ({ desiredNumberScheduled }) => desiredNumberScheduled === 0);
       await web.observe("relabeled", { until: hasActive(0) });
@@ -80,7 +75,7 @@ export const scenarios: readonly Scenario[] = [
       const web = await running(t, { updateStrategy: { type: "OnDelete" } });
       await web.update({ template: template("v2", pinnedTo("node-1")) });
       await web.observe("narrowed", { until: hasActive(1) });
-      t.observe("nodes", (await t.list("Pod")).map(nodeOf));
+      t.observe("nodes", (await t.list("Pod")).map(pinnedNode));
     },
   },
   ...limits.map(([surge, unavailable]): Scenario => ({

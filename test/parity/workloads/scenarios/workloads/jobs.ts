@@ -13,6 +13,7 @@ import {
   unscheduled,
 } from "./idle-pods.ts";
 import { complete, exitIndex, exitOne, failed, indexed } from "./job-pods.ts";
+import { conditionsOf } from "./settle.ts";
 import { createWorkload, hasActive, hasCondition, indexKey } from "./workload.ts";
 
 export const scenarios: readonly Scenario[] = [
@@ -77,7 +78,10 @@ export const scenarios: readonly Scenario[] = [
       await exitOne(t, 0);
       await web.settle({ until: hasActive(2) });
       await web.update({ suspend: true });
-      await web.observe("suspended", { until: hasActive(0) });
+      await web.settle({ until: hasActive(0) });
+      const { startTime, conditions, ...counts } = (await t.get("Job", "web")).status ?? {};
+      t.observe("suspended", [counts, conditionsOf(conditions)]);
+      t.observe("has a start time", startTime !== undefined);
       await web.update({ suspend: false });
       await web.observe("resumed", { until: hasActive(2) });
       await web.observeEvents("Resumed");

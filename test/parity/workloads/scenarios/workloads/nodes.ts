@@ -1,5 +1,5 @@
 // Labels and taints of nodes. Their key is the scenario's namespace, and they are removed when the scenario ends.
-import type { PodSpec } from "@keelson/api";
+import type { Pod, PodSpec } from "@keelson/api";
 import type { Context } from "../../scenario.ts";
 
 export async function labelNode(t: Context, node: string, value: string): Promise<void> {
@@ -22,4 +22,10 @@ export async function untaintNode(t: Context, node: string): Promise<void> {
 export function pinnedTo(node: string): Pick<PodSpec, "affinity"> {
   const nodeSelectorTerms = [{ matchFields: [{ key: "metadata.name", operator: "In", values: [node] }] }];
   return { affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } } };
+}
+
+/** The node of a daemon pod, scheduled or not. */
+export function pinnedNode({ spec }: Pod): string {
+  const [term] = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
+  return term?.matchFields?.[0]?.values?.[0] ?? "";
 }

@@ -130,7 +130,9 @@ export const scenarios: readonly Scenario[] = [
       await t.delete("Pod", "web-0");
       await web.observe("one deleted", { ready: true, until: hasActive(2) });
       await t.delete("Pod", "web-1");
-      await web.observe("both deleted", { ready: true, until: hasActive(2) });
+      await web.settle({ ready: true, until: hasActive(2) });
+      const { status } = await t.get("StatefulSet", "web");
+      t.observe("current revision", status?.currentRevision === status?.updateRevision ? "v2" : "v1");
     },
   },
   ...["OrderedReady", "Parallel"].map((podManagementPolicy): Scenario => ({

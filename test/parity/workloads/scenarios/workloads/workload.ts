@@ -3,6 +3,7 @@ import type { ControllerRevision, Job, ObjectMeta, Pod, PodTemplateSpec, Replica
 import { isFinished, isReady } from "../../pod-state.ts";
 import type { Context } from "../../scenario.ts";
 import { isActive, isTerminating, labels, nameOf, selector, setAllReady, template } from "./idle-pods.ts";
+import { pinnedNode } from "./nodes.ts";
 import { conditionsOf, eventReasons, type Reading, settle, words } from "./settle.ts";
 
 export type WorkloadKind = "DaemonSet" | "Deployment" | "Job" | "ReplicaSet" | "ReplicationController" | "StatefulSet";
@@ -107,14 +108,22 @@ function countsAgree(kind: WorkloadKind, status: Status, pods: readonly Pod[]): 
         pods.filter(isFinished).every(isCounted)
       );
     }
-    case "DaemonSet":
-      // The status counts nodes, which can have two pods.
-      return Number(status["numberReady"]) <= pods.filter(isReady).length;
+    case "DaemonSet": {
+      // The status counts nodes, and looks at the oldest pod of each.
+      const newestFirst = pods.toSorted((a, b) => createdMs(b) - createdMs(a));
+      const oldest = [...new Map(newestFirst.map((pod) => [pinnedNode(pod), pod])).values()];
+      const areCounted = counts("currentNumberScheduled", oldest) && counts("numberReady", oldest.filter(isReady));
+      return areCounted || status["numberMisscheduled"] !== 0;
+    }
     case "StatefulSet":
       return counts("replicas", pods) && counts("readyReplicas", pods.filter(isReady));
     default:
       return counts("replicas", active) && counts("readyReplicas", active.filter(isReady));
   }
+}
+
+function createdMs({ metadata }: Pod): number {
+  return Date.parse(metadata.creationTimestamp ?? "");
 }
 
 function describeStatus(status: Status, revisions: readonly ControllerRevision[]): string {
