@@ -28,3 +28,5 @@ export const budgetRetryMs = 10_000;
 export const finishedPodsMax = 12_500;
 /** How often that limit is checked at most. */
 export const finishedPodsCheckMs = 20_000;
+/** How often an object is checked whose owner has a kind that is not served. That can last forever. */
+export const unknownKindRecheckMs = 60_000;

@@ -17,6 +17,8 @@ const node: Node = { apiVersion: "v1", kind: "Node", metadata: { name: "n1" } };
 const planFor = (...objects: readonly ObjectLike[]): Plan =>
   planDaemonSet(tableView([set, node, ...objects], { indexes: daemonSetController.indexes }), "a/agent", contextAt());
 
+const ran = { name: "c", containerID: "containerd://1", image: "", imageID: "", ready: false, restartCount: 0 };
+
 function planWith(reason: string, ageSeconds: number): Plan {
   const history = planFor()
     .steps.flat()
@@ -32,7 +34,7 @@ function planWith(reason: string, ageSeconds: number): Plan {
       ownerReferences: [{ apiVersion: "apps/v1", kind: "DaemonSet", name: "agent", uid: "set-1", controller: true }],
     },
     spec: { nodeName: "n1", containers: [] },
-    status: { phase: "Failed", reason },
+    status: { phase: "Failed", reason, containerStatuses: reason === "Evicted" ? [ran] : [] },
   };
   return planFor(...history, pod);
 }
@@ -44,6 +46,7 @@ function deletedBy({ steps }: Plan): readonly unknown[] {
 it("replaces a failed pod at once, and one that its node refused after a pause", () => {
   expect(deletedBy(planWith("Evicted", 1))).toEqual(["a/agent-1"]);
   expect(deletedBy(planWith("NodePorts", 9))).toEqual([]);
+  expect(deletedBy(planWith("SysctlForbidden", 9))).toEqual([]);
   expect(planWith("NodePorts", 9).wakeAtMs).toBe(noon + 1000);
   expect(deletedBy(planWith("NodePorts", 10))).toEqual(["a/agent-1"]);
 });

@@ -12,7 +12,7 @@ import {
   type PlanContext,
   type ResourceType,
 } from "@keelson/api";
-import { recheckMs } from "../limits.ts";
+import { recheckMs, unknownKindRecheckMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
 import { patchOwners } from "../shared/owners.ts";
 import { patchMetadata } from "../shared/update.ts";
@@ -41,7 +41,8 @@ function planDependent(graph: OwnerGraph, view: ObjectView, { node, object, cont
   const owners = references.map((reference) => ({ reference, owner: graph.owner(view, object, reference) }));
   const unknown = owners.find(({ owner }) => owner.state === "unknown");
   if (unknown?.owner.state === "unknown") {
-    const needsRevision = unknown.owner.arrives ? Number(object.metadata?.resourceVersion ?? 0) : undefined;
+    if (!unknown.owner.arrives) return { ...idlePlan(), wakeAtMs: context.nowMs + unknownKindRecheckMs };
+    const needsRevision = Number(object.metadata?.resourceVersion ?? 0);
     return { steps: [], why: "", needsRevision, wakeAtMs: context.nowMs + recheckMs };
   }
   const events = owners

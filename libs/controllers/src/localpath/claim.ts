@@ -54,6 +54,7 @@ export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanCo
 function unsupported({ spec }: PersistentVolumeClaim): string | undefined {
   if (spec?.volumeMode === "Block") return "volumeMode Block is not supported: local-path volumes are directories";
   if (spec?.selector !== undefined) return "claim.Spec.Selector is not supported";
+  if ((spec?.volumeAttributesClassName ?? "") !== "") return "volumeAttributesClassName is not supported";
   return spec?.dataSource === undefined && spec?.dataSourceRef === undefined
     ? undefined
     : "data sources are not supported";

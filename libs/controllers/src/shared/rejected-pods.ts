@@ -3,14 +3,16 @@
 import type { Pod } from "@keelson/api";
 import { createdMs } from "./pods.ts";
 
-const reasons = /^(NodeAffinity|NodePorts|OutOf.+)$/;
 const firstPauseMs = 1_000;
 const longestPauseMs = 300_000;
 /** How long a rejected pod with a fixed name is kept before it is deleted and recreated. */
 const rejectedPodKeptMs = 10_000;
 
+/** The kubelet failed the pod with a reason of its own, such as OutOfcpu or SysctlForbidden, before it had a container. */
 function isRejected({ status }: Pod): boolean {
-  return status?.phase === "Failed" && reasons.test(status.reason ?? "");
+  if (status?.phase !== "Failed" || (status.reason ?? "") === "") return false;
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  return containers.every(({ containerID = "" }) => containerID === "");
 }
 
 /**
