@@ -5,7 +5,7 @@ const { spawnSync } = require("node:child_process");
 const { isAbsolute, join } = require("node:path");
 const { handOver } = require("./hand-over.cjs");
 const { compiledOnce, handToMain } = require("./hand-to-main.cjs");
-const { ensureTestPrograms } = require("./test-programs.cjs");
+const { ensureNightlyPrograms, ensureTestPrograms } = require("./test-programs.cjs");
 const {
   ensureClusterPrograms,
   ensureDependencies,
@@ -28,7 +28,7 @@ const commands = {
     handOver(nodeBinary(), [join(root, "test/run.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   nightly: (args) => {
-    if (!args.some((word) => /^--?h(elp)?$/.test(word))) ensureTestPrograms(true);
+    if (!args.some((word) => /^--?h(elp)?$/.test(word))) ensureNightlyPrograms();
     handOver(nodeBinary(), [join(root, "test/nightly/main.ts"), ...args], { env: compiledOnce(), cwd: root });
   },
   check: () => {

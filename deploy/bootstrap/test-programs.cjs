@@ -44,6 +44,12 @@ function ensureTestPrograms(isComplete) {
   ensureSeaweedFs();
 }
 
+function ensureNightlyPrograms() {
+  ensureTestPrograms(true);
+  if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
+    say("PostgreSQL is missing; the power cut test will be skipped");
+}
+
 function ensureSeaweedFs() {
   if (onPath("weed") || existsSync(`${toolsFolder}/bin/weed`)) return;
   if (!onPath("micromamba"))
@@ -54,4 +60,4 @@ function ensureSeaweedFs() {
     say("SeaweedFS could not be installed; tests of S3 will be skipped");
 }
 
-module.exports = { ensureTestPrograms };
+module.exports = { ensureNightlyPrograms, ensureTestPrograms };

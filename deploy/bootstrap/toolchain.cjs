@@ -19,6 +19,7 @@ const serviceUnits = {
   "docker-registry": "docker-registry.service",
   "etcd-server": "etcd.service",
   "nats-server": "nats-server.service",
+  postgresql: "postgresql.service",
 };
 
 /** An installed package has built JavaScript, and npm brought what it needs; a checkout runs its sources. */
