@@ -34,8 +34,13 @@ export const nightlyTiers: readonly NightlyTier[] = [
   },
   {
     name: "conformance",
-    summary: "the tests modelled on Kubernetes' conformance suite, and operators in Node and Go",
-    commands: () => [["test/conformance/main.ts", "--class=a,w,b,c"], ["test/operators/main.ts"]],
+    summary:
+      "the tests modelled on Kubernetes' conformance suite, operators in Node and Go, and client-go over protobuf",
+    commands: () => [
+      ["test/conformance/main.ts", "--class=a,w,b,c"],
+      ["test/operators/main.ts"],
+      ["test/go-client/main.ts"],
+    ],
   },
   {
     name: "chaos",

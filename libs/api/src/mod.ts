@@ -136,10 +136,15 @@ export type { ProtobufEnvelope, ProtobufResult } from "./protobuf/decode-protobu
 export {
   encodeProtobuf,
   encodeProtobufEvent,
+  encodeProtobufListItem,
   encodeProtobufObject,
   hasProtobufForm,
+  protobufDefinitionOf,
+  protobufListFrame,
 } from "./protobuf/encode-protobuf.ts";
 export { decodeStored, type Stored } from "./decode/decode-stored.ts";
+export { allDefinitions } from "./schema/schema.ts";
+export { integerOf, parseExactJson } from "./object/int64.ts";
 export { decodeProtobuf, openProtobuf, protobufMagic } from "./protobuf/decode-protobuf.ts";
 
 // config: component configuration files

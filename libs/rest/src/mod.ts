@@ -5,7 +5,7 @@ export { decodeContinue, encodeContinue } from "./continue-token.ts";
 export type { ListOptions, Parsed } from "./list-options.ts";
 export { parseListOptions, parseRevision } from "./list-options.ts";
 export type { Negotiated, Shape } from "./negotiate.ts";
-export { acceptsKind, negotiate, parseAccept } from "./negotiate.ts";
+export { acceptsKind, negotiate, parseAccept, protobufMedia } from "./negotiate.ts";
 export type { ObjectMeta } from "./object.ts";
 export { child, items, numberAt, strings, textAt, withField, withMeta } from "./object.ts";
 export type { Query } from "./query.ts";

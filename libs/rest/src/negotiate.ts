@@ -1,5 +1,5 @@
-// Content negotiation for the Accept header. Clauses are tried in order, as upstream does. Quality values are ignored
-// except for q=0, since no client of this API uses them.
+// Content negotiation for the Accept header. As upstream, clauses are tried by quality value, then specific types before
+// wildcards, then in order.
 
 export type Shape =
   | { readonly kind: "object" }
@@ -8,13 +8,13 @@ export type Shape =
   /** PartialObjectMetadata, or its list. */
   | { readonly kind: "metadata"; readonly version: string; readonly list: boolean };
 
-export type Negotiated = { readonly media: "json" | "yaml"; readonly shape: Shape };
+export type Negotiated = { readonly media: "json" | "yaml" | "protobuf"; readonly shape: Shape };
 
 type Clause = { readonly type: string; readonly parameters: ReadonlyMap<string, string> };
 
-/** Clauses of an Accept header; at most 32 count. */
+/** Clauses of an Accept header, the most preferred first; at most 32 count. */
 export function parseAccept(accept: string): readonly Clause[] {
-  return accept.split(",", 32).flatMap((text) => {
+  const clauses = accept.split(",", 32).flatMap((text) => {
     const [type = "", ...rest] = text.split(";").map((part) => part.trim());
     const parameters = new Map<string, string>();
     for (const part of rest) {
@@ -23,12 +23,24 @@ export function parseAccept(accept: string): readonly Clause[] {
     }
     return type === "" || parameters.get("q") === "0" ? [] : [{ type: type.toLowerCase(), parameters }];
   });
+  const quality = ({ parameters }: Clause): number => Number(parameters.get("q") ?? 1) || 0;
+  const wildcards = ({ type }: Clause): number => type.split("*").length;
+  return clauses.sort((a, b) => quality(b) - quality(a) || wildcards(a) - wildcards(b));
 }
 
 const plainJson: Negotiated = { media: "json", shape: { kind: "object" } };
 
+export const protobufMedia = "application/vnd.kubernetes.protobuf";
+
+export type Offer = {
+  /** The response can be a Table, or metadata only. */
+  readonly transforms: boolean;
+  /** What can be sent as protobuf: also the object itself, or only its metadata. Default: nothing. */
+  readonly protobuf?: "object" | "metadata" | undefined;
+};
+
 /** The first clause that can be served; undefined: 406. An absent header accepts everything. */
-export function negotiate(accept: string, allow: { readonly transforms: boolean }): Negotiated | undefined {
+export function negotiate(accept: string, allow: Offer): Negotiated | undefined {
   if (accept === "application/json" || accept === "*/*") return plainJson;
   const clauses = parseAccept(accept);
   if (clauses.length === 0) return plainJson;
@@ -36,11 +48,15 @@ export function negotiate(accept: string, allow: { readonly transforms: boolean 
     const media = mediaOf(type);
     if (media === undefined) continue;
     const as = parameters.get("as");
-    if (as === undefined) return { media, shape: { kind: "object" } };
-    const shape = allow.transforms ? shapeOf(as, parameters) : undefined;
-    if (shape !== undefined) return { media, shape };
+    const shape = as === undefined ? plainJson.shape : allow.transforms ? shapeOf(as, parameters) : undefined;
+    if (shape !== undefined && (media !== "protobuf" || hasProtobuf(shape, allow))) return { media, shape };
   }
   return undefined;
+}
+
+function hasProtobuf(shape: Shape, { protobuf }: Offer): boolean {
+  if (shape.kind === "object") return protobuf === "object";
+  return protobuf !== undefined && shape.kind === "metadata" && shape.version === "v1";
 }
 
 /** True when some clause of `accept` names exactly this group, version and kind, as discovery clients do. */
@@ -57,7 +73,8 @@ export function acceptsKind(
   );
 }
 
-function mediaOf(type: string): "json" | "yaml" | undefined {
+function mediaOf(type: string): Negotiated["media"] | undefined {
+  if (type === protobufMedia) return "protobuf";
   if (type === "application/json" || type === "*/*" || type === "application/*") return "json";
   return type === "application/yaml" ? "yaml" : undefined;
 }

@@ -48,8 +48,8 @@ export function textAt(object: Fields, name: string): string {
   return typeof value === "string" ? value : "";
 }
 
-/** The number at `name` inside `object`; undefined when it is not a number. */
+/** The number at `name` inside `object`, rounded if it is beyond 2^53; undefined when it is not a number. */
 export function numberAt(object: Fields, name: string): number | undefined {
   const value = object?.[name];
-  return typeof value === "number" ? value : undefined;
+  return typeof value === "number" || typeof value === "bigint" ? Number(value) : undefined;
 }

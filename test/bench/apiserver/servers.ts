@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createAuthority, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { endProcess } from "../../end-process.ts";
 import { type BenchCluster, cpuSeconds, residentMb, startCluster } from "../store/cluster.ts";
-import { type ApiClient, connect, type ClientKeys } from "./client.ts";
+import { type ApiClient, type ClientKeys, connect } from "./client.ts";
 
 export type ServerKind = "kubernetes" | "keelson";
 
@@ -15,6 +15,7 @@ export type BenchServer = {
   /** Of an administrator. */
   readonly kubeconfig: string;
   readonly client: ApiClient;
+  readonly storeUrl: string;
   /** CPU seconds of API server and store so far. */
   readonly cpu: () => number;
   /** Resident memory of the API server alone. */
@@ -71,6 +72,7 @@ export async function startServer(
     kind,
     kubeconfig: join(directory, "kubeconfig"),
     client,
+    storeUrl: `http://127.0.0.1:${store.members[0]?.clientPort}`,
     cpu: () => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0),
     memoryMb: () => residentMb(child.pid as number),
     stop,

@@ -1,11 +1,11 @@
 // Conforms arbitrary JSON to a schema definition. Unknown fields are pruned and reported, wrong types are rejected with
 // upstream's messages, values are canonicalized, and zero values are omitted where Go's encoder omits them. The result
 // shares nothing with the input and has no prototypes. Called by decodeBody and after every patch.
-import { emptyObject } from "../object/json.ts";
 import { strictProblemsMax } from "../limits.ts";
+import { emptyObject, isJsonObject } from "../object/json.ts";
 import { definition, type Definition, type FieldSchema, type ScalarType, type ValueType } from "../schema/schema.ts";
+import { BadValue, Mismatch } from "./mismatch.ts";
 import { readSpecial } from "./special-values.ts";
-import { Mismatch } from "./mismatch.ts";
 
 export type Conformed =
   | {
@@ -40,6 +40,15 @@ export function conform(input: unknown, name: string, options: ConformOptions = 
 
 /** A value's location for error messages: the Go struct's name and the field names from the root, without indices. */
 type FieldLocation = { readonly struct: string; readonly fields: readonly string[] };
+
+const jsonSchema: ValueType = { of: "definition", name: "apiextensions.v1.JSONSchemaProps" };
+
+/** The type of each union's list form. */
+const schemaUnions = new Map<string, ValueType | undefined>([
+  ["apiextensions.v1.JSONSchemaPropsOrArray", { of: "list", item: jsonSchema }],
+  ["apiextensions.v1.JSONSchemaPropsOrBool", undefined],
+  ["apiextensions.v1.JSONSchemaPropsOrStringArray", { of: "list", item: { of: "scalar", scalar: "string" } }],
+]);
 
 class Walk {
   readonly unknown: string[] = [];
@@ -115,11 +124,27 @@ class Walk {
         return this.#map(raw, type, path, place);
       case "definition": {
         const schema = definition(type.name);
+        if (schemaUnions.has(schema.name)) return this.#schemaUnion(raw, schema.name, path, place);
         if (schema.fields === undefined) return readSpecial(raw, schema.name, place);
         if (typeof raw !== "object" || raw === null || Array.isArray(raw)) throw new Mismatch(raw, type, place);
         return this.#members(raw as Record<string, unknown>, schema, path, emptyObject());
       }
     }
+  }
+
+  /** A nested schema of a CRD, or the boolean or list that may take its place. As upstream, prunes without reporting. */
+  #schemaUnion(raw: unknown, name: string, path: string, place: FieldLocation): unknown {
+    const [unknown, problems] = [this.unknown.length, this.problems.length];
+    const other = schemaUnions.get(name);
+    let value: unknown;
+    if (isJsonObject(raw)) value = this.#value(raw, jsonSchema, path, place);
+    else if (other === undefined) {
+      if (typeof raw !== "boolean") throw new BadValue("boolean or JSON schema expected");
+      value = raw;
+    } else if (Array.isArray(raw) && raw.length > 0) value = this.#value(raw, other, path, place);
+    this.unknown.length = unknown;
+    this.problems.length = problems;
+    return value;
   }
 
   #item(raw: unknown, type: ValueType, path: string, place: FieldLocation): unknown {
@@ -150,11 +175,11 @@ function readScalar(raw: unknown, scalar: ScalarType, place: FieldLocation): unk
       break;
     case "int64":
     case "integer":
-      if (typeof raw === "number" && Number.isInteger(raw) && Math.abs(raw) <= 2 ** 63) return withinInt64(raw);
+      if (typeof raw === "bigint" || Number.isSafeInteger(raw)) return raw;
       break;
     case "number":
     case "double":
-      if (typeof raw === "number") return raw;
+      if (typeof raw === "number" || typeof raw === "bigint") return Number(raw);
       break;
     case "bytes":
       return readSpecial(raw, "bytes", place);
@@ -162,11 +187,6 @@ function readScalar(raw: unknown, scalar: ScalarType, place: FieldLocation): unk
       return readSpecial(raw, "runtime.RawExtension", place);
   }
   throw new Mismatch(raw, { of: "scalar", scalar }, place);
-}
-
-/** Numbers beyond 2^53 lose precision. The largest must not round up past the int64 range. */
-function withinInt64(value: number): number {
-  return Math.abs(value) < 2 ** 63 ? value : Math.sign(value) * (2 ** 63 - 1024);
 }
 
 /** The zero value of a type as Go has it; a time has none. */
@@ -192,6 +212,7 @@ function zeroOf(type: ValueType): unknown {
 function zeroOfDefinition(schema: Definition): unknown {
   if (schema.name === "resource.Quantity") return "0";
   if (schema.name === "intstr.IntOrString") return 0;
+  if (schema.name === "apiextensions.v1.JSON") return null;
   if (schema.fields === undefined) return undefined;
   const out = emptyObject();
   for (const name of schema.alwaysFields) out[name] = zeroOf((schema.fields.get(name) as FieldSchema).type);

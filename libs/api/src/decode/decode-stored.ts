@@ -1,14 +1,16 @@
 // Decodes stored values. Keelson writes JSON. Upstream's API server writes protobuf for built-in kinds, and JSON for
 // custom resources and their registrations.
 import { startsWithBytes, text } from "@keelson/base";
+import { definitionFromV1beta1, oldDefinitionVersion } from "../convert/crd-v1beta1.ts";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { Kind } from "../kinds/kind.ts";
-import { definitionFromV1beta1, oldDefinitionVersion } from "../convert/crd-v1beta1.ts";
+import { parseExactJson } from "../object/int64.ts";
 import { isJsonObject, type JsonObject } from "../object/json.ts";
-import { parseApiVersion, type GroupVersionKind } from "../object/kube-object.ts";
+import { type GroupVersionKind, parseApiVersion } from "../object/kube-object.ts";
 import { decodeProtobuf, openProtobuf, protobufMagic } from "../protobuf/decode-protobuf.ts";
 import { strategyOf } from "../strategies/strategies.ts";
 import { conform } from "./conform.ts";
+import { repairSchemas } from "./repair-schemas.ts";
 
 export type Stored =
   | { readonly ok: true; readonly object: JsonObject }
@@ -20,11 +22,12 @@ const magic = Uint8Array.from(protobufMagic);
 export function decodeStored(value: Uint8Array): Stored {
   if (startsWithBytes(value, magic)) return decodeStoredProtobuf(value);
   try {
-    const parsed: unknown = JSON.parse(text(value));
+    const parsed: unknown = parseExactJson(text(value));
     if (isJsonObject(parsed)) {
       const object = parsed as JsonObject;
-      const isOld = object["apiVersion"] === oldDefinitionVersion && object["kind"] === "CustomResourceDefinition";
-      return { ok: true, object: isOld ? definitionFromV1beta1(object) : object };
+      if (object["kind"] !== "CustomResourceDefinition") return { ok: true, object };
+      if (object["apiVersion"] === oldDefinitionVersion) return { ok: true, object: definitionFromV1beta1(object) };
+      return { ok: true, object: object["apiVersion"] === "apiextensions.k8s.io/v1" ? repairSchemas(object) : object };
     }
   } catch {
     // reported below

@@ -113,9 +113,9 @@ describe("a body", () => {
       return pod.ok ? JSON.stringify(pod.value["tolerations"]) : pod.message;
     };
     expect(seconds("9007199254740991")).toContain("9007199254740991");
-    expect(seconds("9223372036854775807")).toBe('[{"tolerationSeconds":9223372036854775000}]');
-    expect(seconds("-9223372036854775808")).toBe('[{"tolerationSeconds":-9223372036854775000}]');
-    expect(seconds("9300000000000000000")).toContain(
+    expect(seconds("9223372036854775807")).toBe('[{"tolerationSeconds":9223372036854775807}]');
+    expect(seconds("-9223372036854775808")).toBe('[{"tolerationSeconds":-9223372036854775808}]');
+    expect(seconds("9223372036854775808")).toContain(
       "into Go struct field Toleration.tolerations.tolerationSeconds of type int64",
     );
   });
@@ -160,11 +160,11 @@ describe("a body", () => {
       const parsed = parseYaml(text);
       return parsed.ok ? JSON.parse(JSON.stringify(parsed.value)) : parsed.message;
     };
-    expect(read("a: &a {x: 1, y: 2}\nb: {<<: *a, y: 3}\nmode: 0644\nyes: no\ntext: '0644'")).toEqual({
-      a: { x: 1, y: 2 },
-      b: { x: 1, y: 3 },
+    expect(read("a: &a {x: 1, z: 2}\nb: {<<: *a, z: 3}\nmode: 0644\nyes: no\ntext: '0644'")).toEqual({
+      a: { x: 1, z: 2 },
+      b: { x: 1, z: 3 },
       mode: 420,
-      yes: "no",
+      true: false,
       text: "0644",
     });
     const bomb = `a: &a [${"1,".repeat(2000)}1]\nb: [${"*a,".repeat(99)}1]`;

@@ -1,7 +1,8 @@
 // A JSON parser for untrusted bodies. Objects have no prototype (so `__proto__` is an ordinary field), nesting is
 // limited, and duplicate fields are reported, which JSON.parse would hide. Called by decodeBody.
-import { emptyObject } from "../object/json.ts";
 import { jsonDepthMax, strictProblemsMax } from "../limits.ts";
+import { numberOfLiteral } from "../object/int64.ts";
+import { emptyObject } from "../object/json.ts";
 
 export type ParsedJson =
   | {
@@ -16,14 +17,17 @@ export function parseJson(source: string): ParsedJson {
   return parseNative(source) ?? parseWithDiagnostics(source);
 }
 
-/** Fast path using JSON.parse. Undefined on a syntax error, on excessive nesting, or if a field may be duplicated. */
+/**
+ * Fast path using JSON.parse. Undefined on a syntax error, on excessive nesting, or if a field may be duplicated or an
+ * integer rounded.
+ */
 function parseNative(source: string): ParsedJson | undefined {
   const names = countNames(source);
   if (names === undefined) return undefined;
   try {
     const copy = new BareCopy();
     const value = copy.of(JSON.parse(source), 0);
-    return copy.fields === names ? { ok: true, value, duplicates: [] } : undefined;
+    return copy.fields === names && !copy.hasRounded ? { ok: true, value, duplicates: [] } : undefined;
   } catch {
     return undefined; // a SyntaxError, or too deep
   }
@@ -32,14 +36,16 @@ function parseNative(source: string): ParsedJson | undefined {
 /** Makes a copy without prototypes, and counts its fields. */
 class BareCopy {
   fields = 0;
+  hasRounded = false;
 
   of(value: unknown, depth: number): unknown {
+    if (typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER) this.hasRounded = true;
     if (typeof value !== "object" || value === null) return value;
     if (depth > jsonDepthMax) throw new JsonSyntaxError("exceeded max depth");
     if (Array.isArray(value)) {
       for (let i = 0; i < value.length; i++) {
         const item: unknown = value[i];
-        if (typeof item === "object") value[i] = this.of(item, depth + 1);
+        if (typeof item !== "string") value[i] = this.of(item, depth + 1);
       }
       return value;
     }
@@ -47,7 +53,7 @@ class BareCopy {
     for (const name of Object.keys(value)) {
       this.fields++;
       const inner = (value as Record<string, unknown>)[name];
-      out[name] = typeof inner === "object" ? this.of(inner, depth + 1) : inner;
+      out[name] = typeof inner === "string" ? inner : this.of(inner, depth + 1);
     }
     return out;
   }
@@ -198,12 +204,15 @@ class JsonParser {
     return String.fromCharCode(Number.parseInt(hex, 16));
   }
 
-  #number(): number {
+  #number(): number | bigint {
     numberPattern.lastIndex = this.#at;
     const match = numberPattern.exec(this.#text);
     if (match === null) throw this.#unexpected("looking for beginning of value");
     this.#at += match[0].length;
-    return Number(match[0]);
+    const value = numberOfLiteral(match[0]);
+    if (value === Infinity || value === -Infinity)
+      throw new JsonSyntaxError(`json: cannot unmarshal number ${match[0]} into Go value of type float64`);
+    return value;
   }
 
   #word<T>(word: string, value: T): T {

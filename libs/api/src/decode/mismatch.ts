@@ -20,7 +20,7 @@ export class BadValue extends Mismatch {
 }
 
 function describe(value: unknown, type: ValueType): string {
-  if (typeof value === "number") {
+  if (typeof value === "number" || typeof value === "bigint") {
     const integer =
       type.of === "scalar" && (type.scalar === "int32" || type.scalar === "int64" || type.scalar === "integer");
     return integer ? `number ${value}` : "number";

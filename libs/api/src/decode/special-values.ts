@@ -1,9 +1,9 @@
 // Types with a custom JSON encoding: quantities, times, bytes, IntOrString and free-form JSON. Each is canonicalized,
 // so that equal values have equal text after decoding.
-import { decodeBase64, encodeBase64, parseDuration, formatDuration } from "@keelson/base";
-import { canonicalMicroTime, canonicalTime } from "../values/time.ts";
-import { canonicalQuantity, quantityPatternMessage } from "../values/quantity.ts";
+import { decodeBase64, encodeBase64, formatDuration, parseDuration } from "@keelson/base";
 import { emptyObject } from "../object/json.ts";
+import { canonicalQuantity, quantityPatternMessage } from "../values/quantity.ts";
+import { canonicalMicroTime, canonicalTime } from "../values/time.ts";
 import { BadValue, Mismatch } from "./mismatch.ts";
 
 type FieldLocation = { readonly struct: string; readonly fields: readonly string[] };
@@ -14,9 +14,9 @@ export function readSpecial(raw: unknown, name: string, place: FieldLocation): u
     case "resource.Quantity":
       return readQuantity(raw);
     case "intstr.IntOrString":
-      if (typeof raw === "number" && Number.isInteger(raw) && Math.abs(raw) < 2147483648) return raw;
+      if (typeof raw === "number" && raw === (raw | 0)) return raw;
       if (typeof raw === "string") return raw;
-      throw new Mismatch(raw, { of: "scalar", scalar: typeof raw === "number" ? "int32" : "string" }, undefined);
+      throw new Mismatch(raw, { of: "scalar", scalar: "int32" }, undefined);
     case "meta.v1.Time":
       return readTime(raw, canonicalTime, "2006-01-02T15:04:05Z07:00");
     case "meta.v1.MicroTime":
@@ -34,7 +34,7 @@ function readQuantity(raw: unknown): string {
   const canonical =
     typeof raw === "string"
       ? canonicalQuantity(raw.trim())
-      : typeof raw === "number"
+      : typeof raw === "number" || typeof raw === "bigint"
         ? canonicalQuantity(String(raw))
         : undefined;
   if (canonical === undefined) throw new BadValue(quantityPatternMessage);

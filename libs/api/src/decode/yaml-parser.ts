@@ -1,20 +1,21 @@
 // YAML bodies, read as the JSON they stand for: one document, string keys, duplicate keys recorded. The `yaml`
-// package is used because YAML 1.2's grammar is far beyond what is worth writing here. Called by decodeBody.
+// package is used because YAML's grammar is far beyond what is worth writing here. Called by decodeBody.
 import {
+  type Alias,
+  type Document,
   isAlias,
   isMap,
   isScalar,
   isSeq,
   LineCounter,
-  parseAllDocuments,
-  type Alias,
-  type Document,
   type Node,
+  parseAllDocuments,
   type Scalar,
 } from "yaml";
 import { jsonDepthMax, strictProblemsMax, yamlAliasedNodesMax, yamlAliasesMax, yamlLengthMax } from "../limits.ts";
 import { emptyObject, isJsonObject } from "../object/json.ts";
 import { type ParsedJson, parseJson } from "./json-parser.ts";
+import { scalarValue, YamlError } from "./yaml-scalars.ts";
 
 /** Parses the first YAML document; `duplicates` holds texts such as `line 3: key "a" already set in map`. */
 export function parseYaml(source: string): ParsedJson {
@@ -29,14 +30,18 @@ export function parseYaml(source: string): ParsedJson {
   const documents = parseAllDocuments(source, {
     uniqueKeys: false,
     lineCounter: lines,
-    version: "1.2",
-    schema: "core",
+    prettyErrors: false,
+    schema: "failsafe",
+    resolveKnownTags: false,
   });
   const document = Array.isArray(documents) ? documents[0] : undefined;
   if (document === undefined) return { ok: true, value: null, duplicates: [] };
   const failed = document.errors[0];
   if (failed !== undefined)
-    return { ok: false, message: `error converting YAML to JSON: yaml: ${failed.message.split("\n")[0] ?? ""}` };
+    return {
+      ok: false,
+      message: `error converting YAML to JSON: yaml: line ${lines.linePos(failed.pos[0]).line}: ${failed.message}`,
+    };
   const reader = new YamlReader(document, lines);
   try {
     return { ok: true, value: reader.read(document.contents, 0), duplicates: reader.duplicates };
@@ -46,8 +51,6 @@ export function parseYaml(source: string): ParsedJson {
     throw error;
   }
 }
-
-class YamlError extends Error {}
 
 class YamlReader {
   readonly duplicates: string[] = [];
@@ -76,7 +79,7 @@ class YamlReader {
     for (const pair of node.items) {
       const key = this.#key(pair.key);
       const value = this.read(pair.value, depth + 1);
-      if (key === "<<") {
+      if (key === "<<" && (pair.key as Scalar).type === "PLAIN") {
         merged.push(...(Array.isArray(value) ? value : [value]));
         continue;
       }
@@ -99,7 +102,9 @@ class YamlReader {
   }
 
   #key(node: unknown): string {
-    if (isScalar(node)) return String(node.value);
+    if (isAlias(node)) return this.#key(node.resolve(this.#document));
+    const key = isScalar(node) ? scalarValue(node) : null;
+    if (key !== null) return String(key);
     throw new YamlError("invalid map key");
   }
 
@@ -118,15 +123,4 @@ function excessive(): YamlError {
 function mergeInto(out: Record<string, unknown>, more: unknown): void {
   if (!isJsonObject(more)) throw new YamlError("map merge requires map or sequence of maps as the value");
   for (const [key, value] of Object.entries(more)) if (!Object.hasOwn(out, key)) out[key] = value;
-}
-
-function scalarValue({ value, source, type }: Scalar): unknown {
-  if (typeof value === "number") {
-    // File modes are written `0644` everywhere, and mean octal as in YAML 1.1.
-    if (type === "PLAIN" && source !== undefined && /^[-+]?0[0-7]+$/.test(source)) return Number.parseInt(source, 8);
-    return Number.isFinite(value) ? value : String(value);
-  }
-  if (typeof value === "string" || typeof value === "boolean" || value === null) return value;
-  if (typeof value === "bigint") return Number(value);
-  throw new YamlError("unsupported scalar");
 }

@@ -1,5 +1,6 @@
 // Sets of field paths as a tree, in the notation of FieldsV1: `f:name` a field or map key, `k:{…}` an item of a keyed
 // list, `v:…` an item of a set, `.` the path itself. Trees are never changed; operations build new ones.
+import { parseExactJson } from "../object/int64.ts";
 
 export type FieldSet = {
   /** The path that leads here is in the set. */
@@ -81,7 +82,7 @@ function elementText(element: string): string {
   if (element.startsWith("f:")) return `.${rest}`;
   if (element.startsWith("v:")) return `[=${rest}]`;
   if (!element.startsWith("k:")) return `[${rest}]`;
-  const keys = JSON.parse(rest) as Record<string, unknown>;
+  const keys = parseExactJson(rest) as Record<string, unknown>;
   return `[${Object.entries(keys)
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
     .join(",")}]`;

@@ -1,8 +1,8 @@
 // The JSON model of the API. Objects decoded from untrusted input inherit no properties (see decode/). Code that only
 // reads uses these readonly types, and code that modifies an object works on a `Draft` copy.
 
-/** Any JSON value. */
-export type JsonValue = null | boolean | number | string | readonly JsonValue[] | JsonObject;
+/** Any JSON value. A bigint is an int64 beyond 2^53 (see int64.ts). */
+export type JsonValue = null | boolean | number | bigint | string | readonly JsonValue[] | JsonObject;
 
 /** A JSON object; an absent field reads as undefined. */
 export type JsonObject = { readonly [field: string]: JsonValue | undefined };
@@ -59,12 +59,17 @@ export function isPlainObject(value: object): boolean {
 /** Deep equality of JSON values; absent and undefined fields are equal, field order does not matter. */
 export function jsonEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
-  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return sameDouble(a, b);
   if (Array.isArray(a) || Array.isArray(b)) {
     if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return false;
     return a.every((item, index) => jsonEqual(item, b[index]));
   }
   return objectsEqual(a as Record<string, unknown>, b as Record<string, unknown>);
+}
+
+/** A large double is stored in integer notation, and so is read back as a bigint. */
+function sameDouble(a: unknown, b: unknown): boolean {
+  return typeof a === "bigint" ? Number(a) === b : typeof b === "bigint" && Number(b) === a;
 }
 
 function objectsEqual(a: Record<string, unknown>, b: Record<string, unknown>): boolean {

@@ -2,6 +2,7 @@
 // or a Status. The caller then conforms (`shape`), defaults and validates the result as for an update.
 import { strictText } from "@keelson/base";
 import { parseJson } from "../decode/json-parser.ts";
+import { isJsonObject } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import {
   badRequest,
@@ -56,6 +57,9 @@ export function applyPatch(
       return refuse(failure(422, "Invalid", "the server rejected our request due to an error in our request", {}));
     }
     case "merge":
+      // By the RFC any other value replaces the whole object.
+      if (!isJsonObject(parsed.value))
+        return refuse(badRequest("error decoding patch: a merge patch must be a JSON object"));
       return { ok: true, value: mergePatch(current, parsed.value), duplicates };
     case "strategic": {
       if (definition === undefined)

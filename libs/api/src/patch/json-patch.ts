@@ -1,7 +1,9 @@
 // JSON patch (RFC 6902) with the limits of the API server: operations and copied bytes are bounded, negative list
-// indices count from the end. All operations apply or none does.
+// indices count from the end. All operations apply or none does. As upstream, and against the RFC, an absent key of an
+// existing object reads as null, so `replace` sets it.
 import { jsonPatchCopyBytesMax, jsonPatchOperationsMax } from "../limits.ts";
-import { draftOf, isJsonObject, jsonEqual } from "../object/json.ts";
+import { draftOf, isJsonObject, jsonEqual, type JsonObject } from "../object/json.ts";
+import { plainText } from "../values/plain-text.ts";
 
 export type JsonPatchResult =
   | { readonly ok: true; readonly value: unknown }
@@ -22,11 +24,18 @@ const operations: ReadonlySet<string> = new Set(["add", "remove", "replace", "mo
 
 /** Applies a parsed patch document to a copy of `target`. */
 export function jsonPatch(target: unknown, patch: unknown): JsonPatchResult {
+  if (patch === null) return { ok: true, value: target };
   if (!Array.isArray(patch))
     return {
       ok: false,
       kind: "malformed",
       message: "json: cannot unmarshal object into Go value of type jsonpatch.Patch",
+    };
+  if (!patch.every((item) => item === null || isJsonObject(item)))
+    return {
+      ok: false,
+      kind: "malformed",
+      message: "json: cannot unmarshal into Go value of type jsonpatch.Operation",
     };
   if (patch.length > jsonPatchOperationsMax) {
     const message = `The allowed maximum operations in a JSON patch is ${jsonPatchOperationsMax}, got ${patch.length}`;
@@ -37,7 +46,6 @@ export function jsonPatch(target: unknown, patch: unknown): JsonPatchResult {
   try {
     for (const item of patch) {
       const operation = readOperation(item);
-      if (operation === undefined) return { ok: false, kind: "malformed", message: "Unexpected kind: unknown" };
       copied += apply(document, operation);
       if (copied > jsonPatchCopyBytesMax)
         throw new TooLarge(
@@ -52,22 +60,24 @@ export function jsonPatch(target: unknown, patch: unknown): JsonPatchResult {
   return { ok: true, value: document.root };
 }
 
-function readOperation(item: unknown): Operation | undefined {
-  if (!isJsonObject(item)) return undefined;
-  const { op, path, from } = item as { op?: unknown; path?: unknown; from?: unknown };
-  if (typeof op !== "string" || !operations.has(op) || typeof path !== "string") return undefined;
-  if ((op === "move" || op === "copy") && typeof from !== "string") return undefined;
-  if (["add", "replace"].includes(op) && !Object.hasOwn(item, "value")) return undefined;
+function readOperation(item: JsonObject | null): Operation {
+  const { op, path, from, value = null } = item ?? {};
+  if (typeof op !== "string" || !operations.has(op))
+    throw new Inapplicable(`Unexpected kind: ${plainText(op) || "unknown"}`);
+  if (typeof path !== "string") throw new Inapplicable(`${op} operation failed to decode path: missing value`);
+  if ((op === "move" || op === "copy") && typeof from !== "string")
+    throw new Inapplicable(`${op} operation failed to decode from: missing value`);
   return {
     op: op as Operation["op"],
     path: pointer(path),
     from: typeof from === "string" ? pointer(from) : [],
-    value: item["value"] ?? null,
+    value,
   };
 }
 
 function pointer(text: string): readonly string[] {
   if (text === "") return [];
+  if (!text.includes("/")) throw new Inapplicable(`doc is missing path: ${JSON.stringify(text)}: missing value`);
   return text
     .split("/")
     .slice(1)
@@ -84,7 +94,6 @@ function apply(document: { root: unknown }, { op, path, from, value }: Operation
       remove(document, path);
       return 0;
     case "replace":
-      read(document, path, op);
       if (path.length === 0) document.root = draftOf(value);
       else replace(document, path, draftOf(value));
       return 0;
@@ -100,8 +109,7 @@ function apply(document: { root: unknown }, { op, path, from, value }: Operation
       return JSON.stringify(source).length;
     }
     case "test":
-      if (!jsonEqual(find(document, path), value) && !(value === null && find(document, path) === undefined))
-        throw new Inapplicable(`testing path ${show(path)} failed`);
+      if (!jsonEqual(read(document, path, op), value)) throw new Inapplicable(`testing path ${show(path)} failed`);
       return 0;
   }
 }
@@ -121,10 +129,8 @@ function find(document: { root: unknown }, path: readonly string[]): unknown {
 }
 
 function read(document: { root: unknown }, path: readonly string[], op: string): unknown {
-  const value = find(document, path);
-  if (value === undefined)
-    throw new Inapplicable(`${op} operation does not apply: doc is missing key: ${show(path)}: missing value`);
-  return value;
+  if (path.length > 0 || op !== "test") parentOf(document, path, op);
+  return find(document, path) ?? null;
 }
 
 function parentOf(
@@ -132,7 +138,7 @@ function parentOf(
   path: readonly string[],
   op: string,
 ): Record<string, unknown> | unknown[] {
-  const parent = find(document, path.slice(0, -1));
+  const parent = path.length === 0 ? undefined : find(document, path.slice(0, -1));
   if (typeof parent !== "object" || parent === null)
     throw new Inapplicable(
       `${op} operation does not apply: doc is missing path: ${JSON.stringify(show(path))}: missing value`,
@@ -141,11 +147,7 @@ function parentOf(
 }
 
 function add(document: { root: unknown }, path: readonly string[], value: unknown): void {
-  const last = path.at(-1);
-  if (last === undefined) {
-    document.root = value;
-    return;
-  }
+  const last = path.at(-1) ?? "";
   const parent = parentOf(document, path, "add");
   if (Array.isArray(parent)) parent.splice(last === "-" ? parent.length : index(last, parent.length, true), 0, value);
   else parent[last] = value;
@@ -169,7 +171,7 @@ function remove(document: { root: unknown }, path: readonly string[]): void {
 
 /** A list index; with `end` the position behind the last item is allowed. */
 function index(step: string, length: number, end: boolean): number {
-  if (!/^-?\d{1,15}$/.test(step))
+  if (!/^[-+]?\d{1,15}$/.test(step))
     throw new Inapplicable(`strconv.Atoi: parsing ${JSON.stringify(step)}: invalid syntax`);
   const given = Number(step);
   const at = given < 0 ? length + given + (end ? 1 : 0) : given;

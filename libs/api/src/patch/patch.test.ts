@@ -153,11 +153,15 @@ describe("JSON patch", () => {
       "c/d": 1,
     });
   });
+  it("reads an absent key as null, as upstream does", () => {
+    expect(run({ op: "replace", path: "/z", value: 2 })).toMatchObject({ z: 2 });
+    expect(run({ op: "copy", from: "/y", path: "/z" }, { op: "test", path: "/x", value: null })).toMatchObject({
+      z: null,
+    });
+  });
   it("says what does not fit", () => {
     expect(run({ op: "test", path: "/a/b/0", value: 2 })).toBe("testing path /a/b/0 failed");
-    expect(run({ op: "replace", path: "/z", value: 2 })).toBe(
-      "replace operation does not apply: doc is missing key: /z: missing value",
-    );
+    expect(run({ op: "replace", path: "/z/y", value: 2 })).toContain("doc is missing path");
     expect(run({ op: "remove", path: "/z" })).toContain("missing value");
     expect(run({ op: "add", path: "/a/b/7", value: 2 })).toContain("invalid index");
   });

@@ -1,10 +1,12 @@
 // Kubernetes protobuf bodies to JSON, driven by the message tables. The result is what an older client would have
 // sent as JSON, except that zero values are still there: the schema walk (`conform`) drops those that are not
 // pointers. Called by decodeBody.
-import { decodeBase64, encodeBase64, strictText, formatDuration } from "@keelson/base";
+import { decodeBase64, encodeBase64, formatDuration, strictText } from "@keelson/base";
 import { ByteReader, WireError } from "@keelson/wire";
-import { emptyObject } from "../object/json.ts";
 import { parseJson } from "../decode/json-parser.ts";
+import { jsonDepthMax } from "../limits.ts";
+import { integerOf } from "../object/int64.ts";
+import { emptyObject } from "../object/json.ts";
 import { formatInstantMicro, formatTime } from "../values/time.ts";
 import { findMessage, type Message, type MessageField } from "./message-table.ts";
 
@@ -42,7 +44,7 @@ export function openProtobuf(bytes: Uint8Array): ProtobufResult<ProtobufEnvelope
 export function decodeProtobuf(name: string, bytes: Uint8Array): ProtobufResult<Record<string, unknown>> {
   const message = findMessage(name);
   if (message === undefined) return { ok: false, message: `${name} cannot be read from protobuf` };
-  return guard(() => readMessage(message, new ByteReader(bytes)));
+  return guard(() => readMessage(message, new ByteReader(bytes), 0));
 }
 
 function guard<T>(read: () => T): ProtobufResult<T> {
@@ -66,35 +68,42 @@ function readTypeMeta(reader: ByteReader): { apiVersion: string; kind: string } 
   return out;
 }
 
-function readMessage(message: Message, reader: ByteReader): Record<string, unknown> {
+function readMessage(message: Message, reader: ByteReader, depth: number): Record<string, unknown> {
+  if (depth > jsonDepthMax) throw new WireError("exceeded max depth");
   const out = emptyObject();
   while (!reader.done) {
     const tag = reader.tag();
     const number = tag >>> 3;
     const field = message.byNumber.get(number);
     if (field === undefined) reader.skip(tag);
-    else if (field.map) readEntry(field, reader, out);
-    else if (field.repeated) readItems(field, reader, tag & 7, out);
-    else if (field.inline) Object.assign(out, readValue(field.type, reader, tag & 7));
+    else if (field.map) readEntry(field, reader, out, depth);
+    else if (field.repeated) readItems(field, reader, tag & 7, out, depth);
+    else if (field.inline) Object.assign(out, readValue(field.type, reader, tag & 7, depth));
     else {
-      const value = readValue(field.type, reader, tag & 7);
+      const value = readValue(field.type, reader, tag & 7, depth);
       if (value !== undefined) out[field.json] = value;
     }
   }
   return out;
 }
 
-function readItems(field: MessageField, reader: ByteReader, wire: number, out: Record<string, unknown>): void {
+function readItems(
+  field: MessageField,
+  reader: ByteReader,
+  wire: number,
+  out: Record<string, unknown>,
+  depth: number,
+): void {
   const items = (out[field.json] ??= []) as unknown[];
   if (field.scalar && wire === 2 && field.type !== "string" && field.type !== "bytes") {
     const packed = reader.nested();
-    while (!packed.done) items.push(readValue(field.type, packed, field.type === "double" ? 1 : 0));
+    while (!packed.done) items.push(readValue(field.type, packed, field.type === "double" ? 1 : 0, depth));
     return;
   }
-  items.push(readValue(field.type, reader, wire));
+  items.push(readValue(field.type, reader, wire, depth));
 }
 
-function readEntry(field: MessageField, reader: ByteReader, out: Record<string, unknown>): void {
+function readEntry(field: MessageField, reader: ByteReader, out: Record<string, unknown>, depth: number): void {
   const entry = reader.nested();
   const map = (out[field.json] ??= emptyObject()) as Record<string, unknown>;
   let key = "";
@@ -103,7 +112,7 @@ function readEntry(field: MessageField, reader: ByteReader, out: Record<string, 
     const tag = entry.tag();
     const number = tag >>> 3;
     if (number === 1) key = readText(entry);
-    else if (number === 2) value = readValue(field.type, entry, tag & 7);
+    else if (number === 2) value = readValue(field.type, entry, tag & 7, depth);
     else entry.skip(tag);
   }
   map[key] = value;
@@ -115,7 +124,7 @@ function readText(reader: ByteReader): string {
   return text;
 }
 
-function readValue(type: string, reader: ByteReader, wire: number): unknown {
+function readValue(type: string, reader: ByteReader, wire: number, depth: number): unknown {
   switch (type) {
     case "string":
       expect(wire, 2);
@@ -130,14 +139,16 @@ function readValue(type: string, reader: ByteReader, wire: number): unknown {
       expect(wire, 1);
       return reader.double();
     case "int32":
-    case "int64":
     case "uint32":
-    case "uint64":
       expect(wire, 0);
       return reader.int64();
+    case "int64":
+    case "uint64":
+      expect(wire, 0);
+      return integerOf(reader.bigint64());
     default:
       expect(wire, 2);
-      return readNamed(type, reader.nested());
+      return readNamed(type, reader.nested(), depth + 1);
   }
 }
 
@@ -145,10 +156,10 @@ function expect(actual: number, wanted: number): void {
   if (actual !== wanted) throw new WireError(`wrong wireType = ${actual}`);
 }
 
-function readNamed(type: string, reader: ByteReader): unknown {
+function readNamed(type: string, reader: ByteReader, depth: number): unknown {
   const message = findMessage(type);
   if (message === undefined) throw new WireError(`no message ${type}`);
-  const fields = readMessage(message, reader);
+  const fields = readMessage(message, reader, depth);
   switch (type) {
     case "resource.Quantity":
       return fields["string"] ?? "0";
@@ -186,7 +197,7 @@ const zeroTimeSeconds = -62_135_596_800;
 function readTime(fields: Record<string, unknown>, micro: boolean): string | undefined {
   const seconds = Number(fields["seconds"] ?? 0);
   const nanos = Number(fields["nanos"] ?? 0);
-  if ((seconds === 0 && nanos === 0) || seconds === zeroTimeSeconds) return undefined;
+  if (fields["seconds"] === undefined || seconds === zeroTimeSeconds) return undefined;
   if (Math.abs(seconds) > 8.64e12) throw new WireError("time out of range");
   return micro ? formatInstantMicro({ seconds, nanos }) : formatTime(seconds * 1000);
 }

@@ -23,6 +23,6 @@ test.each(["core.v1.PodSpec", "meta.v1.ObjectMeta", "core.v1.Secret", "core.v1.S
 
 test("the greatest number of 64 bits stays positive", () => {
   expect(throughProtobuf("core.v1.Toleration", { tolerationSeconds: 2 ** 63 })).toMatchObject({
-    value: { tolerationSeconds: Number.MAX_SAFE_INTEGER },
+    value: { tolerationSeconds: 2n ** 63n - 1n },
   });
 });

@@ -3,6 +3,8 @@
 // type is encoded as an empty one.
 import { concatBytes, decodeBase64, emptyBytes, parseDuration } from "@keelson/base";
 import { isJsonObject } from "../object/json.ts";
+import { parseApiVersion } from "../object/kube-object.ts";
+import { definitionOfKind } from "../schema/schema.ts";
 import { plainText } from "../values/plain-text.ts";
 import { parseInstant } from "../values/time.ts";
 import { protobufMagic } from "./decode-protobuf.ts";
@@ -22,10 +24,7 @@ export function hasProtobufForm(definition: string): boolean {
 export function encodeProtobufObject(definition: string, object: Fields): Uint8Array | undefined {
   if (!hasProtobufForm(definition)) return undefined;
   const writer = new ProtoWriter();
-  const typeMeta = writer.open(1);
-  writer.text(1, plainText(object["apiVersion"]));
-  writer.text(2, plainText(object["kind"]));
-  writer.close(typeMeta);
+  writeType(writer, object);
   const raw = writer.open(2);
   writeMessage(writer, definition, object);
   writer.close(raw);
@@ -33,6 +32,52 @@ export function encodeProtobufObject(definition: string, object: Fields): Uint8A
   writer.text(4, "");
   return concatBytes([magic, writer.finish()]);
 }
+
+function writeType(writer: ProtoWriter, object: Fields): void {
+  const typeMeta = writer.open(1);
+  writer.text(1, plainText(object["apiVersion"]));
+  writer.text(2, plainText(object["kind"]));
+  writer.close(typeMeta);
+}
+
+/** The kinds of `meta.k8s.io` that responses hold, which belong to no resource. */
+const metaKinds = /^(?:Status|PartialObjectMetadata(?:List)?|API(?:Versions|Group|GroupList|ResourceList))$/;
+
+/** The message for an object, by its apiVersion and kind; undefined if it has no protobuf form. */
+export function protobufDefinitionOf(object: unknown): string | undefined {
+  if (!isJsonObject(object)) return undefined;
+  const kind = plainText(object["kind"]);
+  const { group = "", version = "" } = parseApiVersion(plainText(object["apiVersion"])) ?? {};
+  if ((group === "" || group === "meta.k8s.io") && metaKinds.test(kind))
+    // The v1beta1 list numbers its fields differently.
+    return version === "v1beta1" && kind.endsWith("List") ? undefined : `meta.v1.${kind}`;
+  const name = definitionOfKind({ group, version, kind });
+  return name !== undefined && hasProtobufForm(name) ? name : undefined;
+}
+
+/** Every list message has its metadata in field 1 and its items in field 2. */
+const listField = { metadata: 1, items: 2 } as const;
+
+/** One item of a list with its tag and length, so that a list is the concatenation of its items. */
+export function encodeProtobufListItem(definition: string, item: Fields): Uint8Array {
+  const writer = new ProtoWriter();
+  writeValue(writer, listField.items, definition, item);
+  return writer.finish();
+}
+
+/** The bytes before and after the items of a list in its envelope. `list` has apiVersion, kind and metadata. */
+export function protobufListFrame(list: Fields, itemsBytes: number): readonly [Uint8Array, Uint8Array] {
+  const inner = new ProtoWriter();
+  writeValue(inner, listField.metadata, "meta.v1.ListMeta", list["metadata"]);
+  const metadata = inner.finish();
+  const outer = new ProtoWriter();
+  writeType(outer, list);
+  outer.head(2, metadata.length + itemsBytes);
+  return [concatBytes([magic, outer.finish(), metadata]), envelopeEnd];
+}
+
+/** The envelope's empty contentEncoding and contentType. */
+const envelopeEnd = Uint8Array.of(0x1a, 0, 0x22, 0);
 
 /** One frame of a watch: four bytes of length, then a `meta.v1.WatchEvent` around an object in its envelope. */
 export function encodeProtobufEvent(type: string, object: Uint8Array): Uint8Array {
@@ -89,7 +134,7 @@ function writeValue(writer: ProtoWriter, number: number, type: string, value: un
     case "int64":
     case "uint32":
     case "uint64":
-      return writer.int(number, Math.trunc(numberOf(value)));
+      return writer.int(number, typeof value === "bigint" ? value : Math.trunc(numberOf(value)));
     default: {
       const message = writer.open(number);
       writeNamed(writer, type, value);
@@ -117,7 +162,8 @@ function writeNamed(writer: ProtoWriter, type: string, value: unknown): void {
     case "meta.v1.FieldsV1":
     case "runtime.RawExtension":
     case "apiextensions.v1.JSON":
-      return writer.text(1, JSON.stringify(value));
+      // Go represents null as a message without bytes.
+      return value === null || value === undefined ? undefined : writer.text(1, JSON.stringify(value));
     case "authentication.v1.AttestationValue":
     case "authentication.v1.ExtraValue":
     case "authorization.v1.ExtraValue":

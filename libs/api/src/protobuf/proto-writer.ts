@@ -1,8 +1,6 @@
 // Writes protobuf fields by number, for messages without a generated codec.
 import { ByteWriter } from "@keelson/wire";
-
-/** As a double this value rounds up, and would overflow to a negative int64. */
-const int64Max = 2n ** 63n - 1n;
+import { int64Max } from "../object/int64.ts";
 
 /** Writes tagged fields in call order. */
 export class ProtoWriter {
@@ -12,9 +10,10 @@ export class ProtoWriter {
     return this.#out.finish();
   }
 
-  int(number: number, value: number): void {
+  int(number: number, value: number | bigint): void {
     this.#out.uint32(number * 8);
-    if (Number.isSafeInteger(value)) this.#out.int64(value);
+    if (typeof value === "bigint") this.#out.bigint64(value);
+    else if (Number.isSafeInteger(value)) this.#out.int64(value);
     else this.#out.bigint64(value >= 2 ** 63 ? int64Max : BigInt(value));
   }
 
@@ -32,6 +31,12 @@ export class ProtoWriter {
   open(number: number): number {
     this.#out.uint32(number * 8 + 2);
     return this.#out.open();
+  }
+
+  /** The tag and length of a field whose content the caller sends separately. */
+  head(number: number, length: number): void {
+    this.#out.uint32(number * 8 + 2);
+    this.#out.int64(length);
   }
 
   close(opened: number): void {

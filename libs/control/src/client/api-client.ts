@@ -16,9 +16,10 @@ import type {
   WriteOptions,
 } from "./contract.ts";
 import { callJson, type Exchange, openStream } from "./exchange.ts";
-import { dropManagedFields } from "./managed-fields.ts";
+import { formatApiJson } from "./json.ts";
 import type { ClientConfig } from "./kubeconfig.ts";
 import { listPageSize } from "./limits.ts";
+import { dropManagedFields } from "./managed-fields.ts";
 import { collectionPath, objectPath, withQuery } from "./paths.ts";
 import { createServers } from "./servers.ts";
 
@@ -123,7 +124,7 @@ function writes(
         fieldManager: options.fieldManager,
         force: options.force,
       });
-      const body = utf8(JSON.stringify(patch));
+      const body = utf8(formatApiJson(patch));
       // Merge patches are idempotent; a JSON patch may not be.
       const repeatable = options.type !== "json";
       return (await callJson(exchange, {
@@ -172,7 +173,7 @@ const patchContentTypes: Readonly<Record<PatchType, string>> = {
 };
 
 function jsonBody(value: unknown): { readonly body: Uint8Array; readonly contentType: string } {
-  return { body: utf8(JSON.stringify(value)), contentType: "application/json" };
+  return { body: utf8(formatApiJson(value)), contentType: "application/json" };
 }
 
 type RawList = {

@@ -2,8 +2,9 @@
 import { AppError, concatBytes, messageOf, text } from "@keelson/base";
 import type { HttpClientResponse } from "@keelson/ports";
 import type { ApiFailure } from "./contract.ts";
-import { withoutOwners } from "./managed-fields.ts";
+import { parseApiJson } from "./json.ts";
 import { responseBytesMax, watchLineBytesMax } from "./limits.ts";
+import { withoutOwners } from "./managed-fields.ts";
 
 /** Reads and parses the whole response. Throws AppError `api.malformed`, or the connection's error. */
 export async function readJson(response: HttpClientResponse): Promise<unknown> {
@@ -53,7 +54,7 @@ export async function* readWatchLines(body: AsyncIterable<Uint8Array>): AsyncGen
 
 function parseJson(json: string): unknown {
   try {
-    return JSON.parse(json) as unknown;
+    return parseApiJson(json);
   } catch (error) {
     throw new AppError("api.malformed", `the API server sent malformed JSON: ${messageOf(error)}`, { cause: error });
   }

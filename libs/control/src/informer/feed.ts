@@ -2,8 +2,8 @@
 // in a feed.
 import {
   apiVersionOf,
-  convertTo,
   type ChangeOrigin,
+  convertTo,
   type KubeObject,
   type ObjectKey,
   type ObjectLike,
@@ -13,6 +13,7 @@ import { emptyBytes, must, startsWithBytes, text, utf8 } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import type { RevisionEvent } from "@keelson/wire";
 import { type RepairSink, type RepairSource, type ResourceEvent, traceOfCause } from "@keelson/feeds";
+import { formatApiJson, parseApiJson } from "../client/json.ts";
 import { withoutOwners } from "../client/managed-fields.ts";
 import { revisionPauseMs } from "./limits.ts";
 import { objectKeyOf, storageKey } from "./storage-key.ts";
@@ -53,7 +54,7 @@ export function isOpaque({ value }: ResourceEvent): boolean {
 /** Undefined if the value is not an object: any client of the store can write arbitrary bytes under these keys. */
 function storedObject(value: Uint8Array): ObjectLike | undefined {
   try {
-    const parsed = JSON.parse(withoutOwners(text(value))) as unknown;
+    const parsed = parseApiJson(withoutOwners(text(value)));
     return typeof parsed === "object" && parsed !== null && !Array.isArray(parsed) ? parsed : undefined;
   } catch {
     return undefined;
@@ -140,5 +141,5 @@ function eventOf(
 
 function encode(object: ObjectLike): Uint8Array {
   const { resourceVersion: _revision, ...metadata } = object.metadata ?? {};
-  return utf8(JSON.stringify({ ...object, metadata }));
+  return utf8(formatApiJson({ ...object, metadata }));
 }

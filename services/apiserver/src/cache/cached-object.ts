@@ -88,6 +88,16 @@ export class CachedObject {
     return this.#encoded?.get(variant) ?? utf8(encode(this.#object ?? parseStored(this.value, this.revision)));
   }
 
+  /** Like `encoded`, for a binary encoding. Does not keep the object parsed. */
+  binary(variant: string, encode: (object: KubeObject) => Uint8Array): Uint8Array {
+    let bytes = this.#encoded?.get(variant);
+    if (bytes === undefined) {
+      bytes = encode(this.#object ?? parseStored(this.value, this.revision));
+      (this.#encoded ??= new Map()).set(variant, bytes);
+    }
+    return bytes;
+  }
+
   /** The result of `encode`, cached per `variant`. */
   encoded(variant: string, encode: (object: KubeObject) => string): Uint8Array {
     this.#encoded ??= new Map();

@@ -22,7 +22,7 @@ export const definitionsResource = "apiextensions.k8s.io/customresourcedefinitio
 
 const definitionKinds = builtinKinds.all
   .filter(({ resource }) => resource === "customresourcedefinitions")
-  .map((kind) => ({ ...kind, page: customResourceDefinitionStrategy }));
+  .map((kind) => ({ ...kind, strategy: customResourceDefinitionStrategy }));
 
 /** The kinds served without any CRD. */
 export const ownKinds: KindTable = builtinKinds.with([...metricsKinds, ...policyKinds, ...definitionKinds]);

@@ -1,16 +1,22 @@
 // Sends responses: media type, common headers, warnings, and compression of large bodies.
 import { messageOf, utf8 } from "@keelson/base";
-import { type FailureStatus, formatYaml, notAcceptable } from "@keelson/api";
-import { negotiate } from "@keelson/rest";
+import {
+  encodeProtobufObject,
+  type FailureStatus,
+  formatYaml,
+  type JsonObject,
+  protobufDefinitionOf,
+} from "@keelson/api";
 import type { HttpHeaders } from "@keelson/ports";
+import { protobufMedia } from "@keelson/rest";
 import { compressFromBytes } from "../limits.ts";
+import type { Outcome } from "../outcome.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { Answer } from "./answer.ts";
+import { formFor } from "./negotiate.ts";
 import type { RequestContext } from "./request-context.ts";
 
 type RespondWorld = Pick<ApiserverWorld, "compress" | "compressPieces" | "telemetry">;
-
-export const supportedMedia = ["application/json", "application/yaml", "application/vnd.kubernetes.protobuf"] as const;
 
 /** Headers sent with every response. */
 export function commonHeaders(context: Pick<RequestContext, "auditId" | "warnings" | "flow">): Record<string, string> {
@@ -41,17 +47,29 @@ export async function respond(context: RequestContext, answer: Answer, world: Re
     case "pieces":
       return sendPieces(context, answer, world);
     case "object": {
-      const form = negotiate(context.request.headers["accept"] ?? "", { transforms: true });
-      if (form === undefined) return sendFailure(context, notAcceptable(supportedMedia));
-      const yaml = form.media === "yaml";
-      const bytes = utf8(yaml ? formatYaml(answer.object) : `${JSON.stringify(answer.object)}\n`);
-      return sendBytes(
-        context,
-        { code: answer.code, contentType: yaml ? "application/yaml" : "application/json", bytes },
-        world,
-      );
+      const encoded = encodeObject(context, answer.object);
+      if (!encoded.ok) return sendFailure(context, encoded.status);
+      return sendBytes(context, { code: answer.code, ...encoded.value }, world);
     }
   }
+}
+
+type Encoded = { readonly contentType: string; readonly bytes: Uint8Array };
+
+/** Encodes an object in the first media type that the client accepts and that the object has. */
+function encodeObject(context: RequestContext, object: unknown): Outcome<Encoded> {
+  const definition = protobufDefinitionOf(object);
+  const form = formFor(context, definition);
+  if (!form.ok) return form;
+  const { media } = form.value;
+  if (media === "yaml")
+    return { ok: true, value: { contentType: "application/yaml", bytes: utf8(formatYaml(object)) } };
+  const bytes = media === "protobuf" ? encodeProtobufObject(definition ?? "", object as JsonObject) : undefined;
+  return { ok: true, value: bytes === undefined ? asJson(object) : { contentType: protobufMedia, bytes } };
+}
+
+function asJson(object: unknown): Encoded {
+  return { contentType: "application/json", bytes: utf8(`${JSON.stringify(object)}\n`) };
 }
 
 async function sendPieces(
@@ -82,14 +100,15 @@ function acceptsGzip(headers: HttpHeaders): boolean {
   return /\bgzip\b/.test(headers["accept-encoding"] ?? "");
 }
 
-/** Errors are always JSON, which every client can read. */
+/** A Status is sent as JSON if the client accepts none of its encodings. */
 export function sendFailure(context: RequestContext, status: FailureStatus): number {
   context.trail?.fails(status);
   const retry = status.details?.retryAfterSeconds;
-  const bytes = utf8(`${JSON.stringify(status)}\n`);
+  const encoded = encodeObject(context, status);
+  const { contentType, bytes } = encoded.ok ? encoded.value : asJson(status);
   context.response.head(status.code, {
     ...commonHeaders(context),
-    "content-type": "application/json",
+    "content-type": contentType,
     "content-length": String(bytes.length),
     ...(retry === undefined || retry === 0 ? {} : { "retry-after": String(retry) }),
     ...(status.code === 401 ? { "www-authenticate": 'Bearer realm="kubernetes"' } : {}),

@@ -10,7 +10,6 @@ import {
   isStored,
   type Kind,
   type KubeObject,
-  podWarnings,
   storageKey,
   strategyOf,
 } from "@keelson/api";
@@ -103,8 +102,6 @@ export async function createObject(
     if (stored !== undefined) {
       const failed = await parts.conversions.prepare(kind, [stored]);
       if (failed !== undefined) return { ok: false, status: failed };
-      const idle = effectWarning(kind);
-      context.warnings.push(...podWarnings(stored), ...(idle === undefined ? [] : [idle]));
       return { ok: true, value: stored };
     }
     if (!options.dryRun) await hooks.release?.(object, undefined);
@@ -144,5 +141,7 @@ async function prepare(
     if (!options.dryRun) await hooks.release?.(allocated.value, undefined);
     return { ok: false, status: finished.ok ? (refused as NonNullable<typeof refused>) : finished.status };
   }
+  const idle = effectWarning(kind);
+  context.warnings.push(...strategyOf(kind).warningsOnCreate(finished.object), ...(idle === undefined ? [] : [idle]));
   return { ok: true, value: (await hooks.completeCreate?.(finished.object)) ?? finished.object };
 }

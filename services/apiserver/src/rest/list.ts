@@ -1,27 +1,18 @@
 // LIST: one page of objects in the form the client asked for.
-import {
-  badRequest,
-  type FailureStatus,
-  formatApiVersion,
-  formatYaml,
-  type Kind,
-  type KubeObject,
-  notAcceptable,
-  tableOf,
-} from "@keelson/api";
-import { utf8 } from "@keelson/base";
-import { decodeContinue, encodeContinue, first, negotiate, parseListOptions, type Shape } from "@keelson/rest";
+import { badRequest, type FailureStatus, formatApiVersion, type Kind, type KubeObject, tableOf } from "@keelson/api";
+import { decodeContinue, encodeContinue, first, parseListOptions, protobufMedia, type Shape } from "@keelson/rest";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import type { Conversions } from "../extensions/conversions.ts";
 import { listObjectsAtOnce } from "../limits.ts";
-import { type Answer, answerFailure } from "../request/answer.ts";
+import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
+import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { supportedMedia } from "../request/respond.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { listBytes, type ListMetadata, partialMetadata } from "./forms.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { listChunks } from "./list-chunks.ts";
+import { protobufList, protobufListChunks } from "./list-protobuf.ts";
 import { type Page, readNextPage, readPage, type ReadStateParts, requestedRevisionOf } from "./read-state.ts";
 import { selectorOf } from "./selectors.ts";
 
@@ -35,8 +26,9 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
   const parsed = parseListOptions(context.query, false);
   if (!parsed.ok) return answerFailure(parsed.status);
   const options = parsed.value;
-  const form = negotiate(context.request.headers["accept"] ?? "", { transforms: true });
-  if (form === undefined) return answerFailure(notAcceptable(supportedMedia));
+  const negotiated = formFor(context, kind.definition);
+  if (!negotiated.ok) return answerFailure(negotiated.status);
+  const form = negotiated.value;
   const selector = selectorOf(kind, options, context.info);
   if (!selector.ok) return answerFailure(selector.status);
   const { selective } = selector.value;
@@ -67,23 +59,15 @@ export async function list(parts: ListParts, context: RequestContext, kind: Kind
     ...(page.next === undefined ? {} : { continue: encodeContinue({ revision, start: page.next }) }),
     ...(page.next === undefined || selective ? {} : { remainingItemCount: page.remaining }),
   };
-  if (form.shape.kind === "object" && form.media === "json") {
-    // The audit log needs the whole response body at level RequestResponse.
-    if (page.objects.length > listObjectsAtOnce && context.trail?.level !== "RequestResponse") {
-      const pieces = listChunks(kind, metadata, page.objects, parts.world.clock);
-      return { kind: "pieces", code: 200, contentType: "application/json", pieces };
-    }
-    const bytes = listBytes(kind, metadata, page.objects);
-    return { kind: "bytes", code: 200, contentType: "application/json", bytes };
-  }
-  const object = shaped(context, kind, page, metadata, form.shape);
-  const yaml = form.media === "yaml";
-  return {
-    kind: "bytes",
-    code: 200,
-    contentType: yaml ? "application/yaml" : "application/json",
-    bytes: utf8(yaml ? formatYaml(object) : `${JSON.stringify(object)}\n`),
-  };
+  // At level RequestResponse the audit log needs the list, not its encoding.
+  if (form.shape.kind !== "object" || form.media === "yaml" || context.trail?.level === "RequestResponse")
+    return answerObject(shaped(context, kind, page, metadata, form.shape));
+  const isProtobuf = form.media === "protobuf";
+  const head = { code: 200, contentType: isProtobuf ? protobufMedia : "application/json" };
+  if (page.objects.length <= listObjectsAtOnce)
+    return { ...head, kind: "bytes", bytes: (isProtobuf ? protobufList : listBytes)(kind, metadata, page.objects) };
+  const pieces = (isProtobuf ? protobufListChunks : listChunks)(kind, metadata, page.objects, parts.world.clock);
+  return { ...head, kind: "pieces", pieces };
 }
 
 /** Converts every object of a page to the version of `kind`. */

@@ -1,13 +1,13 @@
 // Encodes one object as the response to a read or write, in the format the client asked for.
-import { type Kind, type KubeObject, notAcceptable } from "@keelson/api";
-import { negotiate } from "@keelson/rest";
+import type { Kind, KubeObject } from "@keelson/api";
+import { protobufMedia } from "@keelson/rest";
 import { atVersion } from "../extensions/at-version.ts";
 import { type Answer, answerFailure, answerJson, answerObject } from "../request/answer.ts";
+import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { supportedMedia } from "../request/respond.ts";
 import { partialMetadata, writtenBytes } from "./forms.ts";
 import { tableAnswer } from "./list.ts";
-import { protobufBytes, protobufMedia, wantsProtobuf } from "./protobuf-form.ts";
+import { protobufBytes } from "./protobuf-form.ts";
 import type { Watches } from "./shared-frames.ts";
 
 export type PresentParts = { readonly watches: Watches };
@@ -21,13 +21,14 @@ export function present(
   code: number,
   ready = (): Uint8Array | undefined => writtenBytes(object, kind),
 ): Answer {
-  const form = negotiate(context.request.headers["accept"] ?? "", { transforms: true });
-  if (form === undefined) return answerFailure(notAcceptable(supportedMedia));
+  const negotiated = formFor(context, kind.definition);
+  if (!negotiated.ok) return answerFailure(negotiated.status);
+  const form = negotiated.value;
   const current = atVersion(object, kind);
   switch (form.shape.kind) {
     case "object": {
-      // The audit log needs the response body as JSON.
-      if (wantsProtobuf(context.request.headers, kind) && context.trail?.level !== "RequestResponse") {
+      // At level RequestResponse the audit log needs the object, not its encoding.
+      if (form.media === "protobuf" && context.trail?.level !== "RequestResponse") {
         const bytes = protobufBytes(parts.watches.frames, object, kind);
         return { kind: "bytes", code, contentType: protobufMedia, bytes };
       }

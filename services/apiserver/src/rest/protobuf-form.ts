@@ -1,23 +1,10 @@
 // Protobuf responses, for clients that prefer them; Go clients take several times longer to decode JSON. An object is
 // encoded once for its writer and all watchers.
 import { must } from "@keelson/base";
-import { encodeProtobufObject, formatApiVersion, hasProtobufForm, type Kind, type KubeObject } from "@keelson/api";
-import type { HttpHeaders } from "@keelson/ports";
-import { parseAccept } from "@keelson/rest";
+import { encodeProtobufObject, formatApiVersion, type Kind, type KubeObject } from "@keelson/api";
 import { atVersion } from "../extensions/at-version.ts";
 import { variantOf } from "./forms.ts";
 import type { SharedFrames } from "./shared-frames.ts";
-
-export const protobufMedia = "application/vnd.kubernetes.protobuf";
-
-/** Always false for custom resources, which have no protobuf encoding. */
-export function wantsProtobuf(headers: HttpHeaders, { custom, definition }: Kind): boolean {
-  const accept = headers["accept"] ?? "";
-  if (!/protobuf/i.test(accept)) return false;
-  const [first] = parseAccept(accept);
-  if (first?.type !== protobufMedia || first.parameters.has("as")) return false;
-  return custom === undefined && definition !== undefined && hasProtobufForm(definition);
-}
 
 /** A stored object at the version of `kind`, in its envelope. */
 export function protobufBytes(frames: SharedFrames, object: KubeObject, kind: Kind): Uint8Array {
@@ -26,7 +13,7 @@ export function protobufBytes(frames: SharedFrames, object: KubeObject, kind: Ki
 }
 
 /** Encodes the object as `kind`, regardless of its own apiVersion and kind. */
-export function inEnvelope(object: object, kind: Kind): Uint8Array {
+function inEnvelope(object: object, kind: Kind): Uint8Array {
   const typed = { ...object, apiVersion: formatApiVersion(kind), kind: kind.kind };
   return must(encodeProtobufObject(kind.definition ?? "", typed), "the kind has a protobuf form");
 }

@@ -1,10 +1,10 @@
 // Reviews: kinds whose `create` evaluates the submitted object and returns it with a status. Nothing is stored.
-import { type Kind, type KubeObject, notAcceptable } from "@keelson/api";
-import { negotiate, parseWriteOptions } from "@keelson/rest";
+import type { Kind, KubeObject } from "@keelson/api";
+import { parseWriteOptions } from "@keelson/rest";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { expectedOf, readObject } from "../request/body.ts";
+import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import { supportedMedia } from "../request/respond.ts";
 import type { KindHandlers } from "./kind-hooks.ts";
 
 export type Evaluate<Parts> = (
@@ -19,8 +19,8 @@ export function reviewHandlers<Parts>(evaluate: Evaluate<Parts>): KindHandlers<P
     verbs: {
       create: async (parts, context, kind) => {
         // Reviews have no table representation.
-        if (negotiate(context.request.headers["accept"] ?? "", { transforms: false }) === undefined)
-          return answerFailure(notAcceptable(supportedMedia));
+        const form = formFor(context, kind.definition, false);
+        if (!form.ok) return answerFailure(form.status);
         const options = parseWriteOptions(context.query, "CreateOptions", false);
         if (!options.ok) return answerFailure(options.status);
         const body = await readObject(context, expectedOf(kind), options.value.fieldValidation);

@@ -161,6 +161,7 @@ async function admitUpdate(
     if (!options.dryRun) await hooks.release?.(allocated.value, old);
     return { kind: "fail", status: finished.ok ? (refused as FailureStatus) : finished.status };
   }
+  context.warnings.push(...strategyOf(kind).warningsOnUpdate(finished.object, old, subresource));
   if (finished.finished) return { kind: "remove", object: finished.object };
   return { kind: "write", object: finished.object };
 }

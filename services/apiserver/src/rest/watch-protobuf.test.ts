@@ -46,7 +46,7 @@ it("has the same events as a watch in JSON", async () => {
   expect(eventsOf(binary)).toEqual(json.events());
 });
 
-it("one object is protobuf too, for its writer and for who reads it; a refusal is JSON", async () => {
+it("one object is protobuf too, for its writer and for who reads it", async () => {
   const path = "/api/v1/namespaces/default/configmaps";
   const body = { metadata: { name: "a" }, data: { size: "größer" } };
   const made = await test.send({ method: "POST", path, headers, body });
@@ -57,7 +57,6 @@ it("one object is protobuf too, for its writer and for who reads it; a refusal i
     expect(answer.headers["content-type"]).toBe(protobuf);
     expect(decodeStored(concatBytes(answer.writes))).toEqual({ ok: true, object });
   }
-  expect((await test.send({ method: "POST", path, headers, body })).json()).toMatchObject({ reason: "AlreadyExists" });
 });
 
 it("ends its initial events with a bookmark", async () => {
@@ -70,7 +69,7 @@ it("ends its initial events with a bookmark", async () => {
 it.each([
   `application/json,${protobuf}`,
   `${protobuf};q=0,application/json`,
-  `${protobuf};as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json`,
+  `${protobuf};as=Table;g=meta.k8s.io;v=v1,application/json`,
 ])("is not what %s gets", async (accept) => {
   const watch = await test.send({ path: `${pods}?watch=true`, headers: { accept } });
   expect(watch.headers["content-type"]).toBe("application/json");

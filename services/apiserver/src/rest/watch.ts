@@ -1,20 +1,14 @@
 // WATCH: chooses the starting point and sends the initial events, then hands over to watch-follow.ts. Headers are sent
 // immediately, and a slow client delays only its own watch.
 import { utf8 } from "@keelson/base";
-import {
-  type FailureStatus,
-  formatApiVersion,
-  type Kind,
-  notAcceptable,
-  storagePrefix,
-  tooManyRequests,
-} from "@keelson/api";
-import { type ListOptions, negotiate, parseListOptions, type Shape } from "@keelson/rest";
+import { type FailureStatus, formatApiVersion, type Kind, storagePrefix, tooManyRequests } from "@keelson/api";
+import { type ListOptions, type Negotiated, parseListOptions, type Shape } from "@keelson/rest";
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { futureRevisionWaitMs, watchesMax, watchEventsPerTurn, watchTimeoutMinMs } from "../limits.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
+import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { commonHeaders } from "../request/respond.ts";
 import { overWebSocket } from "../request/websocket-response.ts";
@@ -44,14 +38,15 @@ export async function watch(parts: WatchParts, context: RequestContext, kind: Ki
   const parsed = parseListOptions(context.query, true);
   if (!parsed.ok) return answerFailure(parsed.status);
   const options = parsed.value;
-  const form = negotiate(context.request.headers["accept"] ?? "", { transforms: true });
-  if (form === undefined) return answerFailure(notAcceptable(["application/json"]));
+  const negotiated = formFor(context, kind.definition);
+  if (!negotiated.ok) return answerFailure(negotiated.status);
+  const form = negotiated.value;
   const selector = selectorOf(kind, options, context.info);
   if (!selector.ok) return answerFailure(selector.status);
   if (parts.watches.open >= watchesMax)
     return answerFailure(tooManyRequests("too many watches, please try again later", 1));
   const response = overWebSocket(context.response, context.request.headers, parts.world.scope);
-  const session = new WatchSession(parts, { ...context, response }, kind, options, selector.value, form.shape);
+  const session = new WatchSession(parts, { ...context, response }, kind, options, selector.value, form);
   parts.watches.open++;
   try {
     return await session.run();
@@ -78,7 +73,7 @@ class WatchSession {
     kind: Kind,
     options: ListOptions,
     selector: ObjectSelector,
-    shape: Shape,
+    { media, shape }: Negotiated,
   ) {
     this.#parts = parts;
     this.#context = context;
@@ -86,8 +81,10 @@ class WatchSession {
     this.#options = options;
     this.#shape = shape;
     this.#selector = selector;
-    const binary = shape.kind === "object" ? createProtobufWriter(parts.watches.frames, context, kind) : undefined;
-    const writer = binary ?? createEventWriter(parts, context, kind, shape);
+    const writer =
+      media === "protobuf"
+        ? createProtobufWriter(parts.watches.frames, context, kind, shape)
+        : createEventWriter(parts, context, kind, shape);
     const redact = parts.hooksOf(kind).redactionFor?.(context);
     this.#writer =
       redact === undefined ? writer : { ...writer, event: (type, object) => writer.event(type, redact(object)) };

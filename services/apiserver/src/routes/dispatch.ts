@@ -17,6 +17,7 @@ import type { Aggregation } from "../aggregation/aggregation.ts";
 import { type AggregatedProxyParts, proxyToAggregated } from "../aggregation/proxy-handler.ts";
 import { handlersOf, type HandlersParts } from "../registry/handlers.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
+import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { admitOther, type AdmitOtherParts, connectOptions } from "../rest/admit-other.ts";
 import { create } from "../rest/create.ts";
@@ -56,6 +57,9 @@ export async function dispatch(parts: DispatchParts, context: RequestContext): P
   // A create takes its name from the body. A name in the path would be authorized but not used.
   if (info.verb === "" || (info.verb === "create" && info.name !== "")) return answerFailure(verbNotAllowed());
   if (!kind.verbs.includes(info.verb as Verb)) return answerFailure(unsupportedVerb(kind, info.verb));
+  // A write must not take effect if its response cannot be sent.
+  const form = formFor(context, kind.definition);
+  if (!form.ok) return answerFailure(form.status);
   return (handlersOf(kind)?.verbs?.[info.verb] ?? dispatchVerb)(parts, context, kind);
 }
 
@@ -120,6 +124,9 @@ async function dispatchSubresource(
     const object = connectOptions(subresource.kind, context);
     const admitted = await admitOther(parts, context, kind, { operation: "CONNECT", subresource: name, object });
     if (!admitted.ok) return answerFailure(admitted.status);
+  } else if (verb !== "get") {
+    const form = formFor(context, subresource.definition);
+    if (!form.ok) return answerFailure(form.status);
   }
   const own = handlersOf(kind)?.subresources?.[name];
   if (own !== undefined) return own(parts, context, kind);

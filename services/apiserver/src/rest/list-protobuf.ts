@@ -1,0 +1,60 @@
+// Lists in protobuf. Each item is encoded once and kept with its object, so a list is a concatenation of shared bytes.
+import { encodeProtobufListItem, formatApiVersion, type Kind, protobufListFrame } from "@keelson/api";
+import { concatBytes } from "@keelson/base";
+import type { Clock } from "@keelson/ports";
+import type { CachedObject } from "../cache/cached-object.ts";
+import { atVersion } from "../extensions/at-version.ts";
+import { listChunkBytes } from "../limits.ts";
+import { type ListMetadata, variantOf } from "./forms.ts";
+
+export function protobufList(kind: Kind, metadata: ListMetadata, objects: readonly CachedObject[]): Uint8Array {
+  return concatBytes(framed(kind, metadata, objects.map(itemEncoder(kind))));
+}
+
+/**
+ * A long list, in chunks between which other requests are served. The envelope starts with the length of the list, so
+ * every item is encoded before the first is sent.
+ */
+export async function* protobufListChunks(
+  kind: Kind,
+  metadata: ListMetadata,
+  objects: readonly CachedObject[],
+  clock: Clock,
+): AsyncGenerator<Uint8Array> {
+  const nextTurn = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
+  const encode = itemEncoder(kind);
+  const items: Uint8Array[] = [];
+  let bytes = 0;
+  for (const object of objects) {
+    items.push(encode(object));
+    bytes += object.value.length;
+    if (bytes < listChunkBytes) continue;
+    bytes = 0;
+    await nextTurn();
+  }
+  let chunk: Uint8Array[] = [];
+  for (const piece of framed(kind, metadata, items)) {
+    chunk.push(piece);
+    bytes += piece.length;
+    if (bytes < listChunkBytes) continue;
+    yield concatBytes(chunk);
+    [chunk, bytes] = [[], 0];
+    await nextTurn();
+  }
+  yield concatBytes(chunk);
+}
+
+function itemEncoder(kind: Kind): (cached: CachedObject) => Uint8Array {
+  const variant = `protobuf ${variantOf(kind)}`;
+  const definition = kind.definition ?? "";
+  return (cached) => cached.binary(variant, (object) => encodeProtobufListItem(definition, atVersion(object, kind)));
+}
+
+function framed(kind: Kind, metadata: ListMetadata, items: readonly Uint8Array[]): Uint8Array[] {
+  const list = { apiVersion: formatApiVersion(kind), kind: kind.listKind, metadata };
+  const [head, end] = protobufListFrame(
+    list,
+    items.reduce((sum, item) => sum + item.length, 0),
+  );
+  return [head, ...items, end];
+}
