@@ -21,7 +21,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   // Random objects for its property tests.
   "libs/api/testing": { layer: 6, libraries: ["fast-check"] },
   // Its libraries know quantities, names and durations.
-  "libs/cel": { layer: 1, sameLayer: ["@keelson/api"], libraries: [/^@marcbachmann\/cel-js/, "re2js"] },
+  "libs/cel": { layer: 1, sameLayer: ["@keelson/api"], libraries: ["re2js"] },
   "libs/raft": { layer: 2 },
   "libs/wal": { layer: 2 },
   "libs/mvcc": { layer: 2 },

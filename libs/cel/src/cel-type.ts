@@ -1,6 +1,13 @@
 // Types that expressions are checked against. An object's fields may be a function, so that types can refer to themselves.
 
-export type CelType =
+export type CelType = Shape & {
+  /** The most characters, items or entries that a value can have, for the cost estimate. */
+  readonly sizeMax?: number;
+  /** The schema gives no type, so a new expression cannot select a field of this type. */
+  readonly isUntyped?: boolean;
+};
+
+type Shape =
   | {
       readonly kind:
         | "authorizer"
@@ -15,9 +22,21 @@ export type CelType =
         | "timestamp"
         | "uint";
     }
-  | { readonly kind: "list"; readonly of: CelType }
-  /** Keys are strings. */
-  | { readonly kind: "map"; readonly of: CelType }
+  | {
+      readonly kind: "list";
+      readonly of: CelType;
+      /** For a list whose order is irrelevant: `set`, or the fields that identify an item. */
+      readonly identity?: "set" | readonly string[];
+    }
+  | {
+      readonly kind: "map";
+      readonly of: CelType;
+      /** Default: string. */
+      readonly key?: CelType;
+      /** For an object whose schema names no fields: new expressions see it as a struct of this name, without fields. */
+      readonly opaqueName?: string;
+    }
+  | { readonly kind: "optional"; readonly of: CelType }
   | {
       readonly kind: "object";
       /** One name, one set of fields: `Pod`, `Pod.spec`. */
@@ -25,7 +44,7 @@ export type CelType =
       readonly fields: Readonly<Record<string, CelType>> | (() => Readonly<Record<string, CelType>>);
     };
 
-/** The type as the CEL library names it. */
+/** The name of a type: `map<string, int>`. */
 export function celTypeName(type: CelType): string {
   switch (type.kind) {
     case "timestamp":
@@ -35,17 +54,24 @@ export function celTypeName(type: CelType): string {
     case "authorizer":
       return "kubernetes.authorization.Authorizer";
     case "list":
-      return `list<${celTypeName(type.of)}>`;
+    case "optional":
+      return `${type.kind}<${celTypeName(type.of)}>`;
     case "map":
-      return `map<string, ${celTypeName(type.of)}>`;
+      return `map<${celTypeName(type.key ?? { kind: "string" })}, ${celTypeName(type.of)}>`;
     case "object":
-      // A single letter would stand for any type.
-      return type.name.length === 1 ? `kubernetes.${type.name}` : type.name;
+      return type.name;
     default:
       return type.kind;
   }
 }
 
-export function fieldsOf(type: CelType & { readonly kind: "object" }): Readonly<Record<string, CelType>> {
-  return typeof type.fields === "function" ? type.fields() : type.fields;
+type Fields = Readonly<Record<string, CelType>>;
+
+const computedFields = new WeakMap<() => Fields, Fields>();
+
+export function fieldsOf({ fields }: Extract<CelType, { readonly kind: "object" }>): Fields {
+  if (typeof fields !== "function") return fields;
+  const computed = computedFields.get(fields) ?? fields();
+  computedFields.set(fields, computed);
+  return computed;
 }

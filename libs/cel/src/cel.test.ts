@@ -59,7 +59,7 @@ it.each([
   "type(self.any) == string && self.any == '50%'",
   "self.name.matches('^w.b$') && !self.name.matches('^b') && matches(self.name, 'e')",
   "'a1b22'.findAll('[0-9]+') == ['1', '22'] && 'a1b22'.findAll('[0-9]+', 1) == ['1'] && 'a1'.find('[0-9]') == '1'",
-  "'%s has %d, %.1f and %x'.format(['x', 2, 1.25, 255]) == 'x has 2, 1.3 and ff'",
+  "'%s has %d, %.1f and %x'.format(['x', 2, 1.25, 255]) == 'x has 2, 1.2 and ff'",
   "'a-b-c'.split('-').join('+') == 'a+b+c' && 'a-b-c'.replace('-', '', 1) == 'ab-c' && 'ab'.replace('', '-') == '-a-b-' && 'abc'.charAt(1) == 'b'",
   "quantity('1.5Gi').isGreaterThan(quantity('1Gi')) && quantity('1') == quantity('1000m') && !isQuantity('x')",
   "quantity('50k').add(20).asInteger() == 50020 && quantity('50k').sub(quantity('1k')).compareTo(quantity('49k')) == 0",
@@ -96,13 +96,48 @@ it.each([
     "compilation failed: ERROR: <input>:1:11: found no matching overload for '_+_' applied to '(string, int)'\n | self.name + 1\n | ..........^",
   ],
   [
-    "self.name.size(",
-    "compilation failed: ERROR: <input>:1:16: Syntax error: unexpected token: EOF\n | self.name.size(\n | ...............^",
+    "size(self.name",
+    "compilation failed: ERROR: <input>:1:15: Syntax error: mismatched input '<EOF>' expecting ')'\n | size(self.name\n | ..............^",
   ],
   ["self.labels['none']", "no such key: none"],
   ["1 / (self.replicas - 3)", "division by zero"],
 ])("%s is a mistake that is told as upstream tells it", (expression, text) => {
   expect(run(expression)).toBe(text);
+});
+
+it.each([
+  ["[1, 'a'].size() == 2", "expected type 'int' but found 'string'"],
+  ["cel.bind(n, 1, n == 1)", "undeclared reference to 'cel'"],
+  ["'ab'.reverse() == 'ba'", "found no matching overload for 'reverse' applied to 'string.()'"],
+  ["quantity('1').sign() == 1", "found no matching overload for 'sign'"],
+  ["self.name != null", "found no matching overload for '_!=_' applied to '(string, null)'"],
+  ["true || self.name.matches('(')", "invalid matches argument"],
+  ["true || int('a') == 1", "program instantiation failed"],
+  ["dyn(true)", "must evaluate to bool but got dyn"],
+])("%s is evaluated if it is stored, and rejected if it is new", (expression, problem) => {
+  expect(run(expression)).toBe(true);
+  expect(cel.compile(expression, { isNew: true, returns: ["bool"] })).toEqual({
+    ok: false,
+    problem: expect.stringContaining(problem) as string,
+  });
+});
+
+it.each([
+  ["copies of a list", "self.items.all(i, size(self.items + self.items) > 0)"],
+  ["comparisons of nested values", "self.items.all(i, [self.items] == [oldSelf.items])"],
+  ["a list that doubles", `${"[[1]]"}${".map(l, l + l)".repeat(40)}.size() == 1`],
+  ["a tree that doubles", `[1]${".map(t, dyn([t, t]))".repeat(40)}.all(t, t == t)`],
+])("work that Kubernetes does not charge for is limited too: %s", (_what, expression) => {
+  const many = { items: Array.from({ length: 2_000 }, (_, port) => ({ port })) };
+  const compiled = cel.compile(expression);
+  if (!compiled.ok) throw new Error(compiled.problem);
+  expect(compiled.program.run({ self: many, oldSelf: many }, { costMax: 20_000 })).toMatchObject({
+    isOverBudget: true,
+  });
+});
+
+it("a type that doubles with each macro is rejected", () => {
+  expect(run(`[1]${".map(t, {t: t})".repeat(40)}.size() == 1`)).toContain("too complex");
 });
 
 it("an expression has to return what is wanted", () => {

@@ -1,23 +1,22 @@
 // Parses IP addresses to numbers, and formats them canonically as Go does.
-import { ipFamily } from "@keelson/api";
+import { ipFamily } from "@keelson/base";
 
 export type Address = { readonly family: 4 | 6; readonly bits: bigint };
 
-/** Undefined for anything but a plain address: no zone, and no IPv4 address in the notation of IPv6. */
+/** Undefined for anything but a plain address: no zone, and no IPv4-mapped IPv6 address. */
 export function parseAddress(text: string): Address | undefined {
   const family = ipFamily(text);
   if (family === undefined) return undefined;
   if (family === 4) return { family, bits: join(text.split(".").map(Number), 8n) };
-  if (text.includes(".")) return undefined;
-  const [head = [], tail = []] = text.split("::").map((half) => half.split(":").filter((part) => part !== ""));
-  const groups = [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => "0"), ...tail];
-  return {
-    family,
-    bits: join(
-      groups.map((group) => Number.parseInt(group, 16)),
-      16n,
-    ),
-  };
+  const groupsOf = (half: string): number[] =>
+    half.split(":").flatMap((part) => {
+      if (!part.includes(".")) return part === "" ? [] : [Number.parseInt(part, 16)];
+      const bits = join(part.split(".").map(Number), 8n);
+      return [Number(bits >> 16n), Number(bits & 0xffffn)];
+    });
+  const [head = [], tail = []] = text.split("::").map(groupsOf);
+  const bits = join([...head, ...Array.from({ length: 8 - head.length - tail.length }, () => 0), ...tail], 16n);
+  return bits >> 32n === 0xffffn ? undefined : { family, bits };
 }
 
 function join(parts: readonly number[], width: bigint): bigint {

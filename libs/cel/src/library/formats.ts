@@ -1,72 +1,78 @@
-// format.dns1123Label().validate(text): the named formats of Kubernetes. `validate` gives none, or the problems.
-import { type Environment, Optional } from "@marcbachmann/cel-js";
+// `format.dns1123Label().validate(text)`: the named formats of Kubernetes. `validate` gives none, or the problems.
 import {
   dns1035LabelProblems,
   dnsLabelProblems,
   dnsSubdomainProblems,
   labelKeyProblems,
   labelValueProblems,
-  parseInstant,
 } from "@keelson/api";
-import { isUri } from "./urls.ts";
+import { matchCost, scanCost } from "../cost/size.ts";
+import { Opaque, Optional } from "../runtime/value.ts";
+import { isBase64, isDate, isDateTime, isUuid } from "../string-formats.ts";
+import { global, member, type Overload } from "./overload.ts";
+import { requestUriProblem } from "./urls.ts";
 
 const type = "kubernetes.NamedFormat";
 
 type Check = (text: string) => readonly string[];
 
-class Format {
+class Format extends Opaque {
+  readonly typeName = type;
+  readonly identity: string;
   readonly check: Check;
-  constructor(check: Check) {
+  /** The length of the regular expression that a check is charged as. */
+  readonly patternLength: number;
+  constructor(name: string, check: Check, patternLength: number) {
+    super();
+    this.identity = name;
     this.check = check;
+    this.patternLength = patternLength;
   }
 }
 
-class Formats {}
-
-const test =
-  (pattern: RegExp, problem: string): Check =>
+const unless =
+  (isValid: (text: string) => boolean, problem: string): Check =>
   (text) =>
-    pattern.test(text) ? [] : [problem];
+    isValid(text) ? [] : [problem];
 
-/** Names of generated objects end in a hyphen. */
+/** A prefix of a generated name may end in a hyphen. */
 const prefix =
   (check: Check): Check =>
   (text) =>
-    check(text.endsWith("-") ? `${text.slice(0, -1)}a` : text);
+    check(text.length > 1 && text.endsWith("-") ? `${text.slice(0, -2)}a` : text);
 
-const formats: Readonly<Record<string, Check>> = {
-  dns1123Label: dnsLabelProblems,
-  dns1123Subdomain: dnsSubdomainProblems,
-  dns1035Label: dns1035LabelProblems,
-  qualifiedName: labelKeyProblems,
-  dns1123LabelPrefix: prefix(dnsLabelProblems),
-  dns1123SubdomainPrefix: prefix(dnsSubdomainProblems),
-  dns1035LabelPrefix: prefix(dns1035LabelProblems),
-  labelValue: labelValueProblems,
-  uri: (text) => (isUri(text) ? [] : ["invalid URI for request"]),
-  uuid: test(/^[0-9a-f]{8}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{4}-?[0-9a-f]{12}$/i, "does not match the UUID format"),
-  byte: test(/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/, "invalid base64"),
-  date: (text) => (/^\d{4}-\d\d-\d\d$/.test(text) && isTime(`${text}T00:00:00Z`) ? [] : ["invalid date"]),
-  datetime: (text) => (isTime(text) ? [] : ["invalid datetime"]),
-};
-
-function isTime(text: string): boolean {
-  return parseInstant(text) !== undefined;
-}
-
-export function addFormats(environment: Environment): void {
-  environment
-    .registerType(type, Format)
-    .registerType("kubernetes.Formats", Formats)
-    .registerConstant("format", "kubernetes.Formats", new Formats())
-    .registerFunction(`kubernetes.Formats.named(string): optional<${type}>`, (_: Formats, name: string) => {
-      const check = Object.hasOwn(formats, name) ? formats[name] : undefined;
-      return check === undefined ? Optional.none() : Optional.of(new Format(check));
-    })
-    .registerFunction(`${type}.validate(string): optional<list<string>>`, ({ check }: Format, text: string) => {
-      const problems = check(text);
-      return problems.length === 0 ? Optional.none() : Optional.of([...problems]);
-    });
-  for (const [name, check] of Object.entries(formats))
-    environment.registerFunction(`kubernetes.Formats.${name}(): ${type}`, () => new Format(check));
+export function formats(): readonly Overload[] {
+  const all = [
+    new Format("dns1123Label", dnsLabelProblems, 30),
+    new Format("dns1123Subdomain", dnsSubdomainProblems, 60),
+    new Format("dns1035Label", dns1035LabelProblems, 30),
+    new Format("qualifiedName", labelKeyProblems, 60),
+    new Format("dns1123LabelPrefix", prefix(dnsLabelProblems), 30),
+    new Format("dns1123SubdomainPrefix", prefix(dnsSubdomainProblems), 60),
+    new Format("dns1035LabelPrefix", prefix(dns1035LabelProblems), 30),
+    new Format("labelValue", labelValueProblems, 40),
+    new Format("uri", (text) => [requestUriProblem(text) ?? []].flat(), 1_103),
+    new Format("uuid", unless(isUuid, "does not match the UUID format"), 70),
+    new Format("byte", unless(isBase64, "invalid base64"), 84),
+    new Format("date", unless(isDate, "invalid date"), 71),
+    new Format("datetime", unless(isDateTime, "invalid datetime"), 71),
+  ];
+  return [
+    ...all.map((format) => global(`format.${format.identity}(): ${type}`, () => format)),
+    global(
+      `format.named(string): optional<${type}>`,
+      (name: string) => new Optional(all.find(({ identity }) => identity === name)),
+    ),
+    member(
+      `validate(${type}, string): optional<list<string>>`,
+      ({ check }: Format, text: string) => {
+        const problems = check(text);
+        return problems.length === 0 ? Optional.none : new Optional(problems);
+      },
+      {
+        cost: ({ patternLength }: Format, text: string) => matchCost(text.length, patternLength),
+        estimate: (_, text) => ({ cost: scanCost(text.size.max) * 32 }),
+      },
+    ),
+  ];
 }

@@ -1,38 +1,74 @@
-// The functions that Kubernetes adds to CEL, in one environment that every `Cel` starts from.
-import { Environment } from "@marcbachmann/cel-js";
-import { addAddresses } from "./addresses.ts";
-import { addAuthorizer } from "./authorizer.ts";
-import { addFormats } from "./formats.ts";
-import { addLists } from "./lists.ts";
-import { addOptionals } from "./optionals.ts";
-import { addQuantities } from "./quantities.ts";
-import { addRegex } from "./regex.ts";
-import { addSemver } from "./semver.ts";
-import { addStrings } from "./strings.ts";
-import { addTwoVariables } from "./two-variables.ts";
-import { addUrls } from "./urls.ts";
+// The functions and type names of Kubernetes' CEL environment. The tables are built when the first expression is compiled.
+import {
+  dynType,
+  intType,
+  listOf,
+  mapOf,
+  namedType,
+  optionalOf,
+  type StaticType,
+  typeOf,
+} from "../check/static-type.ts";
+import { TypeValue, type Value } from "../runtime/value.ts";
+import { addresses } from "./addresses.ts";
+import { authorizer } from "./authorizer.ts";
+import { calendar } from "./calendar.ts";
+import { conversions } from "./conversions.ts";
+import { formats } from "./formats.ts";
+import { lists } from "./lists.ts";
+import { operators } from "./operators.ts";
+import { optionals } from "./optionals.ts";
+import type { Overload } from "./overload.ts";
+import { quantities } from "./quantities.ts";
+import { regex } from "./regex.ts";
+import { semver } from "./semver.ts";
+import { storedOnly } from "./stored-only.ts";
+import { strings } from "./strings.ts";
+import { urls } from "./urls.ts";
 
 const parts = [
-  addOptionals,
-  addTwoVariables,
-  addStrings,
-  addRegex,
-  addLists,
-  addQuantities,
-  addAddresses,
-  addUrls,
-  addSemver,
-  addFormats,
-  addAuthorizer,
-] as const;
+  operators,
+  conversions,
+  calendar,
+  optionals,
+  strings,
+  regex,
+  lists,
+  quantities,
+  addresses,
+  urls,
+  semver,
+  formats,
+  authorizer,
+];
 
-const built: Environment[] = [];
+const tables = new Map<boolean, ReadonlyMap<string, readonly Overload[]>>();
 
-export function library(): Environment {
-  const known = built[0];
-  if (known !== undefined) return known;
-  const environment = new Environment({ enableOptionalTypes: true, homogeneousAggregateLiterals: false });
-  for (const add of parts) add(environment);
-  built.push(environment);
-  return environment;
+/** The overloads of the function `name`. */
+export function overloadsOf(name: string, { isNew }: { readonly isNew: boolean }): readonly Overload[] | undefined {
+  let table = tables.get(isNew);
+  if (table === undefined) {
+    const overloads = (isNew ? parts : [...parts, storedOnly]).flatMap((part) => part());
+    table = Map.groupBy(overloads, (overload) => overload.name);
+    tables.set(isNew, table);
+  }
+  return table.get(name);
+}
+
+type Constant = { readonly type: StaticType; readonly constant: Value };
+
+const constants: ReadonlyMap<string, Constant> = new Map<string, Constant>([
+  ...[
+    ..."bool bytes double duration int null string timestamp uint net.IP net.CIDR".split(" ").map(namedType),
+    listOf(dynType),
+    mapOf(dynType, dynType),
+    optionalOf(dynType),
+    { kind: "type", name: "type", params: [] } as const,
+  ].map((type) => [type.name, { type: typeOf(type), constant: new TypeValue(type.name) }] as const),
+  ["google.protobuf.NullValue.NULL_VALUE", { type: intType, constant: 0n }],
+]);
+
+/** The type or enum value that `name` denotes. */
+export function constantOf(name: string): Constant | undefined {
+  return constants.get(name);
 }

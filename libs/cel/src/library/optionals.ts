@@ -1,46 +1,50 @@
-// optMap and optFlatMap of optional values: `object.?spec.?replicas.optMap(n, n > 1).orValue(false)`.
-import { type ASTNode, type Environment, Optional } from "@marcbachmann/cel-js";
-import type { Checker, Evaluator, Expansion, Scope, ValueType } from "./macro.ts";
+// Optional values. The planner evaluates `or`, `orValue` and the operators, which do not need every operand.
+import { fail, noSuchOverload } from "../runtime/failure.ts";
+import type { Meter } from "../runtime/meter.ts";
+import { Duration, nanosPerSecond, Timestamp } from "../runtime/time.ts";
+import { numberOf, Optional, sizeOf, type Value } from "../runtime/value.ts";
+import { global, member, type Overload } from "./overload.ts";
 
-type Macro = Expansion & { inner: Scope | undefined };
-
-export function addOptionals(environment: Environment): void {
-  environment
-    .registerFunction("optional.optMap(ast, ast): optional<dyn>", macroOf(false))
-    .registerFunction("optional.optFlatMap(ast, ast): optional<dyn>", macroOf(true));
+export function optionals(): readonly Overload[] {
+  return [
+    global("optional.none(): optional<V>", () => Optional.none),
+    global("optional.of(V): optional<V>", (value: Value) => new Optional(value)),
+    global(
+      "optional.ofNonZeroValue(V): optional<V>",
+      (value: Value) => new Optional(isZero(value) ? undefined : value),
+    ),
+    member("hasValue(optional<V>): bool", ({ value }: Optional) => value !== undefined),
+    member("value(optional<V>): V", ({ value }: Optional) =>
+      value === undefined ? fail("optional.none() dereference") : value,
+    ),
+    member("first(list<V>): optional<V>", (list: readonly Value[]) => new Optional(list[0])),
+    member("last(list<V>): optional<V>", (list: readonly Value[]) => new Optional(list.at(-1))),
+    global("optional.unwrap(list<optional<V>>): list<V>", unwrap),
+    member("unwrapOpt(list<optional<V>>): list<V>", unwrap),
+    member("or(optional<V>, optional<V>): optional<V>", noSuchOverload),
+    member("orValue(optional<V>, V): V", noSuchOverload),
+    global("_[?_](list<V>, int): optional<V>", noSuchOverload),
+    global("_[?_](map<K, V>, K): optional<V>", noSuchOverload),
+    ...["_[_]", "_[?_]"].flatMap((name) => [
+      global(`${name}(optional<list<V>>, int): optional<V>`, noSuchOverload),
+      global(`${name}(optional<map<K, V>>, K): optional<V>`, noSuchOverload),
+    ]),
+  ];
 }
 
-function macroOf(isFlat: boolean) {
-  return ({ ast, args, receiver }: Expansion) => ({
-    ast,
-    args,
-    receiver,
-    inner: undefined,
-    async: false,
-    typeCheck(checker: Checker, macro: Macro, scope: Scope): ValueType {
-      const type = checker.check(macro.receiver, scope);
-      if (type.kind !== "optional" && type.kind !== "dyn")
-        throw checker.createError("optional_expected", "optMap can only be used on an optional value", macro.receiver);
-      const [variable, body] = macro.args as readonly [ASTNode, ASTNode];
-      if (variable.op !== "id")
-        throw checker.createError(
-          "invalid_macro_argument",
-          "optMap() variable name must be a simple identifier",
-          variable,
-        );
-      const dyn = checker.getType("dyn");
-      macro.inner = scope.forkWithVariable(variable.args, type.valueType ?? dyn);
-      const result = checker.check(body, macro.inner);
-      return isFlat ? result : checker.registry.getOptionalType(result);
-    },
-    evaluate(evaluator: Evaluator, macro: Macro, scope: Scope): unknown {
-      const value = evaluator.run(macro.receiver, scope);
-      if (!(value instanceof Optional) || !value.hasValue() || macro.inner === undefined) return Optional.none();
-      const result = evaluator.run(
-        macro.args[1] as ASTNode,
-        macro.inner.reuse(scope).setIterValue(value.value(), evaluator),
-      );
-      return isFlat ? result : Optional.of(result);
-    },
-  });
+/** The start of the year 1. */
+const zeroTimeNanos = -62_135_596_800n * nanosPerSecond;
+
+function isZero(value: Value): boolean {
+  if (value instanceof Duration) return value.nanos === 0n;
+  if (value instanceof Timestamp) return value.nanos === zeroTimeNanos;
+  if (value instanceof Optional) return false;
+  return value === null || value === false || Number(numberOf(value) ?? sizeOf(value)) === 0;
+}
+
+function unwrap(list: readonly Value[], meter: Meter): readonly Value[] {
+  meter.work(2 * list.length);
+  return list
+    .map((item) => (item instanceof Optional ? item.value : noSuchOverload()))
+    .filter((item) => item !== undefined);
 }

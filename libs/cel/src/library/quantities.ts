@@ -1,71 +1,68 @@
-// quantity("1.5Gi") and what can be done with it.
-import type { Environment } from "@marcbachmann/cel-js";
-import {
-  addQuantity,
-  compareQuantity,
-  formatQuantity,
-  parseQuantity,
-  type Quantity,
-  quantityFromValue,
-  subtractQuantity,
-} from "@keelson/api";
-import { fail } from "./fail.ts";
+// `quantity("1.5Gi")`: comparison and arithmetic of resource quantities.
+import { parseQuantity } from "@keelson/api";
+import { fail } from "../runtime/failure.ts";
+import { isInt64, Opaque } from "../runtime/value.ts";
+import { global, member, type Overload, scans } from "./overload.ts";
 
 const type = "kubernetes.Quantity";
 const nano = 1_000_000_000n;
+const invalid = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
-class Amount {
-  readonly quantity: Quantity;
-  constructor(quantity: Quantity) {
-    this.quantity = quantity;
+export class Quantity extends Opaque {
+  readonly typeName = type;
+  /** In billionths. */
+  readonly nanos: bigint;
+  constructor(nanos: bigint) {
+    super();
+    this.nanos = nanos;
   }
-  toString(): string {
-    return formatQuantity(this.quantity);
+  get identity(): bigint {
+    return this.nanos;
+  }
+  get sign(): bigint {
+    return signOf(this.nanos);
   }
 }
 
-export function addQuantities(environment: Environment): void {
-  const compare = (a: Amount, b: Amount): number => compareQuantity(a.quantity, b.quantity);
-  const isWhole = ({ quantity }: Amount): boolean =>
-    quantity.nanos % nano === 0n && BigInt.asIntN(64, quantity.nanos / nano) === quantity.nanos / nano;
-  const whole = (value: bigint): Quantity => quantityFromValue(value);
-  environment
-    .registerType(type, Amount)
-    .registerFunction(`quantity(string): ${type}`, (text: string) => new Amount(parse(text)))
-    .registerFunction("isQuantity(string): bool", (text: string) => parseQuantity(text) !== undefined)
-    .registerOperator(`${type} == ${type}`, (a: Amount, b: Amount) => compare(a, b) === 0)
-    .registerFunction(`${type}.sign(): int`, ({ quantity: { nanos } }: Amount) =>
-      nanos > 0n ? 1n : nanos < 0n ? -1n : 0n,
-    )
-    .registerFunction(`${type}.isInteger(): bool`, isWhole)
-    .registerFunction(`${type}.asInteger(): int`, (one: Amount) =>
-      isWhole(one) ? one.quantity.nanos / nano : fail("cannot convert value to integer"),
-    )
-    .registerFunction(`${type}.asApproximateFloat(): double`, (one: Amount) => Number(one.quantity.nanos) / 1e9)
-    .registerFunction(`${type}.compareTo(${type}): int`, (a: Amount, b: Amount) => BigInt(compare(a, b)))
-    .registerFunction(`${type}.isGreaterThan(${type}): bool`, (a: Amount, b: Amount) => compare(a, b) > 0)
-    .registerFunction(`${type}.isLessThan(${type}): bool`, (a: Amount, b: Amount) => compare(a, b) < 0)
-    .registerFunction(
-      `${type}.add(${type}): ${type}`,
-      (a: Amount, b: Amount) => new Amount(addQuantity(a.quantity, b.quantity)),
-    )
-    .registerFunction(
-      `${type}.add(int): ${type}`,
-      (a: Amount, b: bigint) => new Amount(addQuantity(a.quantity, whole(b))),
-    )
-    .registerFunction(
-      `${type}.sub(${type}): ${type}`,
-      (a: Amount, b: Amount) => new Amount(subtractQuantity(a.quantity, b.quantity)),
-    )
-    .registerFunction(
-      `${type}.sub(int): ${type}`,
-      (a: Amount, b: bigint) => new Amount(subtractQuantity(a.quantity, whole(b))),
-    );
+export function quantities(): readonly Overload[] {
+  const isInteger = ({ nanos }: Quantity): boolean => nanos % nano === 0n && isInt64(nanos / nano);
+  return [
+    global(`quantity(string): ${type}`, (text: string) => parse(text) ?? fail(invalid), scans(0)),
+    global("isQuantity(string): bool", (text: string) => parse(text) !== undefined, scans(0)),
+    global(`sign(${type}): int`, ({ sign }: Quantity) => sign),
+    member(`isInteger(${type}): bool`, isInteger),
+    member(`asInteger(${type}): int`, (one: Quantity) =>
+      isInteger(one) ? one.nanos / nano : fail("cannot convert value to integer"),
+    ),
+    member(`asApproximateFloat(${type}): double`, ({ nanos }: Quantity) => Number(`${nanos}e-9`)),
+    member(`compareTo(${type}, ${type}): int`, (a: Quantity, b: Quantity) => signOf(a.nanos - b.nanos)),
+    member(`isGreaterThan(${type}, ${type}): bool`, (a: Quantity, b: Quantity) => a.nanos > b.nanos),
+    member(`isLessThan(${type}, ${type}): bool`, (a: Quantity, b: Quantity) => a.nanos < b.nanos),
+    member(`add(${type}, ${type}): ${type}`, (a: Quantity, b: Quantity) => new Quantity(a.nanos + b.nanos)),
+    member(`add(${type}, int): ${type}`, (a: Quantity, b: bigint) => new Quantity(a.nanos + b * nano)),
+    member(`sub(${type}, ${type}): ${type}`, (a: Quantity, b: Quantity) => new Quantity(a.nanos - b.nanos)),
+    member(`sub(${type}, int): ${type}`, (a: Quantity, b: bigint) => new Quantity(a.nanos - b * nano)),
+  ];
 }
 
-function parse(text: string): Quantity {
-  return (
-    parseQuantity(text) ??
-    fail("quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'")
+/** Unlike the quantity of a resource, this one has no upper bound unless it is binary, and may lack its digits. */
+function parse(text: string): Quantity | undefined {
+  const [, sign = "", whole = "", fraction = "", suffix = ""] = /^([+-]?)(\d*)(?:\.(\d*))?(.*)$/s.exec(text) ?? [];
+  const parsed =
+    text === "" || /^[.\d]/.test(suffix) ? undefined : parseQuantity(`${sign}0${whole}.${fraction}${suffix}`);
+  if (parsed === undefined) return undefined;
+  if (suffix.endsWith("i") || !isCapped(parsed.nanos)) return new Quantity(parsed.nanos);
+  const power = /^[eE]./.test(suffix) ? Number(suffix.slice(1)) : 3 * ("num_kMGTPE".indexOf(suffix || "_") - 3);
+  return new Quantity(
+    (BigInt(sign + whole + fraction) * 10n ** BigInt(Math.max(0, power + 9))) /
+      10n ** BigInt(fraction.length + Math.max(0, -power - 9)),
   );
+}
+
+function isCapped(nanos: bigint): boolean {
+  return (nanos < 0n ? -nanos : nanos) >= (2n ** 63n - 1n) * nano;
+}
+
+function signOf(value: bigint): bigint {
+  return value > 0n ? 1n : value < 0n ? -1n : 0n;
 }

@@ -1,53 +1,62 @@
-// semver("1.2.3") and its order (semver.org 2.0.0). With `true` as second argument also `v1.2`.
-import type { Environment } from "@marcbachmann/cel-js";
-import { fail } from "./fail.ts";
+// `semver("1.2.3")` and its order (semver.org 2.0.0). With `true` as second argument, `v1.2` is accepted too.
+import { fail } from "../runtime/failure.ts";
+import { isUint64, Opaque } from "../runtime/value.ts";
+import { global, member, type Overload, scans } from "./overload.ts";
 
 const type = "kubernetes.Semver";
-const pattern =
-  /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[A-Za-z-][0-9A-Za-z-]*)(?:\.(?:0|[1-9]\d*|\d*[A-Za-z-][0-9A-Za-z-]*))*))?(?:\+[0-9A-Za-z-]+(?:\.[0-9A-Za-z-]+)*)?$/;
 
-class Version {
+class Version extends Opaque {
+  readonly typeName = type;
   readonly numbers: readonly bigint[];
-  readonly before: readonly string[];
-  constructor(numbers: readonly bigint[], before: readonly string[]) {
+  readonly prerelease: readonly string[];
+  constructor(numbers: readonly bigint[], prerelease: readonly string[]) {
+    super();
     this.numbers = numbers;
-    this.before = before;
+    this.prerelease = prerelease;
+  }
+  get identity(): string {
+    return [...this.numbers, ...this.prerelease].join(".");
   }
 }
 
-export function addSemver(environment: Environment): void {
+export function semver(): readonly Overload[] {
   const get = (text: string, loose: boolean): Version =>
-    parse(text, loose) ?? fail(`invalid semver: ${JSON.stringify(text)}`);
-  environment
-    .registerType(type, Version)
-    .registerFunction(`semver(string): ${type}`, (text: string) => get(text, false))
-    .registerFunction(`semver(string, bool): ${type}`, get)
-    .registerFunction("isSemver(string): bool", (text: string) => parse(text, false) !== undefined)
-    .registerFunction(
+    parse(text, loose) ?? fail(`invalid semantic version: ${JSON.stringify(text)}`);
+  return [
+    global(`semver(string): ${type}`, (text: string) => get(text, false), scans(0)),
+    global(`semver(string, bool): ${type}`, get, scans(0)),
+    global("isSemver(string): bool", (text: string) => parse(text, false) !== undefined, scans(0)),
+    global(
       "isSemver(string, bool): bool",
       (text: string, loose: boolean) => parse(text, loose) !== undefined,
-    )
-    .registerOperator(`${type} == ${type}`, (a: Version, b: Version) => compare(a, b) === 0)
-    .registerFunction(`${type}.major(): int`, ({ numbers }: Version) => numbers[0])
-    .registerFunction(`${type}.minor(): int`, ({ numbers }: Version) => numbers[1])
-    .registerFunction(`${type}.patch(): int`, ({ numbers }: Version) => numbers[2])
-    .registerFunction(`${type}.compareTo(${type}): int`, (a: Version, b: Version) => BigInt(compare(a, b)))
-    .registerFunction(`${type}.isGreaterThan(${type}): bool`, (a: Version, b: Version) => compare(a, b) > 0)
-    .registerFunction(`${type}.isLessThan(${type}): bool`, (a: Version, b: Version) => compare(a, b) < 0);
+      scans(0),
+    ),
+    ...["major", "minor", "patch"].map((name, index) =>
+      member(`${name}(${type}): int`, ({ numbers }: Version) => BigInt.asIntN(64, numbers[index] ?? 0n)),
+    ),
+    member(`compareTo(${type}, ${type}): int`, (a: Version, b: Version) => BigInt(compare(a, b))),
+    member(`isGreaterThan(${type}, ${type}): bool`, (a: Version, b: Version) => compare(a, b) > 0),
+    member(`isLessThan(${type}, ${type}): bool`, (a: Version, b: Version) => compare(a, b) < 0),
+  ];
 }
 
 function parse(text: string, loose: boolean): Version | undefined {
-  const match = pattern.exec(loose ? normalized(text) : text);
+  const match = /^(\d+)\.(\d+)\.(\d+)(?:-([\dA-Za-z.-]+))?(?:\+([\dA-Za-z.-]+))?$/.exec(
+    loose ? normalized(text) : text,
+  );
   if (match === null) return undefined;
-  const [, major = "0", minor = "0", patch = "0", before] = match;
-  return new Version([BigInt(major), BigInt(minor), BigInt(patch)], before === undefined ? [] : before.split("."));
+  const [numbers, prerelease, build] = [match.slice(1, 4), match[4]?.split(".") ?? [], match[5]?.split(".") ?? []];
+  const isValid = (part: string): boolean =>
+    /\D/.test(part) || (/^(?:0|[1-9]\d{0,19})$/.test(part) && isUint64(BigInt(part)));
+  if (![...numbers, ...prerelease].every(isValid) || build.includes("")) return undefined;
+  return new Version(numbers.map(BigInt), prerelease);
 }
 
-/** Without the leading v and leading zeros, with all three numbers. */
+/** Without the leading v and leading zeros. Missing numbers are added if nothing follows them. */
 function normalized(text: string): string {
-  const [, numbers = "", rest = ""] = /^v?([\d.]*)(.*)$/.exec(text) ?? [];
+  const [, numbers = "", rest = ""] = /^v?([\d.]*)(.*)$/s.exec(text) ?? [];
   const parts = numbers.split(".").map((part) => part.replace(/^0+(?=\d)/, ""));
-  while (parts.length < 3) parts.push("0");
+  while (parts.length < 3 && rest === "") parts.push("0");
   return parts.join(".") + rest;
 }
 
@@ -56,13 +65,14 @@ function compare(a: Version, b: Version): number {
     const other = b.numbers[index] ?? 0n;
     if (number !== other) return number < other ? -1 : 1;
   }
-  if (a.before.length === 0 || b.before.length === 0) return Math.sign(b.before.length - a.before.length);
-  for (const [index, part] of a.before.entries()) {
-    const other = b.before[index];
+  if (a.prerelease.length === 0 || b.prerelease.length === 0)
+    return Math.sign(b.prerelease.length - a.prerelease.length);
+  for (const [index, part] of a.prerelease.entries()) {
+    const other = b.prerelease[index];
     if (other === undefined) return 1;
     if (part !== other) return comparePart(part, other);
   }
-  return a.before.length === b.before.length ? 0 : -1;
+  return a.prerelease.length === b.prerelease.length ? 0 : -1;
 }
 
 /** Numbers come before words. */
