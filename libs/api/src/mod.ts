@@ -244,6 +244,8 @@ export { defineStrategy } from "./strategies/strategy.ts";
 export { strategyOf } from "./strategies/strategies.ts";
 export { podWarnings } from "./groups/core/pod/warnings.ts";
 export { Problems } from "./validation/problems.ts";
+export { validateObjectMeta } from "./validation/object-meta-validation.ts";
+export { validateClientConfig } from "./groups/admissionregistration/webhooks.ts";
 export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
 export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-schedule.ts";
 export { validateEndpointAddresses } from "./validation/special-address-validation.ts";

@@ -105,7 +105,7 @@ it("a version in which objects are stored stays, unless somebody says that none 
   });
   const onlyNew = { spec: { versions: versions.filter(({ name }) => name === "v2") } };
   expect((await patch(path, onlyNew)).json()).toMatchObject({
-    message: expect.stringContaining('status.storedVersions[0]: Invalid value: "v1": must appear in spec.versions'),
+    message: expect.stringContaining('status.storedVersions[0]: Invalid value: "v1": missing from spec.versions'),
   });
   expect((await patch(`${path}/status`, { status: { storedVersions: ["v1"] } })).code).toBe(422);
   expect((await patch(`${path}/status`, { status: { storedVersions: ["v2"] } })).code).toBe(200);
@@ -171,7 +171,7 @@ describe("a definition says", () => {
   const size = { type: "integer", default: 1 };
   const ports = {
     type: "array",
-    items: { type: "object", properties: { name: { type: "string" }, port: { type: "integer" } } },
+    items: { type: "object", required: ["name"], properties: { name: { type: "string" }, port: { type: "integer" } } },
     "x-kubernetes-list-type": "map",
     "x-kubernetes-list-map-keys": ["name"],
   };
@@ -272,7 +272,7 @@ it("a resource within a resource says what it is, and has metadata like any othe
     spec: { metadata: { name: "p" }, free: 2 },
   });
   expect((await post(widgets, widget("b", { metadata: {} }))).json()).toMatchObject({
-    message: expect.stringContaining("spec.apiVersion: Required value: must not be empty"),
+    message: expect.stringContaining("spec.apiVersion: Required value"),
   });
 });
 

@@ -1,46 +1,72 @@
 // Validates the CEL expressions of admission policies and webhook configurations when they are written.
-import { Cel, type CelType } from "@keelson/cel";
-import type {
-  FieldProblem,
-  KubeObject,
-  MatchCondition,
-  MutatingAdmissionPolicy,
-  MutatingWebhookConfiguration,
-  ValidatingAdmissionPolicy,
-  Variable,
+import { Cel, type CelProgram, type CelType, type CompileOptions } from "@keelson/cel";
+import {
+  isJsonObject,
+  type FieldProblem,
+  type KubeObject,
+  type MatchCondition,
+  type MutatingAdmissionPolicy,
+  type MutatingWebhookConfiguration,
+  Problems,
+  type ValidatingAdmissionPolicy,
+  type Variable,
 } from "@keelson/api";
 import { mutationStructs } from "./mutating.ts";
-import { conditionVariables, policyVariables } from "./subject-values.ts";
+import { conditionVariables, namespaceType, policyVariables } from "./subject-values.ts";
 
-type Kinds = readonly CelType["kind"][];
+type Variables = Readonly<Record<string, CelType>>;
+
+type Context = {
+  /** The expressions of the stored object. They are held only to what is needed to evaluate them. */
+  readonly stored: ReadonlySet<string>;
+  readonly declared: Variables;
+  /** The types of a policy's `variables`, where they are in scope. */
+  readonly variables?: Variables;
+  readonly structs?: readonly string[];
+};
+
+const struct = (name: string): CelType => ({ kind: "object", name, fields: {} });
 
 /** Returns no problems for other kinds. */
-export function expressionProblems(object: KubeObject): readonly FieldProblem[] {
+export function expressionProblems(object: KubeObject, old?: KubeObject): readonly FieldProblem[] {
+  const problems = new Problems();
+  const stored = new Set(expressionsIn(old));
   switch (object.kind) {
     case "ValidatingAdmissionPolicy":
-      return validatingProblems(object as ValidatingAdmissionPolicy);
+      checkValidating(object as ValidatingAdmissionPolicy, stored, problems.at("spec"));
+      break;
     case "MutatingAdmissionPolicy":
-      return mutatingProblems(object as MutatingAdmissionPolicy);
+      checkMutating(object as MutatingAdmissionPolicy, stored, problems.at("spec"));
+      break;
     case "MutatingWebhookConfiguration":
     case "ValidatingWebhookConfiguration":
-      return webhookProblems(object as MutatingWebhookConfiguration);
+      problems
+        .at("webhooks")
+        .each((object as MutatingWebhookConfiguration).webhooks, ({ matchConditions }, at) =>
+          checkConditions(matchConditions, { stored, declared: conditionVariables }, at),
+        );
+      break;
     default:
-      return [];
   }
+  return problems.found;
 }
 
-function webhookProblems({ webhooks = [] }: MutatingWebhookConfiguration): readonly FieldProblem[] {
-  if (webhooks.every(({ matchConditions = [] }) => matchConditions.length === 0)) return [];
-  const cel = new Cel(conditionVariables);
-  return webhooks.flatMap(({ matchConditions = [] }, index) =>
-    conditionProblems(cel, matchConditions, `webhooks[${index}]`),
+function expressionsIn(value: unknown): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap(expressionsIn);
+  if (!isJsonObject(value)) return [];
+  return Object.entries(value).flatMap(([field, inner]) =>
+    typeof inner === "string" && /^(?:e|messageE|valueE)xpression$/.test(field) ? [inner] : expressionsIn(inner),
   );
 }
 
-function conditionProblems(cel: Cel, conditions: readonly MatchCondition[], path: string): readonly FieldProblem[] {
-  return conditions.flatMap(({ expression }, index) =>
-    problemOf(cel, expression, ["bool"], `${path}.matchConditions[${index}].expression`),
-  );
+function checkConditions(
+  conditions: readonly MatchCondition[] | undefined,
+  context: Context,
+  problems: Problems,
+): void {
+  problems
+    .at("matchConditions")
+    .each(conditions, ({ expression }, at) => check(expression, ["bool"], context, at.at("expression")));
 }
 
 type Common = {
@@ -49,60 +75,73 @@ type Common = {
   readonly variables?: readonly Variable[] | undefined;
 };
 
-/** Validates match conditions, variables, and the expressions that may reference any variable. */
-function commonProblems(
-  spec: Common,
-  structs: readonly string[],
-): { readonly cel: Cel; readonly problems: FieldProblem[] } {
+/** Validates match conditions and variables, and returns the context of the expressions that may use any variable. */
+function checkCommon(spec: Common, base: Omit<Context, "declared">, problems: Problems): Context {
   const declared = policyVariables(spec.paramKind !== undefined);
-  const fields: Record<string, CelType> = {};
-  const celNow = (): Cel =>
-    new Cel(
-      { ...declared, variables: { kind: "object", name: "kubernetes.variables", fields: { ...fields } } },
-      { structs },
-    );
-  const problems = [...conditionProblems(new Cel(declared), spec.matchConditions ?? [], "spec")];
-  // A variable may reference earlier ones.
-  for (const [index, { name, expression }] of (spec.variables ?? []).entries()) {
-    problems.push(...problemOf(celNow(), expression, undefined, `spec.variables[${index}].expression`));
-    fields[name] = { kind: "dyn" };
-  }
-  return { cel: celNow(), problems };
+  checkConditions(spec.matchConditions, { stored: base.stored, declared }, problems);
+  let context: Context = { ...base, declared, variables: {} };
+  problems.at("variables").each(spec.variables, ({ name, expression }, at) => {
+    const type = check(expression, undefined, context, at.at("expression"))?.resultType ?? { kind: "dyn" };
+    context = { ...context, variables: { ...context.variables, [name]: type } };
+  });
+  return context;
 }
 
-function validatingProblems({ spec = {} }: ValidatingAdmissionPolicy): readonly FieldProblem[] {
-  const { cel, problems } = commonProblems(spec, []);
-  for (const [index, { expression, messageExpression = "" }] of (spec.validations ?? []).entries()) {
-    const path = `spec.validations[${index}]`;
-    problems.push(...problemOf(cel, expression, ["bool"], `${path}.expression`));
+function checkValidating(
+  { spec = {} }: ValidatingAdmissionPolicy,
+  stored: Context["stored"],
+  problems: Problems,
+): void {
+  const context = checkCommon(spec, { stored }, problems);
+  const { authorizer: _, ...withoutAuthorizer } = context.declared;
+  problems.at("validations").each(spec.validations, ({ expression, messageExpression = "" }, at) => {
+    check(expression, ["bool"], context, at.at("expression"));
+    const declared = stored.has(messageExpression) ? context.declared : withoutAuthorizer;
     if (messageExpression !== "")
-      problems.push(...problemOf(cel, messageExpression, ["string"], `${path}.messageExpression`));
-  }
-  for (const [index, { valueExpression }] of (spec.auditAnnotations ?? []).entries())
-    problems.push(
-      ...problemOf(cel, valueExpression, ["string", "null"], `spec.auditAnnotations[${index}].valueExpression`),
+      check(messageExpression, ["string"], { ...context, declared }, at.at("messageExpression"));
+  });
+  problems
+    .at("auditAnnotations")
+    .each(spec.auditAnnotations, ({ valueExpression }, at) =>
+      check(valueExpression, ["string", "null"], context, at.at("valueExpression")),
     );
-  return problems;
 }
 
-function mutatingProblems({ spec = {} }: MutatingAdmissionPolicy): readonly FieldProblem[] {
-  const { cel, problems } = commonProblems(spec, mutationStructs);
-  for (const [index, { patchType, applyConfiguration, jsonPatch }] of (spec.mutations ?? []).entries()) {
-    const [field, expression = ""] =
-      patchType === "JSONPatch"
-        ? ["jsonPatch", jsonPatch?.expression]
-        : ["applyConfiguration", applyConfiguration?.expression];
-    const returns: Kinds = field === "jsonPatch" ? ["list"] : ["map"];
-    problems.push(...problemOf(cel, expression, returns, `spec.mutations[${index}].${field}.expression`));
+function checkMutating({ spec = {} }: MutatingAdmissionPolicy, stored: Context["stored"], problems: Problems): void {
+  const context = checkCommon(spec, { stored, structs: mutationStructs }, problems);
+  problems.at("mutations").each(spec.mutations, ({ patchType, applyConfiguration, jsonPatch }, at) => {
+    const isPatch = patchType === "JSONPatch";
+    const { expression = "" } = (isPatch ? jsonPatch : applyConfiguration) ?? {};
+    const type: CelType = isPatch ? { kind: "list", of: struct("JSONPatch") } : struct("Object");
+    const returns = stored.has(expression) ? undefined : [type];
+    check(expression, returns, context, at.at(isPatch ? "jsonPatch" : "applyConfiguration").at("expression"));
+  });
+}
+
+function check(
+  expression: string,
+  returns: CompileOptions["returns"],
+  context: Context,
+  problems: Problems,
+): CelProgram | undefined {
+  if (expression.trim() === "") {
+    problems.required("expression is not specified");
+    return undefined;
   }
-  return problems;
+  const isNew = !context.stored.has(expression);
+  const cel = new Cel(variablesOf(context, isNew), { structs: context.structs ?? [] });
+  const compiled = cel.compile(expression, { isNew, ...(returns === undefined ? {} : { returns }) });
+  if (compiled.ok) return compiled.program;
+  problems.invalid(expression, compiled.problem);
+  return undefined;
 }
 
-function problemOf(cel: Cel, expression: string, returns: Kinds | undefined, field: string): readonly FieldProblem[] {
-  if (expression.trim() === "")
-    return [{ type: "FieldValueRequired", field, message: "Required value: expression is not specified" }];
-  const compiled = cel.compile(expression, returns === undefined ? {} : { returns });
-  if (compiled.ok) return [];
-  const message = `Invalid value: ${JSON.stringify(expression)}: ${compiled.problem}`;
-  return [{ type: "FieldValueInvalid", field, message }];
+/** At run time, and so for a stored expression, `namespaceObject` and each variable are dynamic. */
+function variablesOf({ declared, variables }: Context, isNew: boolean): Variables {
+  const types = isNew ? { ...declared, namespaceObject: namespaceType } : declared;
+  if (variables === undefined) return types;
+  const fields = isNew
+    ? variables
+    : Object.fromEntries(Object.keys(variables).map((name) => [name, { kind: "dyn" } as const]));
+  return { ...types, variables: { kind: "object", name: "kubernetes.variables", fields } };
 }

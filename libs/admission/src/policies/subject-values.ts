@@ -39,17 +39,57 @@ const request: CelType = {
   },
 };
 
+const time: CelType = { kind: "timestamp" };
+const textMap: CelType = { kind: "map", of: text };
+
+function object(name: string, fields: Readonly<Record<string, CelType>>): CelType {
+  return { kind: "object", name: `kubernetes.${name}`, fields };
+}
+
+/** The fields of `namespaceObject` that a new expression may use. */
+export const namespaceType: CelType = object("Namespace", {
+  metadata: object("NamespaceMetadata", {
+    name: text,
+    generateName: text,
+    namespace: text,
+    labels: textMap,
+    annotations: textMap,
+    UID: text,
+    creationTimestamp: time,
+    deletionGracePeriodSeconds: { kind: "int" },
+    deletionTimestamp: time,
+    generation: { kind: "int" },
+    resourceVersion: text,
+    finalizers: texts,
+  }),
+  spec: object("NamespaceSpec", { finalizers: texts }),
+  status: object("NamespaceStatus", {
+    phase: text,
+    conditions: {
+      kind: "list",
+      of: object("NamespaceCondition", {
+        status: text,
+        type: text,
+        lastTransitionTime: time,
+        message: text,
+        reason: text,
+      }),
+    },
+  }),
+});
+
 /** Variables of match conditions of webhooks. */
 export const conditionVariables: Readonly<Record<string, CelType>> = {
   object: dyn,
   oldObject: dyn,
   request,
+  namespaceObject: dyn,
   authorizer: { kind: "authorizer" },
 };
 
 /** Variables of policies; `params` only where the policy has a paramKind. */
 export function policyVariables(hasParams: boolean): Readonly<Record<string, CelType>> {
-  return { ...conditionVariables, namespaceObject: dyn, ...(hasParams ? { params: dyn } : {}) };
+  return { ...conditionVariables, ...(hasParams ? { params: dyn } : {}) };
 }
 
 export type PolicySubject = {

@@ -13,7 +13,7 @@ export type Column = {
   readonly priority: number;
 };
 /** Null: nothing to show. */
-export type Cell = string | number | boolean | null;
+export type Cell = string | number | bigint | boolean | null;
 
 /** Marks rows that `kubectl get` may fold away, such as finished pods. */
 export type RowCondition = {

@@ -47,7 +47,7 @@ export function customKinds(definition: CustomResourceDefinition): readonly Kind
       subresources: subresourcesOf(definition, version),
       definition: undefined,
       keyPrefix: `/registry/${group}/${names.plural}`,
-      page: resourceStrategy(version.schema?.openAPIV3Schema),
+      strategy: resourceStrategy(version.schema?.openAPIV3Schema, version.subresources?.scale),
       custom: customKind(definition, version),
     }));
 }

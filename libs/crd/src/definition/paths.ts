@@ -42,7 +42,7 @@ function numberAt(object: KubeObject, path: string): number | undefined {
 function textAt(path: string): (object: KubeObject) => string {
   return (object) => {
     const value = valueAt(object, path);
-    return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : "";
+    return value === undefined || typeof value === "object" ? "" : String(value as string | number | bigint | boolean);
   };
 }
 

@@ -2,7 +2,8 @@
 // custom resources.
 import { type CustomResourceDefinition, defineStrategy, type KubeObject } from "@keelson/api";
 import { withConditions } from "./conditions.ts";
-import { validateDefinition, validateDefinitionUpdate, validateStoredVersions } from "./validate.ts";
+import { validateDefinition, validateDefinitionStatus, validateDefinitionUpdate } from "./validate.ts";
+import { definitionWarnings } from "./warnings.ts";
 
 /** Keeps a terminating CRD until all of its custom resources are deleted. */
 export const cleanupFinalizer = "customresourcecleanup.apiextensions.k8s.io";
@@ -13,7 +14,7 @@ export const customResourceDefinitionStrategy = defineStrategy<CustomResourceDef
   defaults({ spec }) {
     if (spec === undefined) return;
     spec.names.singular ||= spec.names.kind.toLowerCase();
-    spec.names.listKind ||= `${spec.names.kind}List`;
+    if (spec.names.kind !== "") spec.names.listKind ||= `${spec.names.kind}List`;
     spec.conversion ??= { strategy: "None" };
     const service = spec.conversion.webhook?.clientConfig?.service;
     if (service !== undefined) service.port ??= 443;
@@ -31,7 +32,8 @@ export const customResourceDefinitionStrategy = defineStrategy<CustomResourceDef
   onDelete: startedCleanup,
   validateCreate: validateDefinition,
   validateUpdate: validateDefinitionUpdate,
-  validateStatus: (definition, _old, problems) => validateStoredVersions(definition, problems),
+  validateStatus: (definition, _old, problems) => validateDefinitionStatus(definition, problems),
+  warnings: definitionWarnings,
 });
 
 /** Marks the CRD as terminating while its custom resources are deleted. */
@@ -49,7 +51,10 @@ function startedCleanup(definition: CustomResourceDefinition, now: string): Kube
 }
 
 function storageVersions({ spec }: Pick<CustomResourceDefinition, "spec">): string[] {
-  return spec.versions.filter(({ storage }) => storage).map(({ name }) => name);
+  return spec.versions
+    .filter(({ storage }) => storage)
+    .map(({ name }) => name)
+    .slice(0, 1);
 }
 
 /** The definition once no object of its resource is left. */

@@ -15,6 +15,7 @@ const spec: Spec = {
 const definition = (more: Partial<Spec>): CustomResourceDefinition => ({
   metadata: { name: "widgets.example.com" },
   spec: { ...spec, ...more },
+  status: { storedVersions: ["v1"] },
 });
 const texts = (problems: Problems): string[] => problems.found.map(({ field, message }) => `${field}: ${message}`);
 
@@ -28,7 +29,7 @@ function schemaProblems(schema: Schema): string[] {
   const [version] = spec.versions;
   const openAPIV3Schema: Schema = { type: "object", properties: { spec: schema } };
   const found = problemsOf({ versions: [{ ...(version as Spec["versions"][number]), schema: { openAPIV3Schema } }] });
-  return found.map((text) => text.replace("spec.versions[0].schema.openAPIV3Schema.properties[spec]", "spec"));
+  return found.map((text) => text.replace("spec.validation.openAPIV3Schema.properties[spec]", "spec"));
 }
 
 describe("a definition", () => {
@@ -57,9 +58,7 @@ describe("a definition", () => {
           subresources: { scale: { specReplicasPath: ".status.n", statusReplicasPath: ".status.n" } },
         })),
       },
-      [
-        'spec.versions[0].subresources.scale.specReplicasPath: Invalid value: ".status.n": should be a json path under .spec',
-      ],
+      ['spec.subresources.scale.specReplicasPath: Invalid value: ".status.n": should be a json path under .spec'],
     ],
   ])("%s", (_what, more, expected) => {
     expect(problemsOf(more)).toEqual(expected);
@@ -84,12 +83,15 @@ describe("a schema", () => {
     [
       "that allows null by its type",
       { type: "null" },
-      ["spec.type: Forbidden: type cannot be set to null, use nullable as an alternative"],
+      [
+        expect.stringContaining("spec.type: Unsupported value"),
+        "spec.type: Forbidden: type cannot be set to null, use nullable as an alternative",
+      ],
     ],
     [
       "whose default does not fit",
       { type: "integer", default: "x" },
-      ['spec.default: Invalid value: "string": spec.default in body must be of type integer: "string"'],
+      ['spec.default: Invalid value: "string":  in body must be of type integer: "string"'],
     ],
     [
       "with unknown keys of a list",
@@ -99,9 +101,7 @@ describe("a schema", () => {
         "x-kubernetes-list-type": "map",
         "x-kubernetes-list-map-keys": ["name"],
       },
-      [
-        'spec.x-kubernetes-list-map-keys[0]: Invalid value: "name": entries in x-kubernetes-list-map-keys must all be names of item properties',
-      ],
+      ['spec.x-kubernetes-list-map-keys: Invalid value: ["name"]: entries must all be names of item properties'],
     ],
     [
       "that declares inside anyOf",
@@ -113,9 +113,50 @@ describe("a schema", () => {
       { type: "integer", "x-kubernetes-validations": [{ rule: "self.nope > 0" }] },
       [expect.stringContaining("spec.x-kubernetes-validations[0].rule: Invalid value")],
     ],
+    ["of a string that may be an int", { type: "string", "x-kubernetes-int-or-string": true }, []],
+    ["with a rule over a bounded list", unique({ maxItems: 100 }), []],
+    [
+      "with the same rule over any number of items",
+      unique({}),
+      [
+        expect.stringContaining("spec.x-kubernetes-validations[0].rule: Forbidden: estimated rule cost exceeds budget"),
+        expect.stringContaining("spec.x-kubernetes-validations[0].rule: Forbidden: contributed to"),
+        expect.stringContaining("estimated rule cost total for entire OpenAPIv3 schema exceeds budget"),
+      ],
+    ],
   ])("%s", (_what, schema, expected) => {
-    expect(schemaProblems(schema).map((text) => text.replace(/spec\.versions\S+properties\[spec\]/g, "spec"))).toEqual(
-      expected,
-    );
+    expect(schemaProblems(schema)).toEqual(expected);
+  });
+
+  it("that an earlier release stored can be changed elsewhere, but not made worse", () => {
+    const withFields = (properties: Record<string, Schema>, names = ["v1"]): CustomResourceDefinition =>
+      definition({
+        versions: names.map((name) => ({
+          name,
+          served: true,
+          storage: name === "v1",
+          schema: { openAPIV3Schema: { type: "object", description: name, properties } },
+        })),
+      });
+    const mixed: Schema = { type: "string", "x-kubernetes-validations": [{ rule: "self in ['a', 1]" }] };
+    const old = withFields({ costly: unique({}), mixed });
+    const fieldsAfter = (updated: CustomResourceDefinition): string[] => {
+      const problems = new Problems();
+      validateDefinitionUpdate(updated, old, problems);
+      return problems.found.map(({ field }) => field);
+    };
+    expect(fieldsAfter({ ...old, spec: { ...old.spec, names: { ...spec.names, shortNames: ["w"] } } })).toEqual([]);
+    expect(fieldsAfter(withFields({ costly: unique({}), mixed, more: { type: "string" } }))).toEqual([]);
+    expect(fieldsAfter(withFields({ costly: unique({}), mixed, more: mixed }))).toEqual([
+      "spec.validation.openAPIV3Schema.properties[more].x-kubernetes-validations[0].rule",
+    ]);
+    expect(fieldsAfter(withFields({ mixed }, ["v1", "v2"]))).toEqual([
+      "spec.versions[1].schema.openAPIV3Schema.properties[mixed].x-kubernetes-validations[0].rule",
+    ]);
   });
 });
+
+function unique(limits: Schema): Schema {
+  const rule = "self.all(a, self.exists_one(b, a == b))";
+  return { type: "array", items: { type: "integer" }, "x-kubernetes-validations": [{ rule }], ...limits };
+}

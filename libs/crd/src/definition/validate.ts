@@ -1,43 +1,26 @@
-// Validates a CustomResourceDefinition: names, versions, subresources, columns and conversion. Messages are upstream's.
+// Validates a CustomResourceDefinition: its group, names, conversion and status. Fields and messages are upstream's.
 import {
   type CustomResourceDefinition,
   dns1035LabelProblems,
   dnsSubdomainProblems,
-  jsonEqual,
-  Problems,
+  type Problems,
+  validateClientConfig,
 } from "@keelson/api";
-import { parseJsonPath } from "../schema/json-path.ts";
+import { decodeBase64, text } from "@keelson/base";
+import { kindProblems } from "../validation/embedded.ts";
 import { approvalAnnotation, isProtectedGroup } from "./approval.ts";
 import { isTrue } from "./conditions.ts";
-import { validateStructural } from "./structural.ts";
+import { validateLabel, validateVersions } from "./versions.ts";
 
 type Spec = CustomResourceDefinition["spec"];
-type Version = Spec["versions"][number];
 
-const selectableFieldsMax = 8;
-
-/** Adds to `problems` what is wrong with a new definition, or with one whose spec changed. */
-export function validateDefinition({ metadata, spec }: CustomResourceDefinition, problems: Problems): void {
-  const at = problems.at("spec");
-  if (metadata.name !== `${spec.names.plural}.${spec.group}`)
-    problems.at("metadata").at("name").invalid(metadata.name, 'must be spec.names.plural+"."+spec.group');
-  if (isProtectedGroup(spec.group) && (metadata.annotations?.[approvalAnnotation] ?? "") === "")
-    problems
-      .at("metadata")
-      .at("annotations")
-      .key(approvalAnnotation)
-      .required(
-        'protected groups must have approval annotation "api-approved.kubernetes.io", see https://github.com/kubernetes/enhancements/pull/1111',
-      );
-  if (spec.group === "") at.at("group").required();
-  else if (dnsSubdomainProblems(spec.group).length > 0)
-    at.at("group").invalidAll(spec.group, dnsSubdomainProblems(spec.group));
-  else if (!spec.group.includes(".")) at.at("group").invalid(spec.group, "should be a domain with at least one dot");
-  at.at("scope").oneOf(spec.scope, ["Cluster", "Namespaced"]);
-  if (spec.preserveUnknownFields === true) at.at("preserveUnknownFields").invalid(true, "must be false");
-  validateNames(spec.names, at.at("names"));
-  validateVersions(spec.versions, at.at("versions"));
-  validateConversion(spec.conversion, at.at("conversion"));
+/** Adds to `problems` what is wrong with a new definition. */
+export function validateDefinition(definition: CustomResourceDefinition, problems: Problems): void {
+  const { metadata, spec } = definition;
+  for (const field of ["generateName", "name"] as const)
+    if (![`${spec.names.plural}.${spec.group}`, ""].includes(metadata[field] ?? ""))
+      problems.at("metadata").at(field).invalid(metadata[field], 'must be spec.names.plural+"."+spec.group');
+  validateShared(definition, [], problems);
 }
 
 /** Validates an update: a served CRD cannot become a different resource. */
@@ -47,113 +30,111 @@ export function validateDefinitionUpdate(
   problems: Problems,
 ): void {
   const { spec } = definition;
-  if (!jsonEqual(spec, old.spec)) validateDefinition(definition, problems);
+  validateShared(definition, old.spec.versions, problems);
   const at = problems.at("spec");
   at.at("group").immutable(spec.group, old.spec.group);
-  at.at("names").at("plural").immutable(spec.names.plural, old.spec.names.plural);
-  if (isTrue(old, "Established")) {
-    at.at("scope").immutable(spec.scope, old.spec.scope);
-    at.at("names").at("kind").immutable(spec.names.kind, old.spec.names.kind);
-  }
-  validateStoredVersions(definition, problems);
+  at.at("names.plural").immutable(spec.names.plural, old.spec.names.plural);
+  if (!isTrue(old, "Established")) return;
+  at.at("scope").immutable(spec.scope, old.spec.scope);
+  at.at("names.kind").immutable(spec.names.kind, old.spec.names.kind);
+  // Installers create a definition with a placeholder and inject the CA later, but may not break a working one.
+  if (!hasValidCaBundle(spec) && hasValidCaBundle(old.spec))
+    at.at("conversion.webhookClientConfig.caBundle").invalid(
+      spec.conversion?.webhook?.clientConfig?.caBundle,
+      "unable to load root certificates: unable to parse bytes as PEM block",
+    );
 }
 
-/** A version may be removed from storedVersions after a migration, but the storage version must stay. */
-export function validateStoredVersions({ spec, status }: CustomResourceDefinition, problems: Problems): void {
-  const at = problems.at("status").at("storedVersions");
+export function validateDefinitionStatus({ status }: CustomResourceDefinition, problems: Problems): void {
+  if (status?.acceptedNames !== undefined) validateNames(status.acceptedNames, problems.at("status.acceptedNames"));
+}
+
+function validateShared(definition: CustomResourceDefinition, stored: Spec["versions"], problems: Problems): void {
+  const { spec } = definition;
+  const at = problems.at("spec");
+  const groupProblems = dnsSubdomainProblems(spec.group);
+  if (spec.group === "") at.at("group").required();
+  else if (groupProblems.length > 0) at.at("group").invalid(spec.group, groupProblems.join(","));
+  else if (!spec.group.includes(".")) at.at("group").invalid(spec.group, "should be a domain with at least one dot");
+  at.at("scope").oneOf(spec.scope, ["Cluster", "Namespaced"]);
+  validateVersions(spec.versions, stored, at);
+  for (const field of ["plural", "singular", "kind", "listKind"] as const)
+    at.at("names").at(field).requiredText(spec.names[field]);
+  validateNames(spec.names, at.at("names"));
+  validateConversion(spec, at.at("conversion"));
+  validateStoredVersions(definition, problems.at("status.storedVersions"));
+  validateApproval(definition, problems.at("metadata.annotations").key(approvalAnnotation));
+  if (spec.preserveUnknownFields === true)
+    at.at("preserveUnknownFields").invalid(
+      true,
+      "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead",
+    );
+}
+
+function validateApproval({ metadata, spec }: CustomResourceDefinition, problems: Problems): void {
+  const approval = metadata.annotations?.[approvalAnnotation] ?? "";
+  if (!isProtectedGroup(spec.group) || /^unapproved|^[a-z][a-z\d+.-]*:\/\/[^/\s]+(?:\/|$)/i.test(approval)) return;
+  const rule = `protected groups must have approval annotation "${approvalAnnotation}"`;
+  const source = "see https://github.com/kubernetes/enhancements/pull/1111";
+  if (approval === "") problems.required(`${rule}, ${source}`);
+  else problems.invalid(approval, `${rule} with either a URL or a reason starting with "unapproved", ${source}`);
+}
+
+/** A version can be removed only after a migration has removed it from storedVersions. */
+function validateStoredVersions({ spec, status }: CustomResourceDefinition, problems: Problems): void {
   const stored = status?.storedVersions ?? [];
-  const versions = new Set(spec.versions.map(({ name }) => name));
-  for (const [index, name] of stored.entries())
-    if (!versions.has(name)) at.index(index).invalid(name, "must appear in spec.versions");
-  const storage = spec.versions.find((version) => version.storage)?.name;
-  if (storage !== undefined && !stored.includes(storage))
-    at.invalid(stored, `must have the storage version ${storage}`);
+  if (stored.length === 0) return problems.invalid(null, "must have at least one stored version");
+  const unmatched = new Set(stored);
+  for (const { name, storage } of spec.versions)
+    if (storage && !unmatched.delete(name)) problems.invalid(stored, `must have the storage version ${name}`);
+  problems.each(stored, (name, at) => {
+    if (spec.versions.some((version) => version.name === name)) return;
+    at.invalid(
+      name,
+      `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`,
+    );
+  });
 }
 
 function validateNames(names: Spec["names"], problems: Problems): void {
-  const { plural, singular = "", shortNames = [], kind, listKind = "", categories = [] } = names;
-  const label = (at: Problems, value: string, isMixed = false): void => {
-    const found = dns1035LabelProblems(isMixed ? value.toLowerCase() : value).join(",");
-    if (found !== "") at.invalid(value, isMixed ? `may have mixed case, but should otherwise match: ${found}` : found);
-  };
-  if (plural === "") problems.at("plural").required();
-  else label(problems.at("plural"), plural);
-  if (singular !== "") label(problems.at("singular"), singular);
-  for (const [index, name] of shortNames.entries()) label(problems.at("shortNames").index(index), name);
-  for (const [index, name] of categories.entries()) label(problems.at("categories").index(index), name);
-  if (kind === "") problems.at("kind").required();
-  else label(problems.at("kind"), kind, true);
-  if (listKind !== "") label(problems.at("listKind"), listKind, true);
+  const { plural, singular = "", kind, listKind = "" } = names;
+  for (const [field, name] of Object.entries({ plural, singular }))
+    if (name !== "") validateLabel(name, problems.at(field));
+  for (const [field, name] of Object.entries({ kind, listKind }))
+    if (name !== "") problems.at(field).invalidAll(name, kindProblems(name));
+  problems.at("shortNames").each(names.shortNames, validateLabel);
+  problems.at("categories").each(names.categories, validateLabel);
   if (kind !== "" && kind === listKind)
     problems.at("listKind").invalid(listKind, "kind and listKind may not be the same");
 }
 
-function validateVersions(versions: Spec["versions"], problems: Problems): void {
-  const names = versions.map(({ name }) => name);
-  if (new Set(names).size < names.length) problems.invalid(names, "must contain unique version names");
-  if (versions.filter(({ storage }) => storage).length !== 1)
-    problems.invalid(names, "must have exactly one version marked as storage version");
-  for (const [index, version] of versions.entries()) validateVersion(version, problems.index(index));
-}
-
-function validateVersion(version: Version, problems: Problems): void {
-  const { name, schema, deprecated, deprecationWarning, subresources, additionalPrinterColumns = [] } = version;
-  problems.at("name").invalidAll(name, dns1035LabelProblems(name));
-  if (deprecationWarning !== undefined && deprecated !== true)
-    problems.at("deprecationWarning").invalid(deprecationWarning, "can only be set for deprecated versions");
-  if (schema?.openAPIV3Schema === undefined)
-    problems.at("schema").at("openAPIV3Schema").required("schemas are required");
-  else validateStructural(schema.openAPIV3Schema, problems.at("schema").at("openAPIV3Schema"));
-  validateScale(subresources?.scale, problems.at("subresources").at("scale"));
-  for (const [index, column] of additionalPrinterColumns.entries()) {
-    const at = problems.at("additionalPrinterColumns").index(index);
-    if (column.name === "") at.at("name").required();
-    at.at("type").oneOf(column.type, ["boolean", "date", "integer", "number", "string"]);
-    validatePath(column.jsonPath, at.at("jsonPath"));
-  }
-  const { selectableFields = [] } = version;
-  if (selectableFields.length > selectableFieldsMax)
-    problems.at("selectableFields").tooMany(selectableFields.length, selectableFieldsMax);
-  for (const [index, { jsonPath }] of selectableFields.entries())
-    validatePath(jsonPath, problems.at("selectableFields").index(index).at("jsonPath"));
-}
-
-function validatePath(path: string, problems: Problems): void {
-  if (path === "") problems.required();
-  else if (!path.startsWith(".") || parseJsonPath(path) === undefined)
-    problems.invalid(path, "must be a simple json path starting with .");
-}
-
-type Scale = NonNullable<NonNullable<Version["subresources"]>["scale"]>;
-
-function validateScale(scale: Scale | undefined, problems: Problems): void {
-  if (scale === undefined) return;
-  const check = (field: keyof Scale, prefixes: readonly string[], text: string): void => {
-    const path = scale[field] ?? "";
-    const isSimple = /^(\.[^.[\]]+)+$/.test(path) && prefixes.some((prefix) => path.startsWith(prefix));
-    if (path === "" && field !== "labelSelectorPath") problems.at(field).required();
-    else if (path !== "" && !isSimple) problems.at(field).invalid(path, text);
-  };
-  check("specReplicasPath", [".spec."], "should be a json path under .spec");
-  check("statusReplicasPath", [".status."], "should be a json path under .status");
-  check("labelSelectorPath", [".spec.", ".status."], "should be a json path under either .status or .spec");
-}
-
-function validateConversion(conversion: Spec["conversion"], problems: Problems): void {
+function validateConversion({ conversion, preserveUnknownFields }: Spec, problems: Problems): void {
   if (conversion === undefined) return;
-  problems.at("strategy").oneOf(conversion.strategy, ["None", "Webhook"]);
-  const { webhook } = conversion;
-  if (conversion.strategy !== "Webhook") {
-    if (webhook !== undefined)
-      problems.at("webhook").forbidden("should not be set when strategy is not set to Webhook");
+  const { strategy, webhook } = conversion;
+  const [atConfig, atVersions] = [problems.at("webhookClientConfig"), problems.at("conversionReviewVersions")];
+  const versions = webhook?.conversionReviewVersions ?? [];
+  problems.at("strategy").oneOf(strategy, ["None", "Webhook"]);
+  if (strategy !== "None" && preserveUnknownFields === true)
+    problems.at("strategy").invalid(strategy, "must be None if spec.preserveUnknownFields is true");
+  if (strategy !== "Webhook") {
+    const detail = "should not be set when strategy is not set to Webhook";
+    if (webhook?.clientConfig !== undefined) atConfig.forbidden(detail);
+    if (versions.length > 0) atVersions.forbidden(detail);
     return;
   }
-  const config = webhook?.clientConfig;
-  if (config === undefined) problems.at("webhookClientConfig").required("required when strategy is set to Webhook");
-  else if ((config.url === undefined) === (config.service === undefined))
-    problems.at("webhookClientConfig").required("exactly one of url or service is required");
-  const versions = webhook?.conversionReviewVersions ?? [];
-  if (versions.length === 0) problems.at("conversionReviewVersions").required();
-  else if (!versions.some((version) => version === "v1" || version === "v1beta1"))
-    problems.at("conversionReviewVersions").invalid(versions, "must include at least one of v1, v1beta1");
+  if (webhook?.clientConfig === undefined) atConfig.required("required when strategy is set to Webhook");
+  else validateClientConfig(webhook.clientConfig, atConfig);
+  for (const [index, version] of versions.entries())
+    atVersions
+      .index(index)
+      .invalidAll(version, versions.indexOf(version) < index ? ["duplicate version"] : dns1035LabelProblems(version));
+  if (versions.length === 0) atVersions.required();
+  else if (!versions.includes("v1") && !versions.includes("v1beta1"))
+    atVersions.invalid(versions, "must include at least one of v1, v1beta1");
+}
+
+function hasValidCaBundle({ conversion }: Spec): boolean {
+  const bundle = conversion?.strategy === "Webhook" ? (conversion.webhook?.clientConfig?.caBundle ?? "") : "";
+  const decoded = decodeBase64(bundle);
+  return bundle === "" || (decoded.ok && text(decoded.bytes).includes("-----BEGIN CERTIFICATE-----"));
 }

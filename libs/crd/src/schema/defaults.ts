@@ -17,7 +17,8 @@ export function applyDefaults(value: unknown, schema: Schema | undefined): unkno
     out[name] = own === undefined ? inner : applyDefaults(orDefault(inner, own), own);
   }
   for (const [name, own] of Object.entries(schema.properties ?? {}))
-    if (own.default !== undefined && !Object.hasOwn(out, name)) out[name] = applyDefaults(draftOf(own.default), own);
+    if ((own.default ?? null) !== null && !Object.hasOwn(out, name))
+      out[name] = applyDefaults(draftOf(own.default), own);
   return out;
 }
 

@@ -21,7 +21,7 @@ const fields = (properties: Record<string, Schema>, more: Schema = {}): Schema =
   ...more,
 });
 const unchecked =
-  '<nil>: Invalid value: "null": some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
+  "<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
 
 describe("a schema", () => {
   it.each<[string, Schema, unknown, string[]]>([
@@ -29,9 +29,9 @@ describe("a schema", () => {
       "type",
       { type: "integer" },
       "x",
-      ['spec: Invalid value: "string": spec in body must be of type integer: "string"', unchecked],
+      ['spec: Invalid value: "string": spec in body must be of type integer: "string"'],
     ],
-    ["null", text, null, ['spec: Invalid value: "null": spec in body must be of type string: "null"', unchecked]],
+    ["null", text, null, ['spec: Invalid value: "null": spec in body must be of type string: "null"']],
     ["nullable", { ...text, nullable: true }, null, []],
     ["int or string", { "x-kubernetes-int-or-string": true }, "50%", []],
     ["pattern", { ...text, pattern: "^a+$" }, "b", [`spec: Invalid value: "b": spec in body should match '^a+$'`]],
@@ -43,18 +43,13 @@ describe("a schema", () => {
     ],
     ["tenths", { type: "number", multipleOf: 0.1 }, 0.3, []],
     ["length in characters", { ...text, maxLength: 1 }, "😀", []],
-    [
-      "enum",
-      { ...text, enum: ["a", "b"] },
-      "c",
-      ['spec: Unsupported value: "c": supported values: "a", "b"', unchecked],
-    ],
-    ["required", fields({ a: text }, { required: ["a"] }), {}, ["spec.a: Required value", unchecked]],
+    ["enum", { ...text, enum: ["a", "b"] }, "c", ['spec: Unsupported value: "c": supported values: "a", "b"']],
+    ["required", fields({ a: text }, { required: ["a"] }), {}, ["spec.a: Required value"]],
     [
       "format",
       { ...text, format: "ipv4" },
       "1.2.3",
-      ['spec: Invalid value: "1.2.3": spec in body must be of type ipv4: "1.2.3"', unchecked],
+      ['spec: Invalid value: "1.2.3": spec in body must be of type ipv4: "1.2.3"'],
     ],
     [
       "items",
@@ -104,11 +99,9 @@ describe("a rule", () => {
 
   it("refuses with its message, or one that it makes", () => {
     const rule = "self.size <= self.max";
-    expect(problemsOf({ size: 2, max: 1 }, sizes({ rule }))).toEqual([
-      `spec: Invalid value: "object": failed rule: ${rule}`,
-    ]);
+    expect(problemsOf({ size: 2, max: 1 }, sizes({ rule }))).toEqual([`spec: Invalid value: failed rule: ${rule}`]);
     expect(problemsOf({ size: 2, max: 1 }, sizes({ rule, message: "too large" }))).toEqual([
-      'spec: Invalid value: "object": too large',
+      "spec: Invalid value: too large",
     ]);
     const messageExpression = "'at most ' + string(self.max)";
     expect(
@@ -120,14 +113,38 @@ describe("a rule", () => {
     expect(problemsOf({ size: 1, max: 1 }, sizes({ rule }))).toEqual([]);
   });
 
+  it("is not evaluated on an object that does not fit the schema", () => {
+    expect(problemsOf({ size: "2" }, sizes({ rule: "self.size > 0" })).slice(1)).toEqual([unchecked]);
+  });
+
+  it("that an unchanged value fails, or cannot be evaluated on, is a warning", () => {
+    const strategy = resourceStrategy(
+      fields({ a: sizes({ rule: "self.size > 1" }), b: sizes({ rule: "self.max > 1" }) }),
+    );
+    const old = { metadata: {}, a: { size: 1 }, b: {} };
+    const problems = new Problems();
+    strategy.validateUpdate?.({ ...old, c: 1 }, old, problems);
+    expect(problems.found).toEqual([]);
+    expect(strategy.warnings?.({ ...old, c: 1 }, old)).toEqual([
+      "a: Invalid value: failed rule: self.size > 1",
+      'b: Invalid value: "object": no such key: max evaluating rule: self.max > 1',
+    ]);
+  });
+
+  it("sees every int64 exactly", () => {
+    const schema = sizes({ rule: "self.size == self.max - 1" });
+    expect(problemsOf({ size: 1700000000123456788n, max: 1700000000123456789n }, schema)).toEqual([]);
+    expect(problemsOf({ size: 1700000000123456789n, max: 1700000000123456789n }, schema)).toHaveLength(1);
+  });
+
   it("about change runs on update only, unless it copes with no old value", () => {
     const rule = "self.size >= oldSelf.size";
     expect(problemsOf({ size: 1 }, sizes({ rule }))).toEqual([]);
     expect(problemsOf({ size: 1 }, sizes({ rule }), { size: 2 })).toEqual([
-      `spec: Invalid value: "object": failed rule: ${rule}`,
+      `spec: Invalid value: failed rule: ${rule}`,
     ]);
     const optional = { rule: "oldSelf.hasValue() || self.size == 1", optionalOldSelf: true, message: "begins with 1" };
-    expect(problemsOf({ size: 2 }, sizes(optional))).toEqual(['spec: Invalid value: "object": begins with 1']);
+    expect(problemsOf({ size: 2 }, sizes(optional))).toEqual(["spec: Invalid value: begins with 1"]);
     expect(problemsOf({ size: 3 }, sizes(optional), { size: 1 })).toEqual([]);
   });
 

@@ -1,7 +1,16 @@
-// The strategy for a custom resource: validates its schema and CEL rules on create and update.
-import { type AnyStrategy, defineStrategy, type KubeObject, Problems } from "@keelson/api";
-import type { Schema } from "../schema/schema.ts";
-import { validateRules } from "./rules.ts";
+// The strategy for a custom resource: validates it against the schema, the CEL rules and the scale paths of its version.
+import {
+  type AnyStrategy,
+  type CustomResourceSubresourceScale as Scale,
+  defineStrategy,
+  type KubeObject,
+  Problems,
+} from "@keelson/api";
+import { propertyOf, type Schema } from "../schema/schema.ts";
+import { oldField } from "./correlate.ts";
+import { validateEmbeddedResources } from "./embedded.ts";
+import { validateListTypes } from "./list-types.ts";
+import { hasRules, RuleWalk } from "./rules.ts";
 import { validateValue } from "./values.ts";
 
 /** After these errors the CEL rules are not evaluated, because the object does not fit its schema. */
@@ -13,23 +22,82 @@ const blocking: ReadonlySet<string> = new Set([
   "FieldValueTypeInvalid",
 ]);
 
-export function resourceStrategy(schema: Schema | undefined): AnyStrategy {
-  const check = (object: KubeObject, old: KubeObject | undefined, problems: Problems): void => {
-    if (schema === undefined) return;
+export function resourceStrategy(given: Schema | undefined, scale?: Scale): AnyStrategy {
+  const schema = given ?? {};
+  const validate = (object: KubeObject, old: KubeObject | undefined, problems: Problems, isStatus = false): void => {
     const own = new Problems();
-    validateValue(object, old, schema, own);
-    problems.add(own.found);
-    if (own.found.some(({ type }) => blocking.has(type))) {
+    const status = propertyOf(schema, "status");
+    if (!isStatus) validateValue(object, old, schema, own);
+    else if (status !== undefined && object["status"] !== undefined)
+      validateValue(object["status"], old?.["status"], status, own.at("status"));
+    if (scale !== undefined) validateScale(object, old, scale, own);
+    validateEmbeddedResources(object, old, schema, own);
+    own.add(newDuplicates(object, old, schema));
+    if (hasRules(schema) && own.found.some(({ type }) => blocking.has(type))) {
       const text =
         "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
-      problems.elsewhere("<nil>").invalid(undefined, text);
-    } else validateRules(object, old, schema, problems);
+      own.invalid(null, text);
+    } else new RuleWalk("errors").visit({ value: object, old, schema, isRoot: true }, own);
+    problems.add(withRootNamed(own));
+  };
+  const ratcheted = (object: KubeObject, old: KubeObject | undefined): readonly string[] => {
+    const own = new Problems();
+    if (old !== undefined) new RuleWalk("warnings").visit({ value: object, old, schema, isRoot: true }, own);
+    return withRootNamed(own).map(({ field, message }) => `${field}: ${message}`);
   };
   return defineStrategy<KubeObject>({
     hasGeneration: true,
     allowUnconditionalUpdate: false,
-    validateCreate: (object, problems) => check(object, undefined, problems),
-    validateUpdate: check,
-    validateStatus: check,
+    validateCreate: (object, problems) => validate(object, undefined, problems),
+    validateUpdate: (object, old, problems) => validate(object, old, problems),
+    validateStatus: (object, old, problems) => validate(object, old, problems, true),
+    warnings: (object, old) => [...ratcheted(object, old), ...finalizerWarnings(object, old)],
+    statusWarnings: ratcheted,
+  });
+}
+
+/** Upstream prints the empty path as `<nil>`. */
+function withRootNamed({ found }: Problems): Problems["found"] {
+  return found.map((problem) => (problem.field === "" ? { ...problem, field: "<nil>" } : problem));
+}
+
+/** An object that already has a duplicate anywhere is not checked. */
+function newDuplicates(object: KubeObject, old: KubeObject | undefined, schema: Schema): Problems["found"] {
+  const duplicatesOf = (value: KubeObject): Problems["found"] => {
+    const problems = new Problems();
+    validateListTypes(value, schema, problems);
+    return problems.found;
+  };
+  const found = duplicatesOf(object);
+  return found.length > 0 && old !== undefined && duplicatesOf(old).length > 0 ? [] : found;
+}
+
+const replicasMax = 2 ** 31 - 1;
+
+function validateScale(object: KubeObject, old: KubeObject | undefined, scale: Scale, problems: Problems): void {
+  const changedAt = (path: string): unknown => {
+    const [now, before] = [object, old].map((root) => path.split(".").slice(1).reduce<unknown>(oldField, root));
+    return now === before ? undefined : now;
+  };
+  for (const path of [scale.specReplicasPath, scale.statusReplicasPath]) {
+    const replicas = changedAt(path) ?? 0;
+    const at = problems.at(path);
+    if (typeof replicas !== "bigint" && !Number.isInteger(replicas)) at.invalid(replicas, "should be an integer");
+    else if (Number(replicas) < 0) at.invalid(replicas, "should be a non-negative integer");
+    else if (Number(replicas) > replicasMax) at.invalid(replicas, `should be less than or equal to ${replicasMax}`);
+  }
+  const { labelSelectorPath = "" } = scale;
+  const selector = labelSelectorPath === "" ? "" : (changedAt(labelSelectorPath) ?? "");
+  if (typeof selector !== "string") problems.at(labelSelectorPath).invalid(selector, "should be a string");
+}
+
+const standardFinalizers = ["orphan", "foregroundDeletion", "kubernetes"];
+
+function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined): readonly string[] {
+  const known = [...standardFinalizers, ...(old?.metadata.finalizers ?? [])];
+  const unqualified = new Set(metadata.finalizers?.filter((name) => !name.includes("/") && !known.includes(name)));
+  return [...unqualified].sort().map((name) => {
+    const advice = `prefer a domain-qualified finalizer name${name.includes(".") ? " including a path (/)" : ""}`;
+    return `metadata.finalizers: ${JSON.stringify(name)}: ${advice} to avoid accidental conflicts with other finalizer writers`;
   });
 }

@@ -1,162 +1,136 @@
 // Evaluates x-kubernetes-validations: CEL rules over a value and, on update, its old value. All rules of an object
 // share one cost budget.
-import { Cel, type CelProgram, expressionCostMax, expressionsCostMax, typeOfSchema } from "@keelson/cel";
-import { isJsonObject, jsonEqual, type Problems } from "@keelson/api";
-import { itemsOf, propertyOf, type Schema, typeFields, valuesOf } from "../schema/schema.ts";
-import { oldField, oldItems } from "./correlate.ts";
+import { jsonEqual, type Problems } from "@keelson/api";
+import { type CelProgram, type CelResult, celValueOf, expressionCostMax, expressionsCostMax } from "@keelson/cel";
+import { messageLengthMax } from "../limits.ts";
+import { resolveFieldPath } from "../schema/field-path.ts";
+import { anywhere, type Rule, type Schema } from "../schema/schema.ts";
+import { type CompiledRule, type CompiledRules, compileRules } from "./compiled-rules.ts";
+import { eachInner } from "./correlate.ts";
 
-type Rule = NonNullable<Schema["x-kubernetes-validations"]>[number];
+/** Most schemas have no rules anywhere, and are not walked. */
+export const hasRules = anywhere((schema) => (schema["x-kubernetes-validations"] ?? []).length > 0);
 
-export type CompiledRule = {
-  readonly rule: Rule;
-  readonly program: CelProgram | undefined;
-  readonly message: CelProgram | undefined;
-  /** A transition rule uses oldSelf, and is skipped if there is no old value. */
-  readonly isTransition: boolean;
-  /** Why the rule or its message cannot run. */
-  readonly problems: { readonly rule?: string; readonly messageExpression?: string };
+const compiled = new WeakMap<Schema, CompiledRules>();
+
+type Visit = {
+  readonly value: unknown;
+  /** Undefined on create, and where the old value cannot be found. */
+  readonly old: unknown;
+  readonly schema: Schema;
+  readonly isRoot?: boolean;
+  /** False to hold even an unchanged value to every rule. */
+  readonly ratchets?: boolean;
+  /** Whether the update leaves the enclosing value as it is. */
+  readonly isUnchanged?: boolean;
 };
 
-/** Wraps the old value for rules with optionalOldSelf. */
-const optionalOf = new Cel({ given: { kind: "dyn" } }).compile("given == null ? optional.none() : optional.of(given)");
+type Variables = Readonly<Record<string, () => unknown>>;
 
-/** Longest message that an expression may make (bytes). */
-const messageLengthMax = 5_120;
-
-const compiled = new WeakMap<Schema, readonly CompiledRule[]>();
-const withRules = new WeakMap<Schema, boolean>();
-
-/** The rules of one schema, compiled when they are first needed. */
-export function rulesOf(schema: Schema, isRoot: boolean): readonly CompiledRule[] {
-  const rules = schema["x-kubernetes-validations"];
-  if (rules === undefined || rules.length === 0) return [];
-  let known = compiled.get(schema);
-  if (known === undefined) {
-    const self = typeOfSchema(schema as never, "Self", isRoot);
-    const cel = new Cel({ self, oldSelf: self });
-    const optional = rules.some(({ optionalOldSelf }) => optionalOldSelf === true)
-      ? new Cel({ self, oldSelf: { kind: "dyn" } })
-      : cel;
-    known = rules.map((rule) => compileRule(rule.optionalOldSelf === true ? optional : cel, rule));
-    compiled.set(schema, known);
-  }
-  return known;
-}
-
-function compileRule(cel: Cel, rule: Rule): CompiledRule {
-  const main = cel.compile(rule.rule, { returns: ["bool"] });
-  const text = rule.messageExpression ?? "";
-  const message = text === "" ? undefined : cel.compile(text, { returns: ["string"] });
-  return {
-    rule,
-    program: main.ok ? main.program : undefined,
-    message: message?.ok === true ? message.program : undefined,
-    isTransition: /\boldSelf\b/.test(rule.rule.replaceAll(/"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g, '""')),
-    problems: {
-      ...(main.ok ? {} : { rule: main.problem }),
-      ...(message === undefined || message.ok ? {} : { messageExpression: message.problem }),
-    },
-  };
-}
-
-/** Runs every rule below `schema`; `old` is undefined on create. */
-export function validateRules(value: unknown, old: unknown, schema: Schema, problems: Problems): void {
-  new RuleWalk().visit({ value, old, schema, isRoot: true }, problems);
-}
-
-type Visit = { readonly value: unknown; readonly old: unknown; readonly schema: Schema; readonly isRoot?: boolean };
-
-class RuleWalk {
+/**
+ * Ratcheting: a rule without oldSelf that a value fails does not block an update that leaves the value alone. It is
+ * reported as a warning. One walk finds either the errors or the warnings.
+ */
+export class RuleWalk {
+  readonly #wanted: "errors" | "warnings";
+  /** Negative once a limit has been reported, which ends the walk. */
   #costLeft = expressionsCostMax;
 
-  visit({ value, old, schema, isRoot = false }: Visit, problems: Problems): void {
-    if (!hasRules(schema) || value === null || value === undefined || this.#costLeft <= 0) return;
-    // Ratcheting: values that the update does not change are not validated.
-    if (old !== undefined && jsonEqual(value, old)) return;
-    for (const one of rulesOf(schema, isRoot)) this.#run(one, { value, old, schema }, problems);
-    if (Array.isArray(value)) {
-      const items = itemsOf(schema);
-      const before = oldItems(old, schema);
-      if (items !== undefined)
-        for (const [index, item] of value.entries())
-          this.visit({ value: item, old: before(item), schema: items }, problems.index(index));
-    } else if (isJsonObject(value)) {
-      for (const [name, inner] of Object.entries(value)) {
-        const own = propertyOf(schema, name) ?? valuesOf(schema);
-        if (own === undefined || (isRoot && typeFields.has(name))) continue;
-        this.visit({ value: inner, old: oldField(old, name), schema: own }, problems.at(name));
-      }
+  constructor(wanted: "errors" | "warnings") {
+    this.#wanted = wanted;
+  }
+
+  visit(visit: Visit, problems: Problems): void {
+    const { value, old, schema, ratchets = true } = visit;
+    if (value === null || value === undefined || this.#costLeft < 0 || !hasRules(schema)) return;
+    const isUnchanged = ratchets && (visit.isUnchanged === true || (old !== undefined && jsonEqual(value, old)));
+    if (schema["x-kubernetes-validations"] !== undefined) this.#runAll({ ...visit, isUnchanged }, problems);
+    eachInner(visit, problems, (inner, before, own, at) =>
+      this.visit({ value: inner, old: before, schema: own, ratchets, isUnchanged }, at),
+    );
+  }
+
+  #runAll(visit: Visit, problems: Problems): void {
+    const { schema, isRoot = false } = visit;
+    const { type, rules } = compiled.get(schema) ?? compileRules(schema, { isRoot, isNew: false });
+    compiled.set(schema, { type, rules });
+    const old = visit.old ?? undefined;
+    const self = once(() => celValueOf(visit.value, type));
+    const plain = { self, oldSelf: once(() => celValueOf(old, type)) };
+    const optional = { self, oldSelf: once(() => celValueOf(old, { kind: "optional", of: type })) };
+    for (const one of rules) {
+      const isOptional = one.rule.optionalOldSelf === true;
+      const isWarning = visit.isUnchanged === true && !one.isTransition;
+      if (this.#costLeft < 0 || one.rule.rule.trim() === "" || isWarning !== (this.#wanted === "warnings")) continue;
+      if (!one.isTransition || old !== undefined || isOptional)
+        this.#run(one, visit, isOptional ? optional : plain, problems);
     }
   }
 
-  #run(
-    { rule, program, message, isTransition, problems: broken }: CompiledRule,
-    place: Visit,
-    problems: Problems,
-  ): void {
-    const { value, old, schema } = place;
-    if (this.#costLeft <= 0 || (isTransition && old === undefined && rule.optionalOldSelf !== true)) return;
-    const type = schema.type ?? "";
-    if (program === undefined) {
-      problems.invalid(type, `rule compile error: ${broken.rule ?? ""}`);
+  #run({ rule, condition, message }: CompiledRule, visit: Visit, variables: Variables, problems: Problems): void {
+    const { type = "" } = visit.schema;
+    if (!condition.ok) return problems.invalid(type, `rule compile error: ${condition.problem}`);
+    const result = this.#evaluate(condition.program, variables);
+    const name = (rule.message || rule.rule).trim();
+    if (!result.ok) {
+      // An object that an earlier release stored may hold a value on which the rule cannot be evaluated.
+      const isTolerated = visit.isUnchanged === true && this.#wanted === "errors" && !result.isOverBudget;
+      if (!isTolerated) problems.invalid(type, describeFailure(result, name));
       return;
     }
-    const result = this.#evaluate(program, place, rule);
-    if (result.ok) {
-      if (result.value !== true) refuse(rule, this.#messageOf(rule, message, place), value, type, problems);
-      return;
-    }
-    const text = rule.rule.trim();
-    if (result.isOverBudget) {
-      this.#costLeft = 0;
-      const why = "no further validation rules will be run due to call cost exceeds limit for rule";
-      problems.invalid(type, `'${result.problem}': ${why}: ${text}`);
-    } else if (result.problem.startsWith("no such overload")) {
-      const why = "call arguments did not match a supported operator, function or macro signature for rule";
-      problems.invalid(type, `'${result.problem}': ${why}: ${text}`);
-    } else problems.invalid(type, `${result.problem} evaluating rule: ${text}`);
+    if (result.value === true) return;
+    const text = message?.ok === true ? this.#evaluate(message.program, variables) : undefined;
+    const path = resolveFieldPath(rule.fieldPath ?? "", visit.schema);
+    const at = path.ok && path.path !== "" ? problems.at(path.path) : problems;
+    if (text?.ok === false && text.isOverBudget) {
+      const expression = JSON.stringify(rule.messageExpression);
+      at.invalid(
+        type,
+        `no further validation rules will be run due to call cost exceeds limit for messageExpression: ${expression}`,
+      );
+    } else reject(rule, usableMessage(text) ?? (rule.message ? name : `failed rule: ${name}`), visit, at);
   }
 
-  #evaluate(program: CelProgram, { value, old }: Visit, rule: Rule): ReturnType<CelProgram["run"]> {
+  #evaluate(program: CelProgram, variables: Variables): CelResult {
     const costMax = Math.min(expressionCostMax, this.#costLeft);
-    const optional =
-      rule.optionalOldSelf === true && optionalOf.ok ? optionalOf.program.run({ given: old }) : undefined;
-    const result = program.run({ self: value, oldSelf: optional?.ok === true ? optional.value : old }, { costMax });
-    this.#costLeft -= result.cost;
-    return result;
-  }
-
-  #messageOf(rule: Rule, program: CelProgram | undefined, place: Visit): string {
-    const given = rule.message ?? "";
-    const plain = given === "" ? `failed rule: ${rule.rule.trim()}` : given.trim();
-    if (program === undefined) return plain;
-    const made = this.#evaluate(program, place, rule);
-    const text = made.ok && typeof made.value === "string" ? made.value.trim() : "";
-    return text === "" || text.includes("\n") || text.length > messageLengthMax ? plain : text;
+    const result = program.run(variables, { costMax });
+    if (result.ok || !result.isOverBudget) {
+      this.#costLeft -= result.cost;
+      return result;
+    }
+    this.#costLeft = -1;
+    return costMax < expressionCostMax ? { ...result, problem: outOfBudget } : result;
   }
 }
 
-function refuse(rule: Rule, message: string, value: unknown, type: string, problems: Problems): void {
-  const at = (rule.fieldPath ?? "") === "" ? problems : problems.elsewhere(problems.path + (rule.fieldPath ?? ""));
-  switch (rule.reason) {
-    case "FieldValueForbidden":
-      return at.forbidden(message);
-    case "FieldValueRequired":
-      return at.required(message);
-    case "FieldValueDuplicate":
-      return at.duplicate(value);
-    default:
-      return at.invalid(type, message);
-  }
+const outOfBudget = "validation failed due to running out of cost budget, no further validation rules will be run";
+
+function once(compute: () => unknown): () => unknown {
+  let value: unknown;
+  return () => (value ??= compute());
 }
 
-/** Most schemas have no rules anywhere: those are not walked. */
-function hasRules(schema: Schema): boolean {
-  const known = withRules.get(schema);
-  if (known !== undefined) return known;
-  const inner = [...Object.values(schema.properties ?? {}), valuesOf(schema), itemsOf(schema)];
-  const has =
-    (schema["x-kubernetes-validations"] ?? []).length > 0 || inner.some((one) => one !== undefined && hasRules(one));
-  withRules.set(schema, has);
-  return has;
+function describeFailure({ problem, isOverBudget }: CelResult & { readonly ok: false }, name: string): string {
+  if (problem === outOfBudget) return problem;
+  if (isOverBudget)
+    return `'${problem}': no further validation rules will be run due to call cost exceeds limit for rule: ${name}`;
+  if (!problem.startsWith("no such overload")) return `${problem} evaluating rule: ${name}`;
+  return `'${problem}': call arguments did not match a supported operator, function or macro signature for rule: ${name}`;
+}
+
+function usableMessage(result: CelResult | undefined): string | undefined {
+  const text = result?.ok === true && typeof result.value === "string" ? result.value.trim() : "";
+  return text === "" || text.includes("\n") || text.length > messageLengthMax ? undefined : text;
+}
+
+/** Only a scalar is quoted. */
+function reject({ reason }: Rule, message: string, { value, schema }: Visit, problems: Problems): void {
+  const isScalar = schema.type !== "object" && schema.type !== "array";
+  if (reason === "FieldValueForbidden") problems.forbidden(message);
+  else if (reason === "FieldValueRequired") problems.required(message);
+  else if (reason === "FieldValueDuplicate" && isScalar) problems.duplicate(value);
+  else if (reason === "FieldValueDuplicate")
+    problems.add([{ type: reason, field: problems.path, message: "Duplicate value" }]);
+  else if (isScalar) problems.invalid(value, message);
+  else problems.invalidUnquoted(message);
 }

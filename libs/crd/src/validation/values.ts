@@ -1,174 +1,141 @@
-// Validates an object against its schema, with upstream's messages. Unchanged values are skipped on update
-// (ratcheting), so a stricter schema never blocks unrelated changes.
+// Validates a value against the OpenAPI keywords of its schema, with upstream's messages. Unchanged values are skipped
+// on update (ratcheting), so a stricter schema never blocks unrelated changes.
 import { isJsonObject, jsonEqual, type JsonObject, Problems } from "@keelson/api";
-import { isMap, itemsOf, propertyOf, type Schema, typeFields, valuesOf } from "../schema/schema.ts";
-import { keyOfItem, oldField, oldItems } from "./correlate.ts";
-import { hasFormat } from "./formats.ts";
+import { itemsOf, propertyOf, type Schema, valuesOf } from "../schema/schema.ts";
+import { oldField, oldItems } from "./correlate.ts";
+import { formatOf, hasFormat } from "./formats.ts";
+import { validateNumber } from "./numbers.ts";
 import { matchesPattern } from "./patterns.ts";
 
-/** Adds to `problems` what is wrong with `value`; `old` is what was stored in its place. */
+/** `old` is what was stored in the value's place. Messages name paths from `value` on, and fields from the object's root. */
 export function validateValue(value: unknown, old: unknown, schema: Schema, problems: Problems): void {
-  if (old !== undefined && jsonEqual(value, old)) return;
-  const wanted = typesOf(schema);
-  const given = typeOf(value);
-  if (value === null) {
-    if (wanted.length > 0 && schema.nullable !== true) mismatch(wanted, given, problems);
-    return;
-  }
-  if (wanted.length > 0 && !wanted.includes(given) && !(given === "integer" && wanted.includes("number"))) {
-    mismatch(wanted, given, problems);
-    return;
-  }
-  validateCombinations(value, schema, problems);
-  if (schema.enum !== undefined && !schema.enum.some((allowed) => jsonEqual(allowed, value)))
-    problems.notSupported(
-      value,
-      schema.enum.map((allowed) => (typeof allowed === "string" ? allowed : JSON.stringify(allowed))),
-    );
-  if (typeof value === "string") validateText(value, schema, problems);
-  else if (typeof value === "number") validateNumber(value, schema, problems);
-  else if (Array.isArray(value)) validateList(value, old, schema, problems);
-  else if (isJsonObject(value)) validateObject(value, old, schema, problems);
+  const own = new Problems();
+  visit(value, old, schema, own);
+  const unique = new Map(own.found.map((problem) => [`${problem.field}: ${problem.message}`, problem]));
+  problems.add(
+    Array.from(unique.values(), ({ field, ...rest }) => ({
+      ...rest,
+      field: (field === "" ? problems : problems.at(field)).path,
+    })),
+  );
 }
 
-function typesOf(schema: Schema): readonly string[] {
-  if (schema["x-kubernetes-int-or-string"] === true) return ["integer", "string"];
-  return schema.type === undefined || schema.type === "" ? [] : [schema.type];
+/** Returns the number of values visited, by which the closest of several failing alternatives is chosen. */
+function visit(value: unknown, old: unknown, schema: Schema, problems: Problems): number {
+  if (old !== undefined && jsonEqual(value, old)) return 1;
+  validateType(value, schema, problems);
+  const { enum: allowed = [] } = schema;
+  if (allowed.length > 0 && (value === null || !allowed.some((one) => jsonEqual(one, value))))
+    rejectUnlisted(value, allowed, problems);
+  if (value === null) return 1;
+  validateJunctors(value, schema, problems);
+  if (typeof value === "string") validateString(value, schema, problems);
+  else if (typeof value === "number" || typeof value === "bigint") validateNumber(value, schema, problems);
+  else if (Array.isArray(value)) return 1 + validateList(value, old, schema, problems);
+  else if (isJsonObject(value)) return 1 + validateObject(value, old, schema, problems);
+  return 1;
+}
+
+function rejectUnlisted(value: unknown, allowed: readonly unknown[], problems: Problems): void {
+  const listed = allowed.map((one) => JSON.stringify(typeof one === "string" ? one : JSON.stringify(one)));
+  const message = `Unsupported value: ${JSON.stringify(value)}: supported values: ${listed.join(", ")}`;
+  problems.add([{ type: "FieldValueNotSupported", field: problems.path, message }]);
 }
 
 function typeOf(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";
-  return typeof value === "number" ? (Number.isInteger(value) ? "integer" : "number") : typeof value;
+  if (typeof value === "number") return Number.isSafeInteger(value) ? "integer" : "number";
+  return typeof value === "bigint" ? "integer" : typeof value;
 }
 
-function said(problems: Problems, text: string): string {
-  return `${problems.path} in body ${text}`;
+function validateType(value: unknown, schema: Schema, problems: Problems): void {
+  const wanted = schema["x-kubernetes-int-or-string"] === true ? "integer,string" : (schema.type ?? "");
+  const given = typeOf(value);
+  if (wanted === "" || wanted === given || (value === null && schema.nullable === true)) return;
+  if (wanted.split(",").includes(given) || (given === "integer" && wanted === "number")) return;
+  // Where there is a format, upstream compares formats instead of types.
+  const format = value === null || given === "string" || given === "array" ? "" : formatOf(schema);
+  const found = format === "" ? given : given === "integer" ? "int64" : given === "number" ? "float64" : "";
+  problems.typeInvalid(found, `${problems.path} in body must be of type ${format || wanted}: "${found}"`);
 }
 
-function mismatch(wanted: readonly string[], given: string, problems: Problems): void {
-  problems.typeInvalid(given, said(problems, `must be of type ${wanted.join(",")}: ${JSON.stringify(given)}`));
-}
-
-function validateText(value: string, schema: Schema, problems: Problems): void {
-  const { minLength, maxLength, pattern, format } = schema;
+/** Of the length and the pattern, only the first failure is reported. */
+function validateString(value: string, schema: Schema, problems: Problems): void {
+  const { minLength, maxLength, pattern = "", format = "" } = schema;
   // Count code points, not UTF-16 units.
-  const length = maxLength === undefined && minLength === undefined ? 0 : Array.from(value).length;
+  const length =
+    value.length -
+    (maxLength === undefined && minLength === undefined ? 0 : (value.match(/[\ud800-\udbff]/g)?.length ?? 0));
   if (maxLength !== undefined && length > maxLength) problems.tooLong(maxLength);
-  if (minLength !== undefined && length < minLength)
-    problems.invalid(value, said(problems, `should be at least ${minLength} chars long`));
-  if (pattern !== undefined && pattern !== "" && !matchesPattern(value, schema))
-    problems.invalid(value, said(problems, `should match '${pattern}'`));
-  if (format !== undefined && !hasFormat(value, format))
-    problems.typeInvalid(value, said(problems, `must be of type ${format}: ${JSON.stringify(value)}`));
+  else if (minLength !== undefined && length < minLength)
+    problems.invalid(value, `${problems.path} in body should be at least ${minLength} chars long`);
+  else if (pattern !== "" && !matchesPattern(value, schema))
+    problems.invalid(value, `${problems.path} in body should match '${pattern}'`);
+  if (format !== "" && !hasFormat(value, formatOf(schema)))
+    problems.typeInvalid(value, `${problems.path} in body must be of type ${format}: ${JSON.stringify(value)}`);
 }
 
-function validateNumber(value: number, schema: Schema, problems: Problems): void {
-  const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf, format } = schema;
-  const isTooLarge = maximum !== undefined && (exclusiveMaximum === true ? value >= maximum : value > maximum);
-  const isTooSmall = minimum !== undefined && (exclusiveMinimum === true ? value <= minimum : value < minimum);
-  const orEqual = (isExclusive: boolean | undefined): string => (isExclusive === true ? "" : " or equal to");
-  if (isTooLarge) problems.invalid(value, said(problems, `should be less than${orEqual(exclusiveMaximum)} ${maximum}`));
-  if (isTooSmall)
-    problems.invalid(value, said(problems, `should be greater than${orEqual(exclusiveMinimum)} ${minimum}`));
-  if (multipleOf !== undefined && multipleOf > 0 && !isMultiple(value, multipleOf))
-    problems.invalid(value, said(problems, `should be a multiple of ${multipleOf}`));
-  if (format === "int32" && (value < -2147483648 || value > 2147483647))
-    problems.invalid(value, said(problems, "must be of type int32"));
-}
-
-/** Tolerates floating-point error: 0.3 is a multiple of 0.1. */
-function isMultiple(value: number, of: number): boolean {
-  const times = value / of;
-  return Math.abs(times - Math.round(times)) <= Number.EPSILON * Math.max(1, Math.abs(times)) * 4;
-}
-
-function validateList(value: readonly unknown[], old: unknown, schema: Schema, problems: Problems): void {
+function validateList(value: readonly unknown[], old: unknown, schema: Schema, problems: Problems): number {
   const { minItems, maxItems } = schema;
-  if (maxItems !== undefined && value.length > maxItems) problems.tooMany(value.length, maxItems);
-  if (minItems !== undefined && value.length < minItems)
-    problems.invalid(value.length, said(problems, `should have at least ${minItems} items`));
-  validateUniqueness(value, schema, problems);
   const items = itemsOf(schema);
-  if (items === undefined) return;
-  const before = oldItems(old, schema);
-  for (const [index, item] of value.entries()) validateValue(item, before(item), items, problems.index(index));
-}
-
-/** Items of set and map lists must be unique. */
-function validateUniqueness(value: readonly unknown[], schema: Schema, problems: Problems): void {
-  const listType = schema["x-kubernetes-list-type"];
-  const keys = schema["x-kubernetes-list-map-keys"] ?? [];
-  if (listType !== "set" && listType !== "map") return;
-  const seen = new Set<string>();
-  for (const [index, item] of value.entries()) {
-    const id = listType === "set" ? JSON.stringify(item) : keyOfItem(item, keys);
-    if (seen.has(id))
-      problems
-        .index(index)
-        .duplicate(listType === "set" ? item : Object.fromEntries(keys.map((key) => [key, oldField(item, key)])));
-    seen.add(id);
+  let visited = 0;
+  if (items !== undefined) {
+    const before = oldItems(old, schema);
+    for (const [index, item] of value.entries()) visited += visit(item, before(item), items, problems.index(index));
   }
+  if (minItems !== undefined && value.length < minItems)
+    problems.invalid(value.length, `${problems.path} in body should have at least ${minItems} items`);
+  if (maxItems !== undefined && value.length > maxItems) problems.tooMany(value.length, maxItems);
+  return visited;
 }
 
-function validateObject(value: JsonObject, old: unknown, schema: Schema, problems: Problems): void {
-  const names = Object.keys(value);
+function validateObject(value: JsonObject, old: unknown, schema: Schema, problems: Problems): number {
+  const names = Object.keys(value).filter((name) => value[name] !== undefined);
   const { minProperties, maxProperties, required = [] } = schema;
-  if (maxProperties !== undefined && names.length > maxProperties)
-    problems.invalid(names.length, said(problems, `should have at most ${maxProperties} properties`));
   if (minProperties !== undefined && names.length < minProperties)
-    problems.invalid(names.length, said(problems, `should have at least ${minProperties} properties`));
-  for (const name of required) if (!Object.hasOwn(value, name)) problems.at(name).required();
-  const isResource = schema["x-kubernetes-embedded-resource"] === true;
-  if (isResource) validateTypeFields(value, problems);
+    problems.invalid(names.length, `${problems.path} in body should have at least ${minProperties} properties`);
+  if (maxProperties !== undefined && names.length > maxProperties) problems.tooMany(names.length, maxProperties);
+  let visited = 0;
   for (const name of names) {
-    const own = propertyOf(schema, name) ?? (isMap(schema) ? valuesOf(schema) : undefined);
-    if (own !== undefined && !(isResource && typeFields.has(name)))
-      validateValue(value[name], oldField(old, name), own, problems.at(name));
+    const own = propertyOf(schema, name) ?? valuesOf(schema);
+    if (own !== undefined) visited += visit(value[name], oldField(old, name), own, problems.at(name));
+    else if (schema.additionalProperties === false)
+      problems.invalid(name, `${problems.path}.${name} in body is a forbidden property`);
   }
-}
-
-/** An embedded resource must have apiVersion and kind. */
-function validateTypeFields(value: JsonObject, problems: Problems): void {
-  for (const name of ["apiVersion", "kind"])
-    if ((value[name] ?? "") === "") problems.at(name).required("must not be empty");
+  for (const name of required) if (oldField(value, name) === undefined) problems.at(name).required();
+  return visited;
 }
 
 /** Validates allOf, anyOf, oneOf and not. Upstream puts the path in the message rather than in the field. */
-function validateCombinations(value: unknown, schema: Schema, problems: Problems): void {
+function validateJunctors(value: unknown, schema: Schema, problems: Problems): void {
   const { allOf = [], anyOf = [], oneOf = [], not } = schema;
   if (allOf.length + anyOf.length + oneOf.length === 0 && not === undefined) return;
-  const attempt = (one: Schema): Problems => {
-    const inner = new Problems(problems.path);
-    validateValue(value, undefined, one, inner);
-    return inner;
+  const attempt = (alternative: Schema): Attempt => {
+    const own = new Problems(problems.path);
+    return { visited: visit(value, undefined, alternative, own), found: own.found };
   };
-  const place = JSON.stringify(problems.path);
-  const refuse = (text: string): void => problems.elsewhere("<nil>").invalid("", `${place} ${text}`);
-  const failures = allOf.map(attempt).filter(({ found }) => found.length > 0);
-  if (failures.length > 0) {
-    refuse("must validate all the schemas (allOf)");
-    for (const { found } of failures) problems.add(found);
-  }
-  if (anyOf.length > 0) {
-    const tried = anyOf.map(attempt);
-    if (tried.every(({ found }) => found.length > 0)) {
-      refuse("must validate at least one schema (anyOf)");
-      problems.add(fewest(tried));
-    }
-  }
-  if (oneOf.length > 0) {
-    const tried = oneOf.map(attempt);
-    const valid = tried.filter(({ found }) => found.length === 0).length;
-    if (valid !== 1) {
-      const found = valid === 0 ? "Found none valid" : `Found ${valid} valid alternatives`;
-      refuse(`must validate one and only one schema (oneOf). ${found}`);
-      if (valid === 0) problems.add(fewest(tried));
-    }
-  }
-  if (not !== undefined && attempt(not).found.length === 0) refuse("must not validate the schema (not)");
+  const reject = (text: string, causes: readonly Attempt[]): void => {
+    problems.elsewhere("").invalid("", `${JSON.stringify(problems.path)} ${text}`);
+    for (const { found } of causes) problems.add(found);
+  };
+  const [all = [], any = [], one = []] = [allOf, anyOf, oneOf].map((schemas) => schemas.map(attempt));
+  if (any.length > 0 && countValid(any) === 0) reject("must validate at least one schema (anyOf)", closest(any));
+  const valid = countValid(one);
+  if (one.length > 0 && valid === 0)
+    reject("must validate one and only one schema (oneOf). Found none valid", closest(one));
+  if (valid > 1) reject(`must validate one and only one schema (oneOf). Found ${valid} valid alternatives`, []);
+  if (countValid(all) < all.length)
+    reject(`must validate all the schemas (allOf)${countValid(all) === 0 ? ". None validated" : ""}`, all);
+  if (not !== undefined && attempt(not).found.length === 0) reject("must not validate the schema (not)", []);
 }
 
-function fewest(tried: readonly Problems[]): Problems["found"] {
-  return tried.reduce((best, { found }) => (found.length < best.length ? found : best), tried[0]?.found ?? []);
+type Attempt = { readonly visited: number; readonly found: Problems["found"] };
+
+function countValid(attempts: readonly Attempt[]): number {
+  return attempts.filter(({ found }) => found.length === 0).length;
+}
+
+function closest(attempts: readonly Attempt[]): readonly Attempt[] {
+  return attempts.toSorted((a, b) => b.visited - a.visited).slice(0, 1);
 }

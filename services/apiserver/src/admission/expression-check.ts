@@ -7,9 +7,9 @@ import { isExempt } from "./exempt.ts";
 
 export const expressionCheck: AdmissionPlugin = {
   name: "ExpressionCheck",
-  validate: ({ kind, name, operation, object }) => {
+  validate: ({ kind, name, operation, object, old }) => {
     if (operation === "DELETE" || !isExempt(kind)) return undefined;
-    const problems = expressionProblems(object);
+    const problems = expressionProblems(object, old);
     return problems.length === 0 ? undefined : invalid(kind, name, problems);
   },
 };

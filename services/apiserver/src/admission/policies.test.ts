@@ -132,7 +132,10 @@ it("an expression that fails refuses or not, as failurePolicy says; one that can
           field: "spec.validations[0].expression",
           message: expect.stringContaining("undeclared reference to 'objekt' (in container '')") as string,
         },
-        { field: "spec.validations[1].expression", message: "Invalid value: \"'text'\": must evaluate to bool" },
+        {
+          field: "spec.validations[1].expression",
+          message: "Invalid value: \"'text'\": must evaluate to bool but got string",
+        },
       ],
     },
   });

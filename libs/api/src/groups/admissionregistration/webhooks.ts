@@ -73,7 +73,7 @@ function validateWebhook(webhook: ValidatingWebhook, at: Problems): void {
   }
 }
 
-function validateClientConfig({ url, service }: WebhookClientConfig, at: Problems): void {
+export function validateClientConfig({ url, service }: WebhookClientConfig, at: Problems): void {
   if ((url === undefined) === (service === undefined)) return at.required("exactly one of url or service is required");
   if (url !== undefined) return validateUrl(url, at.at("url"));
   const where = at.at("service");
