@@ -1,6 +1,6 @@
 // Proves with real packets that pods of two nodes reach whom they should and nobody else: two machines with the real
 // service on each, pods made by the CNI plug-ins that it configures, an API server in memory.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeClock, createNodeDisk, createNodeEntropy } from "@keelson/adapters";
@@ -130,6 +130,15 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     await eventually(() => reach(free), ["outside", "free"]);
     await eventually(() => reach(unseen), ["outside", "unseen"]);
     expect(await reach(locked)).toEqual(["silence", "silence"]);
+    // The API still shows the address of a pod whose sandbox is gone; whoever has it now is closed.
+    await api.patch(
+      resources.pods,
+      "default/free",
+      { status: { podIP: free.address } },
+      { type: "merge", subresource: "status" },
+    );
+    rmSync(join(folder, "n1-data", "results", "keelson-free-eth0"));
+    await eventually(() => reach(free), ["silence", "silence"]);
   });
 
   it("leads a port of the node to its pod", async () => {
@@ -164,6 +173,10 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     await services.get("n1")?.stop();
     expect(await far.place.ask(web.address, 80)).toBe(`web saw ${far.address}`);
     await n1.place.programs.run("nft", ["flush", "ruleset"]);
+    // As after a reboot. The runtime must find no configuration until the rules are back.
+    rmSync(join(folder, "n1-run"), { recursive: true });
+    const configuration = join(folder, "n1", "10-keelson.conflist");
+    expect(existsSync(configuration)).toBe(false);
     n1.place.ip("route del 10.99.2.0/24");
     n1.place.ip("route add 10.99.7.0/24 via 172.30.99.17 proto 107");
     n1.place.ip("route add 10.99.8.0/24 via 172.30.99.18");
@@ -171,6 +184,7 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     await eventually(() => services.get("n1")?.notReady?.(), []);
     expect(await web.place.ask(far.address, 80)).toBe(`far saw ${web.address}`);
     expect(await web.place.ask(internet, 80)).toBe(`outside saw ${n1.address}`);
+    expect(existsSync(configuration)).toBe(true);
     const routes = await n1.place.programs.run("ip", ["route"]);
     expect(routes.stdout).not.toContain("10.99.7.0/24");
     expect(routes.stdout).toContain("10.99.8.0/24");
@@ -225,6 +239,7 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
         cniConfDir: join(folder, name),
         cniBinDir: cniFolder,
         cniDataDir: join(folder, `${name}-data`, "networks"),
+        runDir: join(folder, `${name}-run`),
         mode: "auto",
         cleanup: false,
       },

@@ -2,6 +2,7 @@
 import { ipFamily, isCidr } from "@keelson/api";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
+import { defaultRunDir } from "./cni-file.ts";
 
 const spec = {
   ...clientFlags,
@@ -22,11 +23,20 @@ const spec = {
     default: "/etc/cni/net.d",
     help: "directory from which the container runtime reads its CNI configuration",
   },
-  "cni-bin-dir": { kind: "string", default: "/usr/lib/cni", help: "directory of the CNI plug-ins" },
+  "cni-bin-dir": {
+    kind: "string",
+    default: "/usr/lib/cni",
+    help: "no effect; the container runtime finds the CNI plug-ins",
+  },
   "cni-data-dir": {
     kind: "string",
     default: "/var/lib/cni/networks",
     help: "directory in which pod IP allocations are stored",
+  },
+  "run-dir": {
+    kind: "string",
+    default: defaultRunDir,
+    help: "directory of the CNI configuration to which --cni-conf-dir links; a reboot must empty it",
   },
   mode: {
     kind: "string",
@@ -51,6 +61,7 @@ export type PodNetworkConfig = {
   readonly cniConfDir: string;
   readonly cniBinDir: string;
   readonly cniDataDir: string;
+  readonly runDir?: string;
   readonly mode: "auto" | "routes" | "vxlan";
   readonly cleanup: boolean;
 };
@@ -76,10 +87,16 @@ export function parsePodNetworkConfig(
   const podCidr = values["pod-cidr"];
   if (podCidr !== undefined) checkCidr("pod-cidr", podCidr, problems);
   for (const cidr of values["cluster-cidr"]) checkCidr("cluster-cidr", cidr, problems);
+  if (!values["run-dir"].startsWith("/")) problems.push("--run-dir must be an absolute path");
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
-    warnings: flags.warnings,
+    warnings: [
+      ...flags.warnings,
+      ...(values["cni-bin-dir"] === spec["cni-bin-dir"].default
+        ? []
+        : ["--cni-bin-dir has no effect; set the directory in the container runtime's configuration"]),
+    ],
     config: {
       kubeconfigFile,
       nodeName: values["node-name"]?.toLowerCase(),
@@ -89,6 +106,7 @@ export function parsePodNetworkConfig(
       cniConfDir: values["cni-conf-dir"],
       cniBinDir: values["cni-bin-dir"],
       cniDataDir: values["cni-data-dir"],
+      runDir: values["run-dir"],
       mode: values.mode as PodNetworkConfig["mode"],
       cleanup: values.cleanup,
     },

@@ -15,7 +15,7 @@ await runMain({
   create: async (world, config) => {
     const programs = createNodePrograms();
     if (config.cleanup) {
-      await cleanUp({ ...world, programs }, config.cniConfDir);
+      await cleanUp({ ...world, programs }, config.cniConfDir, config.runDir);
       process.exit(0);
     }
     const client = createApiClient({

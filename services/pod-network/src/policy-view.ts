@@ -39,6 +39,8 @@ export class PolicyView {
   #subjects: Subjects | undefined;
   /** Cached, because pod changes do not affect it. */
   #rules: readonly PolicyRules[] | undefined;
+  /** By local address: the UID of the pod whose sandbox had it last. */
+  readonly #lastOwners = new Map<string, string>();
 
   constructor(informers: Informers, onChange: () => void) {
     this.#informers = informers;
@@ -59,16 +61,27 @@ export class PolicyView {
     if (![pods, namespaces, services, slices].every(({ synced }) => synced)) return undefined;
     this.#rules ??= this.#policies.list().flatMap((policy) => rulesOfPolicy(policy, namespaces.list()));
     const addOns = addOnsOf(services.list(), slices.list());
-    const byAddress = latestAtEachAddress(pods.list());
+    const current = withOwnAddress(sandboxes);
+    for (const { address } of sandboxes) this.#lastOwners.delete(address);
+    for (const { address, uid } of current) this.#lastOwners.set(address, uid);
+    const byAddress = latestAtEachAddress(pods.list().filter((pod) => !this.#isKnownBySandbox(pod)));
     const guarded = new Set(this.#policies.list().map(({ metadata }) => metadata.namespace));
     const unselected: string[] = [];
-    for (const sandbox of withOwnAddress(sandboxes)) {
+    for (const sandbox of current) {
       const pod = podOfSandbox(sandbox, pods.get(objectKey(sandbox.namespace, sandbox.name)));
       if (pod !== undefined) byAddress.set(sandbox.address, { ...pod, nodeName });
       else byAddress.delete(sandbox.address);
       if (pod === undefined && !guarded.has(sandbox.namespace)) unselected.push(sandbox.address);
     }
     return { policies: this.#rules, pods: [...byAddress.values(), ...addOns], unselected };
+  }
+
+  /**
+   * The API shows a pod's address for a while after its sandbox is gone. The next pod at that address must not inherit
+   * its permissions, so once a sandbox has been seen, only the sandbox counts.
+   */
+  #isKnownBySandbox({ metadata, status }: Pod): boolean {
+    return metadata?.uid !== undefined && this.#lastOwners.get(status?.podIP ?? "") === metadata.uid;
   }
 
   #follow(): Subjects {

@@ -7,7 +7,8 @@ import { podTable } from "@keelson/netrules";
 import type { Clock, Disk, Entropy, OwnedScope, Programs, Telemetry } from "@keelson/ports";
 import { createInformers, type ApiClient, type Informer, type Informers } from "@keelson/control";
 import type { Service } from "@keelson/process";
-import { cniConfig, cniFileName } from "./cni-config.ts";
+import { cniConfig } from "./cni-config.ts";
+import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
 import { sandboxPollMs } from "./limits.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
@@ -16,7 +17,6 @@ import { run } from "./machine/run.ts";
 import { Sandboxes } from "./machine/sandboxes.ts";
 import { removeTornFiles } from "./machine/torn-files.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
-import { replaceFile } from "./machine/whole-file.ts";
 import { differs, usedFieldsOfNode, firstAddress, nodeAddress, otherNodes, podCidrOf, type OtherNode } from "./node.ts";
 import { reportNetwork } from "./node-condition.ts";
 import { PacketFilter } from "./packet-filter.ts";
@@ -50,6 +50,7 @@ class PodNetwork implements Service {
   readonly #policies: PolicyView;
   readonly #sandboxes: Sandboxes;
   readonly #filter: PacketFilter;
+  readonly #cniFile: CniFile;
   readonly #routes: Reconciler;
   readonly #rules: Reconciler;
   readonly #cni: Reconciler;
@@ -62,6 +63,7 @@ class PodNetwork implements Service {
     this.#nodeName = config.nodeName ?? world.hostname.toLowerCase();
     this.#informers = createInformers({ client, clock, prng: createPrng(toHex(entropy.bytes(8))), logger });
     this.#filter = new PacketFilter(programs, clock);
+    this.#cniFile = new CniFile(world, config.cniConfDir, config.runDir);
     this.#sandboxes = new Sandboxes(world.disk, config.cniDataDir);
     const common = { clock, logger };
     this.#routes = new Reconciler({ ...common, what: "routes to other nodes", step: () => this.#keepRoutes() });
@@ -172,12 +174,11 @@ class PodNetwork implements Service {
   }
 
   async #enablePods(): Promise<void> {
-    const { client, clock, disk, telemetry } = this.#world;
-    const { cniConfDir, cniDataDir } = this.#config;
+    const { client, clock, telemetry } = this.#world;
     const [podCidr, uplink] = [this.#podCidr(), await this.#uplink()];
     const isAnyOffLink = otherNodes(this.#nodes.list(), this.#nodeName).some((other) => this.#isOffLink(uplink, other));
     const mtu = isAnyOffLink ? uplink.mtu - overlayBytes : uplink.mtu;
-    if (await replaceFile(disk, `${cniConfDir}/${cniFileName}`, cniConfig({ podCidr, mtu, dataDir: cniDataDir })))
+    if (await this.#cniFile.write(cniConfig({ podCidr, mtu, dataDir: this.#config.cniDataDir })))
       telemetry.logger.log("info", "CNI configuration written", { podCidr, uplink: uplink.name });
     const node = this.#nodes.get(this.#nodeName);
     if (node !== undefined) await reportNetwork(client, clock, node);

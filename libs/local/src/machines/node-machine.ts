@@ -45,9 +45,10 @@ name=$1 data=$2 run=$3
 shift 3
 hostname "$name"
 mount --make-rshared /
-mkdir -p /run/containerd /run/netns
+mkdir -p /run/containerd /run/netns /run/keelson-pod-network
 mount --bind "$run/containerd" /run/containerd
 mount -t tmpfs -o mode=755 keelson /run/netns
+mount -t tmpfs -o mode=700 keelson /run/keelson-pod-network
 mount --bind "$data/resolv.conf" /etc/resolv.conf
 for folder in "$@"; do
   mkdir -p "$folder" "$data$folder"
