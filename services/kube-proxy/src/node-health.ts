@@ -62,9 +62,10 @@ export class ServiceHealth {
   }
 }
 
-/** Pods, not ports of pods. */
+/** Ready pods, not ports of pods. Terminating ones do not count, so that the load balancer moves away in time. */
 function endpointsHere(forwards: readonly Forward[]): number {
-  return new Set(forwards.flatMap(({ here }) => here.map(({ address }) => address))).size;
+  const ready = forwards.filter(({ isDrainingHere }) => isDrainingHere !== true);
+  return new Set(ready.flatMap(({ here }) => here.map(({ address }) => address))).size;
 }
 
 function json(status: number, body: unknown, headers: Answer["headers"] = {}): Answer {

@@ -9,6 +9,7 @@ import {
   type ControllerSpec,
   type Endpoint,
   type EndpointSlice,
+  type EventNote,
   type ObjectView,
   type Plan,
   type PlanContext,
@@ -74,6 +75,7 @@ export function planEndpointSlices(view: ObjectView, key: string, context: PlanC
   if (actions.length === 0) return idlePlan();
   return {
     steps: [actions],
+    events: unsupportedTopologyMode(service),
     why: `${backends.filter(({ ready }) => ready).length} of ${backends.length} endpoints ready`,
   };
 }
@@ -101,7 +103,7 @@ function planFamily(view: ObjectView, request: Request): readonly Action[] {
     const id = stableJson(ports);
     const group = groups.get(id) ?? { ports, endpoints: [] };
     groups.set(id, group);
-    group.endpoints.push(endpointOf(view, backend, address));
+    group.endpoints.push(withHints(endpointOf(view, backend, address), service));
   }
   // A Service without pods gets one placeholder slice, so that consumers can tell that it is empty.
   if (groups.size === 0) groups.set("", { ports: [], endpoints: [] });
@@ -164,6 +166,33 @@ function endpointOf(view: ObjectView, backend: Backend, address: string): Endpoi
     targetRef: targetRef(pod),
     ...(zone === undefined ? {} : { zone }),
   };
+}
+
+/** `trafficDistribution` takes effect through these hints, which the proxies follow. */
+function withHints(endpoint: Endpoint, { spec }: Service): Endpoint {
+  const { nodeName, zone } = endpoint;
+  const distribution = spec?.trafficDistribution ?? "";
+  if (!["PreferClose", "PreferSameZone", "PreferSameNode"].includes(distribution)) return endpoint;
+  const hints = {
+    ...(zone !== undefined && { forZones: [{ name: zone }] }),
+    ...(nodeName !== undefined && distribution === "PreferSameNode" && { forNodes: [{ name: nodeName }] }),
+  };
+  return Object.keys(hints).length === 0 ? endpoint : { ...endpoint, hints };
+}
+
+/** The annotation that preceded `trafficDistribution` needs hints in proportion to each zone's CPUs. */
+function unsupportedTopologyMode({ metadata }: Service): readonly EventNote[] {
+  const { namespace, name = "", uid, annotations } = metadata;
+  const subject = { apiVersion: "v1", kind: "Service", namespace, name, uid };
+  return ["topology-mode", "topology-aware-hints"]
+    .map((key) => `service.kubernetes.io/${key}`)
+    .filter((key) => annotations?.[key]?.toLowerCase() === "auto")
+    .map((key) => ({
+      subject,
+      type: "Warning",
+      reason: "TopologyAwareHintsDisabled",
+      message: `annotation ${key} is not supported; use spec.trafficDistribution`,
+    }));
 }
 
 function samePorts(a: readonly EndpointPort[] | undefined, b: readonly EndpointPort[]): boolean {

@@ -62,3 +62,9 @@ test("they follow the addresses, and go with a selector or the label that forbid
   ])
     expect(plan(...others, ...slices)).toMatchObject([{ verb: "delete" }]);
 });
+
+test("Endpoints are deleted with their Service, but may be created before it", () => {
+  const own = endpoints(["10.0.0.1"]);
+  expect(plan(own)).toEqual([]);
+  expect(plan(own, ...made(service(), own))).toMatchObject([{ verb: "delete", key: "d/db", uid: "1" }]);
+});

@@ -15,7 +15,7 @@ import {
   type Plan,
   type PlanContext,
 } from "@keelson/api";
-import { endpointsPerSlice } from "../limits.ts";
+import { endpointsMax } from "../limits.ts";
 import { generatedName, sameJson } from "../shared/names.ts";
 import { controllerReference } from "../shared/owners.ts";
 
@@ -59,6 +59,14 @@ export function planMirrors(view: ObjectView, key: string, context: PlanContext)
     endpoints.metadata.annotations?.[leaderAnnotation] === undefined;
   const wanted = isWanted ? slicesOf(endpoints) : [];
   const present = view.by(resources.endpointslices, "mirrored", key);
+  const uid = endpoints?.metadata.uid;
+  // Endpoints go with their Service. Their slices show that they had one, and were not just created ahead of it.
+  if (
+    service === undefined &&
+    uid !== undefined &&
+    present.some(({ metadata }) => metadata.ownerReferences?.[0]?.uid === uid)
+  )
+    return { steps: [[{ verb: "delete", type: resources.endpoints, key, uid }]], why: "its Service is gone" };
   const left = [...present];
   const actions: Action[] = [];
   for (const slice of wanted) {
@@ -93,7 +101,7 @@ function slicesOf({ metadata, subsets }: Endpoints): readonly EndpointSlice[] {
     return ["IPv4", "IPv6"].flatMap((addressType): readonly EndpointSlice[] => {
       const endpoints = all.filter((endpoint) => endpoint.addresses[0]?.includes(":") === (addressType === "IPv6"));
       if (endpoints.length === 0) return [];
-      return [{ metadata: { labels }, addressType, endpoints: endpoints.slice(0, endpointsPerSlice), ports }];
+      return [{ metadata: { labels }, addressType, endpoints: endpoints.slice(0, endpointsMax), ports }];
     });
   });
 }

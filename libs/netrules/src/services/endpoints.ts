@@ -12,7 +12,8 @@ export type Endpoint = { readonly address: string; readonly port: number };
 type Candidate = Endpoint & {
   readonly isReady: boolean;
   readonly isHere: boolean;
-  readonly zones: readonly string[] | undefined;
+  readonly zones: readonly string[];
+  readonly nodes: readonly string[];
 };
 
 type Wanted = {
@@ -26,11 +27,13 @@ type Wanted = {
 export function chooseEndpoints(
   slices: readonly EndpointSlice[],
   wanted: Wanted,
-): { readonly everywhere: readonly Endpoint[]; readonly here: readonly Endpoint[] } {
+): { readonly everywhere: readonly Endpoint[]; readonly here: readonly Endpoint[]; readonly isDrainingHere?: true } {
   const candidates = [...candidatesOf(slices, wanted).values()].sort(byAddress);
+  const here = usable(candidates.filter(({ isHere }) => isHere));
   return {
     everywhere: usable(near(candidates, wanted.node)).map(plain),
-    here: usable(candidates.filter(({ isHere }) => isHere)).map(plain),
+    here: here.map(plain),
+    ...(here[0]?.isReady === false && { isDrainingHere: true }),
   };
 }
 
@@ -43,13 +46,14 @@ function candidatesOf(slices: readonly EndpointSlice[], wanted: Wanted): Readonl
       for (const { addresses, conditions, hints, nodeName } of slice.endpoints ?? []) {
         const address = readAddress(addresses[0] ?? "");
         const isReady = conditions?.ready !== false;
-        if (!isReady && !(conditions?.serving === true && conditions.terminating === true)) continue;
+        if (!isReady && !(conditions?.serving !== false && conditions?.terminating === true)) continue;
         if (address?.family !== wanted.family || !isUsable(address.text)) continue;
         // An endpoint that moves between slices is in both for a moment.
         const id = `${address.text} ${port}`;
         if (found.get(id)?.isReady === true) continue;
-        const zones = hints?.forZones?.map((zone) => zone.name);
-        found.set(id, { address: address.text, port, isReady, isHere: nodeName === wanted.node.name, zones });
+        const zones = hints?.forZones?.map((zone) => zone.name) ?? [];
+        const nodes = hints?.forNodes?.map((node) => node.name) ?? [];
+        found.set(id, { address: address.text, port, isReady, isHere: nodeName === wanted.node.name, zones, nodes });
       }
     }
   }
@@ -63,15 +67,20 @@ function isUsable(address: string): boolean {
 }
 
 /**
- * Topology-aware routing: the endpoints hinted for this node's zone, if every endpoint has hints and at least one
- * matches.
+ * Topology-aware routing: the endpoints hinted for this node or, failing that, for its zone. A kind of hint counts only
+ * if every ready endpoint has it and at least one matches.
  */
-function near(candidates: readonly Candidate[], { zone }: ThisNode): readonly Candidate[] {
-  if (zone === undefined) return candidates;
+function near(candidates: readonly Candidate[], { name, zone }: ThisNode): readonly Candidate[] {
   const ready = candidates.filter(({ isReady }) => isReady);
-  if (ready.some(({ zones }) => zones === undefined || zones.length === 0)) return candidates;
-  const ours = ready.filter(({ zones }) => zones?.includes(zone) === true);
-  return ours.length === 0 ? candidates : ours;
+  for (const [kind, own] of [
+    ["nodes", name],
+    ["zones", zone],
+  ] as const) {
+    if (own === undefined || ready.some((candidate) => candidate[kind].length === 0)) continue;
+    const ours = ready.filter((candidate) => candidate[kind].includes(own));
+    if (ours.length > 0) return ours;
+  }
+  return candidates;
 }
 
 function usable(candidates: readonly Candidate[]): readonly Candidate[] {

@@ -47,6 +47,15 @@ describe("forwards of a service", () => {
     expect(chosen([unready])).toEqual([]);
   });
 
+  it("prefer hints for the node to those for its zone, and fall back when none matches", () => {
+    const on = (name: string, zone: string): EndpointSpec => ({
+      hints: { forNodes: [{ name }], forZones: [{ name: zone }] },
+    });
+    expect(chosen([on("node-1", "a"), on("node-2", "a"), on("node-3", "b")])).toEqual(["1"]);
+    expect(chosen([{ ...on("node-1", "a"), ...unready }, on("node-2", "a"), on("node-3", "b")])).toEqual(["2"]);
+    expect(chosen([on("node-1", "a"), {}])).toEqual(["1", "2"]);
+  });
+
   it("follow hints for the node's zone only when every endpoint has them", () => {
     const forZone = (name: string): EndpointSpec => ({ hints: { forZones: [{ name }] } });
     expect(chosen([forZone("a"), forZone("b")])).toEqual(["1"]);

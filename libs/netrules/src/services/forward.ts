@@ -25,6 +25,8 @@ export type Forward = {
   readonly everywhere: readonly Endpoint[];
   /** Endpoints on this node. */
   readonly here: readonly Endpoint[];
+  /** Set if those are all terminating. */
+  readonly isDrainingHere?: true;
   /** `internalTrafficPolicy: Local`: traffic to `clusterIp` stays on this node. */
   readonly isInternalLocal: boolean;
   /** `externalTrafficPolicy: Local`: external traffic stays on this node and keeps its source address. */

@@ -35,16 +35,22 @@ const listing = [
   line("10.96.0.10 53", "10.96.0.10 53"),
   line("172.30.0.11 30053", "10.0.0.2 5353"),
   line("172.30.0.11 30053", "172.30.0.11 30053"),
+  line("198.51.100.1 30053", "198.51.100.1 30053").replace("[UNREPLIED] ", ""),
   line("8.8.8.8 53", "8.8.8.8 53"),
   "",
 ].join("\n");
 
 test("flows to endpoints that the service does not have are stale", () => {
   const stale = staleFlows(listing, [dns], []).map(({ address, port, endpoint }) => `${address}:${port} ${endpoint}`);
-  expect(stale).toEqual(["10.96.0.10:53 10.0.0.2", "10.96.0.10:53 10.96.0.10", "172.30.0.11:30053 10.0.0.2"]);
+  expect(stale).toEqual([
+    "10.96.0.10:53 10.0.0.2",
+    "10.96.0.10:53 10.96.0.10",
+    "172.30.0.11:30053 10.0.0.2",
+    "172.30.0.11:30053 172.30.0.11",
+  ]);
 });
 
 test("all flows to a service that is gone are stale", () => {
-  expect(staleFlows(listing, [], [dns])).toHaveLength(4);
+  expect(staleFlows(listing, [], [dns])).toHaveLength(5);
   expect(staleFlows(listing, [], [])).toEqual([]);
 });

@@ -31,9 +31,9 @@ export function staleFlows(listing: string, forwards: Iterable<Forward>, gone: I
     const address = readAddress(to);
     const endpoint = readAddress(from);
     if (address === undefined || endpoint === undefined) continue;
-    // An entry without DNAT is not traffic to a node port.
-    const isSent = address.text !== endpoint.text;
-    const allowed = targets.get(`${address.text} ${port}`) ?? (isSent ? targets.get(`node ${port}`) : undefined);
+    // Without DNAT, an entry is other traffic to that port number, or an unanswered flow that began before the Service.
+    const mayBeNodePort = address.text !== endpoint.text || line.includes("[UNREPLIED]");
+    const allowed = targets.get(`${address.text} ${port}`) ?? (mayBeNodePort ? targets.get(`node ${port}`) : undefined);
     if (allowed === undefined || allowed.has(`${endpoint.text} ${fromPort}`)) continue;
     stale.set([to, port, from, fromPort].join(" "), {
       family: address.family,

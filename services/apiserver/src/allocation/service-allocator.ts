@@ -96,6 +96,10 @@ export class ServiceAllocator {
       const ports: JsonObject[] = [];
       for (const [index, port] of items(spec, "ports").entries()) {
         const wanted = numberAt(port, "nodePort") ?? 0;
+        if (wanted === 0 && spec["allocateLoadBalancerNodePorts"] === false) {
+          ports.push(port);
+          continue;
+        }
         const nodePort =
           wanted === 0
             ? await this.#anyPort(reserve)
@@ -249,7 +253,7 @@ function carryOver(object: KubeObject, old: KubeObject): KubeObject {
   const type = textAt(spec, "type");
   if (wantsHealthCheck(spec) && (numberAt(spec, "healthCheckNodePort") ?? 0) === 0)
     spec["healthCheckNodePort"] = numberAt(before, "healthCheckNodePort") ?? 0;
-  if (type === "NodePort" || type === "LoadBalancer") {
+  if (type === "NodePort" || (type === "LoadBalancer" && spec["allocateLoadBalancerNodePorts"] !== false)) {
     const known = items(before, "ports");
     spec["ports"] = items(spec, "ports").map((port) => {
       const same = known.find(

@@ -20,6 +20,9 @@ export function fixedChains(
   const atNodePort = (verdicts: string): readonly string[] =>
     nodePortCidrs?.length === 0 ? [] : [`${toThisNode} meta l4proto . th dport vmap @${verdicts}`];
   const refusal: readonly string[] = ["ct state new jump find-refusal"];
+  const sourceRanges = [
+    `ct state new ${found} @guarded ${foundFrom} != @allowed drop comment "loadBalancerSourceRanges"`,
+  ];
   return {
     refuse: { rules: ["meta l4proto tcp reject with tcp reset", "reject"] },
     "find-service": {
@@ -32,10 +35,8 @@ export function fixedChains(
         `${ip} daddr @cluster-ips goto refuse comment "a port that the service does not have"`,
       ],
     },
-    "filter-prerouting": {
-      hook: "filter hook prerouting priority -110",
-      rules: [`ct state new ${found} @guarded ${foundFrom} != @allowed drop comment "loadBalancerSourceRanges"`],
-    },
+    "filter-prerouting": { hook: "filter hook prerouting priority -110", rules: sourceRanges },
+    "filter-output-before-nat": { hook: "filter hook output priority -110", rules: sourceRanges },
     "nat-prerouting": { hook: "nat hook prerouting priority -100", rules: ["jump find-service"] },
     "nat-output": { hook: "nat hook output priority -100", rules: ["jump find-service"] },
     "nat-postrouting": {
