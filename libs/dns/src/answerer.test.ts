@@ -40,7 +40,6 @@ function cluster(): { readonly zone: ClusterZone; readonly answerer: Answerer } 
   const web = { clusterIP: "10.96.0.7", clusterIPs: ["10.96.0.7", "fd00::7"], ports: [{ name: "http", port: 80 }] };
   zone.setService(...service("web", web));
   zone.setService(...service("db", { clusterIP: "None", ports: [{ name: "http", port: 80 }] }));
-  zone.setService(...service("early", { clusterIP: "None", publishNotReadyAddresses: true }));
   zone.setService(...service("empty", { clusterIP: "None" }));
   zone.setService(...service("out", { type: "ExternalName", externalName: "example.com" }));
   zone.setService(...service("in", { type: "ExternalName", externalName: "web.default.svc.cluster.local" }));
@@ -52,7 +51,6 @@ function cluster(): { readonly zone: ClusterZone; readonly answerer: Answerer } 
       { address: "10.244.4.2", hostname: "db-3", ready: false },
     ]),
   );
-  zone.setSlice(...slice("early", [{ address: "10.244.5.2", hostname: "e-0", ready: false }]));
   return { zone, answerer: new Answerer({ zone, isRecursive: false }) };
 }
 
@@ -106,7 +104,6 @@ const table: readonly (readonly [name: string, type: RecordType, code: string, a
     ],
   ],
   ["2.1.244.10.in-addr.arpa", "PTR", "NOERROR", [`PTR db-0.db.default.${inCluster}`]],
-  [`early.default.${inCluster}`, "A", "NOERROR", ["A 10.244.5.2"]],
   [`empty.default.${inCluster}`, "A", "NXDOMAIN", []],
   [`out.default.${inCluster}`, "CNAME", "NOERROR", ["CNAME example.com"]],
   [`out.default.${inCluster}`, "A", "NOERROR", ["CNAME example.com"]],

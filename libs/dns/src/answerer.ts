@@ -32,6 +32,9 @@ export type AnswererOptions = {
   readonly isRecursive: boolean;
 };
 
+/** IXFR and AXFR. */
+const zoneTransfers: ReadonlySet<number> = new Set([251, 252]);
+
 export class Answerer {
   readonly #zone: ClusterZone;
   readonly #isRecursive: boolean;
@@ -50,7 +53,8 @@ export class Answerer {
     let ready = this.#ready.get(query.hash);
     if (ready === undefined || !this.#isAnswerTo(ready, bytes, query)) {
       if (query.edns !== undefined && query.edns.version > 0) return refuse(bytes, responseCode.badVersion, query);
-      if (query.class !== internetClass) return refuse(bytes, responseCode.refused, query);
+      if (query.class !== internetClass || zoneTransfers.has(query.type))
+        return refuse(bytes, responseCode.refused, query);
       const made = this.#make(new ByteReader(bytes, headerBytes).name(), query);
       if (!("orders" in made)) return made;
       ready = made;

@@ -50,7 +50,8 @@ export function readUpstreamResponse(bytes: Uint8Array, query: Uint8Array): Upst
   // Our EDNS record replaces the upstream's, which all known servers send last.
   const isLast = ednsStart === ends.at(-2);
   const end = ednsStart === undefined ? (ends.at(-1) as number) : isLast ? ednsStart : authoritiesEnd;
-  const kept = bytes.slice(0, end);
+  // A real copy: `slice` of a Node Buffer shares its memory.
+  const kept = Uint8Array.from(bytes.subarray(0, end));
   const additionals = ednsStart === undefined ? word(bytes, 10) : isLast ? word(bytes, 10) - 1 : 0;
   kept[10] = additionals >> 8;
   kept[11] = additionals & 0xff;

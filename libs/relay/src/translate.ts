@@ -11,11 +11,19 @@ export type Translation = {
   readonly clock: Clock;
 };
 
+/** As upstream's stream creation timeout. Until the server has opened its streams, nobody notices that the client has left. */
+const openTimeoutMs = 30_000;
+
 /** Resolves once both connections are closed. */
 export async function translate(translation: Translation): Promise<void> {
-  const { client, server, clock } = translation;
+  const { client, server, translator, clock } = translation;
   const ready = Promise.withResolvers<void>();
   send(translation, ready.resolve);
+  const opening = clock.after(openTimeoutMs, () => {
+    translator.stop("the container runtime did not open the streams in time");
+    send(translation, ready.resolve);
+  });
+  void ready.promise.then(() => opening.cancel());
   const linger = new Linger(client, server);
   const fromServer = readServer(translation, linger, ready.resolve);
   const fromClient = ready.promise.then(() => readClient(translation));

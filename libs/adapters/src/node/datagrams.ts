@@ -23,12 +23,18 @@ export function createNodeDatagrams(): Datagrams {
       await bind(socket, { host, port, address });
       socket.on("message", onDatagram);
       const bound = socket.address();
+      let isOpen = true;
       return {
         address: bound.family === "IPv6" ? `[${bound.address}]:${bound.port}` : `${bound.address}:${bound.port}`,
         send: (bytes, to) => {
-          if (socket.getSendQueueSize() <= unsentBytesMax) socket.send(bytes, to.port, to.address);
+          // Node throws for port 0, which a sender that wants no reply may use (RFC 768), and for a closed socket.
+          if (!isOpen || to.port === 0 || socket.getSendQueueSize() > unsentBytesMax) return;
+          socket.send(bytes, to.port, to.address);
         },
-        close: () => new Promise((resolve) => void socket.close(() => resolve())),
+        close: () => {
+          isOpen = false;
+          return new Promise((resolve) => void socket.close(() => resolve()));
+        },
       };
     },
   };

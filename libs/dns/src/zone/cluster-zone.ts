@@ -89,7 +89,9 @@ export class ClusterZone {
 
   #nameEndpoints(entry: ServiceEntry, key: ObjectKey): void {
     const slice = entry.slices.get(key);
-    const endpoints = slice === undefined || entry.service?.kind !== "headless" ? [] : publishedEndpoints(entry, slice);
+    const published = slice === undefined ? [] : publishedEndpoints(entry, slice);
+    // Otherwise each further Service in front of a StatefulSet's pod would add a reverse name beside its own.
+    const endpoints = published.filter(({ isNamed }) => isNamed || entry.service?.kind === "headless");
     const names = endpoints.map(({ address, hostname }) => ({ address, name: `${hostname}.${entry.name}` }));
     this.#reverse.set(`endpoints ${key}`, names);
   }

@@ -10,11 +10,16 @@ export type Port = { readonly name: string; readonly protocol: string; readonly 
 
 export type ServiceView =
   | { readonly kind: "cluster"; readonly addresses: readonly Uint8Array[]; readonly ports: readonly Port[] }
-  | { readonly kind: "headless"; readonly isUnreadyPublished: boolean }
+  | { readonly kind: "headless" }
   /** Undefined: the name cannot be written in DNS. */
   | { readonly kind: "external"; readonly target: string | undefined };
 
-export type EndpointView = { readonly address: Uint8Array; readonly hostname: string; readonly isReady: boolean };
+export type EndpointView = {
+  readonly address: Uint8Array;
+  readonly hostname: string /** False if `hostname` is made of the address. */;
+  readonly isNamed: boolean;
+  readonly isReady: boolean;
+};
 export type SliceView = { readonly endpoints: readonly EndpointView[]; readonly ports: readonly Port[] };
 
 export type ServiceEntry = {
@@ -29,7 +34,7 @@ export const ttlSeconds = 5;
 export function viewOfService({ spec = {} }: Service): ServiceView {
   if (spec.type === "ExternalName") return { kind: "external", target: dnsName(spec.externalName ?? "") };
   const addresses = spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP]);
-  if (addresses[0] === "None") return { kind: "headless", isUnreadyPublished: spec.publishNotReadyAddresses === true };
+  if (addresses[0] === "None") return { kind: "headless" };
   return {
     kind: "cluster",
     addresses: addresses.flatMap((text) => addressBytes(text) ?? []),
@@ -54,7 +59,12 @@ export function viewOfSlice(slice: EndpointSlice): SliceView {
         const address = addressBytes(text);
         if (address === undefined) return [];
         const isReady = conditions?.ready !== false;
-        return { address, isReady, hostname: hostname ?? addressText(address).replaceAll(/[.:]/g, "-") };
+        return {
+          address,
+          isReady,
+          isNamed: hostname !== undefined,
+          hostname: hostname ?? addressText(address).replaceAll(/[.:]/g, "-"),
+        };
       }),
     ),
     ports: (slice.ports ?? []).flatMap(({ name = "", protocol = "TCP", port }) =>
@@ -66,8 +76,8 @@ export function viewOfSlice(slice: EndpointSlice): SliceView {
 export function publishedEndpoints(entry: ServiceEntry, slice: SliceView): readonly EndpointView[] {
   const { service } = entry;
   if (service === undefined || service.kind === "external") return [];
-  const isUnreadyPublished = service.kind === "headless" && service.isUnreadyPublished;
-  return isUnreadyPublished ? slice.endpoints : slice.endpoints.filter(({ isReady }) => isReady);
+  // With `publishNotReadyAddresses`, the EndpointSlice controller marks every endpoint as ready.
+  return slice.endpoints.filter(({ isReady }) => isReady);
 }
 
 /** `above`: the labels before the Service's name; empty for that name itself. */
@@ -98,13 +108,14 @@ export function findInService(entry: ServiceEntry, above: readonly string[], typ
   if (above.length > 1) return absent;
   // As in CoreDNS, the endpoints of a Service with a cluster IP have names too.
   const named = endpointTargetsOf(entry).filter(({ hostname }) => hostname === first);
-  return named.length === 0
-    ? absent
-    : addressRecords(
-        `${first}.${name}`,
-        type,
-        named.map(({ address }) => address),
-      );
+  if (named.length === 0) return absent;
+  if (type === recordType.SRV && named.some(({ ports }) => ports.length > 0))
+    return serviceRecords(name, named, () => true, first);
+  return addressRecords(
+    `${first}.${name}`,
+    type,
+    named.map(({ address }) => address),
+  );
 }
 
 function findExternal(name: string, target: string | undefined, type: number): LookupResult {
