@@ -1,10 +1,12 @@
 // Proves that `keelson init` and `keelson join` give three control planes and two workers with real containers, and that
 // an application answers by Service, DNS name and Ingress while each machine in turn loses power.
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { awaitAnswers, deployApplication, podsOf, trafficSince } from "../machines/application.ts";
 import { Lab } from "../machines/lab.ts";
-import { eventually } from "./local-cluster.ts";
+import { labId } from "../machines/real-machines.ts";
+import { eventually, runCommand } from "./local-cluster.ts";
 import { whyNoMachine } from "./offline-machine.ts";
 
 const names = ["cp-1", "cp-2", "cp-3", "worker-1", "worker-2"];
@@ -26,6 +28,26 @@ describe.skipIf(whyNoMachine() !== undefined)("five machines with real container
     await deployApplication(lab, "cp-1");
     expect((await podsOf(lab, "cp-1", "web")).map(({ node }) => node).toSorted()).toEqual(["worker-1", "worker-2"]);
   }, 240_000);
+
+  test("port 80 of each control plane shows the ingress the client's address", async () => {
+    const client = lab.address("cp-1").replace(/\d+$/, "1");
+    const annotation = `nginx.ingress.kubernetes.io/allowlist-source-range=${client}`;
+    await lab.kubectl("cp-1", "create", "ingress", "own", "--rule=own.example/*=web:80", `--annotation=${annotation}`);
+    const outside = [`--net=/run/netns/keelson-${labId(join(lab.folder, "machines"))}`, "--"];
+    for (const name of ["cp-1", "cp-2", "cp-3"]) {
+      const curl = [
+        "curl",
+        "-s",
+        "-m5",
+        "-HHost: own.example",
+        "-HConnection: close",
+        `http://${lab.address(name)}/?[1-20]`,
+      ];
+      const served = async (): Promise<number> =>
+        (await runCommand("nsenter", [...outside, ...curl])).out.match(/^web-/gm)?.length ?? 0;
+      await expect.poll(served, { timeout: 30_000 }).toBe(20);
+    }
+  });
 
   test.each(names)(
     "the application and the API answer while %s is without power",

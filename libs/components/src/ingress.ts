@@ -8,6 +8,8 @@ export type IngressOptions = {
   readonly address: string;
   readonly httpPort: number;
   readonly httpsPort: number;
+  /** The node on which it runs, if any. */
+  readonly nodeName?: string;
   /** Addresses whose ports 80 and 443 lead to it. */
   readonly externalIps: readonly string[];
 };
@@ -20,6 +22,7 @@ export function ingressSpec(instance: Instance, options: IngressOptions): Proces
     "http-port": httpPort,
     "https-port": options.httpsPort,
     "advertise-address": address,
+    "node-name": options.nodeName,
     "external-ips": options.externalIps,
   };
   const url = `http://${address}:${httpPort}`;

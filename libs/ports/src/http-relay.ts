@@ -5,7 +5,7 @@ import type { TlsMaterial } from "./rpc.ts";
 
 export interface RelayExchange {
   readonly method: string;
-  /** Path and query as sent. */
+  /** Path and query as sent, also if the client sent an absolute URL. */
   readonly target: string;
   /** For routing. The headers are forwarded as they were received. */
   readonly headers: HttpHeaders;
@@ -25,7 +25,7 @@ export type RelayTarget = {
   readonly target?: string | undefined;
   /** If the host is a name: which of its IP addresses may be used. By default none. */
   readonly mayResolveTo?: (address: string) => boolean;
-  /** Replace the client's headers of the same names. */
+  /** Replace the client's headers of the same names. An empty value removes the header. */
   readonly headers: HttpHeaders;
   /** Timeout for connecting to the backend. */
   readonly connectTimeoutMs: number;
@@ -43,7 +43,7 @@ export type Passed =
   /** Nothing was sent to the client yet. The backend may have acted on the request. */
   | {
       readonly kind: "failed";
-      readonly reason: "silent" | "disconnected" | "body-too-large" | "bad-request" | "bad-response";
+      readonly reason: "silent" | "client-silent" | "disconnected" | "body-too-large" | "bad-request" | "bad-response";
     }
   /** The response was aborted midway, which the client sees on its connection. */
   | { readonly kind: "cut"; readonly status: number };

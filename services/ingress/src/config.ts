@@ -13,6 +13,11 @@ const spec = {
     default: undefined,
     help: "IP address at which nodes reach this process; if set, it is published as an endpoint of Service ingress",
   },
+  "node-name": {
+    kind: "string",
+    default: undefined,
+    help: "name of this machine's Node; its ports 80 and 443 then lead to this process, which sees the client's address",
+  },
   "external-ips": {
     kind: "list",
     default: [],
@@ -22,7 +27,7 @@ const spec = {
   "default-tls-cert-file": {
     kind: "string",
     default: undefined,
-    help: "default certificate, for hosts without a TLS Secret",
+    help: "default certificate, for hosts without a TLS Secret; without it, a self-signed one is generated",
   },
   "default-tls-private-key-file": { kind: "string", default: undefined, help: "key of --default-tls-cert-file" },
   "body-bytes-max": {
@@ -39,6 +44,7 @@ export type IngressConfig = {
   readonly httpPort: number;
   readonly httpsPort: number;
   readonly advertiseAddress: string | undefined;
+  readonly nodeName?: string | undefined;
   readonly externalIps: readonly string[];
   readonly ingressClass: string;
   readonly defaultTls: { readonly certificateFile: string; readonly keyFile: string } | undefined;
@@ -83,6 +89,7 @@ export function parseIngressConfig(
       httpPort: values["http-port"],
       httpsPort: values["https-port"],
       advertiseAddress,
+      nodeName: values["node-name"]?.toLowerCase(),
       externalIps: values["external-ips"],
       ingressClass: values["ingress-class"],
       defaultTls: certificateFile === undefined || keyFile === undefined ? undefined : { certificateFile, keyFile },

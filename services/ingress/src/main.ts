@@ -4,6 +4,7 @@ import { createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapter
 import { createNodeHttpRelay } from "@keelson/adapters/relay";
 import { productVersion } from "@keelson/base";
 import { createApiClient, followKubeconfig } from "@keelson/control";
+import { createCa, issueCertificate, type KeyPair } from "@keelson/pki";
 import { ingressHelp, parseIngressConfig } from "./config.ts";
 import { createIngressService } from "./service.ts";
 
@@ -11,7 +12,7 @@ await runMain({
   name: "keelson-ingress",
   help: ingressHelp,
   parse: parseIngressConfig,
-  create: (world, config) => {
+  create: async (world, config) => {
     const { defaultTls } = config;
     return createIngressService(
       {
@@ -29,10 +30,16 @@ await runMain({
         instance: `${config.advertiseAddress}-${world.instanceName ?? config.httpPort}`,
         defaultCertificate:
           defaultTls === undefined
-            ? undefined
+            ? await selfSigned()
             : { certificate: world.readFile(defaultTls.certificateFile), key: world.readFile(defaultTls.keyFile) },
       },
       config,
     );
   },
 });
+
+/** With it, a host whose Secret does not exist yet can still be reached by a client that skips verification. */
+async function selfSigned(): Promise<KeyPair> {
+  const subject = { commonName: "Keelson ingress default certificate", dnsNames: ["ingress.local"] };
+  return issueCertificate(await createCa("Keelson ingress"), { ...subject, usage: ["server"] });
+}

@@ -41,6 +41,7 @@ async function outcome(ingresses: readonly Ingress[], target: string, remoteAddr
     endpoints: { inTurn: () => ["10.244.0.2:80"], avoid: () => undefined },
     find: (host, path) => table.find(host, path),
     isForwardingNode: (address) => address === node,
+    newRequestId: () => "1",
     bodyBytesMax: 0,
   }).serve(exchange, "http");
   return seen;
@@ -51,6 +52,8 @@ test.each([
   [{ "auth-type": "basic", "auth-secret": "users" }, "503", 2],
   [{ "configuration-snippet": "deny all;" }, "503", 1],
   [{ "enable-modsecurity": "false", "proxy-buffering": "on" }, "http /", 2],
+  [{ "proxy-body-size": "8M", "proxy-read-timeout": "3600" }, "http /", 0],
+  [{ "proxy-body-size": "lots", "proxy-read-timeout": "1h" }, "http /", 2],
   [{ canary: "true" }, "404", 1],
   [{ "force-ssl-redirect": "true", "ssl-redirect": "true" }, "308", 0],
   [{ "force-ssl-redirect": "yes" }, "503", 1],

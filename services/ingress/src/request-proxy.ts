@@ -11,9 +11,9 @@ import type {
   RelayExchange,
   RelayTarget,
 } from "@keelson/ports";
-import { answerTimeoutMs, attemptsMax, connectTimeoutMs, requestsMax } from "./limits.ts";
+import { attemptsMax, connectTimeoutMs, requestsMax } from "./limits.ts";
 import { type Endpoints, isExternalAddress } from "./routes/endpoints.ts";
-import { normalizePath, rewrite } from "./routes/paths.ts";
+import { isWellFormed, normalizePath, rewrite } from "./routes/paths.ts";
 import type { Route } from "./routes/route-table.ts";
 import { admits } from "./routes/source-ranges.ts";
 
@@ -24,6 +24,7 @@ export type RequestProxyWorld = {
   readonly find: (host: string, path: string) => Route | undefined;
   /** True for a node that forwards ports 80 and 443 here, and may replace the client's address with its own. */
   readonly isForwardingNode: (address: string) => boolean;
+  readonly newRequestId: () => string;
   readonly bodyBytesMax: number;
 };
 
@@ -68,6 +69,9 @@ export class RequestProxy {
     const host = exchange.headers["host"] ?? "";
     const [, rawPath, query] = /^(\/[^?#]*)(?:\?(.*))?$/s.exec(exchange.target) ?? [];
     if (rawPath === undefined) return refuse(exchange, 400, "the request target must be a path");
+    if (!isWellFormed(rawPath)) return refuse(exchange, 400, "the request path is malformed");
+    if (/[\s/\\@]|\.\./.test(host)) return refuse(exchange, 400, "the Host header is malformed");
+    if (exchange.method === "TRACE") return refuse(exchange, 405, "TRACE is not allowed");
     const path = normalizePath(rawPath);
     const route = this.#world.find(host, path);
     if (route === undefined) return refuse(exchange, 404, "404 page not found");
@@ -78,11 +82,14 @@ export class RequestProxy {
       return refuse(exchange, 308, "use HTTPS", { location });
     }
     const length = Number(exchange.headers["content-length"] ?? 0);
-    if (length > this.#world.bodyBytesMax) return refuse(exchange, 413, "the request body is too large");
+    const bodyBytesMax = Math.min(this.#world.bodyBytesMax, route.annotations.bodyBytesMax);
+    if (length > bodyBytesMax) return refuse(exchange, 413, "the request body is too large");
     const { rewriteTarget = route.path, protocol } = route.annotations;
     const isRewritten = route.pattern !== undefined && rewriteTarget !== route.path;
     const target = isRewritten ? rewrite(route.pattern, rewriteTarget, { path, query }) : undefined;
-    return this.#offer(exchange, route, { protocol, target, headers: forwarded(exchange, host, scheme) });
+    const requestId = exchange.headers["x-request-id"] ?? this.#world.newRequestId();
+    const headers = { ...forwarded(exchange, host, scheme), "x-request-id": requestId };
+    return this.#offer(exchange, route, { protocol, target, headers, bodyBytesMax });
   }
 
   /** The status with which the request was rejected, if it was. */
@@ -98,13 +105,13 @@ export class RequestProxy {
 
   async #offer(
     exchange: RelayExchange,
-    { backend }: Route,
-    sent: Pick<RelayTarget, "protocol" | "target" | "headers">,
+    { backend, annotations: { answerTimeoutMs } }: Route,
+    sent: Pick<RelayTarget, "protocol" | "target" | "headers" | "bodyBytesMax">,
   ): Promise<number> {
-    const { bodyBytesMax, endpoints } = this.#world;
+    const { endpoints } = this.#world;
     const addresses = backend === undefined ? [] : endpoints.inTurn(backend);
     if (addresses.length === 0) return refuse(exchange, 503, "the service has no ready endpoints");
-    const to = { ...sent, connectTimeoutMs, answerTimeoutMs, bodyBytesMax, mayResolveTo: isExternalAddress };
+    const to = { ...sent, connectTimeoutMs, answerTimeoutMs, mayResolveTo: isExternalAddress };
     for (const address of addresses.slice(0, attemptsMax)) {
       const passed = await exchange.pass({ ...to, address });
       if (passed.kind !== "unreached") return settle(exchange, passed);
@@ -119,6 +126,8 @@ function settle(exchange: RelayExchange, passed: Exclude<Passed, { kind: "unreac
   switch (passed.reason) {
     case "silent":
       return refuse(exchange, 504, "the backend timed out");
+    case "client-silent":
+      return refuse(exchange, 408, "the request body did not arrive");
     case "disconnected":
       return refuse(exchange, 502, "the backend closed the connection");
     case "bad-request":
@@ -135,7 +144,7 @@ function refuse(exchange: RelayExchange, status: number, text: string, headers?:
   return status;
 }
 
-/** The X-Forwarded-* and X-Real-IP headers. The client's own values are untrusted and are replaced. */
+/** The headers that applications behind ingress-nginx trust. The client's own values are replaced. */
 function forwarded(exchange: RelayExchange, host: string, scheme: Scheme): HttpHeaders {
   const address = clientAddress(exchange);
   return {
@@ -143,7 +152,12 @@ function forwarded(exchange: RelayExchange, host: string, scheme: Scheme): HttpH
     "x-forwarded-host": host,
     "x-forwarded-port": /:(\d+)$/.exec(host)?.[1] ?? (scheme === "https" ? "443" : "80"),
     "x-forwarded-proto": scheme,
+    "x-forwarded-scheme": scheme,
+    "x-original-forwarded-for": exchange.headers["x-forwarded-for"] ?? "",
     "x-real-ip": address,
+    "x-scheme": scheme,
+    // CGI turns it into HTTP_PROXY, which sends the application's own requests to the client's server (CVE-2016-5385).
+    proxy: "",
   };
 }
 

@@ -114,6 +114,7 @@ class IngressServer implements IngressService {
           config.externalIps,
           services.get(objectKey(ingressService.namespace, ingressService.name))?.spec?.externalIPs,
         ].some((addresses) => addresses?.includes(address)),
+      newRequestId: () => toHex(entropy.bytes(16)),
       bodyBytesMax: config.bodyBytesMax,
     });
   }
@@ -222,7 +223,7 @@ class IngressServer implements IngressService {
   }
 
   #publish(): Publisher | undefined {
-    const { advertiseAddress, externalIps } = this.#config;
+    const { advertiseAddress, externalIps, nodeName } = this.#config;
     if (advertiseAddress === undefined) return undefined;
     const { client, clock, instance, netProbe, scope, telemetry } = this.#world;
     const peers = netProbe && { probe: netProbe, slices: this.#slices };
@@ -237,6 +238,7 @@ class IngressServer implements IngressService {
         { name: "https", protocol: "TCP", port: 443, realPort: portOf("https") },
       ],
       address: advertiseAddress,
+      nodeName,
       instance,
     });
   }

@@ -9,15 +9,16 @@ import {
 } from "node:http";
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import { request as startSecureRequest } from "node:https";
-import type { Socket } from "node:net";
 import { type Duplex, pipeline } from "node:stream";
 import { emptyBytes } from "@keelson/base";
 import type { HttpHeaders, Passed, RelayExchange, RelayTarget } from "@keelson/ports";
 import { acceptBareLineFeeds } from "../http/bare-line-feeds.ts";
 import { flattenHeaders } from "../http/request.ts";
+import { Attempt } from "./attempt.ts";
 import { connectionTo } from "./backend-connection.ts";
 import { GrpcCall } from "./grpc.ts";
-import { byName, hasBody, passedHeaders } from "./headers.ts";
+import { byName, hasBody, passedHeaders, problemOf, type RequestProblem } from "./headers.ts";
+import { stallTimeoutMs } from "./limits.ts";
 
 export type ClientSide = {
   readonly request: IncomingMessage | Http2ServerRequest;
@@ -30,24 +31,32 @@ export type ClientSide = {
 /** Idempotent methods, which may be retried when it is unknown whether they arrived (RFC 9110, section 9.2.2). */
 const repeatable = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE"]);
 
+/** The Server header of a response that has none. */
+const serverName = "keelson-ingress";
+
 export class NodeRelayExchange implements RelayExchange {
   readonly #client: ClientSide;
   readonly #hasBody: boolean;
   readonly headers: HttpHeaders;
+  readonly target: string;
+  /** Set if the request must not be passed on. */
+  readonly problem: RequestProblem | undefined;
 
   constructor(client: ClientSide) {
     const { request } = client;
     this.#client = client;
-    this.headers = flattenHeaders(request.headers);
+    const { url = "/" } = request;
+    // The host of an absolute URL overrides the Host header (RFC 9112, section 3.2.2).
+    const [, host, rest = ""] = /^https?:\/\/([^/?#]*)\/?(.*)$/is.exec(url) ?? [];
+    const headers = flattenHeaders(request.headers);
+    this.headers = host === undefined ? headers : { ...headers, host };
+    this.target = host === undefined ? url : `/${rest}`;
+    this.problem = problemOf(request);
     this.#hasBody = "stream" in request ? !request.stream.endAfterHeaders : hasBody(request);
   }
 
   get method(): string {
     return this.#client.request.method ?? "GET";
-  }
-
-  get target(): string {
-    return this.#client.request.url ?? "/";
   }
 
   get remoteAddress(): string {
@@ -150,12 +159,21 @@ export class NodeRelayExchange implements RelayExchange {
       answer.destroy();
       return resolve({ kind: "failed", reason: "bad-response" });
     }
-    const headers = passedHeaders(answer);
+    const headers = passedHeaders(answer, status === 204 ? { "content-length": "" } : {});
+    if (answer.headers["server"] === undefined) headers.push("Server", serverName);
     if ("stream" in response) response.writeHead(status, byName(headers));
-    else response.writeHead(status, answer.statusMessage?.replaceAll(/[^ -~]/g, ""), headers);
-    pipeline(answer, response as ServerResponse, (error) =>
-      resolve({ kind: error === undefined || error === null || request.destroyed ? "done" : "cut", status }),
-    );
+    else {
+      response.writeHead(status, answer.statusMessage?.replaceAll(/[^ -~]/g, ""), headers);
+      // The first event of a stream may be far off.
+      if (answer.headers["content-length"] === undefined) response.flushHeaders();
+    }
+    // The response is paused while the client does not read. A backend that has nothing to send is not a stall.
+    const stall = setTimeout(() => (answer.isPaused() ? answer.destroy() : stall.refresh()), stallTimeoutMs);
+    pipeline(answer, response as ServerResponse, (error) => {
+      clearTimeout(stall);
+      resolve({ kind: error === undefined || error === null || request.destroyed ? "done" : "cut", status });
+    });
+    answer.on("data", () => stall.refresh());
   }
 
   #switchProtocols(server: ServerSide, resolve: (passed: Passed) => void): void {
@@ -180,66 +198,13 @@ export class NodeRelayExchange implements RelayExchange {
     const { request } = this.#client;
     if (!this.#hasBody) return void outgoing.end();
     let left = to.bodyBytesMax;
+    attempt.bodyMoved();
     request.on("data", (chunk: Buffer) => {
+      attempt.bodyMoved();
       left -= chunk.length;
       if (left < 0) attempt.giveUp("body-too-large");
     });
     request.pipe(outgoing);
-  }
-}
-
-/** One attempt on a backend, until its response starts: timeouts, and classification of failures. */
-class Attempt {
-  readonly #outgoing: ClientRequest;
-  readonly #to: RelayTarget;
-  readonly #resolve: (passed: Passed) => void;
-  #timer: NodeJS.Timeout | undefined;
-  #isConnected = false;
-  #isAnswered = false;
-  /** The backend has accepted an upgrade, and the connection no longer belongs to the request. */
-  isSwitched = false;
-
-  constructor(outgoing: ClientRequest, to: RelayTarget, resolve: (passed: Passed) => void) {
-    this.#outgoing = outgoing;
-    this.#to = to;
-    this.#resolve = resolve;
-    outgoing.on("upgrade", () => (this.isSwitched = true));
-    outgoing.on("finish", () => {
-      if (!this.#isAnswered) this.#timer = setTimeout(() => this.giveUp("silent"), to.answerTimeoutMs);
-    });
-  }
-
-  onConnected(socket: Socket, begin: () => void): void {
-    const connected = (): void => {
-      clearTimeout(this.#timer);
-      this.#isConnected = true;
-      begin();
-    };
-    if (!socket.connecting) return connected();
-    socket.setNoDelay(true);
-    this.#timer = setTimeout(() => {
-      this.#resolve({ kind: "unreached", reason: "timed out connecting" });
-      this.#outgoing.destroy();
-    }, this.#to.connectTimeoutMs);
-    socket.once("connect", connected);
-  }
-
-  answered(): void {
-    clearTimeout(this.#timer);
-    this.#isAnswered = true;
-  }
-
-  giveUp(reason: "silent" | "body-too-large"): void {
-    if (this.#isAnswered) return;
-    this.#resolve({ kind: "failed", reason });
-    this.#outgoing.destroy();
-  }
-
-  failed(error: NodeJS.ErrnoException, isRepeatable: boolean): void {
-    clearTimeout(this.#timer);
-    if (this.#isAnswered) return; // the pipe to the client reports it
-    if (this.#isConnected && !isRepeatable) this.#resolve({ kind: "failed", reason: "disconnected" });
-    else this.#resolve({ kind: "unreached", reason: error.code ?? error.message });
   }
 }
 

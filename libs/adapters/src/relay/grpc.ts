@@ -30,7 +30,8 @@ export class GrpcCall {
   async pass(authority: string): Promise<Passed> {
     const { resolve, promise } = this.#outcome;
     const { address, protocol, connectTimeoutMs } = this.#to;
-    const session = connect(`${protocol === "grpcs" ? "https" : "http"}://${address}`, connectionTo(this.#to));
+    const options = { ...connectionTo(this.#to), settings: { enablePush: false } };
+    const session = connect(`${protocol === "grpcs" ? "https" : "http"}://${address}`, options);
     let isConnected = false;
     this.#timer = setTimeout(() => resolve({ kind: "unreached", reason: "timed out connecting" }), connectTimeoutMs);
     session.on("error", (error: Error) => {
@@ -41,7 +42,8 @@ export class GrpcCall {
       clearTimeout(this.#timer);
       this.#guarded("bad-request", () => this.#send(session, authority));
     });
-    this.#response.once("close", () => resolve({ kind: "done", status: this.#sentStatus() }));
+    // Not the response's own event, which a HEAD request gets only after `end`.
+    this.#response.stream.once("close", () => resolve({ kind: "done", status: this.#sentStatus() }));
     const passed = await promise;
     clearTimeout(this.#timer);
     session.destroy();

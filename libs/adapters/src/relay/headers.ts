@@ -7,8 +7,6 @@ const hopByHop = new Set([
   "connection",
   "keep-alive",
   "proxy-connection",
-  "proxy-authenticate",
-  "proxy-authorization",
   "te",
   "trailer",
   "transfer-encoding",
@@ -37,7 +35,10 @@ const singletons = new Set([
 
 type Message = Pick<IncomingMessage, "headers" | "rawHeaders">;
 
-/** Returns name, value, name, value…; `replaced` overrides the message's headers with these lower-case names. */
+/**
+ * Returns name, value, name, value…. `replaced` overrides the message's headers with these lower-case names, and an
+ * empty value removes one. That includes spellings with underscores, which CGI and WSGI map to the same variable.
+ */
 export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHeaders = {}): string[] {
   // Without its length, a body would be read as the next message.
   const named = (headers.connection?.toLowerCase().split(/\s*,\s*/) ?? []).filter((name) => name !== "content-length");
@@ -46,9 +47,9 @@ export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHe
     const [name = "", value = ""] = [rawHeaders[at], rawHeaders[at + 1]];
     const known = name.toLowerCase();
     if (known.startsWith(":") || hopByHop.has(known) || named.includes(known)) continue;
-    if (!Object.hasOwn(replaced, known)) passed.push(name, value);
+    if (!Object.hasOwn(replaced, known.replaceAll("_", "-"))) passed.push(name, value);
   }
-  for (const [name, value] of Object.entries(replaced)) passed.push(name, value);
+  for (const [name, value] of Object.entries(replaced)) if (value !== "" || name === "host") passed.push(name, value);
   return passed;
 }
 
@@ -63,6 +64,17 @@ export function byName(lines: readonly string[]): Record<string, string | string
     else if (!singletons.has(name)) headers[name] = [present, value].join(name === "cookie" ? "; " : ", ");
   }
   return headers;
+}
+
+export type RequestProblem = { readonly status: number; readonly text: string };
+
+/** Finds what Node's parser lets pass, but a backend could read differently than the proxy (RFC 9112, 3.2 and 6.1). */
+export function problemOf({ headers, rawHeaders }: Message): RequestProblem | undefined {
+  if (rawHeaders.filter((name, at) => at % 2 === 0 && name.toLowerCase() === "host").length > 1)
+    return { status: 400, text: "the request has more than one Host header" };
+  if ((headers["transfer-encoding"] ?? "chunked").toLowerCase() !== "chunked")
+    return { status: 501, text: "only the transfer coding chunked is supported" };
+  return undefined;
 }
 
 /** Whether the request has a body, of whatever length. */

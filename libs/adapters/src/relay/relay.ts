@@ -6,11 +6,11 @@ import type { Server, Socket } from "node:net";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { HttpRelay, RelayExchange, RelayListenOptions, ServerCertificate } from "@keelson/ports";
 import { listenOn } from "../http/listener.ts";
-import { headerBytesMax, headersTimeoutMs, keepAliveTimeoutMs } from "../http/limits.ts";
+import { headersTimeoutMs, keepAliveTimeoutMs } from "../http/limits.ts";
 import { http2Bounds } from "../http/server.ts";
 import { isUpgradeRequest, responseOn } from "../http/upgrade.ts";
 import { type ClientSide, NodeRelayExchange } from "./exchange.ts";
-import { idleServerConnectionMs, idleServerConnectionsMax } from "./limits.ts";
+import { idleServerConnectionMs, idleServerConnectionsMax, requestHeaderBytesMax } from "./limits.ts";
 
 type Handler = (exchange: RelayExchange) => Promise<void>;
 
@@ -42,11 +42,12 @@ function build(options: RelayListenOptions, pools: ClientSide["pools"], handler:
     run(new NodeRelayExchange({ request, response, upgrade: undefined, pools }), handler);
   };
   const { certificateFor } = options;
+  const settings = { ...http2Bounds.settings, maxHeaderListSize: requestHeaderBytesMax };
   const server =
     certificateFor === undefined
-      ? createServer({ maxHeaderSize: headerBytesMax, shouldUpgradeCallback: isUpgradeRequest }, serve)
+      ? createServer({ shouldUpgradeCallback: isUpgradeRequest }, serve)
       : createSecureServer(
-          { ...http2Bounds, ...{ shouldUpgradeCallback: isUpgradeRequest }, ...serverNames(certificateFor) },
+          { ...http2Bounds, settings, ...{ shouldUpgradeCallback: isUpgradeRequest }, ...serverNames(certificateFor) },
           serve,
         );
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
@@ -54,14 +55,22 @@ function build(options: RelayListenOptions, pools: ClientSide["pools"], handler:
     if (response !== undefined)
       run(new NodeRelayExchange({ request, response, upgrade: { socket, head }, pools }), handler);
   });
+  server.on("connect", (request: IncomingMessage | Http2ServerRequest, peer: Socket | Http2ServerResponse) => {
+    if ("stream" in peer) peer.writeHead(400).end();
+    else
+      responseOn(request as IncomingMessage, peer)
+        ?.writeHead(400)
+        .end();
+  });
   server.on("sessionError", () => undefined);
   server.on("tlsClientError", () => undefined);
   // Bodies may take hours, but headers must arrive promptly.
   Object.assign(server, { headersTimeout: headersTimeoutMs, requestTimeout: 0, keepAliveTimeout: keepAliveTimeoutMs });
-  return server;
+  return Object.assign(server, { maxHeaderSize: requestHeaderBytesMax });
 }
 
 function run(exchange: NodeRelayExchange, handler: Handler): void {
+  if (exchange.problem !== undefined) return exchange.answer(exchange.problem.status, `${exchange.problem.text}\n`);
   handler(exchange).catch(() => exchange.answer(500, "internal error\n"));
 }
 

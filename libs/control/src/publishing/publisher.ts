@@ -36,6 +36,8 @@ export type Publication = {
   readonly ports: readonly PublishedPort[];
   /** IP address of this process, as nodes and pods reach it. */
   readonly address: string;
+  /** The node on which this process runs. That node's proxy then prefers this instance to the others. */
+  readonly nodeName?: string | undefined;
   /** Tells instances apart; the same after a restart. */
   readonly instance: string;
 };
@@ -162,7 +164,8 @@ function sliceName({ name, instance }: Publication): string {
 }
 
 function sliceOf(publication: Publication, service: Service): EndpointSlice {
-  const { namespace, name, address, externalIps, ports } = publication;
+  const { namespace, name, address, externalIps, nodeName, ports } = publication;
+  const place = nodeName === undefined ? {} : { nodeName, hints: { forNodes: [{ name: nodeName }] } };
   return {
     apiVersion: "discovery.k8s.io/v1",
     kind: "EndpointSlice",
@@ -174,7 +177,7 @@ function sliceOf(publication: Publication, service: Service): EndpointSlice {
       ownerReferences: [{ apiVersion: "v1", kind: "Service", name, uid: service.metadata.uid ?? "" }],
     },
     addressType: ipFamily(address) === 6 ? "IPv6" : "IPv4",
-    endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false } }],
+    endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, ...place }],
     ports: ports.map(({ name: portName, protocol, realPort }) => ({ name: portName, protocol, port: realPort })),
   };
 }

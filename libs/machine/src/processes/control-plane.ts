@@ -64,6 +64,7 @@ export function addOns(input: MachineInput): readonly ProcessSpec[] {
       address,
       httpPort: machinePorts.ingressHttp,
       httpsPort: machinePorts.ingressHttps,
+      nodeName: settings.name,
       externalIps: [address],
     }),
   ];

@@ -2,6 +2,7 @@
 // unsupported or invalid is reported, and if it may restrict access, the Ingress serves no request at all.
 import type { Ingress } from "@keelson/api";
 import type { RelayTarget } from "@keelson/ports";
+import { answerTimeoutMs } from "../limits.ts";
 import { parseRanges } from "./source-ranges.ts";
 
 /** The Ingress annotation that redirects HTTP to HTTPS. */
@@ -19,6 +20,8 @@ export type Annotations = {
   readonly denied: readonly string[];
   readonly usesRegex: boolean;
   readonly rewriteTarget: string | undefined;
+  readonly bodyBytesMax: number;
+  readonly answerTimeoutMs: number;
   /** A canary's rules are left out, since they would take all traffic instead of a share. */
   readonly isCanary: boolean;
   /** Every request gets 503. */
@@ -43,6 +46,12 @@ const readers: ReadonlyMap<string, Reader> = new Map<string, Reader>([
   ["denylist-source-range", readDenied],
 ]);
 
+/** An unsupported value of these does not close the Ingress. */
+const limitReaders: ReadonlyMap<string, Reader> = new Map([
+  ["proxy-body-size", readBodySize],
+  ["proxy-read-timeout", readTimeout],
+]);
+
 /** Annotations that authenticate or filter requests, or may do so. */
 const restricting = /^auth-|snippet$|modsecurity|owasp|^ssl-passthrough$|^proxy-ssl-(secret|verify)$|^secure-/;
 
@@ -55,6 +64,8 @@ export function readAnnotations({ metadata }: Ingress): Annotations {
     denied: [],
     usesRegex: false,
     rewriteTarget: undefined,
+    bodyBytesMax: Infinity,
+    answerTimeoutMs,
     isCanary: false,
     isClosed: false,
     problems: [],
@@ -67,7 +78,7 @@ export function readAnnotations({ metadata }: Ingress): Annotations {
 
 function readOne(key: string, value: string, earlier: readonly string[]): Partial<Annotations> {
   const name = key.replace(nginxPrefix, "");
-  const reader = readers.get(name);
+  const reader = readers.get(name) ?? limitReaders.get(name);
   const settings = reader?.(value);
   if (settings !== undefined) return settings;
   const subject = reader === undefined ? `annotation ${key}` : `the value of annotation ${key}`;
@@ -75,7 +86,7 @@ function readOne(key: string, value: string, earlier: readonly string[]): Partia
   if (name === "canary" && booleanOf(value) === true)
     return { isCanary: true, problems: report("this Ingress receives no requests") };
   const isOff = booleanOf(value) === false || value === "off";
-  if (reader !== undefined || (restricting.test(name) && !isOff))
+  if (readers.has(name) || (restricting.test(name) && !isOff))
     return { isClosed: true, problems: report("every request to this Ingress gets 503") };
   return { problems: report("it has no effect") };
 }
@@ -95,6 +106,18 @@ function whenTrue(value: string, settings: Partial<Annotations>): Partial<Annota
 function readRewriteTarget(value: string): Partial<Annotations> | undefined {
   const isPath = /^(\/|\$[1-9])[!-~]*$/.test(value) && !/\$(?![1-9])/.test(value);
   return isPath ? { rewriteTarget: value, usesRegex: true } : undefined;
+}
+
+/** Bytes, or with the suffix k, m or g. 0 sets no limit. */
+function readBodySize(value: string): Partial<Annotations> | undefined {
+  const [, digits, unit = ""] = /^(\d+)([kmg]?)$/.exec(value.toLowerCase()) ?? [];
+  if (digits === undefined) return undefined;
+  return { bodyBytesMax: Number(digits) * 1024 ** ["", "k", "m", "g"].indexOf(unit) || Infinity };
+}
+
+/** Seconds. Timers hold no more than 24 days. */
+function readTimeout(value: string): Partial<Annotations> | undefined {
+  return /^[1-9]\d*$/.test(value) ? { answerTimeoutMs: Math.min(Number(value) * 1_000, 2 ** 31 - 1) } : undefined;
 }
 
 function readProtocol(value: string): Partial<Annotations> | undefined {

@@ -50,12 +50,13 @@ export class Endpoints {
   inTurn(backend: Backend): readonly string[] {
     const { type, externalName = "", ports } = this.#services.get(backend.service)?.spec ?? {};
     if (type !== "ExternalName") return this.#podsInTurn(backend);
-    const port =
-      typeof backend.port === "number" ? backend.port : ports?.find(({ name }) => name === backend.port)?.port;
+    const listed = ports?.find((one) => one.port === backend.port || one.name === backend.port);
+    const port = typeof backend.port === "number" ? backend.port : listed?.port;
     if (port === undefined || !isExternalAddress(externalName)) return [];
     // This process does not use the cluster's DNS.
     const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc(\.|$)/.exec(externalName) ?? [];
-    if (name === undefined) return [`${externalName}:${port}`];
+    if (name === undefined)
+      return [`${externalName}:${typeof listed?.targetPort === "number" ? listed.targetPort : port}`];
     return this.#podsInTurn({ service: objectKey(namespace, name), port });
   }
 

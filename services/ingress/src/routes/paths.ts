@@ -18,6 +18,18 @@ export function normalizePath(path: string): string {
   return `/${[...segments, ...(/\/\.{0,2}$/.test(decoded) ? [""] : [])].join("/")}`;
 }
 
+/** False for a broken percent escape, an escaped NUL, and a path that leaves the root. Backends disagree about those. */
+export function isWellFormed(path: string): boolean {
+  if (!/%|\/\.\./.test(path)) return true;
+  if (/%(?![\da-f]{2})|%00/i.test(path)) return false;
+  let depth = 0;
+  for (const segment of path.replaceAll(/%2e/gi, ".").split(/\/|%2f/i)) {
+    if (segment !== "" && segment !== ".") depth += segment === ".." ? -1 : 1;
+    if (depth < 0) return false;
+  }
+  return true;
+}
+
 /** Matches at the start of a path and in any letter case, in linear time. Undefined if RE2 rejects the expression. */
 export function compilePath(expression: string): RE2JS | undefined {
   try {
