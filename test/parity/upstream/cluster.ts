@@ -6,7 +6,7 @@ import { findProgram } from "@keelson/supervisor";
 import { ensureBridge, removeBridge } from "../../../libs/local/src/machines/machine-bridge.ts";
 import { machineNetwork, type MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
 import { removeCgroups } from "../../../libs/local/src/machines/node-processes.ts";
-import { startAddOns } from "./add-ons.ts";
+import { addOnPrograms, startAddOns } from "./add-ons.ts";
 import { startControlPlane } from "./control-plane.ts";
 import { type NodeOptions, UpstreamNode } from "./node.ts";
 import { Programs } from "./programs.ts";
@@ -31,7 +31,7 @@ export type UpstreamOptions = Pick<NodeOptions, "imageArchives" | "registryMirro
 const needed = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"];
 
 export function missingPrograms(): readonly string[] {
-  return [...needed, "iptables", "openssl"].filter((program) => findProgram(program) === undefined);
+  return [...needed, ...addOnPrograms, "iptables", "openssl"].filter((program) => findProgram(program) === undefined);
 }
 
 /** Resolves when all programs are started. The nodes become Ready a few seconds later. */
