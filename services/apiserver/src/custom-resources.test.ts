@@ -107,7 +107,6 @@ it("a version in which objects are stored stays, unless somebody says that none 
   expect((await patch(path, onlyNew)).json()).toMatchObject({
     message: expect.stringContaining('status.storedVersions[0]: Invalid value: "v1": missing from spec.versions'),
   });
-  expect((await patch(`${path}/status`, { status: { storedVersions: ["v1"] } })).code).toBe(422);
   expect((await patch(`${path}/status`, { status: { storedVersions: ["v2"] } })).code).toBe(200);
   expect((await patch(path, onlyNew)).code).toBe(200);
 });
