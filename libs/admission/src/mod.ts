@@ -14,6 +14,7 @@ export { Reinvocation } from "./webhooks/reinvocation.ts";
 // Admission policies (CEL)
 export type { ConditionMatch, Conditions } from "./policies/conditions.ts";
 export { compileConditions } from "./policies/conditions.ts";
+export { deviceSelectorProblem } from "./policies/device-selectors.ts";
 export { expressionProblems } from "./policies/expression-problems.ts";
 export { kindInResources } from "./policies/match-resources.ts";
 export type { Mutated } from "./policies/mutating.ts";

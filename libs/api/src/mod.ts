@@ -260,3 +260,9 @@ export type { Writer } from "./managed/track.ts";
 export { sameButForTimes, trackManagedFields } from "./managed/track.ts";
 
 export * from "./deprecated.ts";
+
+// x509: certificates and certificate requests
+export { requestIn } from "./groups/certificates/certificate-signing-request.ts";
+export { pemBlocks, pemCertificates } from "./x509/pem.ts";
+export type { CertificateRequest } from "./x509/x509.ts";
+export { parseCertificate, parseCertificateRequest } from "./x509/x509.ts";

@@ -39,3 +39,6 @@ export { rootCaPublisher, serviceAccountController } from "./serviceaccount/cont
 export { statefulSetController } from "./statefulset/controller.ts";
 export { taintEvictionController } from "./tainteviction/controller.ts";
 export * from "./deprecated.ts";
+export { podCertificateRequestCleaner } from "./certificates/pod-request-cleaner.ts";
+export { trustBundlePublisher } from "./certificates/trust-bundle-publisher.ts";
+export { serviceCidrController } from "./servicecidr/controller.ts";

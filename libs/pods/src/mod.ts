@@ -138,3 +138,4 @@ export { requested, rankForEviction } from "./pressure/eviction-order.ts";
 export type { StorageUsage } from "./pressure/storage-limits.ts";
 export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
 export * from "./deprecated.ts";
+export type { PodCredential } from "./volumes/volume-files.ts";

@@ -54,7 +54,7 @@ export type {
   RangeOptions,
   TableEntry,
 } from "./ordered-storage.ts";
-export type { CertificateFacts, OwnCertificates, OwnNames } from "./own-certificates.ts";
+export type { CertificateFacts, NewPodKey, OwnCertificates, OwnNames } from "./own-certificates.ts";
 export type { ProgramOptions, ProgramResult, Programs } from "./programs.ts";
 export type {
   PlainHttpAnswer,

@@ -30,3 +30,9 @@ export interface OwnCertificates {
   /** A self-signed certificate and its key, both PEM. */
   selfSigned(order: SelfSignedOrder): Promise<{ readonly certificate: string; readonly key: string }>;
 }
+
+/**
+ * Generates a key of a pod certificate's `keyType` (PKCS #8, PEM) and an empty certificate request for it (PKCS #10, DER in
+ * base64). Rejects with AppError `pki.unknown-key-type`.
+ */
+export type NewPodKey = (keyType: string) => Promise<{ readonly key: string; readonly request: string }>;

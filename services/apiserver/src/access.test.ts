@@ -1,5 +1,6 @@
 // Tests requests that must be denied although the user's roles seem to allow them: nodes reading other Secrets and
 // tokens, creation through other verbs, recreating deleted objects, and CSRs in another user's name.
+import { nodeRequests } from "@keelson/api/testing/certificates";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeEach, expect, it } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "./testing/test-server.ts";
@@ -8,7 +9,7 @@ const core = "/api/v1/namespaces/default";
 const rbac = "/apis/rbac.authorization.k8s.io/v1";
 const node = { commonName: "system:node:n1", organizations: ["system:nodes"] };
 const bob = { commonName: "bob", organizations: [] };
-const certificateRequest = Buffer.from("-----BEGIN CERTIFICATE REQUEST-----").toString("base64");
+const certificateRequest = Buffer.from(nodeRequests.n1).toString("base64");
 const mergePatch = { "content-type": "application/merge-patch+json" };
 
 let test: TestServer;

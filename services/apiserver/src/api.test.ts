@@ -120,7 +120,10 @@ it("kinds of Kubernetes 1.37 are served, and say when nothing follows from them"
   const made = await test.send({
     method: "POST",
     path: "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims",
-    body: { metadata: { name: "gpu" }, spec: { devices: { requests: [{ name: "gpu" }] } } },
+    body: {
+      metadata: { name: "gpu" },
+      spec: { devices: { requests: [{ name: "gpu", exactly: { deviceClassName: "gpu" } }] } },
+    },
   });
   expect(made.code, made.text()).toBe(201);
   expect(made.headers["warning"]).toContain("this ResourceClaim is stored and has no effect");
@@ -463,15 +466,6 @@ describe("services", () => {
     await drain();
     const next = await post(path, service("b", { type: "NodePort", ports: [{ port: 80, nodePort: 30080 }] }));
     expect(next.code).toBe(201);
-  });
-
-  it("lose reservations that nobody holds only after two looks", async () => {
-    await test.server.services.reserveIp("10.96.0.99");
-    const first = await test.server.services.repair(new Set(), []);
-    expect([...first]).toContain("/registry/ranges/serviceips/10.96.0.99");
-    expect((await post(path, service("a", { clusterIP: "10.96.0.99" }))).code).toBe(422);
-    await test.server.services.repair(first, []);
-    expect((await post(path, service("a", { clusterIP: "10.96.0.99" }))).code).toBe(201);
   });
 
   it("get a port where load balancers ask for endpoints, as long as these matter", async () => {

@@ -5,7 +5,9 @@ import type { EtcdClient } from "@keelson/feeds";
 import { createAdmission } from "./admission/admission.ts";
 import { admissionPlugins } from "./admission/plugins.ts";
 import { createAggregation } from "./aggregation/aggregation.ts";
+import { IpAddresses } from "./allocation/ip-addresses.ts";
 import { ServiceAllocator } from "./allocation/service-allocator.ts";
+import { serviceRanges } from "./allocation/service-cidrs.ts";
 import { createAuditor } from "./audit/auditor.ts";
 import { createAuthorizer } from "./auth/authorizer.ts";
 import { createTokenAuthenticator } from "./auth/service-account-tokens.ts";
@@ -78,7 +80,8 @@ export function assemble(
     cache,
     entropy,
     telemetry,
-    ipRange: config.serviceIpRange,
+    addresses: new IpAddresses({ objects, world }),
+    ipRanges: () => serviceRanges(objects, config.serviceIpRange),
     nodePorts: config.nodePorts,
   });
   const server: ApiServer = {

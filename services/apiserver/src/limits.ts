@@ -76,6 +76,9 @@ export const selectedPerTurn = 1_000;
 export const storePageKeys = 1_000;
 /** Interval of the repair loop for leaked Service IPs and node ports. */
 export const allocationRepairMs = 180_000;
+/** How soon a deleted IPAddress or default ServiceCIDR is created again, and how many repairs are written concurrently. */
+export const allocationCheckMs = 5_000;
+export const allocationRepairsAtOnce = 64;
 /** Objects per conversion webhook request, and the request's timeout. */
 export const conversionObjectsMax = 500;
 export const conversionTimeoutMs = 30_000;

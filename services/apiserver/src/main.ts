@@ -2,7 +2,7 @@
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
-import { createJwtKeys, verifyJwt } from "@keelson/adapters/tokens";
+import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import { openEventBus } from "@keelson/adapters/nats";
 import { createNodeNames, createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapters/node";
 import { must } from "@keelson/base";
@@ -51,6 +51,7 @@ await runMain({
         compress: compressGzip,
         compressPieces: compressGzipPieces,
         verifyJwt,
+        verifySignature,
         ciphers: createNodeCiphers(),
         files: { disk: world.disk, readFile: read, print: (text) => void process.stdout.write(text) },
       },

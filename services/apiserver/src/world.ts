@@ -1,4 +1,5 @@
 // The API server's injected dependencies, built by `main.ts` or by the simulator.
+import type { CertificateRequest } from "@keelson/api";
 import type {
   Ciphers,
   Clock,
@@ -62,6 +63,8 @@ export type ApiserverWorld = {
   readonly ciphers?: Ciphers | undefined;
   /** Undefined if no external token issuer is configured. */
   readonly verifyJwt?: VerifyJwt | undefined;
+  /** Verifies the signature of a certificate request. Undefined only in simulations, which have no cryptography. */
+  readonly verifySignature?: ((request: CertificateRequest) => boolean) | undefined;
   /** Compresses a streamed response body with gzip. */
   readonly compressPieces?: ((pieces: AsyncIterable<Uint8Array>) => AsyncIterable<Uint8Array>) | undefined;
   /** gzip of a response body. */

@@ -22,16 +22,19 @@ import {
   nodeIpamController,
   nodeLifecycleController,
   persistentVolumeBinder,
+  podCertificateRequestCleaner,
   podGarbageCollector,
   replicaSetController,
   replicationController,
   roleAggregationController,
   rootCaPublisher,
   serviceAccountController,
+  serviceCidrController,
   servingApprover,
   statefulSetController,
   taintEvictionController,
   tokenCleaner,
+  trustBundlePublisher,
   ttlAfterFinishedController,
   volumeProtectionController,
   type ApprovingOptions,
@@ -41,6 +44,7 @@ import {
   type NodeLifecycleOptions,
   type SigningOptions,
 } from "@keelson/controllers";
+import { migratorName } from "./storage-version-migrator.ts";
 
 export type ControllerSettings = {
   readonly nodes: NodeLifecycleOptions;
@@ -87,6 +91,9 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "certificatesigningrequest-cleaner": () => certificateRequestCleaner,
   "kubelet-serving-certificate-approving": ({ signing }) =>
     servingApprover(signing.authorities.get("kubernetes.io/kubelet-serving")),
+  "podcertificaterequest-cleaner": () => podCertificateRequestCleaner,
+  "kube-apiserver-serving-clustertrustbundle-publisher": ({ rootCa }) => trustBundlePublisher(rootCa),
+  "service-cidr": () => serviceCidrController,
   "bootstrap-signer": ({ hmacSha256 }) => (hmacSha256 === undefined ? undefined : bootstrapSigner(hmacSha256)),
   "token-cleaner": () => tokenCleaner,
   "node-ipam": ({ nodeIpam }) => (nodeIpam === undefined ? undefined : nodeIpamController(nodeIpam)),
@@ -102,7 +109,11 @@ const allResourceCatalogue: Readonly<Record<string, (custom: readonly ResourceTy
   "garbage-collector": (custom) => garbageCollector([...collectable, ...custom]),
 };
 
-export const controllerNames: readonly string[] = [...Object.keys(catalogue), ...Object.keys(allResourceCatalogue)];
+export const controllerNames: readonly string[] = [
+  ...Object.keys(catalogue),
+  ...Object.keys(allResourceCatalogue),
+  migratorName,
+];
 
 /** Disabled by default: `*` does not include them. */
 export const controllersDisabledByDefault: readonly string[] = ["kubelet-serving-certificate-approving"];

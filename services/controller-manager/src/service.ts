@@ -17,6 +17,7 @@ import { AccessReviews } from "./access-reviews.ts";
 import type { ControllerManagerConfig } from "./config.ts";
 import { createControllers, createAllResourceControllers } from "./controllers.ts";
 import { CustomResources } from "./custom-resources.ts";
+import { migratorName, runMigrations } from "./storage-version-migrator.ts";
 
 export type ControllerManagerWorld = LeaderWorld & {
   /** PEM bundle with which pods verify the API servers. */
@@ -45,6 +46,9 @@ export function createControllerManagerService(
       hmacSha256: world.hmacSha256,
     });
     declare(tools.informers, controllers);
+    const migrations = config.controllers.includes(migratorName)
+      ? tools.informers.of(resources.storageversionmigrations)
+      : undefined;
     const everything = new CustomResources(tools.informers, (custom) =>
       createAllResourceControllers(config.controllers, custom),
     );
@@ -58,6 +62,7 @@ export function createControllerManagerService(
     return (term) => {
       for (const spec of controllers) runController(loops, term, spec);
       term.run("everything", (scope) => everything.run(loops, scope));
+      if (migrations !== undefined) term.run(migratorName, (scope) => runMigrations({ ...loops, migrations }, scope));
       telemetry.logger.log("info", "controllers run", {
         controllers: config.controllers.join(","),
         source: tools.informers.source(),

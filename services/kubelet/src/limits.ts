@@ -100,3 +100,5 @@ export const certificateLookMs = 1_000;
 export const certificateRetryMs = 5_000;
 /** Longest interval between checks for certificate rotation, since the wall clock can jump. */
 export const renewalLookMs = 3_600_000;
+/** Delay before a new PodCertificateRequest, after the signer denied or failed one. */
+export const certificateDeniedRetryMs = 5 * 60_000;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
 import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
-import { createOwnCertificates } from "@keelson/adapters/own-certificates";
+import { createOwnCertificates, newPodKey } from "@keelson/adapters/own-certificates";
 import {
   createNodeFileTree,
   createNodeNetProbe,
@@ -50,6 +50,7 @@ await runMain({
         netProbe: createNodeNetProbe(),
         files,
         programs: createNodePrograms(),
+        newPodKey,
         machine,
       },
       config,

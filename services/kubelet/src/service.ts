@@ -11,6 +11,7 @@ import type {
   HttpListenOptions,
   HttpServer,
   NetProbe,
+  NewPodKey,
   OwnedScope,
   Programs,
   RpcChannel,
@@ -63,6 +64,8 @@ export type KubeletWorld = {
   /** The file system that holds pod volumes. */
   readonly files: FileTree;
   readonly programs: Programs;
+  /** Generates the keys of pod certificates. Simulated nodes need none. */
+  readonly newPodKey?: NewPodKey;
   readonly machine: Machine;
 };
 

@@ -27,6 +27,7 @@ export async function startControlPlane(
     "--token-auth-file=tokens.csv",
     "--authorization-mode=Node,RBAC",
     "--allow-privileged",
+    "--runtime-config=certificates.k8s.io/v1beta1=true,certificates.k8s.io/v1alpha1/podcertificaterequests=true",
     featureGatesFlag,
     `--service-cluster-ip-range=${network.serviceCidr}`,
     "--service-account-issuer=https://kubernetes.default.svc.cluster.local",

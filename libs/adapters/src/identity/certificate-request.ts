@@ -34,7 +34,7 @@ export function requestFor(names: OwnNames, key: string): string {
   const info = new CertificationRequestInfo({
     subject: new Name([
       ...names.organizations.map((organization) => part(organizationType, organization)),
-      part(commonNameType, names.commonName),
+      ...(names.commonName === "" ? [] : [part(commonNameType, names.commonName)]),
     ]),
     subjectPKInfo: AsnConvert.parse(
       createPublicKey(privateKey).export({ type: "spki", format: "der" }),

@@ -3,6 +3,8 @@
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import type { CertificateFacts, OwnCertificates } from "@keelson/ports";
 
+export { newPodKey } from "./pod-key.ts";
+
 export function createOwnCertificates(): OwnCertificates {
   return {
     newKey: () =>

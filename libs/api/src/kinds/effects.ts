@@ -59,8 +59,8 @@ const effects: Readonly<Record<string, Effect>> = {
   "cronjobs.batch": controllers,
   "jobs.batch": controllers,
   "certificatesigningrequests.certificates.k8s.io": controllers,
-  "clustertrustbundles.certificates.k8s.io": { missing: "it cannot be projected into pods" },
-  "podcertificaterequests.certificates.k8s.io": { missing: "no signer handles it" },
+  "clustertrustbundles.certificates.k8s.io": kubelet,
+  "podcertificaterequests.certificates.k8s.io": kubelet,
   "leases.coordination.k8s.io": clients,
   "endpointslices.discovery.k8s.io": proxy,
   "events.events.k8s.io": clients,
@@ -69,8 +69,8 @@ const effects: Readonly<Record<string, Effect>> = {
   "ingresses.networking.k8s.io": { by: "keelson-ingress" },
   "ingressclasses.networking.k8s.io": { by: "keelson-ingress" },
   "networkpolicies.networking.k8s.io": { by: "keelson-pod-network" },
-  "ipaddresses.networking.k8s.io": { missing: "Service IP allocation does not use it" },
-  "servicecidrs.networking.k8s.io": { missing: "Service IPs are allocated only from --service-cluster-ip-range" },
+  "ipaddresses.networking.k8s.io": apiserver,
+  "servicecidrs.networking.k8s.io": apiserver,
   "runtimeclasses.node.k8s.io": kubelet,
   "poddisruptionbudgets.policy": controllers,
   "clusterrolebindings.rbac.authorization.k8s.io": apiserver,
@@ -89,7 +89,7 @@ const effects: Readonly<Record<string, Effect>> = {
   "storageclasses.storage.k8s.io": controllers,
   "volumeattachments.storage.k8s.io": noDrivers,
   "volumeattributesclasses.storage.k8s.io": noDrivers,
-  "storageversionmigrations.storagemigration.k8s.io": { missing: "stored objects are not rewritten" },
+  "storageversionmigrations.storagemigration.k8s.io": controllers,
 };
 
 /** Undefined for custom resources and for kinds missing from the table. */

@@ -46,8 +46,6 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   ...Object.fromEntries(
     unsupportedVolumeTypes.map((type) => [`core.v1.Volume.${type}`, noStart("this volume type is not supported")]),
   ),
-  "core.v1.VolumeProjection.clusterTrustBundle": noStart("this source is not supported"),
-  "core.v1.VolumeProjection.podCertificate": noStart("this source is not supported"),
   "core.v1.Container.volumeDevices": noStart("raw block volumes are not supported"),
   "core.v1.EphemeralContainer.volumeDevices": { missing: "raw block volumes are not supported" },
   "core.v1.PodSpec.hostUsers": { ...noStart("user namespaces are not supported"), values: [false] },

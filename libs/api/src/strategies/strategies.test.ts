@@ -1,6 +1,7 @@
 // Tests defaulting, the separation of spec and status, and validation messages.
 import { must, utf8 } from "@keelson/base";
 import { describe, expect, it } from "vitest";
+import { caCertificate } from "../../testing/certificates.ts";
 import { decodeBody } from "../decode/decode-body.ts";
 import { builtinKinds } from "../kinds/builtin-kinds.ts";
 import type { KubeObject } from "../object/kube-object.ts";
@@ -507,7 +508,7 @@ describe("kinds with few rules", () => {
     ]);
   });
   it("a bundle of certificates is named after its signer", () => {
-    const trustBundle = "-----BEGIN CERTIFICATE-----\n";
+    const trustBundle = caCertificate;
     const bundle = (name: string): string[] =>
       problems("ClusterTrustBundle", { metadata: { name }, spec: { signerName: "example.com/a", trustBundle } });
     expect(bundle("example.com:a:b")).toEqual([]);

@@ -81,7 +81,7 @@ describe("projected volumes", () => {
     const missing = [{ configMap: { name: "x" } }, { secret: { name: "y" } }, { configMap: { name: "x" } }];
     expect(files({ projected: { sources: missing } })).toBe('[configmap "x" not found, secret "y" not found]');
     expect(files({ projected: { sources: [{ clusterTrustBundle: { path: "b" } }] } })).toBe(
-      "projected volume source clusterTrustBundle is not supported by this node",
+      "combination of signerName and labelSelector matched zero ClusterTrustBundles",
     );
   });
   it("keep a token from others when the user or the group is known", () => {

@@ -1,10 +1,12 @@
 // Computes the paths, contents and modes of a ConfigMap, Secret, downward API or projected volume. Error messages are
 // those of upstream's kubelet.
 import type {
+  ClusterTrustBundle,
   ConfigMap,
   DownwardAPIVolumeFile,
   KeyToPath,
   Pod,
+  PodCertificateProjection,
   Secret,
   ServiceAccountTokenProjection,
   Volume,
@@ -14,6 +16,7 @@ import { decodeBase64, utf8 } from "@keelson/base";
 import { fieldValue, type References } from "../config/environment.ts";
 import { resourceValue, type Allocatable } from "../config/resource-value.ts";
 import { cleanPath, filePathProblem } from "./layout.ts";
+import { trustAnchors } from "./trust-anchors.ts";
 
 export type VolumeFile = {
   readonly bytes: Uint8Array;
@@ -35,12 +38,18 @@ export type FilesSource = {
   readonly defaultMode: number;
 };
 
+/** A private key and its certificate chain, both PEM, or why there is none. */
+export type PodCredential = { readonly key: string; readonly chain: string } | { readonly problem: string };
+
 export type VolumeFilesInput = {
   readonly pod: Pod;
   readonly source: FilesSource;
   readonly references: References;
   /** The token that was asked for, or why there is none. */
   readonly token: (request: ServiceAccountTokenProjection) => { readonly token: string } | { readonly problem: string };
+  /** All ClusterTrustBundles; needed only for a volume that projects some. */
+  readonly trustBundles?: readonly ClusterTrustBundle[] | undefined;
+  readonly credentials?: ReadonlyMap<PodCertificateProjection, PodCredential> | undefined;
   readonly allocatable: Allocatable;
 };
 
@@ -81,7 +90,7 @@ export function volumeFiles(input: VolumeFilesInput): VolumeFilesResult {
 type Found = readonly (readonly [path: string, file: VolumeFile])[] | string;
 
 function filesOf(input: VolumeFilesInput, source: VolumeProjection): Found {
-  const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle } = source;
+  const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } = source;
   if (configMap !== undefined) {
     const found = input.references.configMap(configMap.name ?? "");
     if (found === undefined && configMap.optional !== true) return `configmap "${configMap.name ?? ""}" not found`;
@@ -94,8 +103,10 @@ function filesOf(input: VolumeFilesInput, source: VolumeProjection): Found {
   }
   if (downwardAPI !== undefined) return downwardFiles(input, downwardAPI.items ?? []);
   if (serviceAccountToken !== undefined) return tokenFile(input, serviceAccountToken);
-  const name = clusterTrustBundle === undefined ? "an unknown source" : "clusterTrustBundle";
-  return `projected volume source ${name} is not supported by this node`;
+  if (podCertificate !== undefined) return credentialFiles(input, podCertificate);
+  if (clusterTrustBundle === undefined) return [];
+  const anchors = trustAnchors(clusterTrustBundle, input.trustBundles ?? []);
+  return "problem" in anchors ? anchors.problem : [[clusterTrustBundle.path, credentialFile(input, anchors.pem)]];
 }
 
 type Selection = { readonly items?: readonly KeyToPath[] | undefined; readonly optional?: boolean | undefined };
@@ -143,14 +154,30 @@ function downwardFiles(input: VolumeFilesInput, items: readonly DownwardAPIVolum
   return files;
 }
 
-/** The token file is not world-readable if all containers run as one user, or if fsGroup is set. */
 function tokenFile(input: VolumeFilesInput, request: ServiceAccountTokenProjection): Found {
   const found = input.token(request);
-  if ("problem" in found) return `failed to fetch token: ${found.problem}`;
-  const uid = commonUser(input.pod);
-  const isPrivate = uid !== undefined || input.pod.spec?.securityContext?.fsGroup !== undefined;
-  const mode = isPrivate ? 0o600 : input.source.defaultMode;
-  return [[request.path, { bytes: utf8(found.token), mode, uid }]];
+  return "problem" in found
+    ? `failed to fetch token: ${found.problem}`
+    : [[request.path, credentialFile(input, found.token)]];
+}
+
+function credentialFiles(input: VolumeFilesInput, projection: PodCertificateProjection): Found {
+  const found = input.credentials?.get(projection) ?? { problem: "credential bundle is not issued yet" };
+  if ("problem" in found) return found.problem;
+  const { credentialBundlePath = "", keyPath = "", certificateChainPath = "" } = projection;
+  const contents = [
+    [credentialBundlePath, found.key + found.chain],
+    [keyPath, found.key],
+    [certificateChainPath, found.chain],
+  ] as const;
+  return contents.filter(([path]) => path !== "").map(([path, pem]) => [path, credentialFile(input, pem)]);
+}
+
+/** A token, key or certificate file is not world-readable if all containers run as one user, or if fsGroup is set. */
+function credentialFile({ pod, source }: VolumeFilesInput, content: string): VolumeFile {
+  const uid = commonUser(pod);
+  const isPrivate = uid !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
+  return { bytes: utf8(content), mode: isPrivate ? 0o600 : source.defaultMode, uid };
 }
 
 /** The UID that all containers run as; undefined if any is unset or they differ. */

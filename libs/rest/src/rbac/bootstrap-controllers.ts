@@ -173,6 +173,20 @@ export const controllerRoles: readonly BootstrapRole[] = [
   controller("route-controller", on("list watch", "core", "nodes"), on("patch", "core", "nodes/status")),
   controller("service-account-controller", on("create", "core", "serviceaccounts")),
   controller(
+    "kube-apiserver-serving-clustertrustbundle-publisher",
+    on("attest", "certificates.k8s.io", "signers", ["kubernetes.io/kube-apiserver-serving"]),
+    on("create delete list update watch", "certificates.k8s.io", "clustertrustbundles"),
+  ),
+  controller(
+    "podcertificaterequestcleaner",
+    on("delete get list watch", "certificates.k8s.io", "podcertificaterequests"),
+  ),
+  controller(
+    "storage-version-migrator-controller",
+    on("list patch", "*", "*"),
+    on("update", "storagemigration.k8s.io", "storageversionmigrations/status"),
+  ),
+  controller(
     "service-cidrs-controller",
     on("get list patch update watch", "networking.k8s.io", "servicecidrs"),
     on("update patch", "networking.k8s.io", "servicecidrs/finalizers servicecidrs/status"),

@@ -137,6 +137,8 @@ const componentRoles: readonly BootstrapRole[] = [
       on("get", "core", "persistentvolumeclaims persistentvolumes"),
       on("get", "core", "endpoints"),
       on("create get list watch", "certificates.k8s.io", "certificatesigningrequests"),
+      on("create get list watch", "certificates.k8s.io", "podcertificaterequests"),
+      on(read, "certificates.k8s.io", "clustertrustbundles"),
       on("create delete get patch update", "coordination.k8s.io", "leases"),
       on("get", "storage.k8s.io", "volumeattachments"),
       on("create", "core", "serviceaccounts/token"),
@@ -230,6 +232,7 @@ const componentRoles: readonly BootstrapRole[] = [
       events,
     ],
   },
+  { name: "system:cluster-trust-bundle-discovery", rules: [on(read, "certificates.k8s.io", "clustertrustbundles")] },
   {
     name: "system:service-account-issuer-discovery",
     rules: [
@@ -357,6 +360,11 @@ export const bootstrapClusterRoleBindings: readonly BootstrapBinding[] = [
   {
     name: "system:service-account-issuer-discovery",
     role: "system:service-account-issuer-discovery",
+    subjects: [group("system:serviceaccounts")],
+  },
+  {
+    name: "system:cluster-trust-bundle-discovery",
+    role: "system:cluster-trust-bundle-discovery",
     subjects: [group("system:serviceaccounts")],
   },
   ...controllerRoles.map((role) => ({

@@ -21,6 +21,7 @@ const standardPlugins = [
   "RuntimeClass",
   "CertificateApproval",
   "CertificateSigning",
+  "ClusterTrustBundleAttest",
   "CertificateSubjectRestriction",
   "DefaultIngressClass",
   "MutatingAdmissionPolicy",
@@ -73,7 +74,14 @@ export type AdmissionRequest = {
 
 export type AdmissionPlugin = {
   /** Those that are not a `PluginName` cannot be disabled. */
-  readonly name: PluginName | "RBACEscalation" | "ExpressionCheck" | "EndpointAddresses" | "FieldEffects";
+  readonly name:
+    | PluginName
+    | "RBACEscalation"
+    | "DeviceChecks"
+    | "CertificateRequestChecks"
+    | "ExpressionCheck"
+    | "EndpointAddresses"
+    | "FieldEffects";
   readonly mutate?: (request: AdmissionRequest) => Promise<Outcome<KubeObject>> | Outcome<KubeObject>;
   readonly validate?: (request: AdmissionRequest) => Promise<FailureStatus | undefined> | FailureStatus | undefined;
 };

@@ -2,7 +2,7 @@
 // signer, in addition to access to the subresource. CertificateSubjectRestriction rejects requests for system:masters.
 import { decodeBase64, text } from "@keelson/base";
 import { type FailureStatus, forbidden, jsonEqual } from "@keelson/api";
-import { child, resourceAttributes, textAt } from "@keelson/rest";
+import { child, resourceAttributes, textAt, type UserInfo } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import type { AdmissionPlugin, AdmissionRequest } from "./admission.ts";
 
@@ -53,14 +53,22 @@ function mayFor(
 ): FailureStatus | undefined {
   const { kind, user, old } = request;
   const signer = textAt(child(old, "spec"), "signerName");
-  const names = [signer, `${signer.split("/")[0] ?? ""}/*`];
-  const asked = { user, verb, group: kind.group, version: kind.version, resource: "signers" };
-  if (names.some((name) => authorizer.decide(resourceAttributes({ ...asked, name })).allowed)) return undefined;
+  if (mayActForSigner(authorizer, { user, verb, signer })) return undefined;
   return forbidden(
     kind,
     request.name,
     `user not permitted to ${verb} requests with signerName ${JSON.stringify(signer)}`,
   );
+}
+
+/** Whether the user has the verb on the signer, or on all signers of its domain. */
+export function mayActForSigner(
+  authorizer: Authorizer,
+  { user, verb, signer }: { readonly user: UserInfo; readonly verb: string; readonly signer: string },
+): boolean {
+  const asked = { user, verb, group: "certificates.k8s.io", version: "v1", resource: "signers" };
+  const names = [signer, `${signer.split("/")[0] ?? ""}/*`];
+  return names.some((name) => authorizer.decide(resourceAttributes({ ...asked, name })).allowed);
 }
 
 /** The last number of an attribute's object identifier, 2.5.4.x. */

@@ -12,7 +12,9 @@ import { versionDocument } from "../version.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificate-approval.ts";
+import { certificateRequestChecks, clusterTrustBundleAttest } from "./certificate-signers.ts";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.ts";
+import { deviceChecks } from "./device-checks.ts";
 import { expressionCheck } from "./expression-check.ts";
 import { fieldEffects } from "./field-effects.ts";
 import { limitRanger } from "./limit-ranger.ts";
@@ -87,6 +89,7 @@ export function admissionPlugins({
     runtimeClass(lookup),
     certificateApproval(authorizer),
     certificateSigning(authorizer),
+    clusterTrustBundleAttest(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(lookup),
     denyServiceExternalIps,
@@ -97,6 +100,13 @@ export function admissionPlugins({
     resourceQuota({ objects, clock, charger: new QuotaCharger({ objects, kinds, clock }) }),
   ];
   // These checks run regardless of the flags, and before any quota is charged.
-  const always = [rbacEscalation(authorizer), expressionCheck, endpointAddresses(config), fieldEffects];
+  const always = [
+    rbacEscalation(authorizer),
+    deviceChecks(lookup),
+    certificateRequestChecks(authorizer, world),
+    expressionCheck,
+    endpointAddresses(config),
+    fieldEffects,
+  ];
   return [...always, ...all.filter((plugin) => config.admission.plugins.has(plugin.name))];
 }

@@ -1,5 +1,6 @@
 // Tests the standard admission plugins against a running API server: limit ranges, quotas under concurrent writes, Pod
 // Security levels, certificates, and the flags that enable them.
+import { mastersRequest } from "@keelson/api/testing/certificates";
 import { createVirtualClock, type VirtualClock } from "@keelson/sim";
 import { encodeBase64, utf8 } from "@keelson/base";
 import { beforeEach, expect, it } from "vitest";
@@ -117,11 +118,9 @@ it("the labels of a namespace refuse, warn about and note pods", async () => {
 });
 
 it("nobody asks for a certificate of the administrators", async () => {
-  const organization = [0x06, 0x03, 0x55, 0x04, 0x0a, 0x0c, 14, ...utf8("system:masters")];
-  const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${encodeBase64(Uint8Array.from(organization))}\n-----END CERTIFICATE REQUEST-----\n`;
   const spec = {
     signerName: "kubernetes.io/kube-apiserver-client",
-    request: encodeBase64(utf8(pem)),
+    request: encodeBase64(utf8(mastersRequest)),
     usages: ["client auth"],
   };
   const refused = await post("/apis/certificates.k8s.io/v1/certificatesigningrequests", {

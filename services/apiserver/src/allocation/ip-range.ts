@@ -25,10 +25,16 @@ export function formatIp(ip: number): string {
 
 /** `10.96.0.0/16`; undefined when malformed or smaller than 8 addresses. */
 export function parseRange(text: string): IpRange | undefined {
+  const range = parseCidr(text);
+  return range !== undefined && range.size >= 8 && range.size <= 2 ** 24 ? range : undefined;
+}
+
+/** An IPv4 range of any size; undefined for other text. */
+export function parseCidr(text: string): IpRange | undefined {
   const [address = "", bitsText = ""] = text.split("/");
   const ip = parseIp(address);
   const bits = /^\d{1,2}$/.test(bitsText) ? Number(bitsText) : Number.NaN;
-  if (ip === undefined || !(bits >= 8 && bits <= 29)) return undefined;
+  if (ip === undefined || !(bits <= 32)) return undefined;
   const size = 2 ** (32 - bits);
   return { text, base: ip - (ip % size), size };
 }
@@ -36,6 +42,24 @@ export function parseRange(text: string): IpRange | undefined {
 /** The network and broadcast addresses are never allocated. */
 export function ipInRange(ip: number, range: IpRange): boolean {
   return ip > range.base && ip < range.base + range.size - 1;
+}
+
+/**
+ * The allocatable addresses in the order in which they are tried: from a random point of the upper band, then the lower
+ * band, which is left for statically assigned addresses as long as possible.
+ */
+export function* candidateIps({ base, size }: IpRange, random: (below: number) => number): Generator<string> {
+  const staticBand = Math.min(Math.max(16, Math.floor(size / 16)), 256);
+  const split = size > staticBand * 2 ? staticBand : 1;
+  for (const offset of rotated(split, size - 1, random)) yield formatIp(base + offset);
+  for (const offset of rotated(1, split, random)) yield formatIp(base + offset);
+}
+
+/** Every number from `from` up to but not including `to`, starting at a random one. */
+export function* rotated(from: number, to: number, random: (below: number) => number): Generator<number> {
+  const count = to - from;
+  const start = count > 0 ? random(count) : 0;
+  for (let i = 0; i < count; i++) yield from + ((start + i) % count);
 }
 
 /** The first address of the Service range belongs to the `kubernetes` Service. */

@@ -1,31 +1,113 @@
-// Releases reserved addresses that no Service uses. They leak when an API server crashes between reserving and storing,
-// or while releasing.
-import { AppError, messageOf } from "@keelson/base";
+// Keeps reservations and IPAddress objects in line with the stored Services. Unused ones are left behind when an API
+// server crashes between reserving and storing. Missing ones are normal after an upgrade, after a move from upstream's
+// API server, and when a user deletes an IPAddress. Several servers may repair at once.
+import type { KubeObject } from "@keelson/api";
+import { AppError, emptyBytes, messageOf, text } from "@keelson/base";
+import type { EtcdClient } from "@keelson/feeds";
 import type { Scope } from "@keelson/ports";
-import { allocationRepairMs } from "../limits.ts";
+import type { CachedObject } from "../cache/cached-object.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
+import { allocationCheckMs, allocationRepairMs, allocationRepairsAtOnce } from "../limits.ts";
+import type { SystemWriteParts } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { type IpRange, kubernetesIp } from "./ip-range.ts";
-import type { ServiceAllocator } from "./service-allocator.ts";
+import { IpAddresses } from "./ip-addresses.ts";
+import { type IpRange, kubernetesIp, parseIp } from "./ip-range.ts";
+import { ipPrefix, reservationsOf, type ServiceAllocator } from "./service-allocator.ts";
+import { ensureDefaultServiceCidr } from "./service-cidrs.ts";
 
-export type RepairLoopParts = {
+export type RepairLoopParts = SystemWriteParts & {
+  readonly cache: WatchCache;
   readonly config: { readonly serviceIpRange: IpRange };
   readonly services: ServiceAllocator;
+  readonly store: EtcdClient;
   readonly world: Pick<ApiserverWorld, "telemetry">;
 };
 
-/** Runs until the scope stops. Several servers may do this at once. */
+/** The revision at which each key was found unused. */
+export type Suspects = ReadonlyMap<string, number>;
+
+/** Runs until the scope stops. */
 export async function repairAllocations(parts: RepairLoopParts, scope: Scope): Promise<void> {
-  let suspects: ReadonlySet<string> = new Set();
-  for (;;) {
-    await scope.sleep(allocationRepairMs);
-    if (scope.stopped) return;
+  const { clock, telemetry } = parts.world;
+  let suspects: Suspects = new Map();
+  let fullPassMs = clock.monoMs() + allocationRepairMs;
+  let revision = parts.cache.revision;
+  for (await scope.sleep(allocationCheckMs); !scope.stopped; await scope.sleep(allocationCheckMs)) {
     try {
-      suspects = await parts.services.repair(suspects, [kubernetesIp(parts.config.serviceIpRange)]);
+      const now = parts.cache.revision;
+      await ensureDefaultServiceCidr(parts, parts.config.serviceIpRange);
+      await restoreAllocations(parts, servicesWithDeletedAddresses(parts, revision));
+      revision = now;
+      if (clock.monoMs() < fullPassMs) continue;
+      await restoreAllocations(parts);
+      suspects = await releaseUnused(parts, suspects);
+      fullPassMs = clock.monoMs() + allocationRepairMs;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
-      parts.world.telemetry.logger.log("warn", "failed to repair Service IP and node port allocations", {
+      telemetry.logger.log("warn", "failed to repair Service IP and node port allocations", {
         cause: messageOf(error),
       });
     }
   }
+}
+
+/** Creates the reservations and IPAddress objects that the Services lack; by default for all Services. */
+export async function restoreAllocations(parts: RepairLoopParts, services = storedServices(parts)): Promise<void> {
+  const addresses = new IpAddresses(parts);
+  const repairs: (() => Promise<unknown>)[] = [];
+  for (const service of services) {
+    for (const key of reservationsOf(service)) {
+      if (parts.objects.inCache(key) === undefined) repairs.push(() => parts.services.reserveUsed(key));
+      const ip = key.slice(ipPrefix.length);
+      if (key.startsWith(ipPrefix) && parseIp(ip) !== undefined && !addresses.exists(ip))
+        repairs.push(() => addresses.create(ip, service));
+    }
+  }
+  for (let i = 0; i < repairs.length; i += allocationRepairsAtOnce)
+    await Promise.all(repairs.slice(i, i + allocationRepairsAtOnce).map((repair) => repair()));
+}
+
+/**
+ * Deletes the unused reservations and IPAddress objects that are unchanged since they became suspects, and returns this
+ * pass's suspects. Requiring two passes far apart protects those of a Service that is still being written.
+ */
+export async function releaseUnused(parts: RepairLoopParts, suspects: Suspects): Promise<Suspects> {
+  const addresses = new IpAddresses(parts);
+  const used = new Set([
+    ipPrefix + kubernetesIp(parts.config.serviceIpRange),
+    ...storedServices(parts).flatMap(reservationsOf),
+  ]);
+  const unused = [
+    ...cachedIn(parts, "ranges").filter(({ key }) => !used.has(text(key))),
+    ...cachedIn(parts, "ipaddresses").filter(({ object }) => addresses.isOrphan(object)),
+  ];
+  const found = new Map<string, number>();
+  for (const { key, revision } of unused) {
+    if (suspects.get(text(key)) === revision) await parts.store.delete(text(key), revision);
+    else found.set(text(key), revision);
+  }
+  return found;
+}
+
+/** The Services that still use an address whose object was deleted after the revision. */
+function servicesWithDeletedAddresses(parts: RepairLoopParts, revision: number): KubeObject[] {
+  const collection = parts.cache.collection("ipaddresses");
+  const first = collection.positionAfter(revision);
+  if (first === undefined) return storedServices(parts);
+  const addresses = new IpAddresses(parts);
+  const services: KubeObject[] = [];
+  for (let position = first; position < collection.end; position++) {
+    const change = collection.changeAt(position);
+    const service = change?.type === "DELETED" ? addresses.userOf(change.object.object) : undefined;
+    if (service !== undefined) services.push(service);
+  }
+  return services;
+}
+
+function storedServices(parts: RepairLoopParts): KubeObject[] {
+  return cachedIn(parts, "services/specs").map(({ object }) => object);
+}
+
+function cachedIn({ cache }: RepairLoopParts, collection: string): CachedObject[] {
+  return [...cache.collection(collection).objects.range(emptyBytes, undefined)].map(([, cached]) => cached);
 }

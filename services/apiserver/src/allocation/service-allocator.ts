@@ -1,7 +1,7 @@
 // Allocates cluster IPs and node ports. Each is reserved by creating its own key in the store, so two API servers can
 // never allocate the same one; the cache is only used to pick a likely free candidate. A reservation whose Service was
-// never stored is released, either directly or by the repair loop.
-import { equalBytes, text, toHex, utf8 } from "@keelson/base";
+// never stored is released, either directly or by the repair loop. A cluster IP also gets an IPAddress object.
+import { equalBytes, toHex, utf8 } from "@keelson/base";
 import {
   type FailureStatus,
   type FieldProblem,
@@ -15,20 +15,26 @@ import type { Entropy, Telemetry } from "@keelson/ports";
 import { child, items, numberAt, strings, textAt, withField } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Outcome } from "../outcome.ts";
-import { formatIp, ipInRange, type IpRange, parseIp } from "./ip-range.ts";
+import type { IpAddresses } from "./ip-addresses.ts";
+import { candidateIps, ipInRange, type IpRange, parseIp, rotated } from "./ip-range.ts";
 
 export type ServiceAllocatorOptions = {
   readonly store: EtcdClient;
   readonly cache: WatchCache;
   readonly entropy: Entropy;
   readonly telemetry: Telemetry;
-  readonly ipRange: IpRange;
+  readonly addresses: IpAddresses;
+  /** The ranges to allocate from, in order of preference. */
+  readonly ipRanges: () => readonly IpRange[];
   readonly nodePorts: { readonly from: number; readonly to: number };
 };
 
-const ipPrefix = "/registry/ranges/serviceips/";
+export const ipPrefix = "/registry/ranges/serviceips/";
 const portPrefix = "/registry/ranges/servicenodeports/";
+/** Candidates that look free and turn out to be taken, before an allocation fails. */
 const attemptsMax = 64;
+
+type Reserve = (key: string) => Promise<boolean>;
 
 export class ServiceAllocator {
   readonly #options: ServiceAllocatorOptions;
@@ -46,7 +52,7 @@ export class ServiceAllocator {
   async release(object: KubeObject, kept: KubeObject | undefined): Promise<void> {
     const still = new Set(kept === undefined ? [] : reservationsOf(kept));
     const free = (key: string): Promise<void> =>
-      this.#free(key).catch((error: unknown) =>
+      this.#free(key, object).catch((error: unknown) =>
         this.#options.telemetry.logger.log("warn", "failed to release a Service IP or node port", {
           key,
           cause: error,
@@ -60,21 +66,57 @@ export class ServiceAllocator {
     const mine = new Set(old === undefined ? [] : reservationsOf(old));
     const owner = old?.metadata.uid ?? toHex(this.#options.entropy.bytes(16));
     const value = utf8(JSON.stringify({ owner, metadata: {} }));
-    const reserve = async (key: string): Promise<boolean> => {
-      if (mine.has(key) || held.includes(key)) return true;
-      if (dryRun) return this.#options.cache.collection("ranges").objects.get(utf8(key)) === undefined;
+    const reserveKey: Reserve = async (key) => {
       const written = await this.#options.store.create(key, value);
       // An update that is retried after a conflict finds its own earlier reservation.
-      const own = written.ok || (written.current !== undefined && equalBytes(written.current.value, value));
+      return written.ok || (written.current !== undefined && equalBytes(written.current.value, value));
+    };
+    const reserve: Reserve = async (key) => {
+      if (mine.has(key) || held.includes(key)) return true;
+      if (dryRun) return this.#looksFree(key);
+      const own = await (key.startsWith(ipPrefix) ? this.#reserveIp(key, object, reserveKey) : reserveKey(key));
       if (own) held.push(key);
       return own;
     };
-    const result = await this.#fill(object, reserve);
-    if (!result.ok) for (const key of held) await this.#free(key);
+    const result = await this.#fill(object, reserve, mine);
+    if (!result.ok) for (const key of held) await this.#free(key, object);
     return result;
   }
 
-  async #fill(object: KubeObject, reserve: (key: string) => Promise<boolean>): Promise<Outcome<KubeObject>> {
+  /** Writes the reservation and the IPAddress concurrently, so that they cost one round trip. The reservation decides. */
+  async #reserveIp(key: string, service: KubeObject, reserveKey: Reserve): Promise<boolean> {
+    const { addresses } = this.#options;
+    const ip = key.slice(ipPrefix.length);
+    const [isReserved, isCreated] = await Promise.all([reserveKey(key), addresses.create(ip, service)]);
+    if (isReserved && (isCreated || (await addresses.takeOver(ip, service)))) return true;
+    if (isReserved) await this.#deleteKey(key);
+    else if (isCreated) await addresses.delete(ip, service);
+    return false;
+  }
+
+  /** According to the cache. */
+  #looksFree(key: string): boolean {
+    const { addresses, cache } = this.#options;
+    if (cache.collection("ranges").objects.get(utf8(key)) !== undefined) return false;
+    return !key.startsWith(ipPrefix) || !addresses.exists(key.slice(ipPrefix.length));
+  }
+
+  /** Reserves the first free one of the candidates. */
+  async #reserveAny<T extends string | number>(
+    prefix: string,
+    candidates: Iterable<T>,
+    reserve: Reserve,
+  ): Promise<T | undefined> {
+    let attempts = 0;
+    for (const candidate of candidates) {
+      if (!this.#looksFree(`${prefix}${candidate}`)) continue;
+      if (await reserve(`${prefix}${candidate}`)) return candidate;
+      if (++attempts >= attemptsMax) break;
+    }
+    return undefined;
+  }
+
+  async #fill(object: KubeObject, reserve: Reserve, mine: ReadonlySet<string>): Promise<Outcome<KubeObject>> {
     const spec: Record<string, JsonObject[keyof JsonObject]> = { ...child(object, "spec") };
     const type = textAt(spec, "type") || "ClusterIP";
     const name = object.metadata.name ?? "";
@@ -82,8 +124,9 @@ export class ServiceAllocator {
       const family = familyProblem(spec);
       if (family !== undefined) return { ok: false, status: refusal(name, family) };
       const wanted = textAt(spec, "clusterIP") || strings(spec, "clusterIPs")[0] || "";
-      const ip =
-        wanted === "" ? await this.#anyIp(reserve) : wanted === "None" ? wanted : await this.#givenIp(wanted, reserve);
+      // A Service keeps its address even if no range contains it any more.
+      const isSettled = wanted === "None" || mine.has(ipPrefix + wanted);
+      const ip = isSettled ? wanted : wanted === "" ? await this.#anyIp(reserve) : await this.#givenIp(wanted, reserve);
       if (typeof ip !== "string") return { ok: false, status: refusal(name, ip) };
       Object.assign(spec, {
         clusterIP: ip,
@@ -121,32 +164,28 @@ export class ServiceAllocator {
     return { ok: true, value: withField(object, "spec", spec) };
   }
 
-  async #givenIp(text: string, reserve: (key: string) => Promise<boolean>): Promise<string | FieldProblem> {
+  async #givenIp(text: string, reserve: Reserve): Promise<string | FieldProblem> {
     const problem = (why: string): FieldProblem => ({
       type: "FieldValueInvalid",
       field: "spec.clusterIPs",
       message: `Invalid value: ${JSON.stringify([text]).replaceAll(",", ", ")}: failed to allocate IP ${text}: ${why}`,
     });
     const ip = parseIp(text);
-    if (ip === undefined || !ipInRange(ip, this.#options.ipRange)) {
-      return problem(
-        `the provided IP (${text}) is not in the valid range. The range of valid IPs is ${this.#options.ipRange.text}`,
-      );
-    }
-    return (await reserve(ipPrefix + formatIp(ip))) ? text : problem("provided IP is already allocated");
+    if (ip === undefined || !this.#options.ipRanges().some((range) => ipInRange(ip, range)))
+      return problem("the provided network does not match the current range");
+    return (await reserve(ipPrefix + text)) ? text : problem("provided IP is already allocated");
   }
 
-  async #anyIp(reserve: (key: string) => Promise<boolean>): Promise<string | FieldProblem> {
-    const { ipRange, cache } = this.#options;
-    const taken = cache.collection("ranges").objects;
-    for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      // The lower part of the range is left for statically assigned addresses.
-      const reservedLow = Math.min(Math.max(16, Math.floor(ipRange.size / 16)), 256);
-      const low = ipRange.size > reservedLow * 2 && attempt < attemptsMax / 2 ? reservedLow : 1;
-      const ip = formatIp(ipRange.base + low + this.#random(ipRange.size - low - 1));
-      if (taken.get(utf8(ipPrefix + ip)) === undefined && (await reserve(ipPrefix + ip))) return ip;
+  async #anyIp(reserve: Reserve): Promise<string | FieldProblem> {
+    for (const range of this.#options.ipRanges()) {
+      const ip = await this.#reserveAny(
+        ipPrefix,
+        candidateIps(range, (below) => this.#random(below)),
+        reserve,
+      );
+      if (ip !== undefined) return ip;
     }
-    return { type: "InternalError", field: "spec.clusterIP", message: "Internal error: range is full" };
+    return { type: "InternalError", field: "spec.clusterIP", message: "failed to allocate a serviceIP: range is full" };
   }
 
   async #givenPort(
@@ -157,7 +196,7 @@ export class ServiceAllocator {
       before,
     }: {
       readonly field: string;
-      readonly reserve: (key: string) => Promise<boolean>;
+      readonly reserve: Reserve;
       /** The Service's ports that already have a node port. */
       readonly before: readonly JsonObject[];
     },
@@ -174,45 +213,31 @@ export class ServiceAllocator {
     return (await reserve(`${portPrefix}${port}`)) ? port : problem("provided port is already allocated");
   }
 
-  async #anyPort(reserve: (key: string) => Promise<boolean>): Promise<number | FieldProblem> {
+  async #anyPort(reserve: Reserve): Promise<number | FieldProblem> {
     const { from, to } = this.#options.nodePorts;
-    for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      const port = from + this.#random(to - from + 1);
-      if (
-        this.#options.cache.collection("ranges").objects.get(utf8(`${portPrefix}${port}`)) === undefined &&
-        (await reserve(`${portPrefix}${port}`))
-      )
-        return port;
-    }
-    return { type: "InternalError", field: "spec.ports", message: "Internal error: range is full" };
+    const port = await this.#reserveAny(
+      portPrefix,
+      rotated(from, to + 1, (below) => this.#random(below)),
+      reserve,
+    );
+    return (
+      port ?? { type: "InternalError", field: "spec.ports", message: "failed to allocate a nodePort: range is full" }
+    );
   }
 
-  /** Reserves an address unconditionally, for a Service that the API server creates itself. */
-  async reserveIp(ip: string): Promise<void> {
-    await this.#options.store.create(ipPrefix + ip, utf8(JSON.stringify({ owner: "apiserver", metadata: {} })));
+  /** Reserves a key that a stored Service uses, or that the API server needs for its own. */
+  async reserveUsed(key: string): Promise<void> {
+    await this.#options.store.create(key, utf8(JSON.stringify({ owner: "apiserver", metadata: {} })));
   }
 
-  /**
-   * Releases unused reservations that were already in `suspects`, and returns this pass's suspects. Requiring two
-   * passes far apart protects the reservations of a Service that is still being written.
-   */
-  async repair(suspects: ReadonlySet<string>, kept: readonly string[]): Promise<ReadonlySet<string>> {
-    const { cache } = this.#options;
-    const used = new Set(kept.map((ip) => ipPrefix + ip));
-    for (const [, service] of cache.collection("services/specs").objects.range(new Uint8Array(0), undefined)) {
-      for (const key of reservationsOf(service.object)) used.add(key);
-    }
-    const found = new Set<string>();
-    for (const [bytes] of [...cache.collection("ranges").objects.range(new Uint8Array(0), undefined)]) {
-      const key = text(bytes);
-      if (used.has(key)) continue;
-      if (suspects.has(key)) await this.#free(key);
-      else found.add(key);
-    }
-    return found;
+  async #free(key: string, service: KubeObject): Promise<void> {
+    const address = key.startsWith(ipPrefix)
+      ? this.#options.addresses.delete(key.slice(ipPrefix.length), service)
+      : undefined;
+    await Promise.all([this.#deleteKey(key), address]);
   }
 
-  async #free(key: string): Promise<void> {
+  async #deleteKey(key: string): Promise<void> {
     const { entry } = await this.#options.store.get(key);
     if (entry !== undefined) await this.#options.store.delete(key, entry.modRevision);
   }

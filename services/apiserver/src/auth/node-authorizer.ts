@@ -71,6 +71,14 @@ function graphDenial(attributes: Attributes, node: string, cache: WatchCache): s
       const used = somePodOn(cache, node, attributes.namespace, hasIt);
       return used ? undefined : noRelationship(node, attributes.name);
     }
+    case "podcertificaterequests.certificates.k8s.io": {
+      // NodeRestriction checks what is created.
+      if (!reads || attributes.nodeName === node) return undefined;
+      if (attributes.verb !== "get") return "can only list/watch podcertificaterequests with nodeName field selector";
+      const key = utf8(`/registry/podcertificaterequests/${attributes.namespace}/${attributes.name}`);
+      const request = cache.collection("podcertificaterequests").objects.get(key);
+      return request === undefined || isOn(request.object, node) ? undefined : noRelationship(node, attributes.name);
+    }
     case "leases.coordination.k8s.io":
       if (attributes.namespace !== "kube-node-lease")
         return 'can only access leases in the "kube-node-lease" system namespace';

@@ -14,15 +14,15 @@ import {
   withField,
 } from "@keelson/rest";
 import { type IpRange, kubernetesIp } from "../allocation/ip-range.ts";
-import type { ServiceAllocator } from "../allocation/service-allocator.ts";
+import { type RepairLoopParts, restoreAllocations } from "../allocation/repair-loop.ts";
+import { ensureDefaultServiceCidr } from "../allocation/service-cidrs.ts";
 import { rulesIn } from "../auth/authorizer.ts";
 import type { Modification, ModifyOptions, ObjectStore } from "../storage/object-store.ts";
-import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import { ensure, systemCause } from "../storage/system-writes.ts";
 
-export type SystemObjectsParts = SystemWriteParts & {
+export type SystemObjectsParts = RepairLoopParts & {
   readonly config: { readonly advertiseAddress: string; readonly serviceIpRange: IpRange };
   readonly objects: ObjectStore;
-  readonly services: ServiceAllocator;
 };
 
 const systemNamespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
@@ -44,7 +44,9 @@ export async function bootstrapSystem(parts: SystemObjectsParts): Promise<void> 
     ...[...bootstrapClusterRoleBindings, ...bootstrapRoleBindings].map(
       (binding) => () => ensureBinding(parts, binding),
     ),
-    () => parts.services.reserveIp(kubernetesIp(parts.config.serviceIpRange)),
+    () => ensureDefaultServiceCidr(parts, parts.config.serviceIpRange),
+    () => restoreAllocations(parts, [kubernetesService(parts)]),
+    () => restoreAllocations(parts),
     () => ensure(parts, "/registry/services/specs/default/kubernetes", kubernetesService(parts)),
   ];
   // Run concurrently: serial writes would wait for about a hundred disk syncs.

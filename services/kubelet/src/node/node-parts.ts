@@ -10,7 +10,17 @@ import {
   type UsageReport,
   type Verdict,
 } from "@keelson/pods";
-import type { Clock, FileTree, HttpClient, NetProbe, Programs, RpcClient, Scope, Telemetry } from "@keelson/ports";
+import type {
+  Clock,
+  FileTree,
+  HttpClient,
+  NetProbe,
+  NewPodKey,
+  Programs,
+  RpcClient,
+  Scope,
+  Telemetry,
+} from "@keelson/ports";
 import type { ApiClient, EventRecorder, Informers } from "@keelson/control";
 import { noCgroups, type PodCgroups } from "../cgroups/contract.ts";
 import { Cgroupfs } from "../cgroups/cgroupfs.ts";
@@ -119,6 +129,7 @@ export type RealNodeWorld = {
   readonly telemetry: Telemetry;
   readonly files: FileTree;
   readonly programs: Programs;
+  readonly newPodKey?: NewPodKey;
   readonly http: HttpClient;
   readonly net: NetProbe;
   readonly rpc: RpcClient;

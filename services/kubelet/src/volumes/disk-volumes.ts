@@ -1,6 +1,6 @@
 // Manages pod volumes on disk. Every step first inspects what exists, so the same call sets up a new pod, resumes after
 // a killed kubelet, and updates files. The disk is the only source of truth.
-import type { Pod, ServiceAccountTokenProjection, Volume } from "@keelson/api";
+import type { Pod, PodCertificateProjection, ServiceAccountTokenProjection, Volume } from "@keelson/api";
 import { AppError, text, type Prng } from "@keelson/base";
 import {
   containerMounts,
@@ -12,6 +12,7 @@ import {
   volumeSetup,
   type Allocatable,
   type FilesSource,
+  type PodCredential,
   type VolumeFiles,
   type VolumeSetup,
 } from "@keelson/pods";
@@ -28,10 +29,12 @@ import { checkHostPath } from "./host-path.ts";
 import { Mounts } from "./mounts.ts";
 import type { UsedObjects } from "./objects.ts";
 import { applyFsGroup } from "./ownership.ts";
+import { PodCertificates, type PodCertificatesWorld } from "./pod-certificates.ts";
 import { sourceObjects } from "./source-objects.ts";
 import { PodTokens, type TokenAnswer } from "./pod-tokens.ts";
+import { TrustBundles } from "./trust-bundles.ts";
 
-export type DiskVolumesWorld = {
+export type DiskVolumesWorld = PodCertificatesWorld & {
   readonly files: FileTree;
   readonly programs: Programs;
   readonly client: ApiClient;
@@ -55,6 +58,7 @@ type Own = VolumeSetup & { readonly kind: "own" };
 type Known = {
   pod: Pod;
   readonly tokens: PodTokens;
+  readonly certificates: PodCertificates;
   /** Where each volume is on this machine. */
   readonly places: Map<string, string>;
   /** Serializes the operations on one pod. */
@@ -67,11 +71,13 @@ type Known = {
 export class DiskVolumes implements PodVolumes {
   readonly #world: DiskVolumesWorld;
   readonly #mounts: Mounts;
+  readonly #trustBundles: TrustBundles;
   readonly #pods = new Map<string, Known>();
 
   constructor(world: DiskVolumesWorld) {
     this.#world = world;
     this.#mounts = new Mounts(world);
+    this.#trustBundles = new TrustBundles(world, (uid) => this.#update(uid));
     world.objects.onChange((uid) => this.#update(uid));
   }
 
@@ -99,6 +105,7 @@ export class DiskVolumes implements PodVolumes {
     const known = this.#pods.get(uidOf(pod)) ?? {
       pod,
       tokens: new PodTokens(this.#world),
+      certificates: new PodCertificates(this.#world, (message) => this.#world.onProblem(pod, { message })),
       places: new Map<string, string>(),
       turns: new Semaphore(1),
       ready: false,
@@ -210,7 +217,10 @@ export class DiskVolumes implements PodVolumes {
     this.#pods.delete(uid);
     known.refresh?.cancel();
     this.#world.objects.release(uid);
-    await known.turns.withPermit(remove);
+    await known.turns.withPermit(async () => {
+      this.#trustBundles.release(uid);
+      await remove();
+    });
   }
 
   /** Returns an error message, or undefined on success. */
@@ -285,7 +295,7 @@ export class DiskVolumes implements PodVolumes {
     const { pod, tokens } = known;
     const answers = new Map<string, TokenAnswer>();
     const ask = async (request: ServiceAccountTokenProjection): Promise<void> => {
-      answers.set(request.path, await tokens.get(pod, request, () => this.#tokenOnDisk(directory, request.path)));
+      answers.set(request.path, await tokens.get(pod, request, () => this.#fileOnDisk(directory, request.path)));
     };
     const [references] = await Promise.all([
       sourceObjects(this.#world.objects, pod, source),
@@ -293,7 +303,15 @@ export class DiskVolumes implements PodVolumes {
         serviceAccountToken === undefined ? undefined : ask(serviceAccountToken),
       ),
     ]);
+    const credentials = new Map<PodCertificateProjection, PodCredential>();
+    const volume = { directory, read: (path: string) => this.#fileOnDisk(directory, path) };
+    for (const { podCertificate } of source.sources)
+      if (podCertificate !== undefined)
+        credentials.set(podCertificate, await known.certificates.get(pod, podCertificate, volume));
+    const hasBundles = source.sources.some(({ clusterTrustBundle }) => clusterTrustBundle !== undefined);
     const result = volumeFiles({
+      credentials,
+      trustBundles: hasBundles ? await this.#trustBundles.read(uidOf(pod)) : [],
       pod,
       source,
       references,
@@ -303,7 +321,7 @@ export class DiskVolumes implements PodVolumes {
     return result.ok ? result.files : result.message;
   }
 
-  async #tokenOnDisk(directory: string, path: string): Promise<string | undefined> {
+  async #fileOnDisk(directory: string, path: string): Promise<string | undefined> {
     const { files } = this.#world;
     try {
       return text(await files.read(`${directory}/${await files.readLink(`${directory}/..data`)}/${path}`));
@@ -334,8 +352,9 @@ export class DiskVolumes implements PodVolumes {
   #planRefresh(known: Known, problem: VolumeProblem | undefined): void {
     known.refresh?.cancel();
     const { clock } = this.#world;
-    const dueMs =
-      problem === undefined ? known.tokens.refreshMs : clock.wallMs() + (known.ready ? volumeRetryMs : volumeWaitMs);
+    const refreshes = [known.tokens.refreshMs, known.certificates.refreshMs].filter((ms) => ms !== undefined);
+    const refreshMs = refreshes.length === 0 ? undefined : Math.min(...refreshes);
+    const dueMs = problem === undefined ? refreshMs : clock.wallMs() + (known.ready ? volumeRetryMs : volumeWaitMs);
     if (dueMs === undefined || this.#pods.get(uidOf(known.pod)) !== known) return;
     known.refresh = clock.after(Math.max(1, dueMs - clock.wallMs()), () => this.#update(uidOf(known.pod)));
   }

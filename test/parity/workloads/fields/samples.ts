@@ -45,12 +45,6 @@ const values: Json = {
   "Volume.scaleIO": { gateway: "https://scaleio.example", system: "s", volumeName: "v", secretRef },
   "Volume.storageos": { volumeName: "v" },
   "Volume.vsphereVolume": { volumePath: "v" },
-  "VolumeProjection.clusterTrustBundle": { name: "bundle", path: "ca.pem" },
-  "VolumeProjection.podCertificate": {
-    signerName: "example.com/pods",
-    keyType: "ED25519",
-    credentialBundlePath: "pod.pem",
-  },
   "Container.volumeDevices": devices,
   "PodSpec.hostUsers": false,
   "PodSpec.resourceClaims": [{ name: "card", resourceClaimName: "card" }],

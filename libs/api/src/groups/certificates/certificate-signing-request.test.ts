@@ -1,13 +1,14 @@
 // Tests that CSR validation matches upstream's, including the messages.
 import { encodeBase64, utf8 } from "@keelson/base";
 import { expect, it } from "vitest";
+import { nodeRequests } from "../../../testing/certificates.ts";
 import type { CertificateSigningRequest } from "../../gen/certificates-v1.ts";
 import { validateApproval, validateCertificateRequest, validateIssuance } from "./certificate-signing-request.ts";
 import { Problems } from "../../validation/problems.ts";
 
 function problemsOf(spec: Partial<CertificateSigningRequest["spec"]>): readonly string[] {
   const problems = new Problems();
-  const request = encodeBase64(utf8("-----BEGIN CERTIFICATE REQUEST-----"));
+  const request = encodeBase64(utf8(nodeRequests.n1));
   const sound = { request, signerName: "example.com/web", usages: ["client auth"] };
   validateCertificateRequest({ metadata: {}, spec: { ...sound, ...spec } }, problems);
   return problems.found.map(({ field, message }) => `${field}: ${message}`);
@@ -26,7 +27,6 @@ it("a request names a signer, usages that exist and a time that is worth it", ()
   ]);
   expect(problemsOf({ signerName: "web" })).toEqual([
     expect.stringContaining("must be a fully qualified domain and path"),
-    expect.stringContaining("should be a domain with at least two segments"),
   ]);
   expect(problemsOf({ signerName: "kubernetes.io/legacy-unknown" })).toEqual([
     expect.stringContaining("the legacy signerName is not allowed via this API version"),
@@ -52,7 +52,7 @@ it("what is said about a request stays, is said once, and is not both yes and no
   const approved = said(["Approved", "True"]);
   expect(problemsFrom(validateApproval, said(), approved)).toEqual([]);
   expect(problemsFrom(validateApproval, approved, said(["Approved", "True"], ["Denied", "True"]))).toEqual([
-    'status.conditions[1].type: Invalid value: "Denied": Approved and Denied conditions are mutually exclusive',
+    'status.conditions: Invalid value: "Denied": Approved and Denied conditions are mutually exclusive',
   ]);
   expect(problemsFrom(validateApproval, said(), said(["Approved", "False"]))).toEqual([
     'status.conditions[0].status: Unsupported value: "False": supported values: "True"',

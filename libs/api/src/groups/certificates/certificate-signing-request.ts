@@ -1,13 +1,16 @@
 // The strategy of CertificateSigningRequest.
-import { decodeBase64Loose, strictText } from "@keelson/base";
+import { decodeBase64Loose, emptyBytes, text } from "@keelson/base";
 import type { CertificateSigningRequest } from "../../gen/certificates-v1.ts";
 import { draftOf, jsonEqual } from "../../object/json.ts";
 import { withStatusOf } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
-import { dnsLabelProblems, pathSegmentProblems } from "../../validation/names.ts";
+import { pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { humanAge } from "../../values/duration.ts";
+import { pemBlocks } from "../../x509/pem.ts";
+import { type CertificateRequest, parseCertificate, parseCertificateRequest } from "../../x509/x509.ts";
+import { validateSignerName } from "./signer-name.ts";
 
 const shortestSeconds = 600;
 
@@ -77,33 +80,37 @@ function withConditionsOf(
 
 export function validateCertificateRequest({ spec }: CertificateSigningRequest, problems: Problems): void {
   const at = problems.at("spec");
-  const text = strictText(decodeBase64Loose(spec.request) ?? new Uint8Array(0)) ?? "";
-  if (!text.includes("-----BEGIN CERTIFICATE REQUEST-----"))
-    at.at("request").invalid(spec.request, "PEM block type must be CERTIFICATE REQUEST");
+  const request = requestIn(spec.request);
+  if (typeof request === "string") at.at("request").invalid(spec.request, request);
   const asked = spec.usages ?? [];
   if (asked.length === 0) at.at("usages").required("usages must be provided");
   for (const [i, usage] of asked.entries()) {
-    at.at("usages").index(i).oneOf(usage, usages);
+    at.at("usages").index(i).optionalOneOf(usage, usages);
     if (asked.indexOf(usage) < i) at.at("usages").index(i).duplicate(usage);
   }
-  validateSignerName(spec.signerName, at.at("signerName"));
+  if (spec.signerName === "kubernetes.io/legacy-unknown")
+    at.at("signerName").invalid(spec.signerName, "the legacy signerName is not allowed via this API version");
+  else validateSignerName(spec.signerName, at.at("signerName"));
   const seconds = spec.expirationSeconds;
   if (seconds !== undefined && seconds < shortestSeconds)
     at.at("expirationSeconds").invalid(seconds, "may not specify a duration less than 600 seconds (10 minutes)");
 }
 
-function validateSignerName(name: string, problems: Problems): void {
-  if (name === "") return problems.required();
-  if (name === "kubernetes.io/legacy-unknown")
-    return problems.invalid(name, "the legacy signerName is not allowed via this API version");
-  const [domain = "", ...rest] = name.split("/");
-  if (rest.length !== 1 || rest[0] === "")
-    problems.invalid(name, "must be a fully qualified domain and path of the form 'example.com/signer-name'");
-  const labels = domain.split(".");
-  for (const label of labels)
-    for (const problem of dnsLabelProblems(label))
-      problems.invalid(domain, `validating label ${JSON.stringify(label)}: ${problem}`);
-  if (labels.length < 2) problems.invalid(domain, "should be a domain with at least two segments separated by dots");
+/** The request in a CSR's `spec.request`, or what is wrong with it. */
+export function requestIn(base64: string): CertificateRequest | string {
+  const [block] = pemBlocks(text(decodeBase64Loose(base64) ?? emptyBytes));
+  if (block?.type !== "CERTIFICATE REQUEST") return "PEM block type must be CERTIFICATE REQUEST";
+  return parseCertificateRequest(block.bytes) ?? "asn1: structure error: not a PKCS #10 certificate request";
+}
+
+function certificateProblem(base64: string): string | undefined {
+  const blocks = pemBlocks(text(decodeBase64Loose(base64) ?? emptyBytes));
+  for (const { type, hasHeaders, bytes } of blocks) {
+    if (type !== "CERTIFICATE") return `only CERTIFICATE PEM blocks are allowed, found ${JSON.stringify(type)}`;
+    if (hasHeaders) return "no PEM block headers are permitted";
+    if (parseCertificate(bytes) === undefined) return "x509: malformed certificate";
+  }
+  return blocks.length === 0 ? "must contain at least one CERTIFICATE PEM block" : undefined;
 }
 
 /** The status subresource issues the certificate. It can neither add nor remove an approval. */
@@ -116,6 +123,12 @@ export function validateIssuance(
   for (const type of ["Approved", "Denied"])
     if (countOf(request, type) > countOf(old, type)) at.forbidden(`updates may not add a condition of type "${type}"`);
   validateApproval(request, old, problems);
+  const [certificate = "", issued = ""] = [request.status?.certificate, old.status?.certificate];
+  if (certificate === issued) return;
+  const certificateAt = problems.at("status").at("certificate");
+  if (issued !== "") certificateAt.forbidden("updates may not modify existing certificate content");
+  const problem = certificate === "" ? undefined : certificateProblem(certificate);
+  if (problem !== undefined) certificateAt.invalid("<certificate data>", problem);
 }
 
 /** Final conditions cannot be removed, no condition may repeat, and Approved and Denied are mutually exclusive. */
@@ -138,7 +151,7 @@ export function validateApproval(
     if (type === "") here.at("type").required();
     here.at("status").oneOf(status, finalTypes.includes(type) ? ["True"] : ["True", "False", "Unknown"]);
     if ((type === "Approved" && before.includes("Denied")) || (type === "Denied" && before.includes("Approved")))
-      here.at("type").invalid(type, "Approved and Denied conditions are mutually exclusive");
+      at.invalid(type, "Approved and Denied conditions are mutually exclusive");
     if (before.includes(type)) here.at("type").duplicate(type);
   }
 }

@@ -1,7 +1,15 @@
 // The strategy of ClusterTrustBundle.
+import { encodeBase64 } from "@keelson/base";
 import type { ClusterTrustBundle } from "../../gen/certificates-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, none, printer } from "../../tables/printer.ts";
+import { dnsSubdomainProblems } from "../../validation/names.ts";
+import type { Problems } from "../../validation/problems.ts";
+import { type PemBlock, pemBlocks } from "../../x509/pem.ts";
+import { parseCertificate } from "../../x509/x509.ts";
+import { validateSignerName } from "./signer-name.ts";
+
+const bundleBytesMax = 1024 * 1024;
 
 const clusterTrustBundlePrinter = printer<ClusterTrustBundle>(["Name", "SignerName"], (bundle) => [
   nameOf(bundle),
@@ -9,22 +17,51 @@ const clusterTrustBundlePrinter = printer<ClusterTrustBundle>(["Name", "SignerNa
 ]);
 
 export const clusterTrustBundleStrategy = defineStrategy<ClusterTrustBundle>({
-  validate({ metadata, spec }, problems) {
-    const prefix = (spec.signerName ?? "") === "" ? "" : `${spec.signerName?.replaceAll("/", ":") ?? ""}:`;
-    const name = metadata.name ?? "";
-    if (prefix !== "" && !name.startsWith(prefix))
+  validate({ metadata: { name = "", generateName = "" }, spec: { signerName = "", trustBundle } }, problems) {
+    if (name !== "") problems.at("metadata").at("name").invalidAll(name, bundleNameProblems(name, signerName));
+    if (generateName !== "")
       problems
         .at("metadata")
-        .at("name")
-        .invalid(
-          name,
-          `ClusterTrustBundle for signerName ${spec.signerName ?? ""} must be named with prefix ${prefix}`,
-        );
-    if (!spec.trustBundle.includes("-----BEGIN CERTIFICATE-----"))
-      problems.at("spec").at("trustBundle").invalid("<value omitted>", "at least one trust anchor must be provided");
+        .at("generateName")
+        .invalidAll(generateName, bundleNameProblems(generateName.replace(/[-:]$/, "$&a"), signerName));
+    if (signerName !== "") validateSignerName(signerName, problems.at("spec").at("signerName"));
+    validateAnchors(trustBundle, problems.at("spec").at("trustBundle"));
   },
   nameProblems: () => [],
+  allowUnconditionalUpdate: false,
   validateUpdate: ({ spec }, old, problems) =>
     problems.at("spec").at("signerName").immutable(spec.signerName, old.spec.signerName),
   printer: clusterTrustBundlePrinter,
 });
+
+/** The name of a signer's bundle starts with the signer's name, with colons for slashes. */
+function bundleNameProblems(name: string, signerName: string): readonly string[] {
+  if (signerName === "")
+    return name.includes(":")
+      ? ['ClusterTrustBundle without signer name must not have ":" in its name']
+      : dnsSubdomainProblems(name);
+  const prefix = `${signerName.replaceAll("/", ":")}:`;
+  if (name.startsWith(prefix)) return dnsSubdomainProblems(name.slice(prefix.length));
+  return [`ClusterTrustBundle for signerName ${signerName} must be named with prefix ${prefix}`];
+}
+
+function validateAnchors(bundle: string, problems: Problems): void {
+  if (bundle.length > bundleBytesMax) return problems.tooLong(bundleBytesMax);
+  const blocks = pemBlocks(bundle);
+  const found = blocks.flatMap((block, i) => anchorProblems(block).map((problem) => `entry ${i} ${problem}`));
+  if (found.length === 0) {
+    if (blocks.length === 0) found.push("at least one trust anchor must be provided");
+    const positions = Map.groupBy(blocks.entries(), ([, { bytes }]) => encodeBase64(bytes));
+    for (const same of positions.values())
+      if (same.length > 1) found.push(`duplicate trust anchor (indices [${same.map(([i]) => i).join(" ")}])`);
+  }
+  problems.invalidAll("<value omitted>", found);
+}
+
+function anchorProblems({ type, hasHeaders, bytes }: PemBlock): readonly string[] {
+  if (type !== "CERTIFICATE") return [`has bad block type: ${type}`];
+  if (hasHeaders) return ["has PEM block headers"];
+  const certificate = parseCertificate(bytes);
+  if (certificate === undefined) return ["does not parse as X.509"];
+  return certificate.isCa ? [] : ["does not have the CA bit set"];
+}

@@ -4,6 +4,7 @@ import type { IPAddress } from "../../gen/networking-v1.ts";
 import { qualifiedResource } from "../../object/kube-object.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
+import { dnsSubdomainProblems, pathSegmentProblems } from "../../validation/names.ts";
 
 const ipAddressPrinter = printer<IPAddress>(["Name", "ParentRef", "Age"], (address, nowMs) => {
   const { group = "", resource = "", namespace = "", name = "" } = address.spec?.parentRef ?? {};
@@ -17,8 +18,11 @@ export const ipAddressStrategy = defineStrategy<IPAddress>({
   validate({ spec }, problems) {
     const at = problems.at("spec").at("parentRef");
     if (spec?.parentRef === undefined) return at.required();
-    for (const field of ["resource", "name"] as const)
-      if ((spec.parentRef[field] ?? "") === "") at.at(field).required();
+    const { group = "", resource, name, namespace } = spec.parentRef;
+    if (group !== "") at.at("group").invalidAll(group, dnsSubdomainProblems(group));
+    at.at("resource").requiredText(resource, pathSegmentProblems);
+    at.at("name").requiredText(name, pathSegmentProblems);
+    at.at("namespace").optionalText(namespace, pathSegmentProblems);
   },
   validateUpdate: ({ spec }, old, problems) =>
     problems.at("spec").at("parentRef").immutable(spec?.parentRef, old.spec?.parentRef),

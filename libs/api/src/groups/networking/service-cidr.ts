@@ -3,6 +3,7 @@ import { ipFamily } from "@keelson/base";
 import type { ServiceCIDR } from "../../gen/networking-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
+import type { Problems } from "../../validation/problems.ts";
 import { isCidr } from "../../values/ip-address.ts";
 
 const serviceCidrPrinter = printer<ServiceCIDR>(["Name", "CIDRs", "Age"], (range, nowMs) => [
@@ -12,21 +13,33 @@ const serviceCidrPrinter = printer<ServiceCIDR>(["Name", "CIDRs", "Age"], (range
 ]);
 
 export const serviceCidrStrategy = defineStrategy<ServiceCIDR>({
-  validate({ spec }, problems) {
-    const at = problems.at("spec").at("cidrs");
-    const ranges = spec?.cidrs ?? [];
-    if (ranges.length === 0) return at.required("at least one CIDR required");
-    if (ranges.length > 2) return at.invalid(ranges, "may only hold up to 2 values");
-    for (const [index, range] of ranges.entries())
-      if (!isCidr(range))
-        at.index(index).invalid(range, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
-    const families = ranges.map((range) => ipFamily(range.split("/")[0] ?? ""));
-    if (ranges.length === 2 && families[0] === families[1])
-      at.invalid(ranges, "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64");
-  },
+  validateCreate: ({ spec }, problems) => validateRanges(spec?.cidrs ?? [], problems.at("spec").at("cidrs")),
+  // The only change allowed is a second range, of the other family.
   validateUpdate({ spec }, old, problems) {
-    for (const [index, range] of (old.spec?.cidrs ?? []).entries())
-      problems.at("spec").at("cidrs").index(index).immutable(spec?.cidrs?.[index], range);
+    const at = problems.at("spec").at("cidrs");
+    const [ranges, before] = [spec?.cidrs ?? [], old.spec?.cidrs ?? []];
+    const isExtended = before.length === 1 && ranges.length === 2;
+    if (ranges.length !== before.length && !isExtended) return at.invalid(ranges, "field is immutable");
+    for (const [index, range] of before.entries()) at.index(index).immutable(ranges[index], range);
+    if (isExtended) validateRanges(ranges, at);
   },
+  warnings: ({ spec }) =>
+    (spec?.cidrs ?? []).flatMap((range, index) =>
+      range.includes(":") ? [`spec.cidrs[${index}] has no effect: Services get only IPv4 addresses`] : [],
+    ),
   printer: serviceCidrPrinter,
 });
+
+function validateRanges(ranges: readonly string[], problems: Problems): void {
+  if (ranges.length === 0) return problems.required("at least one CIDR required");
+  if (ranges.length > 2) return problems.invalid(ranges, "may only hold up to 2 values");
+  problems.each(ranges, (range, at) => {
+    if (!isCidr(range)) at.invalid(range, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+  });
+  const families = ranges.map((range) => ipFamily(range.split("/")[0] ?? ""));
+  if (ranges.length === 2 && families[0] === families[1])
+    problems.invalid(
+      ranges,
+      "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64",
+    );
+}

@@ -2,7 +2,8 @@
 import type { ResourceClaim } from "../../gen/resource-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
-import { defaultRequests } from "./device-claim.ts";
+import { defaultRequests, validateDeviceClaim } from "./device-claim.ts";
+import { validateClaimStatus, withoutDeallocatedDevices } from "./resource-claim-status.ts";
 
 const resourceClaimPrinter = printer<ResourceClaim>(["Name", "State", "Age"], (claim, nowMs) => {
   const { allocation, reservedFor = [] } = claim.status ?? {};
@@ -17,6 +18,9 @@ const resourceClaimPrinter = printer<ResourceClaim>(["Name", "State", "Age"], (c
 
 export const resourceClaimStrategy = defineStrategy<ResourceClaim>({
   defaults: ({ spec }) => defaultRequests(spec?.devices),
+  validate: ({ spec }, problems) => validateDeviceClaim(spec.devices, problems.at("spec").at("devices")),
+  onStatusUpdate: withoutDeallocatedDevices,
+  validateStatus: validateClaimStatus,
   validateUpdate: ({ spec }, old, problems) => problems.at("spec").immutable(spec, old.spec),
   printer: resourceClaimPrinter,
 });

@@ -1,4 +1,5 @@
 // Tests each check of NodeRestriction. The authorizer allows everything here, so every rejection comes from the plugin.
+import { nodeRequests } from "@keelson/api/testing/certificates";
 import { createVirtualClock } from "@keelson/sim";
 import { beforeAll, describe, expect, it } from "vitest";
 import { createTestServer, type TestRequest, type TestServer } from "../../testing/test-server.ts";
@@ -230,16 +231,15 @@ describe("a token", () => {
 it.each(["kubelet-serving", "kube-apiserver-client-kubelet"])(
   "a request to %s is in the node's name",
   async (signer) => {
-    const requestFor = (name: string): Promise<string> => {
-      const attribute = Buffer.concat([Buffer.from([6, 3, 0x55, 4, 3, 12, name.length]), Buffer.from(name)]);
-      const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${attribute.toString("base64")}\n-----END CERTIFICATE REQUEST-----`;
+    const requestFor = (node: keyof typeof nodeRequests): Promise<string> => {
+      const pem = nodeRequests[node];
       return attempt("POST", "/apis/certificates.k8s.io/v1/certificatesigningrequests", {
         metadata: { name: "r" },
         spec: { request: btoa(pem), signerName: `kubernetes.io/${signer}`, usages: ["digital signature"] },
       });
     };
-    expect(await requestFor("system:node:n1")).toBe("admitted");
-    expect(await requestFor("system:node:n2")).toEqual(forbiddenFor("CN=system:node:n1"));
+    expect(await requestFor("n1")).toBe("admitted");
+    expect(await requestFor("n2")).toEqual(forbiddenFor("CN=system:node:n1"));
   },
 );
 
@@ -249,6 +249,7 @@ it("a pod certificate is requested only for a pod of the node, as it is", async 
       metadata: { name: "r" },
       spec: {
         signerName: "example.com/pods",
+        stubPKCS10Request: nodeRequests.n1.replaceAll(/-----[A-Z ]+-----|\n/g, ""),
         podName,
         podUID: uids.get(podName),
         nodeName: "n1",

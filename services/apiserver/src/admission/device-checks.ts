@@ -1,0 +1,68 @@
+// The checks of dynamic resource allocation that need more than the object: device selectors must compile, and admin
+// access needs a label on the namespace. What the stored object already has is not checked again.
+import { deviceSelectorProblem } from "@keelson/admission";
+import { type FieldProblem, invalid, type JsonObject, type KubeObject } from "@keelson/api";
+import { child, items, textAt } from "@keelson/rest";
+import type { Lookup } from "../storage/lookup.ts";
+import type { AdmissionPlugin } from "./admission.ts";
+
+const adminAccessLabel = "resource.kubernetes.io/admin-access";
+
+type Located = readonly [path: string, value: JsonObject | undefined];
+
+export function deviceChecks(lookup: Lookup): AdmissionPlugin {
+  return {
+    name: "DeviceChecks",
+    validate: ({ kind, name, namespace, operation, object, old }) => {
+      if (kind.group !== "resource.k8s.io" || operation === "DELETE") return undefined;
+      const stored = new Set(expressionsOf(old).map(([, expression]) => expression));
+      const problems = expressionsOf(object).flatMap(([field, expression]): FieldProblem[] => {
+        const problem = stored.has(expression) ? undefined : deviceSelectorProblem(expression);
+        if (problem === undefined) return [];
+        return [
+          { type: "FieldValueInvalid", field, message: `Invalid value: ${JSON.stringify(expression)}: ${problem}` },
+        ];
+      });
+      const [field] = adminAccessPaths(object).filter((path) => !adminAccessPaths(old).includes(path));
+      if (field === undefined) return problems.length === 0 ? undefined : invalid(kind, name, problems);
+      return lookup.get(`/registry/namespaces/${namespace}`).then((found) => {
+        const message = `Forbidden: admin access to devices requires the \`${adminAccessLabel}: true\` label on the containing namespace`;
+        if (found?.metadata.labels?.[adminAccessLabel] !== "true")
+          problems.push({ type: "FieldValueForbidden", field, message });
+        return problems.length === 0 ? undefined : invalid(kind, name, problems);
+      });
+    },
+  };
+}
+
+function itemsAt([path, value]: Located, field: string): Located[] {
+  return items(value, field).map((item, i) => [`${path}.${field}[${i}]`, item]);
+}
+
+/** The requests of a claim or a claim template. */
+function requestsOf(object: KubeObject | undefined): Located[] {
+  const spec = child(object, "spec");
+  const template = child(spec, "spec");
+  return itemsAt(
+    [template === undefined ? "spec.devices" : "spec.spec.devices", child(template ?? spec, "devices")],
+    "requests",
+  );
+}
+
+function expressionsOf(object: KubeObject | undefined): (readonly [path: string, expression: string])[] {
+  const selecting = requestsOf(object).flatMap((request): Located[] => [
+    [`${request[0]}.exactly`, child(request[1], "exactly")],
+    ...itemsAt(request, "firstAvailable"),
+  ]);
+  return [["spec", child(object, "spec")] as const, ...selecting]
+    .flatMap((owner) => itemsAt(owner, "selectors"))
+    .map(([path, selector]) => [`${path}.cel.expression`, textAt(child(selector, "cel"), "expression")]);
+}
+
+/** The paths are upstream's, which leave out `exactly` and the template's second `spec`. */
+function adminAccessPaths(object: KubeObject | undefined): string[] {
+  const allocated = child(child(child(object, "status"), "allocation"), "devices");
+  return [...requestsOf(object), ...itemsAt(["status.allocation.devices", allocated], "results")]
+    .filter(([, value]) => (child(value, "exactly") ?? value)?.["adminAccess"] === true)
+    .map(([path]) => `${path.replace("spec.spec.", "spec.")}.adminAccess`);
+}

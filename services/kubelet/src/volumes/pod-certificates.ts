@@ -1,0 +1,169 @@
+// Keys and certificates for one pod's `podCertificate` projections. Each gets a new key and a PodCertificateRequest, which
+// is polled until its signer decides, and again when the certificate is due for refresh. A certificate stays in the volume
+// until the next one is issued.
+import {
+  type ObjectKey,
+  keyOf,
+  parseCertificate,
+  parseTime,
+  pemBlocks,
+  pemCertificates,
+  type Pod,
+  type PodCertificateProjection,
+  type PodCertificateRequest,
+  resources,
+} from "@keelson/api";
+import { AppError } from "@keelson/base";
+import type { ApiClient, ApiOutcome } from "@keelson/control";
+import type { PodCredential } from "@keelson/pods";
+import type { Clock, NewPodKey } from "@keelson/ports";
+import { certificateDeniedRetryMs, volumeWaitMs } from "../limits.ts";
+
+export type PodCertificatesWorld = {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  /** Undefined where the kubelet has no cryptography. */
+  readonly newPodKey?: NewPodKey | undefined;
+};
+
+type Issued = { readonly key: string; readonly chain: string; readonly expiresMs: number };
+
+type State = {
+  issued: Issued | undefined;
+  /** The key for the next certificate, kept across failed requests because an RSA key takes seconds to generate. */
+  next: Awaited<ReturnType<NewPodKey>> | undefined;
+  request: ObjectKey | undefined;
+  /** When to create or poll a request. */
+  dueMs: number;
+  problem: string;
+};
+
+const type = resources.podcertificaterequests;
+const notIssued = "credential bundle is not issued yet";
+
+export class PodCertificates {
+  readonly #world: PodCertificatesWorld;
+  readonly #onRefreshProblem: (message: string) => void;
+  readonly #states = new Map<string, State>();
+
+  constructor(world: PodCertificatesWorld, onRefreshProblem: (message: string) => void) {
+    this.#world = world;
+    this.#onRefreshProblem = onRefreshProblem;
+  }
+
+  /** When `get` next has something to do; undefined if there are no projections. */
+  get refreshMs(): number | undefined {
+    return this.#states.size === 0 ? undefined : Math.min(...[...this.#states.values()].map(({ dueMs }) => dueMs));
+  }
+
+  /** `volume.read` returns a file that an earlier kubelet left in the volume. */
+  async get(
+    pod: Pod,
+    projection: PodCertificateProjection,
+    volume: { readonly directory: string; readonly read: (path: string) => Promise<string | undefined> },
+  ): Promise<PodCredential> {
+    const id = JSON.stringify([volume.directory, projection]);
+    const state = this.#states.get(id) ?? (await stateOnDisk(projection, volume.read));
+    this.#states.set(id, state);
+    const nowMs = this.#world.clock.wallMs();
+    if (nowMs >= state.dueMs) {
+      // A pod that waits for its volumes is retried at this interval, so the next retry must find the poll due.
+      state.dueMs = nowMs + volumeWaitMs;
+      state.problem = await this.#advance(pod, projection, state).catch((error: unknown) => {
+        if (error instanceof AppError) return error.message;
+        throw error;
+      });
+      if (state.issued !== undefined && state.issued.expiresMs <= nowMs)
+        this.#onRefreshProblem(`the certificate from ${projection.signerName} has expired: ${state.problem}`);
+      else if (state.issued !== undefined && state.problem !== notIssued)
+        this.#onRefreshProblem(`the certificate from ${projection.signerName} was not refreshed: ${state.problem}`);
+    }
+    return state.issued ?? { problem: state.problem };
+  }
+
+  /** Takes one step towards a new certificate. Returns what to report while there is none. */
+  async #advance(pod: Pod, projection: PodCertificateProjection, state: State): Promise<string> {
+    const { client, clock, newPodKey } = this.#world;
+    if (newPodKey === undefined) return "this node cannot generate keys";
+    state.next ??= await newPodKey(projection.keyType ?? "");
+    const found = state.request === undefined ? undefined : await client.get(type, state.request);
+    if (found === undefined || (!found.ok && found.status.code === 404)) {
+      state.request = keyOf(
+        objectOf(await client.create(type, await this.#requestFor(pod, projection, state.next.request))),
+      );
+      return notIssued;
+    }
+    const { conditions = [], certificateChain = "", beginRefreshAt, notAfter } = objectOf(found).status ?? {};
+    const decision = conditions.find((condition) => ["Issued", "Denied", "Failed"].includes(condition.type));
+    if (decision === undefined) return notIssued;
+    state.request = undefined;
+    if (decision.type !== "Issued") {
+      state.dueMs = clock.wallMs() + certificateDeniedRetryMs;
+      const verdict = decision.type === "Denied" ? "was denied" : "failed";
+      return `PodCertificateRequest ${verdict}: reason=${JSON.stringify(decision.reason)} message=${JSON.stringify(decision.message)}`;
+    }
+    state.issued = {
+      key: state.next.key,
+      chain: pemCertificates(certificateChain).join(""),
+      expiresMs: parseTime(notAfter) ?? 0,
+    };
+    state.next = undefined;
+    state.dueMs = Math.max(state.dueMs, parseTime(beginRefreshAt) ?? 0);
+    return notIssued;
+  }
+
+  async #requestFor(
+    { metadata, spec }: Pod,
+    projection: PodCertificateProjection,
+    stubPKCS10Request: string,
+  ): Promise<PodCertificateRequest> {
+    const { client } = this.#world;
+    const { name = "", namespace = "", uid = "" } = metadata ?? {};
+    const { nodeName = "", serviceAccountName = "default" } = spec ?? {};
+    const account = objectOf(await client.get(resources.serviceaccounts, `${namespace}/${serviceAccountName}`));
+    const node = objectOf(await client.get(resources.nodes, nodeName));
+    return {
+      apiVersion: "certificates.k8s.io/v1",
+      kind: "PodCertificateRequest",
+      metadata: { namespace, generateName: "req-", ownerReferences: [{ apiVersion: "v1", kind: "Pod", name, uid }] },
+      spec: {
+        signerName: projection.signerName ?? "",
+        podName: name,
+        podUID: uid,
+        serviceAccountName,
+        serviceAccountUID: account.metadata?.uid ?? "",
+        nodeName,
+        nodeUID: node.metadata?.uid ?? "",
+        maxExpirationSeconds: projection.maxExpirationSeconds,
+        stubPKCS10Request,
+        unverifiedUserAnnotations: projection.userAnnotations,
+      },
+    };
+  }
+}
+
+/** The signer's refresh time is not on disk, so a certificate from there is refreshed at half its lifetime. */
+async function stateOnDisk(
+  projection: PodCertificateProjection,
+  read: (path: string) => Promise<string | undefined>,
+): Promise<State> {
+  const { credentialBundlePath, keyPath, certificateChainPath } = projection;
+  const paths = credentialBundlePath === undefined ? [keyPath, certificateChainPath] : [credentialBundlePath];
+  const files = await Promise.all(paths.map(async (path) => (path === undefined ? "" : read(path))));
+  const pem = files.includes(undefined) ? "" : files.join("");
+  const chain = pemCertificates(pem).join("");
+  const [leaf] = pemBlocks(chain).map(({ bytes }) => parseCertificate(bytes));
+  const idle = { next: undefined, request: undefined, problem: notIssued };
+  if (leaf === undefined) return { ...idle, issued: undefined, dueMs: 0 };
+  const key = pem.slice(0, pem.indexOf("-----BEGIN CERTIFICATE-----"));
+  return {
+    ...idle,
+    issued: { key, chain, expiresMs: leaf.notAfterMs },
+    dueMs: (leaf.notBeforeMs + leaf.notAfterMs) / 2,
+  };
+}
+
+function objectOf<T>(outcome: ApiOutcome<T>): T {
+  if (!outcome.ok) throw new AppError("kubelet.reference", outcome.status.message, { retryable: true });
+  return outcome.object;
+}
