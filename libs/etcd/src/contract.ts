@@ -5,7 +5,7 @@
 import type { Init, LogIndex, Revision, Term } from "@keelson/base";
 import type { BoltReading } from "@keelson/bolt";
 import type { FlushTime, RpcStatusCode } from "@keelson/ports";
-import type { HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mvcc";
+import type { Erasure, HistoryIndexKind, RevisionRecord, StorageSizes } from "@keelson/mvcc";
 import type { authpb, etcdserverpb, storepb } from "@keelson/wire";
 import type { Permissions } from "./permissions.ts";
 
@@ -232,6 +232,9 @@ export interface StoreState {
 
   /** Removes up to `maxRows` compacted rows; false when none is left. Call it between batches while it returns true. */
   sweep(maxRows: number): boolean;
+
+  /** Overwrites a key's past values in steps. Batches may be applied between steps; loading a snapshot ends them. */
+  erase(erasure: Erasure): Iterable<void>;
 
   /** The kind of history index. It is local to this member and survives loading a snapshot. */
   readonly historyIndex: HistoryIndexKind;

@@ -15,6 +15,7 @@ import {
 import type { DeferredChanges, FlushTime, OrderedStorage } from "@keelson/ports";
 import {
   currentGeneration,
+  type Erasure,
   type Generation,
   type HistoryIndexKind,
   type RevisionRecord,
@@ -192,6 +193,12 @@ class StateMachine implements StoreState, DeferredChanges {
     if (!store.sweepPending) return false;
     this.#write(() => store.sweep(maxRows));
     return store.sweepPending;
+  }
+
+  *erase(erasure: Erasure): Generator<void, void> {
+    const state = this.#state;
+    const steps = state.store.erase(erasure);
+    while (state === this.#state && this.#write(() => steps.next().done !== true)) yield;
   }
 
   get historyIndex(): HistoryIndexKind {

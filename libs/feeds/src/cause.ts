@@ -16,6 +16,12 @@ export type WriteCause = {
   readonly parent?: number;
   /** Its reason, in words. */
   readonly why?: string;
+  /** Shared by all requests of one command, such as one run of kubectl. */
+  readonly session?: string;
+  /** That command, without its arguments: `kubectl set image`. */
+  readonly command?: string;
+  /** The subresource that was written, such as `status`. */
+  readonly subresource?: string;
   /** When the request came, in ms since 1970. */
   readonly at?: number;
 };

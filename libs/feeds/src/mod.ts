@@ -32,6 +32,7 @@ export type {
   StoreWriteOptions,
 } from "./etcd-client/etcd-client.ts";
 export { createEtcdClient, prefixRange } from "./etcd-client/etcd-client.ts";
+export type { HistoryClient } from "./etcd-client/history-client.ts";
 export type { ChannelRotation } from "./etcd-client/endpoints.ts";
 export type { StoreWatchEnd, StoreWatchHandler, StoreWatchOptions } from "./etcd-client/watch.ts";
 export type { BalancedOptions } from "./members/balanced-channel.ts";

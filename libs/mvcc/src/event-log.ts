@@ -91,6 +91,13 @@ export class EventLog {
     this.#table.put(encodeU64(segment.first), segment.bytes);
   }
 
+  /** Replaces a stored segment with one of the same revisions and length. */
+  replace(segment: Segment): void {
+    this.#table.put(encodeU64(segment.first), segment.bytes);
+    this.#cached = this.#cached.map((cached) => (cached.first === segment.first ? segment : cached));
+    this.#read = undefined;
+  }
+
   /** Removes a stored segment. */
   remove(first: number): void {
     this.#table.delete(encodeU64(first));

@@ -1,6 +1,7 @@
 // The MVCC store: revisions on top of ordered tables.
 export { type Change, changesOf, segmentsBetween } from "./changes.ts";
 export type { RevisionRecord, StorageSizes, StoredEvent } from "./contract.ts";
+export type { Erasure } from "./erase.ts";
 export type { EventLog } from "./event-log.ts";
 export { scanAt, valueAt } from "./history.ts";
 export type { PastView } from "./history.ts";

@@ -7,6 +7,7 @@ import { assert, crc32c, emptyBytes, must, text, utf8 } from "@keelson/base";
 import { mvccpb, storepb } from "@keelson/wire";
 import { segmentsBetween } from "./changes.ts";
 import type { RevisionRecord } from "./contract.ts";
+import { eraseSteps, type Erasure } from "./erase.ts";
 import { EventLog } from "./event-log.ts";
 import { countAt, scanAt, valueAt, type PastView } from "./history.ts";
 import { HistoryIndex, type HistoryIndexKind } from "./history-index.ts";
@@ -229,6 +230,11 @@ export class MvccStore {
   sweep(maxRows: number): void {
     this.log.settle();
     this.#swept = sweepRows(this.#parts, { from: this.#swept, to: this.#sweepEnd(), maxRows });
+  }
+
+  /** Overwrites a key's past values. Each step runs inside a write. */
+  erase(erasure: Erasure): Generator<void, void> {
+    return eraseSteps(this.#parts, erasure);
   }
 
   get historyIndex(): HistoryIndexKind {

@@ -8,6 +8,7 @@ import { etcdserverpb, type mvccpb } from "@keelson/wire";
 import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
 import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
+import { createHistoryClient, type HistoryClient } from "./history-client.ts";
 import { runStoreWatch, type StoreWatchEnd, type StoreWatchHandler, type StoreWatchOptions } from "./watch.ts";
 
 export type StoreEntry = {
@@ -82,6 +83,8 @@ export interface EtcdClient {
    * events.
    */
   progressIsTrue(): Promise<boolean>;
+  /** Undefined for a store that records no causes. */
+  readonly history?: HistoryClient;
   /** For externally managed streams: a channel to the next member on each call. */
   rotation(): ChannelRotation;
   close(): void;
@@ -108,7 +111,14 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
   };
   const range = (from: Uint8Array, end: Uint8Array, how: StoreRangeOptions = {}): Promise<StoreRange> =>
     endpoints.call((channel, state) => readRange(channel, state, from, end, how));
+  const create: EtcdClient["create"] = (key, value, how) =>
+    endpoints.call((channel, state) =>
+      state.ambiguous
+        ? lookForCreated(channel, state, key, value)
+        : write(channel, state, { key, value, expected: 0, how }),
+    );
   return {
+    history: createHistoryClient(endpoints, async (key, value, cause) => (await create(key, value, { cause })).ok),
     call: (attempt) => endpoints.call(attempt),
     autoSync: (intervalMs, scope) => autoSync(endpoints, { intervalMs, logger: options.telemetry.logger }, scope),
     range,
@@ -117,12 +127,7 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
       return { entry: answer.entries[0], revision: answer.revision };
     },
     revision: async () => (await range(healthKey, none, { keysOnly: true, limit: 1 })).revision,
-    create: (key, value, how) =>
-      endpoints.call((channel, state) =>
-        state.ambiguous
-          ? lookForCreated(channel, state, key, value)
-          : write(channel, state, { key, value, expected: 0, how }),
-      ),
+    create,
     update: (key, value, expected, how) => {
       assert(expected > 0, "an update replaces a revision", { expected });
       return endpoints.call((channel, state) => write(channel, state, { key, value, expected, how }));

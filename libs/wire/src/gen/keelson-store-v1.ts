@@ -9,6 +9,7 @@ import { Permission } from "./authpb.ts";
 
 export type RevisionsRequest = {
   readonly revisions: readonly number[];
+  readonly bytesMax: number;
 };
 
 export const RevisionsRequest = {
@@ -19,6 +20,10 @@ export const RevisionsRequest = {
       for (const item of m.revisions) w.int64(item);
       w.close(packed);
     }
+    if (m.bytesMax !== undefined && m.bytesMax !== 0) {
+      w.uint32(16);
+      w.int64(m.bytesMax);
+    }
   },
   encode(message: Init<RevisionsRequest>): Uint8Array {
     const w = new ByteWriter();
@@ -27,6 +32,7 @@ export const RevisionsRequest = {
   },
   read(r: ByteReader): RevisionsRequest {
     let revisions: number[] = [];
+    let bytesMax: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -39,11 +45,15 @@ export const RevisionsRequest = {
           while (!packed.done) revisions.push(packed.int64());
           break;
         }
+        case 16: {
+          bytesMax = r.int64();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { revisions };
+    return { revisions, bytesMax };
   },
   decode(bytes: Uint8Array): RevisionsRequest {
     return RevisionsRequest.read(new ByteReader(bytes));
@@ -53,6 +63,7 @@ export const RevisionsRequest = {
 
 export type RevisionsResponse = {
   readonly revisions: readonly StoredRevision[];
+  readonly remaining: number;
 };
 
 export const RevisionsResponse = {
@@ -68,6 +79,10 @@ export const RevisionsResponse = {
       };
       }
     }
+    if (m.remaining !== undefined && m.remaining !== 0) {
+      w.uint32(16);
+      w.int64(m.remaining);
+    }
   },
   encode(message: Init<RevisionsResponse>): Uint8Array {
     const w = new ByteWriter();
@@ -76,6 +91,7 @@ export const RevisionsResponse = {
   },
   read(r: ByteReader): RevisionsResponse {
     let revisions: StoredRevision[] = [];
+    let remaining: number = 0;
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -83,11 +99,15 @@ export const RevisionsResponse = {
           revisions.push(StoredRevision.read(r.nested()));
           break;
         }
+        case 16: {
+          remaining = r.int64();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { revisions };
+    return { revisions, remaining };
   },
   decode(bytes: Uint8Array): RevisionsResponse {
     return RevisionsResponse.read(new ByteReader(bytes));
@@ -155,6 +175,218 @@ export const StoredRevision = {
   },
   decode(bytes: Uint8Array): StoredRevision {
     return StoredRevision.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ScanRequest = {
+  readonly after: number;
+};
+
+export const ScanRequest = {
+  write(m: Init<ScanRequest>, w: ByteWriter): void {
+    if (m.after !== undefined && m.after !== 0) {
+      w.uint32(8);
+      w.int64(m.after);
+    }
+  },
+  encode(message: Init<ScanRequest>): Uint8Array {
+    const w = new ByteWriter();
+    ScanRequest.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ScanRequest {
+    let after: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          after = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { after };
+  },
+  decode(bytes: Uint8Array): ScanRequest {
+    return ScanRequest.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ScanResponse = {
+  readonly revisions: readonly ScannedRevision[];
+  readonly currentRevision: number;
+  readonly compactedRevision: number;
+};
+
+export const ScanResponse = {
+  write(m: Init<ScanResponse>, w: ByteWriter): void {
+    if (m.revisions !== undefined) {
+      for (const item of m.revisions) {
+        w.uint32(10);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ScannedRevision.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+    if (m.currentRevision !== undefined && m.currentRevision !== 0) {
+      w.uint32(16);
+      w.int64(m.currentRevision);
+    }
+    if (m.compactedRevision !== undefined && m.compactedRevision !== 0) {
+      w.uint32(24);
+      w.int64(m.compactedRevision);
+    }
+  },
+  encode(message: Init<ScanResponse>): Uint8Array {
+    const w = new ByteWriter();
+    ScanResponse.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ScanResponse {
+    let revisions: ScannedRevision[] = [];
+    let currentRevision: number = 0;
+    let compactedRevision: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          revisions.push(ScannedRevision.read(r.nested()));
+          break;
+        }
+        case 16: {
+          currentRevision = r.int64();
+          break;
+        }
+        case 24: {
+          compactedRevision = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { revisions, currentRevision, compactedRevision };
+  },
+  decode(bytes: Uint8Array): ScanResponse {
+    return ScanResponse.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ScannedRevision = {
+  readonly revision: number;
+  readonly cause: Uint8Array;
+  readonly keys: readonly ScannedKey[];
+};
+
+export const ScannedRevision = {
+  write(m: Init<ScannedRevision>, w: ByteWriter): void {
+    if (m.revision !== undefined && m.revision !== 0) {
+      w.uint32(8);
+      w.int64(m.revision);
+    }
+    if (m.cause !== undefined && m.cause.length > 0) {
+      w.uint32(18);
+      w.bytes(m.cause);
+    }
+    if (m.keys !== undefined) {
+      for (const item of m.keys) {
+        w.uint32(26);
+        if (item instanceof Uint8Array) w.bytes(item);
+      else {
+        const start = w.open();
+        ScannedKey.write(item, w);
+        w.close(start);
+      };
+      }
+    }
+  },
+  encode(message: Init<ScannedRevision>): Uint8Array {
+    const w = new ByteWriter();
+    ScannedRevision.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ScannedRevision {
+    let revision: number = 0;
+    let cause: Uint8Array = emptyBytes;
+    let keys: ScannedKey[] = [];
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 8: {
+          revision = r.int64();
+          break;
+        }
+        case 18: {
+          cause = r.bytes();
+          break;
+        }
+        case 26: {
+          keys.push(ScannedKey.read(r.nested()));
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { revision, cause, keys };
+  },
+  decode(bytes: Uint8Array): ScannedRevision {
+    return ScannedRevision.read(new ByteReader(bytes));
+  },
+};
+
+
+export type ScannedKey = {
+  readonly key: Uint8Array;
+  readonly version: number;
+};
+
+export const ScannedKey = {
+  write(m: Init<ScannedKey>, w: ByteWriter): void {
+    if (m.key !== undefined && m.key.length > 0) {
+      w.uint32(10);
+      w.bytes(m.key);
+    }
+    if (m.version !== undefined && m.version !== 0) {
+      w.uint32(16);
+      w.int64(m.version);
+    }
+  },
+  encode(message: Init<ScannedKey>): Uint8Array {
+    const w = new ByteWriter();
+    ScannedKey.write(message, w);
+    return w.finish();
+  },
+  read(r: ByteReader): ScannedKey {
+    let keyValue: Uint8Array = emptyBytes;
+    let version: number = 0;
+    while (!r.done) {
+      const key = r.tag();
+      switch (key) {
+        case 10: {
+          keyValue = r.bytes();
+          break;
+        }
+        case 16: {
+          version = r.int64();
+          break;
+        }
+        default:
+          r.skip(key);
+      }
+    }
+    return { key: keyValue, version };
+  },
+  decode(bytes: Uint8Array): ScannedKey {
+    return ScannedKey.read(new ByteReader(bytes));
   },
 };
 
@@ -1708,4 +1940,13 @@ export const History = {
     encodeResponse: RevisionsResponse.encode,
     decodeResponse: RevisionsResponse.decode,
   } satisfies RpcMethod<RevisionsRequest, RevisionsResponse> as RpcMethod<RevisionsRequest, RevisionsResponse>,
+  Scan: {
+    path: "/keelson.store.v1.History/Scan",
+    requestStream: false,
+    responseStream: false,
+    encodeRequest: ScanRequest.encode,
+    decodeRequest: ScanRequest.decode,
+    encodeResponse: ScanResponse.encode,
+    decodeResponse: ScanResponse.decode,
+  } satisfies RpcMethod<ScanRequest, ScanResponse> as RpcMethod<ScanRequest, ScanResponse>,
 };

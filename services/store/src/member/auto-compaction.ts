@@ -4,6 +4,7 @@
 import type { StoreState } from "@keelson/etcd";
 import { AppError, Deque } from "@keelson/base";
 import type { Clock, Logger, OrderedStorage, OrderedTable, Scope } from "@keelson/ports";
+import { lowestHold } from "./history-keys.ts";
 import { compactionCheckMaxMs, compactionSamplesMax } from "./limits.ts";
 import type { Proposer } from "./proposer.ts";
 
@@ -21,7 +22,7 @@ export type AutoCompactionOptions = {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly storage: Pick<OrderedStorage, "table" | "write">;
-  readonly state: Pick<StoreState, "revision" | "compactedRevision" | "sweepPending" | "sizes">;
+  readonly state: Pick<StoreState, "revision" | "compactedRevision" | "sweepPending" | "sizes" | "range">;
   readonly leads: () => boolean;
   readonly proposer: Pick<Proposer, "propose">;
   readonly policy: AutoCompactionPolicy;
@@ -43,7 +44,7 @@ export function runAutoCompaction(options: AutoCompactionOptions): void {
     if (policy.mode === "revision") {
       while (!scope.stopped) {
         await scope.sleep(revisionModeMs);
-        if (!scope.stopped) await compactTo(state.revision - policy.revisions, options);
+        if (!scope.stopped) await compactTo(Math.min(state.revision - policy.revisions, lowestHold(state)), options);
       }
       return;
     }
@@ -56,7 +57,8 @@ export function runAutoCompaction(options: AutoCompactionOptions): void {
     while (!scope.stopped) {
       samples.add(state.revision);
       const outgrown = beyondSize(options, policy.historyBytesMax);
-      await compactTo(Math.max(samples.currentBefore(retentionMs), outgrown), options);
+      const expired = Math.min(samples.currentBefore(retentionMs), lowestHold(state));
+      await compactTo(Math.max(expired, outgrown), options);
       await scope.sleep(checkMs);
     }
   });

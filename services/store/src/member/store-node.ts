@@ -32,6 +32,7 @@ import { ReadBarrier } from "./read-barrier.ts";
 import { ResponseHeaders } from "./response-header.ts";
 import { loopErrors, toRpcError } from "./store-errors.ts";
 import { registerStoreMetrics } from "./store-metrics.ts";
+import { EraseLoop } from "./history-keys.ts";
 import { SweepLoop } from "./sweep-loop.ts";
 import { WatchHub } from "./watch-hub.ts";
 
@@ -103,6 +104,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   const proposer = new Proposer({ metrics, maxRequestBytes: options.maxRequestBytes, timeoutMs });
   const barrier = new ReadBarrier({ timeoutMs });
   const sweep = new SweepLoop(state, scope, { clock, metrics });
+  const erasures = new EraseLoop(state, scope);
   const admission = new Admission({ clock, metrics, collect: options.collect });
   const term = { current: 0 };
   const headers = new ResponseHeaders({
@@ -145,9 +147,11 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
       }
       proposer.applied(results);
       sweep.poke();
+      erasures.poke();
       for (const listener of appliedListeners) listener();
     },
     onReplaced: () => {
+      erasures.restart();
       time.applied();
       tokens.handle({ kind: "forget-all" }); // a snapshot does not say which tokens were revoked
       hub.reset();
@@ -177,6 +181,7 @@ export async function startStoreNode(options: StoreNodeOptions): Promise<StoreNo
   proposer.attach(group);
   barrier.attach(group);
   sweep.poke();
+  erasures.poke();
   const leads = (): boolean => group.isConfirmedLeader();
   runLeaseLoop({
     scope,

@@ -55,6 +55,7 @@ export class Admission {
       [KV.Compact.path, { lane: writes, costOf: baseCost }],
       [KV.Range.path, { lane: reads, costOf: baseCost }],
       [storepb.History.Revisions.path, { lane: reads, costOf: baseCost }],
+      [storepb.History.Scan.path, { lane: reads, costOf: baseCost }],
       [Lease.LeaseGrant.path, { lane: leases, costOf: baseCost }],
       [Lease.LeaseRevoke.path, { lane: leases, costOf: baseCost }],
       [Lease.LeaseTimeToLive.path, { lane: leases, costOf: baseCost }],
