@@ -54,6 +54,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/replication": { layer: 3, sameLayer: ["@keelson/process"] },
   "libs/feeds": { layer: 3, sameLayer: ["@keelson/process"] },
   "libs/control": { layer: 3, sameLayer: ["@keelson/process", "@keelson/process/yaml", "@keelson/feeds"] },
+  "libs/history": { layer: 3, sameLayer: ["@keelson/feeds"] },
   "libs/adapters": {
     layer: 4,
     libraries: [

@@ -1,0 +1,56 @@
+// Reads the cause that is stored with a revision. Any client of the store can write one, so every field is checked.
+import { text } from "@keelson/base";
+import type { WriteCause } from "@keelson/feeds";
+
+const textFields = ["actor", "agent", "request", "why", "session", "command", "subresource"] as const;
+
+export function parseCause(bytes: Uint8Array): WriteCause {
+  const stored = parseFields(bytes);
+  const cause: { -readonly [Field in keyof WriteCause]: WriteCause[Field] } = {};
+  for (const field of textFields) {
+    const value = stored[field];
+    if (typeof value === "string") cause[field] = value;
+  }
+  const { parent, at } = stored;
+  if (typeof parent === "number" && Number.isSafeInteger(parent) && parent > 0) cause.parent = parent;
+  if (typeof at === "number" && at > 0 && at < timeMsMax) cause.at = at;
+  return cause;
+}
+
+/** The latest time that a Date can hold. */
+const timeMsMax = 8.64e15;
+
+function parseFields(bytes: Uint8Array): Readonly<Record<string, unknown>> {
+  if (bytes.length === 0) return {};
+  try {
+    return (JSON.parse(text(bytes)) ?? {}) as Record<string, unknown>;
+  } catch {
+    return {}; // not JSON: the revision has no usable cause
+  }
+}
+
+const componentUser =
+  /^system:(?:apiserver|kube-controller-manager|kube-scheduler|kube-dns|ingress|(?:node|kube-proxy|pod-network)(?::.*)?)$/;
+
+/** True for the cluster's own components, and for the store itself, which has no user name. */
+export function isComponent(user: string): boolean {
+  return user === "" || componentUser.test(user);
+}
+
+/** The program of a user agent: `kubectl` of `kubectl/v1.34.0 (linux/amd64)`. */
+export function toolOf({ agent = "" }: WriteCause): string {
+  return agent.split(/[/ ]/)[0] ?? "";
+}
+
+const interactiveTools: ReadonlySet<string> = new Set(["kubectl", "kubectl.exe", "keelson", "k9s", "Helm", "curl"]);
+
+/** True if a third-party controller may have made the write, without saying what it reacted to. */
+export function mayBeReaction(cause: WriteCause): boolean {
+  return cause.parent === undefined && !isComponent(cause.actor ?? "") && !interactiveTools.has(toolOf(cause));
+}
+
+/** Equal for all writes of one command: one run of kubectl, or else one request. Empty if unknown. */
+export function commandOf({ actor = "", session, request }: WriteCause): string {
+  const id = session ?? request;
+  return id === undefined ? "" : `${actor}\n${id}`;
+}

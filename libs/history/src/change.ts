@@ -1,0 +1,107 @@
+// A change as the history API returns it.
+import type { JsonObject } from "@keelson/api";
+import { toolOf } from "./cause.ts";
+import { describeChange } from "./describe-change.ts";
+import { fieldChanges } from "./diff/field-changes.ts";
+import { textAt } from "./json.ts";
+import { displayName, type ObjectRef } from "./object-ref.ts";
+import { type Versions, withoutBookkeeping } from "./presentation.ts";
+import type { LoadedChange, Reader } from "./reader.ts";
+import type { ChangeType } from "./revision-index.ts";
+
+/**
+ * How a cause is known: one of the cluster's components `recorded` it, another client `claimed` it in a header, or it is
+ * `inferred` from owner references and the order of changes.
+ */
+export type Link = "recorded" | "claimed" | "inferred";
+
+export type Change = {
+  readonly revision: number;
+  /** The request time in Unix milliseconds; undefined when none was recorded. */
+  readonly atMs: number | undefined;
+  /** The authenticated user; empty for a write that did not come through an API server. */
+  readonly user: string;
+  /** The user and their program: `ada (kubectl)`. */
+  readonly who: string;
+  /** As the client named it: `kubectl set image`. */
+  readonly command: string | undefined;
+  /** `deployment/web`. */
+  readonly object: string;
+  readonly ref: ObjectRef;
+  readonly type: ChangeType;
+  readonly did: string;
+  /** Nothing but counts and conditions changed. */
+  readonly isReport: boolean;
+  /** The paths of the changed fields of an update. */
+  readonly fields: readonly string[];
+  /** The writer's stated reason; empty when it gave none. */
+  readonly because: string;
+  /** The change that caused this one, if it is kept and the caller may read it. */
+  readonly cause: { readonly revision: number; readonly link: Link } | undefined;
+  /** Only if they were asked for. */
+  readonly before?: JsonObject | undefined;
+  readonly after?: JsonObject | undefined;
+};
+
+export type ChangeOptions = {
+  /** Include the object before and after the change. */
+  readonly hasPatch?: boolean;
+  /** The revision of an inferred cause. */
+  readonly inferred?: number | undefined;
+};
+
+const fieldsMax = 50;
+
+export async function changeOf(reader: Reader, loaded: LoadedChange, options: ChangeOptions = {}): Promise<Change> {
+  const { row, cause } = loaded;
+  const versions = await reader.present(row.ref, loaded);
+  const { before, after } = tidy(versions, { hasStatus: row.type === "update" });
+  const { text, isReport } = describeChange(versions.before, versions.after);
+  const tool = row.isByComponent ? "" : toolOf(cause);
+  const user = row.user === "" ? "(store)" : row.user;
+  const parent = reader.index.parentOf(row);
+  // A reason can name the object that the writer reacted to.
+  const isCauseVisible =
+    cause.parent === undefined ||
+    (await (parent === undefined ? reader.mayReadEverything() : reader.mayRead(parent.ref)));
+  const stated = isCauseVisible && parent !== undefined ? parent.revision : undefined;
+  const revision = stated ?? options.inferred;
+  const link = stated === undefined ? "inferred" : row.isByComponent ? "recorded" : "claimed";
+  return {
+    revision: row.revision,
+    atMs: cause.at,
+    user: row.user,
+    who: tool === "" ? user : `${user} (${tool})`,
+    command: cause.command,
+    object: displayName(row.ref),
+    ref: plainRef(row.ref),
+    type: row.type,
+    did: text,
+    isReport,
+    fields:
+      row.type === "update"
+        ? fieldChanges(before, after)
+            .slice(0, fieldsMax)
+            .map(({ path }) => path)
+        : [],
+    because: isCauseVisible ? (cause.why ?? changeCauseOf(versions)) : "",
+    cause: revision === undefined ? undefined : { revision, link },
+    ...(options.hasPatch === true ? { before, after } : {}),
+  };
+}
+
+export function tidy({ before, after }: Versions, options: { readonly hasStatus: boolean }): Versions {
+  return { before: before && withoutBookkeeping(before, options), after: after && withoutBookkeeping(after, options) };
+}
+
+/** Without the fields that the index keeps beside a reference. */
+export function plainRef({ group, resource, namespace, name }: ObjectRef): ObjectRef {
+  return { group, resource, namespace, name };
+}
+
+/** The annotation in which people record a reason, if this change set it. */
+function changeCauseOf({ before, after }: Versions): string {
+  const read = (object: JsonObject | undefined): string =>
+    textAt(object, "metadata", "annotations", "kubernetes.io/change-cause");
+  return read(after) === read(before) ? "" : read(after);
+}

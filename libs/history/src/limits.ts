@@ -1,0 +1,37 @@
+// Limits on the work and the size of one answer.
+
+/** Items on a page, if the caller names no limit, and at most. */
+export const pageItemsDefault = 100;
+export const pageItemsMax = 1_000;
+/** A page ends early, with a continue token, once this many changes were read or objects authorized. */
+export const pageReadsMax = 4_000;
+/** A page of objects or patches also ends once its objects have this size. */
+export const pageBytesMax = 16 * 1024 * 1024;
+/** Changes that are read from the store at once. */
+export const readBatch = 64;
+
+/** Links followed from a change towards its first cause, and how many of them an answer shows. */
+export const causeLinksMax = 10_000;
+export const causesShownMax = 12;
+/** Effects of one change that are read, earliest first. */
+export const effectsMax = 300;
+/** An object's latest changes that `why` reads. */
+export const ownChangesMax = 40;
+
+/** A write without a stated cause is attributed to a change at most this long before it, and this many rows. */
+export const inferenceWindowMs = 5 * 60_000;
+export const inferenceRowsMax = 50_000;
+export const inferenceCandidatesMax = 100;
+
+/** `blame` reads this many changes one by one, and bisects the older ones. */
+export const blameExactMax = 256;
+
+/** The longest pause between two requests of one command. `kubectl drain` waits between evictions. */
+export const commandGapMs = 30 * 60_000;
+/** Objects in one undo. */
+export const undoObjectsMax = 5_000;
+
+/** Related objects that `why` lists for one owner, how many distinct problems it reports, and how deep it goes. */
+export const relatedObjectsMax = 500;
+export const waitsPerObjectMax = 4;
+export const waitDepthMax = 8;

@@ -1,0 +1,21 @@
+// Follows owner references upwards.
+import { type JsonObject, type KindTable, parseApiVersion } from "@keelson/api";
+import { controllerReference, listAt, textAt } from "./json.ts";
+import { type ObjectRef, refOfKind } from "./object-ref.ts";
+
+/** The object's controller, or else its first owner; undefined if it has none, or the owner's kind is not served. */
+export function ownerOf(kinds: KindTable, ref: ObjectRef, object: JsonObject | undefined): ObjectRef | undefined {
+  const owner = controllerReference(object) ?? listAt(object, "metadata", "ownerReferences")[0];
+  if (owner === undefined) return undefined;
+  const group = parseApiVersion(textAt(owner, "apiVersion"))?.group;
+  const kind = kinds.all.find((one) => one.group === group && one.kind === textAt(owner, "kind"));
+  return kind && refOfKind(kind, ref.namespace, textAt(owner, "name"));
+}
+
+export function isOwnedBy(object: JsonObject | undefined, uids: ReadonlySet<string>): boolean {
+  return listAt(object, "metadata", "ownerReferences").some((owner) => uids.has(textAt(owner, "uid")));
+}
+
+export function uidOf(object: JsonObject | undefined): string {
+  return textAt(object, "metadata", "uid");
+}

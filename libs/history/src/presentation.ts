@@ -1,0 +1,66 @@
+// Prepares stored objects for people: removes bookkeeping fields, and hides the values of Secrets.
+import type { JsonObject } from "@keelson/api";
+import { fieldAt, objectAt, withField, withoutFields } from "./json.ts";
+import { isResource, type ResourceRef } from "./object-ref.ts";
+
+/** An object before and after a change; undefined where it did not exist. */
+export type Versions = { readonly before: JsonObject | undefined; readonly after: JsonObject | undefined };
+
+const lastApplied = ["metadata", "annotations", "kubectl.kubernetes.io/last-applied-configuration"];
+
+const bookkeeping = [
+  ["metadata", "managedFields"],
+  ["metadata", "resourceVersion"],
+  ["metadata", "generation"],
+  ["status", "observedGeneration"],
+  lastApplied,
+];
+
+/** Without the fields that every write touches, or that repeat other fields. */
+export function withoutBookkeeping(object: JsonObject, { hasStatus }: { readonly hasStatus: boolean }): JsonObject {
+  const rest = withoutFields(object, hasStatus ? bookkeeping : [...bookkeeping, ["status"]]);
+  const isEmpty = Object.keys(objectAt(rest, "metadata", "annotations")).length === 0;
+  return isEmpty ? withField(rest, ["metadata", "annotations"], undefined) : rest;
+}
+
+export function isSecret(ref: ResourceRef): boolean {
+  return isResource(ref, "secrets");
+}
+
+/** Replaces each value with a placeholder. The two placeholders of a key differ if its values do. */
+export function hideSecretValues({ before, after }: Versions): Versions {
+  const hide = (secret: JsonObject | undefined, placeholder: (key: string) => string): JsonObject | undefined =>
+    secret && mapSecretValues(secret, placeholder);
+  const isChanged = (key: string): boolean => {
+    const old = fieldAt(before, "data", key);
+    return old !== undefined && old !== fieldAt(after, "data", key);
+  };
+  return {
+    before: hide(before, () => "(hidden)"),
+    after: hide(after, (key) => (isChanged(key) ? "(hidden, changed)" : "(hidden)")),
+  };
+}
+
+/** Replaces a Secret's values, and removes the annotations in which deployment tools keep copies of them. */
+export function mapSecretValues(secret: JsonObject, replacement: (key: string) => string): JsonObject {
+  const annotations = Object.entries(objectAt(secret, "metadata", "annotations"));
+  const copies = annotations.filter(([, value]) => typeof value === "string" && /"(?:data|stringData)"/.test(value));
+  const rest = withoutFields(secret, [
+    ["stringData"],
+    lastApplied,
+    ...copies.map(([name]) => ["metadata", "annotations", name]),
+  ]);
+  const keys = Object.keys(objectAt(secret, "data"));
+  return withField(
+    rest,
+    ["data"],
+    keys.length === 0 ? undefined : Object.fromEntries(keys.map((key) => [key, replacement(key)])),
+  );
+}
+
+/** Marks the value with which `forget` overwrites an object's earlier versions. */
+export const forgottenAnnotation = "history.keelson.io/forgotten";
+
+export function isForgotten(object: JsonObject | undefined): boolean {
+  return fieldAt(object, "metadata", "annotations", forgottenAnnotation) !== undefined;
+}

@@ -1,0 +1,136 @@
+// `keelson blame`: the change that last set each field of an object.
+import { jsonEqual, type JsonObject, type JsonValue } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { type Change, changeOf } from "../change.ts";
+import { formatPath, type Path, valueAt } from "../diff/path.ts";
+import { yamlLines } from "../diff/yaml-lines.ts";
+import { blameExactMax, readBatch } from "../limits.ts";
+import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import { withoutBookkeeping } from "../presentation.ts";
+import type { LoadedChange, Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
+
+export type BlameLine = {
+  readonly text: string;
+  readonly path: string;
+  /** Undefined if the line is older than the history. */
+  readonly revision: number | undefined;
+  /** The field's value before that revision; undefined if it had none. */
+  readonly before: JsonValue | undefined;
+  /** The revision was found by bisection, which misses a change that was taken back later. */
+  readonly isApproximate: boolean;
+};
+
+export type Blame = {
+  readonly object: string;
+  readonly lines: readonly BlameLine[];
+  /** The changes that the lines name. */
+  readonly changes: readonly Change[];
+};
+
+/** The object as it is, or as it was last. Throws AppError `history.forbidden` or `history.not-found`. */
+export async function lastVersion(reader: Reader, ref: ObjectRef): Promise<JsonObject> {
+  await reader.require(ref);
+  const object =
+    (await reader.get(ref)) ?? (await reader.load([...reader.index.changesOf(keyOfRef(ref)).take(1)]))[0]?.before;
+  if (object !== undefined) return object;
+  const where = ref.namespace === "" ? "" : ` in the namespace ${JSON.stringify(ref.namespace)}`;
+  throw new AppError(
+    "history.not-found",
+    `nothing is known of ${displayName(ref)}${where} in the history that is kept`,
+  );
+}
+
+export async function blame(reader: Reader, ref: ObjectRef, options: { readonly hasStatus: boolean }): Promise<Blame> {
+  const object = await lastVersion(reader, ref);
+  const { after: shown = {} } = await reader.present(ref, { before: undefined, after: object });
+  const lines = yamlLines(withoutBookkeeping(shown, options));
+  // A line that opens a map or list belongs to the change that added it.
+  const origins = await findOrigins(
+    reader,
+    ref,
+    lines.map(({ path, isValue }) => ({ path, isPresence: !isValue })),
+  );
+  const changes = new Map<number, { readonly change: Change; readonly before: JsonObject | undefined }>();
+  for (const { change } of origins.filter((origin) => origin !== undefined)) {
+    if (changes.has(change.row.revision)) continue;
+    const { before } = await reader.present(ref, change);
+    changes.set(change.row.revision, { change: await changeOf(reader, change), before });
+  }
+  return {
+    object: displayName(ref),
+    lines: lines.map(({ text, path, isValue }, index) => {
+      const origin = origins[index];
+      const revision = origin?.change.row.revision;
+      const before = isValue ? valueAt(changes.get(revision ?? 0)?.before, path) : undefined;
+      return { text, path: formatPath(path), revision, before, isApproximate: origin?.isApproximate ?? false };
+    }),
+    changes: [...changes.values()].map(({ change }) => change),
+  };
+}
+
+/** With `isPresence`, only adding the field counts as changing it. */
+export type Field = { readonly path: Path; readonly isPresence?: boolean };
+
+export type Origin = { readonly change: LoadedChange; readonly isApproximate: boolean };
+
+/** For each field, the last change of its value; undefined if that is older than the history. */
+export async function findOrigins(
+  reader: Reader,
+  ref: ObjectRef,
+  fields: readonly Field[],
+): Promise<readonly (Origin | undefined)[]> {
+  const hasStatus = fields.some(({ path }) => path[0] === "status");
+  const rows = rowsOfLastObject(reader, ref).filter((row) => row.type !== "delete" && (hasStatus || !row.isStatus));
+  const origins = new Map<Field, Origin>();
+  let open = fields;
+  let at = 0;
+  for (; at < Math.min(rows.length, blameExactMax) && open.length > 0; at += readBatch) {
+    for (const change of await reader.load(rows.slice(at, at + readBatch))) {
+      for (const field of open)
+        if (differs(field, change.before, change.after)) origins.set(field, { change, isApproximate: false });
+      open = open.filter((field) => !origins.has(field));
+    }
+  }
+  const [newest] = open.length === 0 ? [] : await reader.load(rows.slice(at, at + 1));
+  if (newest !== undefined) await bisect(reader, { rows: rows.slice(at), now: newest.after, fields: open }, origins);
+  return fields.map((field) => origins.get(field));
+}
+
+type Bisection = {
+  /** Newest first. */
+  readonly rows: readonly Row[];
+  /** The object after the newest of them. */
+  readonly now: JsonObject | undefined;
+  readonly fields: readonly Field[];
+};
+
+async function bisect(reader: Reader, { rows, now, fields }: Bisection, origins: Map<Field, Origin>): Promise<void> {
+  if (fields.length === 0 || rows.length === 0) return;
+  const middle = Math.floor(rows.length / 2);
+  const [change] = await reader.load(rows.slice(middle, middle + 1));
+  if (change === undefined) return;
+  const parts = Map.groupBy(fields, (field) =>
+    differs(field, change.after, now) ? "later" : differs(field, change.before, change.after) ? "here" : "earlier",
+  );
+  for (const field of parts.get("here") ?? []) origins.set(field, { change, isApproximate: true });
+  await Promise.all([
+    bisect(reader, { rows: rows.slice(0, middle), now, fields: parts.get("later") ?? [] }, origins),
+    bisect(reader, { rows: rows.slice(middle + 1), now, fields: parts.get("earlier") ?? [] }, origins),
+  ]);
+}
+
+function differs({ path, isPresence }: Field, before: JsonObject | undefined, after: JsonObject | undefined): boolean {
+  const [old, now] = [valueAt(before, path), valueAt(after, path)];
+  return isPresence === true ? (old === undefined) !== (now === undefined) : !jsonEqual(old, now);
+}
+
+/** The changes of the latest object with this name, newest first, back to its creation. */
+export function rowsOfLastObject({ index }: Reader, ref: ObjectRef): readonly Row[] {
+  const rows: Row[] = [];
+  for (const row of index.changesOf(keyOfRef(ref))) {
+    rows.push(row);
+    if (row.type === "create") break;
+  }
+  return rows;
+}

@@ -1,0 +1,76 @@
+// `keelson diff`: the objects that differ between two revisions. It reads only objects that changed in between.
+import { plainRef, tidy } from "../change.ts";
+import { fieldChanges } from "../diff/field-changes.ts";
+import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
+import { displayName, type ObjectRef } from "../object-ref.ts";
+import type { Versions } from "../presentation.ts";
+import type { Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
+import { isRoutine, type Range, rowsForward, type Scope } from "./scope.ts";
+
+export type DiffQuery = Scope &
+  Range & {
+    /** Also status, Leases and Events. */
+    readonly isAll: boolean;
+    /** True to show the way back, from `until` to `after`. */
+    readonly isReversed: boolean;
+    /** Where the page starts: the revision that the previous page returned, or 0. */
+    readonly start: number;
+    readonly limit: number;
+  };
+
+export type ObjectDiff = Versions & {
+  readonly object: string;
+  readonly ref: ObjectRef;
+  readonly fields: readonly string[];
+};
+
+/** The first and last change of an object in a range. */
+export type Span = { readonly first: Row; readonly last: Row };
+
+/** In the order of the objects' first changes. `next` is the `start` of the next page. */
+export async function diff(
+  reader: Reader,
+  query: DiffQuery,
+): Promise<{ readonly items: readonly ObjectDiff[]; readonly next: number | undefined }> {
+  const isWanted = (row: Row): boolean =>
+    query.isAll || (!row.isStatus && (query.object !== undefined || !isRoutine(row.ref)));
+  const all = spansOf(Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
+  const spans = all.filter(({ first }) => first.revision >= query.start);
+  const items: ObjectDiff[] = [];
+  let [at, bytes] = [0, 0];
+  while (at < spans.length && items.length < query.limit && reader.work < pageReadsMax && bytes < pageBytesMax) {
+    let end = Math.min(at + readBatch, spans.length);
+    while (end < spans.length && spans[end]?.first.revision === spans[end - 1]?.first.revision) end++;
+    for (const { ref, size, ...versions } of await loadSpans(reader, spans.slice(at, end))) {
+      const ordered = query.isReversed ? { before: versions.after, after: versions.before } : versions;
+      const { before, after } = tidy(await reader.present(ref, ordered), { hasStatus: query.isAll });
+      const fields = fieldChanges(before, after).map(({ path }) => path);
+      if (fields.length > 0) items.push({ object: displayName(ref), ref, fields, before, after });
+      bytes += size;
+    }
+    at = end;
+  }
+  return { items, next: spans[at]?.first.revision };
+}
+
+/** `rows` are oldest first. Objects that were created and deleted within them are left out. */
+export function spansOf(rows: Iterable<Row>): readonly Span[] {
+  const spans = new Map<string, Span>();
+  for (const row of rows) spans.set(row.key, { first: spans.get(row.key)?.first ?? row, last: row });
+  return [...spans.values()].filter(({ first, last }) => first.type !== "create" || last.type !== "delete");
+}
+
+/** Each readable object before its first change and after its last. */
+export async function loadSpans(
+  reader: Reader,
+  spans: readonly Span[],
+): Promise<readonly (Versions & { readonly ref: ObjectRef; readonly size: number })[]> {
+  const loaded = await reader.load(spans.flatMap(({ first, last }) => (first === last ? [first] : [first, last])));
+  const byRow = new Map(loaded.map((change) => [change.row.id, change]));
+  return spans.flatMap((span) => {
+    const [first, last] = [byRow.get(span.first.id), byRow.get(span.last.id)];
+    if (first === undefined || last === undefined) return [];
+    return { ref: plainRef(span.first.ref), before: first.before, after: last.after, size: last.bytes };
+  });
+}

@@ -1,0 +1,41 @@
+// Fills one page of an answer from a sequence of rows, within the limits on work and size.
+import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
+import type { LoadedChange, Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
+
+export type Page<Item> = {
+  readonly items: readonly Item[];
+  /** The last revision that was examined, if more rows follow. Even an empty page can have one. */
+  readonly last: number | undefined;
+};
+
+/** `itemOf` returns undefined for a change that the page leaves out. A page never ends inside a revision. */
+export async function fillPage<Item>(
+  reader: Reader,
+  rows: Iterable<Row>,
+  limit: number,
+  itemOf: (change: LoadedChange) => Promise<Item | undefined>,
+): Promise<Page<Item>> {
+  const items: Item[] = [];
+  let batch: Row[] = [];
+  let bytes = 0;
+  const flush = async (): Promise<void> => {
+    for (const change of await reader.load(batch)) {
+      const item = await itemOf(change);
+      if (item !== undefined) items.push(item);
+      bytes += change.bytes;
+    }
+    batch = [];
+  };
+  let last: number | undefined;
+  for (const row of rows) {
+    if (row.revision !== last && batch.length >= Math.min(readBatch, limit - items.length)) {
+      await flush();
+      if (items.length >= limit || reader.work >= pageReadsMax || bytes >= pageBytesMax) return { items, last };
+    }
+    batch.push(row);
+    last = row.revision;
+  }
+  await flush();
+  return { items, last: undefined };
+}

@@ -1,0 +1,33 @@
+// Changes with their whole objects and causes: what `keelson export` writes after the first state.
+import type { JsonObject } from "@keelson/api";
+import type { WriteCause } from "@keelson/feeds";
+import { changeOf } from "../change.ts";
+import { isResource, type ObjectRef } from "../object-ref.ts";
+import type { Reader } from "../reader.ts";
+import { fillPage, type Page } from "./page.ts";
+import { type Range, rowsForward, type Scope } from "./scope.ts";
+import { storedObject } from "./state.ts";
+
+export type ChangeRecord = {
+  readonly revision: number;
+  readonly ref: ObjectRef;
+  readonly cause: WriteCause;
+  /** Absent for a deletion. */
+  readonly object?: JsonObject;
+};
+
+/** Oldest first, without renewals of Leases. */
+export function records(
+  reader: Reader,
+  query: Scope & Range & { readonly limit: number },
+): Promise<Page<ChangeRecord>> {
+  const rows = Iterator.from(rowsForward(reader.index, query, query)).filter(
+    ({ ref, type }) => type !== "update" || !isResource(ref, "leases.coordination.k8s.io"),
+  );
+  return fillPage(reader, rows, query.limit, async (loaded) => {
+    const { revision, ref, because, cause: parent } = await changeOf(reader, loaded);
+    const { parent: _parent, why: _why, ...rest } = loaded.cause;
+    const cause = { ...rest, ...(because === "" ? {} : { why: because }), ...(parent && { parent: parent.revision }) };
+    return { revision, ref, cause, ...(loaded.after && (await storedObject(reader, { ref, object: loaded.after }))) };
+  });
+}

@@ -1,0 +1,53 @@
+// Which objects a query is about.
+import { isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
+import type { RevisionIndex, Row } from "../revision-index.ts";
+
+export type Scope = {
+  /** One object, or with an empty name all of one resource. */
+  readonly object: ObjectRef | undefined;
+  /** The contents of one namespace and the Namespace itself; empty for the whole cluster. */
+  readonly namespace: string;
+};
+
+export function isInScope({ object, namespace }: Scope, ref: ObjectRef): boolean {
+  if (object === undefined)
+    return namespace === "" || ref.namespace === namespace || (isResource(ref, "namespaces") && ref.name === namespace);
+  return (
+    ref.resource === object.resource &&
+    ref.group === object.group &&
+    (object.namespace === "" || ref.namespace === object.namespace) &&
+    (object.name === "" || ref.name === object.name)
+  );
+}
+
+/** Treats a Namespace as itself and its contents. */
+export function withContents(scope: Scope): Scope {
+  const { object } = scope;
+  const isNamespace = object !== undefined && isResource(object, "namespaces") && object.name !== "";
+  return isNamespace ? { object: undefined, namespace: object.name } : scope;
+}
+
+/** Leases and Events change all the time, and are shown only when they are asked for. */
+export function isRoutine({ group, resource }: ObjectRef): boolean {
+  return (group === "" && resource === "events") || (group === "coordination.k8s.io" && resource === "leases");
+}
+
+/** A range of revisions: `after` is excluded and `until` included. */
+export type Range = { readonly after: number; readonly until: number };
+
+/** The scope's rows in the range, newest first. For one object, only its own rows are visited. */
+export function* rowsBackward(index: RevisionIndex, scope: Scope, { after, until }: Range): Generator<Row, void> {
+  const { object } = scope;
+  const rows =
+    object === undefined || object.name === "" ? index.backward(until, after) : index.changesOf(keyOfRef(object));
+  for (const row of rows) {
+    if (row.revision <= after) return;
+    if (row.revision <= until && isInScope(scope, row.ref)) yield row;
+  }
+}
+
+/** The same rows, oldest first. */
+export function rowsForward(index: RevisionIndex, scope: Scope, range: Range): Iterable<Row> {
+  if (scope.object !== undefined && scope.object.name !== "") return [...rowsBackward(index, scope, range)].reverse();
+  return index.forward(range.after, range.until).filter(({ ref }) => isInScope(scope, ref));
+}

@@ -1,0 +1,51 @@
+// Why an object whose deletion was requested is still there.
+import { isStored } from "@keelson/api";
+import { listAt, textAt } from "../json.ts";
+import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
+import { builtinRef, displayName, isResource, keyOfRef, refOfKind } from "../object-ref.ts";
+import { isRoutine } from "../queries/scope.ts";
+import type { Found } from "../reader.ts";
+import { referencesOf } from "./pod.ts";
+import { problemsOf } from "./related.ts";
+import { descendTo, type Wait, wait, type WaitContext, type WaitRule, whoDeleted, whoSet } from "./wait.ts";
+
+export const deletionWaits: WaitRule = async (context, found) => {
+  const { reader } = context;
+  const { ref, object } = found;
+  const finalizers = listAt(object, "metadata", "finalizers").map((finalizer) => textAt(finalizer));
+  const waits = [...(await blockersOf(context, found))];
+  if (finalizers.length > 0 && waits.length === 0) {
+    const change = await whoSet(reader, found, ["metadata", "finalizers"]);
+    waits.push(
+      wait(ref, `has the finalizer ${finalizers.join(", ")}, which its controller has not removed`, { change }),
+    );
+  }
+  return [wait(ref, "is being deleted", { change: await whoDeleted(reader, ref), waits })];
+};
+
+async function blockersOf(context: WaitContext, found: Found): Promise<readonly Wait[]> {
+  const { reader } = context;
+  const { ref, object } = found;
+  if (isResource(ref, "namespaces")) return problemsOf(context, await contentsOf(context, ref.name));
+  if (isResource(ref, "pods")) {
+    const waits = await descendTo(context, builtinRef("nodes", "", textAt(object, "spec", "nodeName")));
+    return waits.filter(({ message }) => message.startsWith("is not ready"));
+  }
+  if (!isResource(ref, "persistentvolumeclaims")) return [];
+  const pods = await reader.list(builtinRef("pods", ref.namespace, ""), relatedObjectsMax);
+  return pods
+    .filter((pod) => referencesOf(pod).some((reference) => keyOfRef(reference.ref) === keyOfRef(ref)))
+    .slice(0, waitsPerObjectMax)
+    .map((pod) => wait(pod.ref, `still uses ${displayName(ref)}`));
+}
+
+/** The first few objects of each resource that are left in a namespace. */
+async function contentsOf({ reader }: WaitContext, namespace: string): Promise<readonly Found[]> {
+  const prefixes = reader.kinds.all
+    .filter((kind) => kind.namespaced && isStored(kind))
+    .map((kind) => refOfKind(kind, namespace, ""))
+    .filter((prefix) => !isRoutine(prefix));
+  const unique = new Map(prefixes.map((prefix) => [keyOfRef(prefix), prefix]));
+  const lists = await Promise.all(unique.values().map((prefix) => reader.list(prefix, waitsPerObjectMax)));
+  return lists.flat();
+}

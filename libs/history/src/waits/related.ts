@@ -1,0 +1,60 @@
+// Finds the objects that belong to another, and reports the distinct problems among them.
+import type { JsonObject } from "@keelson/api";
+import { conditionOf, fieldAt, isTerminating, listAt, textAt } from "../json.ts";
+import { relatedObjectsMax, waitsPerObjectMax } from "../limits.ts";
+import { builtinRef } from "../object-ref.ts";
+import { isOwnedBy, uidOf } from "../owners.ts";
+import type { Found, Reader } from "../reader.ts";
+import type { Wait, WaitContext } from "./wait.ts";
+
+/** A generated name keeps this much of its owner's name. */
+const keptNameLength = 58;
+
+/** Built-in controllers name an object after its owner, which saves reading the rest of the namespace. */
+export async function ownedBy(
+  reader: Reader,
+  owner: Found,
+  resource: string,
+  { isNamedAfter = true } = {},
+): Promise<Found[]> {
+  const { namespace, name } = owner.ref;
+  const prefix = builtinRef(resource, namespace, isNamedAfter ? name.slice(0, keptNameLength) : "");
+  const uids = new Set([uidOf(owner.object)]);
+  return (await reader.list(prefix, relatedObjectsMax)).filter(({ object }) => isOwnedBy(object, uids));
+}
+
+export function isPodHealthy(pod: JsonObject): boolean {
+  if (isTerminating(pod)) return false;
+  return textAt(pod, "status", "phase") === "Succeeded" || textAt(conditionOf(pod, "Ready"), "status") === "True";
+}
+
+/** One pod stands for all that are in the same state. */
+export async function podProblems({ descend }: WaitContext, pods: readonly Found[]): Promise<readonly Wait[]> {
+  const groups = Map.groupBy(
+    pods.filter(({ object }) => !isPodHealthy(object)),
+    ({ object }) => stateOf(object),
+  );
+  const waits: Wait[] = [];
+  for (const [first, ...others] of groups.values().take(waitsPerObjectMax)) {
+    const more = others.length === 0 ? "" : ` (and ${others.length} more like it)`;
+    for (const one of first === undefined ? [] : await descend(first))
+      waits.push({ ...one, message: one.message + more });
+  }
+  return waits;
+}
+
+function stateOf(pod: JsonObject): string {
+  const containers = [...listAt(pod, "status", "initContainerStatuses"), ...listAt(pod, "status", "containerStatuses")];
+  const reasons = containers.map((container) =>
+    textAt(fieldAt(container, "state", "waiting"), "reason").replace("ErrImagePull", "ImagePullBackOff"),
+  );
+  const scheduled = textAt(conditionOf(pod, "PodScheduled"), "message");
+  return [isTerminating(pod), textAt(pod, "status", "phase"), scheduled, ...reasons].join("\n");
+}
+
+/** The problems of the first few objects that have any. */
+export async function problemsOf({ descend }: WaitContext, objects: readonly Found[]): Promise<readonly Wait[]> {
+  const waits: Wait[] = [];
+  for (const found of objects) if (waits.length < waitsPerObjectMax) waits.push(...(await descend(found)));
+  return waits;
+}
