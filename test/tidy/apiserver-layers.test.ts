@@ -15,14 +15,14 @@ const layers: readonly (readonly string[])[] = [
   ["audit", "auth", "extensions"],
   ["admission", "aggregation", "bootstrap", "fairness"],
   ["rest"],
-  ["metrics-api"],
+  ["history", "metrics-api"],
   ["registry"],
   ["routes"],
   ["filters"],
   ["config.ts"],
   ["server.ts"],
   ["assemble.ts"],
-  ["service.ts"],
+  ["recorded", "service.ts"],
   ["main.ts", "mod.ts", "testing"],
 ];
 

@@ -23,6 +23,7 @@ import { createTransformer } from "./encryption/reloading-transformer.ts";
 import { Conversions } from "./extensions/conversions.ts";
 import { createFairness } from "./fairness/fairness.ts";
 import { createInFlightLimits } from "./fairness/in-flight.ts";
+import { createHistory } from "./history/source.ts";
 import { uuid } from "./ids.ts";
 import { metricsFreshMs } from "./limits.ts";
 import { NodeSummaries } from "./metrics-api/node-summaries.ts";
@@ -93,6 +94,7 @@ export function assemble(
     objects,
     kinds,
     ownKinds,
+    history: createHistory(store, transformer),
     nodeSummaries: new NodeSummaries(clock, metricsFreshMs),
     authenticator: {
       clock,

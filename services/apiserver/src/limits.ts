@@ -115,3 +115,13 @@ export const policyStatusEveryMs = 1_000;
 export const ownWritesMax = 1_000;
 /** Cached authorization decisions per cache; beyond it the cache is cleared. */
 export const cachedDecisionsMax = 10_000;
+
+/** How often the history index catches up when no query makes it. */
+export const historyCatchUpMs = 5_000;
+/** A watch of the history: how long it lasts, the pause between its queries, and how soon it notices a closed client. */
+export const historyWatchMs = 30 * 60_000;
+export const historyWatchPauseMs = 200;
+export const historyWatchPollMs = 1_000;
+export const tagsMax = 100;
+/** The longest session ID or command name that a cause records. */
+export const commandLengthMax = 64;

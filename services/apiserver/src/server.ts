@@ -1,6 +1,7 @@
 // Every part of a running API server. Only the composition root uses this type; other files declare the parts they need.
 import type { KindTable } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
+import type { History } from "@keelson/history";
 import type { Admission } from "./admission/admission.ts";
 import type { Aggregation } from "./aggregation/aggregation.ts";
 import type { ServiceAllocator } from "./allocation/service-allocator.ts";
@@ -28,6 +29,7 @@ export type ApiServer = {
   readonly transformer: Transformer | undefined;
   readonly cache: WatchCache;
   readonly objects: ObjectStore;
+  readonly history: History;
   /** The kinds served now; a request reads it once. */
   readonly kinds: () => KindTable;
   /** The same without those of aggregated API servers. */

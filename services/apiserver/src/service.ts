@@ -18,6 +18,7 @@ import { runCrdController } from "./extensions/definitions.ts";
 import { runFlowControlController } from "./fairness/conditions.ts";
 import { createHandler } from "./filters/handler.ts";
 import { createRequestMetrics } from "./filters/request-metrics.ts";
+import { followHistory } from "./history/source.ts";
 import { runQuotaController } from "./quota/run-controller.ts";
 import { warmDocuments } from "./routes/non-resource.ts";
 import { runCompactor } from "./storage/compaction.ts";
@@ -75,6 +76,7 @@ export function createApiserverService(
       running.setBootstrapped();
       warmDocuments(running.server.kinds());
       world.scope.run("store health", (scope) => storeHealth.follow(running.server.store, clock, scope));
+      world.scope.run("history", (scope) => followHistory(running.server.history, telemetry.logger, scope));
       world.scope.run("policies", (scope) => runPolicyStatusController(running.server, scope));
       world.scope.run("flows", (scope) => runFlowControlController(running.server, scope));
       world.scope.run("quotas", (scope) => runQuotaController(running.server, scope));

@@ -47,6 +47,8 @@ const userRoles: readonly BootstrapRole[] = [
       on("create", "authentication.k8s.io", "selfsubjectreviews"),
     ],
   },
+  // The history API shows only the objects that its caller may get.
+  { name: "system:history-reader", rules: [on("get list watch", "history.keelson.io", "*")] },
   { name: "system:public-info-viewer", rules: [paths("/healthz", "/livez", "/readyz", "/version", "/version/")] },
   {
     name: "system:monitoring",
@@ -329,6 +331,7 @@ export const bootstrapClusterRoleBindings: readonly BootstrapBinding[] = [
   { name: "system:monitoring", role: "system:monitoring", subjects: [group("system:monitoring")] },
   { name: "system:discovery", role: "system:discovery", subjects: everybody },
   { name: "system:basic-user", role: "system:basic-user", subjects: everybody },
+  { name: "system:history-reader", role: "system:history-reader", subjects: everybody },
   {
     name: "system:public-info-viewer",
     role: "system:public-info-viewer",

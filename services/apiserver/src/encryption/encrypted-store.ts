@@ -60,7 +60,7 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
   };
 }
 
-async function decryptEvent(transformer: Transformer, event: mvccpb.Event): Promise<mvccpb.Event> {
+export async function decryptEvent(transformer: Transformer, event: mvccpb.Event): Promise<mvccpb.Event> {
   const decrypt = async (kv: mvccpb.KeyValue | undefined): Promise<mvccpb.KeyValue | undefined> =>
     kv === undefined || kv.value.length === 0
       ? kv

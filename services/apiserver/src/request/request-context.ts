@@ -5,7 +5,7 @@ import type { FailureStatus } from "@keelson/api";
 import type { AuditTrail } from "@keelson/audit";
 import type { WriteCause } from "@keelson/feeds";
 import { type Attributes, parseRevision, type Query, type RequestInfo, type UserInfo } from "@keelson/rest";
-import { whyLengthMax } from "../limits.ts";
+import { commandLengthMax, whyLengthMax } from "../limits.ts";
 
 export type RequestContext = {
   readonly request: HttpRequest;
@@ -40,6 +40,9 @@ export function causeOf(context: RequestContext): WriteCause {
   const trace = context.span.traceparent;
   const agent = headers["user-agent"];
   const why = headers["keelson-why"];
+  const session = (headers["kubectl-session"] ?? headers["keelson-session"])?.slice(0, commandLengthMax);
+  const command = (headers["kubectl-command"] ?? headers["keelson-command"])?.slice(0, commandLengthMax);
+  const { subresource } = context.info;
   return {
     actor: context.user.name,
     ...(agent === undefined ? {} : { agent }),
@@ -47,6 +50,9 @@ export function causeOf(context: RequestContext): WriteCause {
     ...(trace === "" ? {} : { trace }),
     ...(parent === undefined ? {} : { parent }),
     ...(why === undefined ? {} : { why: decodeHeader(why) }),
+    ...(session === undefined ? {} : { session }),
+    ...(command === undefined ? {} : { command }),
+    ...(subresource === "" ? {} : { subresource }),
     at: context.startedMs,
   };
 }

@@ -1,0 +1,110 @@
+// One request to the history API: its caller's view of the history, and its query parameters.
+import type { KindTable } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import type { EtcdClient } from "@keelson/feeds";
+import {
+  type History,
+  type ObjectRef,
+  pageItemsDefault,
+  pageItemsMax,
+  parseObject,
+  type Range,
+  Reader,
+  resolveWhen,
+  type Scope,
+} from "@keelson/history";
+import { first, flag } from "@keelson/rest";
+import type { Authorizer } from "../auth/authorizer.ts";
+import { attributesOf, type RequestContext } from "../request/request-context.ts";
+import { taggedRevision } from "./tags.ts";
+
+export type HistoryRequestParts = {
+  readonly history: History;
+  readonly store: EtcdClient;
+  readonly authorizer: Authorizer;
+  readonly kinds: () => KindTable;
+};
+
+/** Parameters that cannot be parsed throw AppError `history.bad-request`. */
+export class HistoryRequest {
+  readonly reader: Reader;
+  readonly context: RequestContext;
+  readonly store: EtcdClient;
+
+  /** The request sees every revision that was committed before it arrived. */
+  static async open(parts: HistoryRequestParts, context: RequestContext): Promise<HistoryRequest> {
+    const asked = attributesOf(context.info, context.user);
+    const reader = new Reader({
+      source: parts.history.source,
+      index: await parts.history.catchUp(),
+      kinds: parts.kinds(),
+      showsSecrets: flag(context.query, "showSecrets"),
+      authorize: async (verb, { group, resource, namespace, name }) => {
+        // A request for a Namespace counts as one inside it.
+        const within = group === "" && resource === "namespaces" ? name : namespace;
+        const about = { verb, group, resource, namespace: within, name };
+        return (await parts.authorizer.ask({ ...asked, ...about, version: "*", nodeName: "", path: "" })).allowed;
+      },
+    });
+    return new HistoryRequest(reader, context, parts.store);
+  }
+
+  private constructor(reader: Reader, context: RequestContext, store: EtcdClient) {
+    this.reader = reader;
+    this.context = context;
+    this.store = store;
+  }
+
+  text(name: string): string {
+    return first(this.context.query, name);
+  }
+
+  flag(name: string): boolean {
+    return flag(this.context.query, name);
+  }
+
+  /** Undefined if the parameter is absent. */
+  number(name: string): number | undefined {
+    const text = this.text(name);
+    if (text !== "" && !/^\d{1,15}$/.test(text)) throw badParameter(`${name} must be a whole number`);
+    return text === "" ? undefined : Number(text);
+  }
+
+  get limit(): number {
+    return Math.min(this.number("limit") || pageItemsDefault, pageItemsMax);
+  }
+
+  /** `object` and `namespace`. An object with a name must be readable. */
+  async scope(): Promise<Scope> {
+    const [text, namespace] = [this.text("object"), this.text("namespace")];
+    if (text === "") return { object: undefined, namespace };
+    const object = parseObject(this.reader.kinds, text, namespace);
+    if (object.name !== "") await this.reader.require(object);
+    return { object, namespace };
+  }
+
+  /** The one object that the request is about. */
+  async object(): Promise<ObjectRef> {
+    const { object } = await this.scope();
+    if (object === undefined || object.name === "") throw badParameter("specify one object, as KIND/NAME");
+    return object;
+  }
+
+  /** `since` and `until`; by default the whole history. */
+  async range(): Promise<Range> {
+    const [since, until] = [this.text("since"), this.text("until")];
+    return {
+      after: since === "" ? 0 : await this.revision(since, { isStart: true }),
+      until: await this.revision(until || "now"),
+    };
+  }
+
+  revision(when: string, options: { readonly isStart?: boolean } = {}): Promise<number> {
+    const tag = (name: string): Promise<number | undefined> => taggedRevision(this.store, name);
+    return resolveWhen({ index: this.reader.index, nowMs: this.context.startedMs, tag }, when, options);
+  }
+}
+
+export function badParameter(message: string): AppError {
+  return new AppError("history.bad-request", message);
+}

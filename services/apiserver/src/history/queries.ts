@@ -1,0 +1,135 @@
+// The read-only resources of the history API. docs/history-api.md describes their parameters.
+import { parseSelector, type Selector } from "@keelson/api";
+import {
+  blame,
+  diff,
+  log,
+  type LogQuery,
+  planUndoCommand,
+  planUndoTo,
+  type Range,
+  records,
+  searchEvents,
+  show,
+  state,
+  why,
+  withContents,
+} from "@keelson/history";
+import { badParameter, type HistoryRequest } from "./history-request.ts";
+
+export type Query = (request: HistoryRequest) => Promise<object>;
+
+/** By verb and resource. */
+export const queries: ReadonlyMap<string, Query> = new Map<string, Query>([
+  ["list changes", listChanges],
+  ["get changes", showChange],
+  ["get revisions", getRevision],
+  ["list diffs", listDiffs],
+  ["list blames", async (request) => blame(request.reader, await request.object(), { hasStatus: request.flag("all") })],
+  ["list explanations", async (request) => why(request.reader, await request.object(), request.text("field"))],
+  ["list undoplans", planUndo],
+  ["list events", listEvents],
+  ["list states", listState],
+  ["list records", listRecords],
+]);
+
+/** `revision` is the end of the range. Pass it as `until` with the continue token, or as `since` to a watch. */
+function pageOf(items: readonly object[], revision: number, token: number | string | undefined): object {
+  return { metadata: { resourceVersion: String(revision), continue: token === undefined ? "" : String(token) }, items };
+}
+
+/** The part of the range that is left after the page that returned the continue token. */
+function rest(request: HistoryRequest, range: Range, isOldestFirst: boolean): Range {
+  const last = request.number("continue");
+  if (last === undefined) return range;
+  return isOldestFirst ? { ...range, after: last } : { ...range, until: last - 1 };
+}
+
+export async function logQueryOf(request: HistoryRequest): Promise<LogQuery> {
+  return {
+    ...(await request.scope()),
+    ...(await request.range()),
+    by: request.text("by"),
+    selector: selectorOf(request.text("labelSelector")),
+    isAll: request.flag("all"),
+    hasPatch: request.flag("patch"),
+    isOldestFirst: request.flag("reverse"),
+    limit: request.limit,
+  };
+}
+
+function selectorOf(text: string): Selector | undefined {
+  const parsed = text === "" ? undefined : parseSelector(text);
+  if (parsed?.ok === false) throw badParameter(parsed.message);
+  return parsed?.selector;
+}
+
+async function listChanges(request: HistoryRequest): Promise<object> {
+  const query = await logQueryOf(request);
+  const { items, last } = await log(request.reader, { ...query, ...rest(request, query, query.isOldestFirst) });
+  return pageOf(items, query.until, last);
+}
+
+async function showChange(request: HistoryRequest): Promise<object> {
+  return show(request.reader, await request.revision(request.context.info.name));
+}
+
+async function getRevision(request: HistoryRequest): Promise<object> {
+  const { index } = request.reader;
+  const revision = await request.revision(request.context.info.name, { isStart: request.flag("start") });
+  const oldest = { revision: index.compacted + 1, atMs: index.oldestTimeMs };
+  return { revision, atMs: index.backward(revision).next().value?.timeMs, oldest, latest: index.revision };
+}
+
+async function listDiffs(request: HistoryRequest): Promise<object> {
+  if (request.text("since") === "") throw badParameter("since is required");
+  const { after: from, until: to } = await request.range();
+  const { items, next } = await diff(request.reader, {
+    ...withContents(await request.scope()),
+    after: Math.min(from, to),
+    until: Math.max(from, to),
+    isReversed: from > to,
+    isAll: request.flag("all"),
+    start: request.number("continue") ?? 0,
+    limit: request.limit,
+  });
+  return pageOf(items, to, next);
+}
+
+async function planUndo(request: HistoryRequest): Promise<object> {
+  const [revision, to] = [request.number("revision"), request.text("to")];
+  if ((revision === undefined) === (to === "")) throw badParameter("specify either revision, or object and to");
+  if (revision !== undefined) return planUndoCommand(request.reader, revision);
+  return planUndoTo(request.reader, await request.object(), await request.revision(to));
+}
+
+async function listEvents(request: HistoryRequest): Promise<object> {
+  const range = await request.range();
+  const query = { ...(await request.scope()), ...rest(request, range, false) };
+  const { items, last } = await searchEvents(request.reader, {
+    ...query,
+    text: request.text("text"),
+    limit: request.limit,
+  });
+  return pageOf(items, range.until, last);
+}
+
+async function listState(request: HistoryRequest): Promise<object> {
+  const { object: resource } = await request.scope();
+  if (resource !== undefined && resource.name !== "") throw badParameter("object must be a kind, without a name");
+  const { until: revision } = await request.range();
+  const { items, last } = await state(request.reader, {
+    revision,
+    resource,
+    after: request.text("continue"),
+    limit: request.limit,
+  });
+  return pageOf(items, revision, last);
+}
+
+async function listRecords(request: HistoryRequest): Promise<object> {
+  const range = await request.range();
+  const query = { ...(await request.scope()), ...rest(request, range, true), limit: request.limit };
+  const { items, last } = await records(request.reader, query);
+  return pageOf(items, range.until, last);
+}
