@@ -3,7 +3,9 @@
 // view) and every write carries preconditions.
 import {
   type Action,
+  type Change,
   type ControllerSpec,
+  type ObjectLike,
   type ObjectKey,
   type Plan,
   type PlanContext,
@@ -92,7 +94,7 @@ class ControlLoop {
   readonly #memories = new Map<ObjectKey, unknown>();
   readonly #settling = new Set<ObjectKey>();
   /** Keys that cannot be reconciled until the view reaches the given revision. */
-  readonly #awaitingRevision = new Map<ObjectKey, number>();
+  readonly #awaitingRevision = new Map<ObjectKey, { readonly revision: number; readonly cause: KeyCause }>();
   #isRequestingProgress = false;
   #plans = 0;
 
@@ -114,7 +116,11 @@ class ControlLoop {
     const forget = telemetry.metrics.onCollect(() => depth.set(this.#queue.depth, labels));
     const subscriptions = this.#spec.triggers.map((trigger) =>
       informers.of(trigger.type).onChange((change) => {
-        const cause: KeyCause = { traceparent: change.traceparent, parentRevision: change.revision };
+        const cause: KeyCause = {
+          traceparent: change.traceparent,
+          parentRevision: change.revision,
+          isStatusUpdate: isStatusUpdate(change),
+        };
         for (const key of trigger.keys(change, informers)) this.#enqueue(key, cause);
       }),
     );
@@ -184,8 +190,8 @@ class ControlLoop {
     const actions = plan.steps.reduce((sum, step) => sum + step.length, plan.status === undefined ? 0 : 1);
     const ending: ReconcileResult = actions === 0 ? { outcome: "done" } : await this.#executePlan(scope, item, plan);
     for (const event of plan.events ?? []) this.#world.recorder.record(event, this.#spec.component);
-    this.#conclude(key, plan, ending);
-    if (plan.needsRevision !== undefined) this.#planAgainAt(scope, key, plan.needsRevision);
+    this.#conclude(item, plan, ending);
+    if (plan.needsRevision !== undefined) this.#planAgainAt(scope, item, plan.needsRevision);
     if (plan.why === "" && actions === 0) return;
     this.#recordDecision({
       atMs: nowMs,
@@ -224,8 +230,8 @@ class ControlLoop {
   }
 
   /** Waiting keys are batched, so that idle watches are asked for progress once for all of them. */
-  #planAgainAt(scope: Scope, key: ObjectKey, revision: number): void {
-    this.#awaitingRevision.set(key, revision);
+  #planAgainAt(scope: Scope, { key, cause }: QueueItem, revision: number): void {
+    this.#awaitingRevision.set(key, { revision, cause });
     if (this.#isRequestingProgress) return;
     this.#isRequestingProgress = true;
     scope.run("ask for news", async () => {
@@ -233,9 +239,9 @@ class ControlLoop {
         await scope.sleep(progressBatchMs); // an unserved resource never catches up: avoid a hot loop
         const waiting = [...this.#awaitingRevision];
         this.#awaitingRevision.clear();
-        await this.#world.informers.reached(scope, Math.max(...waiting.map(([, needed]) => needed)));
+        await this.#world.informers.reached(scope, Math.max(...waiting.map(([, needed]) => needed.revision)));
         if (scope.stopped) return;
-        for (const [each] of waiting) this.#enqueue(each, {});
+        for (const [each, needed] of waiting) this.#enqueue(each, needed.cause);
       }
       this.#isRequestingProgress = false;
     });
@@ -298,7 +304,7 @@ class ControlLoop {
     return ending;
   }
 
-  #conclude(key: ObjectKey, plan: Plan, ending: ReconcileResult): void {
+  #conclude({ key, cause }: QueueItem, plan: Plan, ending: ReconcileResult): void {
     if (ending.failure === undefined) this.#failures.delete(key);
     else this.#failures.set(key, ending.failure);
     if (plan.memory === undefined) this.#memories.delete(key);
@@ -308,10 +314,10 @@ class ControlLoop {
         this.#queue.forget(key);
         break;
       case "conflict":
-        this.#queue.retry(key, { baseMs: conflictBaseMs, maxMs: conflictMaxMs });
+        this.#queue.retry(key, { baseMs: conflictBaseMs, maxMs: conflictMaxMs }, cause);
         break;
       default:
-        this.#queue.retry(key, { baseMs: retryBaseMs, maxMs: retryMaxMs });
+        this.#queue.retry(key, { baseMs: retryBaseMs, maxMs: retryMaxMs }, cause);
     }
     if (plan.wakeAtMs !== undefined) this.#queue.addAfter(key, Math.max(1, plan.wakeAtMs - this.#world.clock.wallMs()));
   }
@@ -326,6 +332,12 @@ class ControlLoop {
     const level = decision.outcome === "refused" || decision.outcome === "failed" ? "warn" : "debug";
     telemetry.logger.log(level, decision.why, { ...decision, why: undefined });
   }
+}
+
+function isStatusUpdate({ kind, object, previous }: Change<ObjectLike>): boolean {
+  if (kind !== "updated") return false;
+  const [before, after] = [previous.metadata, object.metadata];
+  return before?.generation === after?.generation && before?.deletionTimestamp === after?.deletionTimestamp;
 }
 
 function reconcileResultOf(action: Action, result: Exclude<ActionResult, { kind: "done" }>): ReconcileResult {

@@ -5,11 +5,18 @@ import { Deque, MinHeap, type Prng } from "@keelson/base";
 import type { Clock, Timer } from "@keelson/ports";
 import { queueKeysMax } from "./limits.ts";
 
-/** What caused a key to be queued. When keys are merged the latest cause wins, and earlier traces become links. */
+/** What caused a key to be queued. When keys are merged, the latest cause of the highest rank wins. */
 export type KeyCause = {
   readonly traceparent?: string | undefined;
   readonly parentRevision?: number | undefined;
+  /** The change left the object's spec as it was. */
+  readonly isStatusUpdate?: boolean | undefined;
 };
+
+/** A status update that arrives just after a user's change must not be recorded as the cause of its effects. */
+function rankOf({ parentRevision, isStatusUpdate }: KeyCause): number {
+  return parentRevision === undefined ? 0 : isStatusUpdate === true ? 1 : 2;
+}
 
 export type QueueItem = { readonly key: ObjectKey; readonly cause: KeyCause; readonly attempt: number };
 
@@ -44,7 +51,7 @@ export class WorkQueue {
   /** False when the queue is full or closed. */
   add(key: ObjectKey, cause?: KeyCause): boolean {
     if (this.#closed) return false;
-    if (cause !== undefined) this.#causes.set(key, cause);
+    if (cause !== undefined && rankOf(cause) >= rankOf(this.#causes.get(key) ?? {})) this.#causes.set(key, cause);
     if (this.#waiting.has(key)) return true;
     if (this.#working.has(key)) {
       this.#again.add(key);
@@ -68,8 +75,9 @@ export class WorkQueue {
     this.#arm();
   }
 
-  /** Adds the key after its next backoff, with up to 50% jitter. */
-  retry(key: ObjectKey, terms: BackoffTerms): void {
+  /** Adds the key after its next backoff, with up to 50% jitter. `cause` is that of the failed attempt. */
+  retry(key: ObjectKey, terms: BackoffTerms, cause: KeyCause = {}): void {
+    if (rankOf(cause) > rankOf(this.#causes.get(key) ?? {})) this.#causes.set(key, cause);
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
     const pauseMs = Math.min(terms.maxMs, terms.baseMs * 2 ** Math.min(failures - 1, 30));

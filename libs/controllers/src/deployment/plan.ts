@@ -75,7 +75,7 @@ function planPausedOrScaled(family: Family, { nowMs }: PlanContext, paused: bool
 }
 
 function planRollout(family: Family, scaling: readonly Action[], { nowMs }: PlanContext): Plan {
-  const { deployment, current } = family;
+  const { deployment } = family;
   const upkeep = keepAnnotations(family);
   const { status, wakeAtMs } = rolloutStatus(family, nowMs);
   const conditions = foundCondition(
@@ -90,7 +90,7 @@ function planRollout(family: Family, scaling: readonly Action[], { nowMs }: Plan
     .map((set) => `${set.metadata.name ?? ""}=${replicasOf(set)}`);
   const why =
     actions.length + clean.length === 0
-      ? `rollout of ${current?.metadata.name ?? "nothing"}: ${sizes.join(" ")}`
+      ? `reports the replicas of its ReplicaSets: ${sizes.join(", ") || "none"}`
       : describe(actions.length > 0 ? actions : clean);
   return only(deployment, { status: { ...status, conditions }, steps: [actions, clean], why, wakeAtMs });
 }
@@ -311,8 +311,8 @@ function describe(actions: readonly Action[]): string {
   return actions
     .map((action) =>
       action.verb === "delete"
-        ? `delete ${action.key}`
-        : (action.event?.message ?? `${action.verb} ${action.type.resource}`),
+        ? `${action.key} is beyond the revision history limit`
+        : (action.event?.message ?? "keeps the revision annotations current"),
     )
     .join("; ");
 }
