@@ -67,8 +67,8 @@ export function schedulePod(input: ScheduleInput): Decision {
   };
 }
 
-function scoreNodes(
-  { pod, view, profile }: ScheduleInput,
+export function scoreNodes(
+  { pod, view, profile }: Omit<ScheduleInput, "prng">,
   nodes: Int32Array,
   podClass: PodClass,
 ): { readonly totals: Float64Array; readonly byPlugin: ReadonlyMap<string, Float64Array> } {
