@@ -17,13 +17,26 @@ export function simulatedRuntimeSpec(instance: Instance, options: SimulatedRunti
   return serviceProcess(instance, { service: "hollow", kind: "runtime", stage: 0, flags, address });
 }
 
-export type SimulatedFleetOptions = { readonly kubeconfig: string; readonly firstNode: number; readonly nodes: number };
+export type SimulatedFleetOptions = {
+  readonly kubeconfig: string;
+  readonly firstNode: number;
+  readonly nodes: number;
+  readonly nodesFile?: string;
+  readonly clusterCidr?: string;
+};
 
 /** Renewed twice within the time after which a silent node counts as lost. */
 const fleetLeaseSeconds = 100;
 
 export function simulatedFleetSpec(instance: Instance, options: SimulatedFleetOptions): ProcessSpec {
   const { kubeconfig, nodes, firstNode } = options;
-  const flags = { kubeconfig, nodes, "first-node": firstNode, "node-lease-duration": fleetLeaseSeconds };
+  const flags = {
+    kubeconfig,
+    nodes,
+    "first-node": firstNode,
+    "nodes-file": options.nodesFile,
+    "cluster-cidr": options.clusterCidr,
+    "node-lease-duration": fleetLeaseSeconds,
+  };
   return serviceProcess(instance, { service: "hollow", kind: "node", stage: 3, flags });
 }

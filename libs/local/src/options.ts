@@ -86,6 +86,8 @@ export type ClusterOptions = {
   /** How long old revisions are kept, in ms; 0 keeps all. Absent in directories of earlier versions. */
   readonly historyMs?: number | undefined;
   readonly insecureStore: boolean;
+  /** True for a cluster made by `keelson fork`. */
+  readonly isFork?: boolean;
   /** True for `keelson store up`: nothing but the store. */
   readonly storeOnly: boolean;
 };

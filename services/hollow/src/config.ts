@@ -33,6 +33,11 @@ const spec = {
     help: "kubeconfig file for --nodes; rotated credentials are reloaded",
   },
   "first-node": { kind: "int", default: 1, min: 1, help: "index of the first of --nodes, which are named node-N" },
+  "nodes-file": {
+    kind: "string",
+    default: undefined,
+    help: "JSON list of {name, capacity} that replaces the name and size of node-1, node-2 and so on",
+  },
   "cluster-cidr": {
     kind: "string",
     default: "10.128.0.0/9",
@@ -110,6 +115,7 @@ function fleetOf(values: FlagValues<typeof spec>): FleetConfig {
     kubeconfigFile: values.kubeconfig ?? "",
     count: values.nodes,
     first: values["first-node"],
+    nodesFile: values["nodes-file"],
     clusterCidr: values["cluster-cidr"],
     leaseSeconds: values["node-lease-duration"],
     podsMax: values["max-pods"],

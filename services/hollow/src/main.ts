@@ -15,7 +15,13 @@ await runMain({
     const { createNodeHttpClient } = await import("@keelson/adapters/http");
     const { followKubeconfig } = await import("@keelson/control");
     const { createFleet } = await import("./nodes/fleet.ts");
+    const { parseNodesFile } = await import("./nodes/fleet-nodes.ts");
     const api = followKubeconfig({ ...world, secrets: createNodeSecrets() }, config.fleet.kubeconfigFile);
-    return createFleet({ ...world, httpClient: createNodeHttpClient({ http2: true }), api }, config.fleet);
+    const { nodesFile } = config.fleet;
+    const named = nodesFile === undefined ? undefined : parseNodesFile(world.readFile(nodesFile), nodesFile);
+    return createFleet(
+      { ...world, httpClient: createNodeHttpClient({ http2: true }), api },
+      { ...config.fleet, named },
+    );
   },
 });

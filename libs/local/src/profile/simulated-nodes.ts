@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { kubeletSpec, simulatedFleetSpec, simulatedRuntimeSpec } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { ports } from "../layout.ts";
-import { hasKubelets, nodeProcesses, nodesPerProcess } from "../node-processes.ts";
+import { forkNodesFile, hasKubelets, nodeProcesses, nodesPerProcess } from "../node-processes.ts";
 import { loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
 
 export function simulatedNodes(input: ProfileInput): readonly ProcessSpec[] {
@@ -18,6 +18,9 @@ export function simulatedNodes(input: ProfileInput): readonly ProcessSpec[] {
   return [runtime, ...numbered(options.nodes, (index) => kubelet(input, index))];
 }
 
+/** A reserved range, so that a request to a fork's pod cannot arrive at a pod of the original. */
+const forkPodCidr = "240.0.0.0/8";
+
 function fleet(input: ProfileInput, index: number): ProcessSpec {
   const { options } = input.identity;
   const before = (index - 1) * nodesPerProcess;
@@ -25,6 +28,7 @@ function fleet(input: ProfileInput, index: number): ProcessSpec {
     kubeconfig: input.layout.run("nodes.kubeconfig"),
     firstNode: before + 1,
     nodes: Math.min(nodesPerProcess, options.nodes - before),
+    ...(options.isFork === true ? { nodesFile: input.layout.data(forkNodesFile), clusterCidr: forkPodCidr } : {}),
   });
 }
 

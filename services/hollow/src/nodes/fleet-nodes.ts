@@ -1,11 +1,13 @@
 // The nodes of a fleet: names, addresses, and how a kubelet would describe them.
-import { productVersion } from "@keelson/base";
+import { isJsonObject, parseJson, parseQuantity } from "@keelson/api";
+import { AppError, productVersion } from "@keelson/base";
 import type { NodeDescription } from "@keelson/pods";
 import { AddressPool, formatAddress, parseCidr } from "../runtime/addresses.ts";
-import type { FleetConfig } from "./fleet.ts";
+import type { FleetConfig, NamedNode } from "./fleet.ts";
 
 export type FleetNode = {
   readonly name: string;
+  readonly capacity?: Readonly<Record<string, string>> | undefined;
   readonly podCidr: string;
   readonly addresses: AddressPool;
 };
@@ -21,15 +23,31 @@ export function nodesWithin(clusterCidr: string): number {
   return range === undefined || range.prefix > 24 ? 0 : 2 ** (24 - range.prefix);
 }
 
-export function nodesOf({ clusterCidr, count, first }: FleetConfig): readonly FleetNode[] {
+/** Throws AppError `hollow.bad-nodes-file`. */
+export function parseNodesFile(text: string, path: string): readonly NamedNode[] {
+  const parsed = parseJson(text);
+  if (parsed.ok && Array.isArray(parsed.value) && parsed.value.every(isNamedNode)) return parsed.value;
+  throw new AppError("hollow.bad-nodes-file", `${path} must be a JSON list of {name, capacity}`);
+}
+
+function isNamedNode(node: unknown): node is NamedNode {
+  if (!isJsonObject(node) || typeof node["name"] !== "string") return false;
+  const { capacity = {} } = node;
+  return (
+    isJsonObject(capacity) && Object.values(capacity).every((one) => typeof one === "string" && parseQuantity(one))
+  );
+}
+
+export function nodesOf({ clusterCidr, count, first, named }: FleetConfig): readonly FleetNode[] {
   const base = parseCidr(clusterCidr)?.base ?? 0;
   return Array.from({ length: count }, (_, i) => {
     const podCidr = `${formatAddress(base + (first + i - 1) * blockSize)}/24`;
-    return { name: `node-${first + i}`, podCidr, addresses: new AddressPool(podCidr) };
+    const { name = `node-${first + i}`, capacity } = named?.[first + i - 1] ?? {};
+    return { name, capacity, podCidr, addresses: new AddressPool(podCidr) };
   });
 }
 
-export function descriptionOf({ name, podCidr }: FleetNode, { podsMax }: FleetConfig): NodeDescription {
+export function descriptionOf({ name, podCidr, capacity = {} }: FleetNode, { podsMax }: FleetConfig): NodeDescription {
   return {
     name,
     addresses: [hostIp],
@@ -46,7 +64,7 @@ export function descriptionOf({ name, podCidr }: FleetNode, { podsMax }: FleetCo
     },
     health: { name: "hollow", version: productVersion, problem: undefined },
     podsMax,
-    capacity: {},
+    capacity,
     labels: {},
     taints: [],
     localVolumes: undefined,

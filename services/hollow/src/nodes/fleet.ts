@@ -10,11 +10,16 @@ import { NodeKeeper } from "./node-keeper.ts";
 import { onThisNode, PodKeeper, shortened } from "./pod-keeper.ts";
 import { type FleetNode, nodesOf } from "./fleet-nodes.ts";
 
+export type NamedNode = { readonly name: string; readonly capacity?: Readonly<Record<string, string>> };
+
 export type FleetConfig = {
   readonly kubeconfigFile: string;
   readonly count: number;
   /** Index in the name of the first node. */
   readonly first: number;
+  readonly nodesFile?: string | undefined;
+  /** The contents of `nodesFile`. */
+  readonly named?: readonly NamedNode[] | undefined;
   /** Each node has a /24 of it. */
   readonly clusterCidr: string;
   readonly leaseSeconds: number;

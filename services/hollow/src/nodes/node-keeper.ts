@@ -48,7 +48,7 @@ export class NodeKeeper {
       if (created.ok) this.#know(created.object);
       // On AlreadyExists, the informer is about to deliver the existing Node.
       else throw refused(created.status);
-    } else if (isReady(present)) this.#know(present);
+    } else if (isReady(present) && present.status?.addresses !== undefined) this.#know(present);
     else {
       const patch = statusPatch(nodeStatus(description, present, clock.wallMs()), present);
       const patched = await client.patch<Node>(resources.nodes, name, patch, {

@@ -34,7 +34,7 @@ export function shortened(pod: Pod): Pod {
 }
 
 function isSettled({ status }: Pod): boolean {
-  return status?.phase === "Running" && readiness(status) === "True";
+  return status?.phase === "Running" && readiness(status) === "True" && status.podIP !== undefined;
 }
 
 function readiness(status: PodStatus | undefined): string | undefined {
@@ -98,7 +98,8 @@ export class PodKeeper {
     const status = statusOfRun({ ...run, pod }, nowMs, hostIp);
     const endMs = podEndMs(run);
     if (endMs !== undefined && endMs > nowMs) queue.addAfter(key, endMs - nowMs);
-    if (status.phase !== pod.status?.phase || readiness(status) !== readiness(pod.status)) {
+    const isNews = status.phase !== pod.status?.phase || status.podIP !== pod.status?.podIP;
+    if (isNews || readiness(status) !== readiness(pod.status)) {
       await this.#report(key, pod, status);
       if (known === undefined) events.record(startedNote(pod), "kubelet");
     }
