@@ -36,7 +36,13 @@ test.each([
   ],
   ["requested its deletion", pod({}), pod({}, {}, { deletionTimestamp: "2026-01-01T00:00:00Z" })],
   ["scaled it from 1 to 3", pod({ replicas: 1 }), pod({ replicas: 3 })],
-  ["changed spec.paused, metadata.labels", pod({}), { ...pod({ paused: true }), metadata: { labels: { a: "b" } } }],
+  ["changed spec.paused, metadata.labels.a", pod({}), { ...pod({ paused: true }), metadata: { labels: { a: "b" } } }],
+  [
+    "changed spec.containers[c].image from a:1 to a:2",
+    pod({ containers: [{ name: "c", image: "a:1" }] }),
+    pod({ containers: [{ name: "c", image: "a:2" }] }),
+  ],
+  ["reordered a list", pod({ env: [{ name: "a" }, { name: "b" }] }), pod({ env: [{ name: "b" }, { name: "a" }] })],
   ["updated it without changes", pod({}), pod({})],
 ])("%s", (expected, before, after) => {
   const sorted = (text: string): string =>

@@ -91,12 +91,17 @@ const waiting = onChange(
       .flatMap((container) => {
         const detail = fieldAt(container, "state", "waiting") ?? fieldAt(container, "state", "terminated");
         if (detail === undefined) return [];
-        const message = textAt(detail, "message");
+        const message = shorten(textAt(detail, "message"));
         return `${textAt(container, "name")}: ${textAt(detail, "reason")}${message === "" ? "" : ` (${message})`}`;
       })
       .join(", "),
   (reasons) => reasons,
 );
+
+/** A runtime wraps its error in several others, and the last part says what is wrong. */
+function shorten(message: string): string {
+  return message.length <= valueLengthMax ? message : `…${message.slice(-valueLengthMax)}`;
+}
 
 const phase = onChange(
   (object) => textAt(object, "status", "phase"),

@@ -9,7 +9,7 @@ export function fieldAt(object: JsonValue | undefined, ...path: readonly string[
 
 export function textAt(object: JsonValue | undefined, ...path: readonly string[]): string {
   const value = fieldAt(object, ...path);
-  return typeof value === "string" || typeof value === "number" ? String(value) : "";
+  return typeof value === "string" || typeof value === "number" || typeof value === "bigint" ? String(value) : "";
 }
 
 export function objectAt(object: JsonValue | undefined, ...path: readonly string[]): JsonObject {

@@ -14,7 +14,7 @@ export { forgottenAnnotation, isForgotten } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
 export type { ObjectDiff } from "./queries/diff.ts";
-export { diff } from "./queries/diff.ts";
+export { compareStates, diff } from "./queries/diff.ts";
 export type { PastEvent } from "./queries/events.ts";
 export { searchEvents } from "./queries/events.ts";
 export type { LogQuery } from "./queries/log.ts";

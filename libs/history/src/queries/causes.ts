@@ -53,7 +53,18 @@ export async function effectsOf(
     steps.push(step);
     await expand(step.row);
   }
-  return { effects: await changesOf(reader, steps), isTruncated: queue.peek() !== undefined };
+  return { effects: foldRepeats(await changesOf(reader, steps)), isTruncated: queue.peek() !== undefined };
+}
+
+/** A container that fails again and again reports the same states each time. The repetitions count as reports. */
+export function foldRepeats(changes: readonly Change[]): readonly Change[] {
+  const seen = new Set<string>();
+  return changes.map((change) => {
+    const id = `${change.object} ${change.did}`;
+    const isRepeat = seen.has(id) && change.ref.resource === "pods" && /BackOff|Err/.test(change.did);
+    seen.add(id);
+    return isRepeat ? { ...change, isReport: true } : change;
+  });
 }
 
 async function changesOf(reader: Reader, steps: readonly Step[]): Promise<readonly Change[]> {

@@ -2,11 +2,12 @@
 import { plainRef, tidy } from "../change.ts";
 import { fieldChanges } from "../diff/field-changes.ts";
 import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
-import { displayName, type ObjectRef } from "../object-ref.ts";
+import { displayName, keyOfRef, type ObjectRef } from "../object-ref.ts";
 import type { Versions } from "../presentation.ts";
 import type { Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { isRoutine, type Range, rowsForward, type Scope } from "./scope.ts";
+import type { StoredObject } from "./state.ts";
 
 export type DiffQuery = Scope &
   Range & {
@@ -44,14 +45,32 @@ export async function diff(
     while (end < spans.length && spans[end]?.first.revision === spans[end - 1]?.first.revision) end++;
     for (const { ref, size, ...versions } of await loadSpans(reader, spans.slice(at, end))) {
       const ordered = query.isReversed ? { before: versions.after, after: versions.before } : versions;
-      const { before, after } = tidy(await reader.present(ref, ordered), { hasStatus: query.isAll });
-      const fields = fieldChanges(before, after).map(({ path }) => path);
-      if (fields.length > 0) items.push({ object: displayName(ref), ref, fields, before, after });
+      items.push(...diffOf(ref, await reader.present(ref, ordered), query));
       bytes += size;
     }
     at = end;
   }
   return { items, next: spans[at]?.first.revision };
+}
+
+/** The objects that differ between two whole states, such as those of a cluster and its fork. */
+export function compareStates(
+  before: readonly StoredObject[],
+  after: readonly StoredObject[],
+  options: { readonly isAll: boolean },
+): readonly ObjectDiff[] {
+  const [old, now] = [before, after].map((state) => new Map(state.map(({ ref, object }) => [keyOfRef(ref), object])));
+  const refs = new Map([...before, ...after].map(({ ref }) => [keyOfRef(ref), ref]));
+  return [...refs]
+    .filter(([, ref]) => options.isAll || !isRoutine(ref))
+    .flatMap(([key, ref]) => diffOf(ref, { before: old?.get(key), after: now?.get(key) }, options));
+}
+
+/** Empty if the versions do not differ. */
+function diffOf(ref: ObjectRef, versions: Versions, { isAll }: { readonly isAll: boolean }): readonly ObjectDiff[] {
+  const { before, after } = tidy(versions, { hasStatus: isAll });
+  const fields = fieldChanges(before, after).map(({ path }) => path);
+  return fields.length === 0 ? [] : [{ object: displayName(ref), ref, fields, before, after }];
 }
 
 /** `rows` are oldest first. Objects that were created and deleted within them are left out. */

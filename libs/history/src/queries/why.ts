@@ -12,7 +12,7 @@ import type { LoadedChange, Reader } from "../reader.ts";
 import { waitsOf } from "../waits/waits.ts";
 import type { Wait } from "../waits/wait.ts";
 import { findOrigins, lastVersion, rowsOfLastObject } from "./blame.ts";
-import { chainOf, effectsOf } from "./causes.ts";
+import { chainOf, effectsOf, foldRepeats } from "./causes.ts";
 
 export type Explanation = {
   readonly object: string;
@@ -47,7 +47,7 @@ export async function why(reader: Reader, ref: ObjectRef, field: string): Promis
   return {
     object: displayName(ref),
     fields: [],
-    steps: merged([...own, ...chains.flat(), ...effects]),
+    steps: foldRepeats(merged([...own, ...chains.flat(), ...effects])),
     isTruncated,
     waits: rows[0]?.type === "delete" ? [] : await waitsOf(reader, { ref, object }),
   };

@@ -24,8 +24,6 @@ export type ExecuteOptions = {
   readonly isDryRun: boolean;
   /** Overwrite fields that were changed again. */
   readonly isForced: boolean;
-  /** Called after each write, with the revision that the response names. */
-  readonly onWrite?: (step: UndoStep, revision: number | undefined) => void;
 };
 
 /** Attempts of a write that lost a race, or that waits for a restored definition or ServiceAccount. */
@@ -70,8 +68,7 @@ class UndoRun {
   async step(step: UndoStep, needsEarlierStep: boolean): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const { code, body } = await this.#attempt(step);
-      if (code < 300)
-        return this.#options.onWrite?.(step, Number(textAt(body, "metadata", "resourceVersion")) || undefined);
+      if (code < 300) return;
       const isRace = code === 409 && step.action === "update";
       if (attempt === attemptsMax || !(isRace || (needsEarlierStep && code === 404))) throw rejected(step, body);
       await this.#client.sleep(isRace ? 0 : retryMs);

@@ -80,7 +80,7 @@ async function containerWait(context: WaitContext, found: Found): Promise<Wait> 
     wait(ref, text, { change: await whoSet(reader, found, [...path, ...field]) });
   if (/Image/.test(reason))
     return blamed(
-      `cannot pull the image ${textAt(valueAt(object, path), "image")}: ${reason}${colon(message)}`,
+      `cannot pull the image ${textAt(valueAt(object, path), "image")} (${reason})${colon(innermost(message))}`,
       "image",
     );
   const exit =
@@ -93,6 +93,11 @@ async function containerWait(context: WaitContext, found: Found): Promise<Wait> 
   return blamed(
     `container ${name} is not ready${colon(reason === "" ? await warning() : `${reason}${colon(message)}`)}`,
   );
+}
+
+/** containerd's error without the kubelet's and its own wrapping. */
+function innermost(message: string): string {
+  return message.replace(/^[^]*failed to resolve reference "[^"]*": /, "");
 }
 
 function colon(detail: string): string {

@@ -1,6 +1,6 @@
 // The objects of one resource and their recent changes. Changes are applied synchronously, so readers see state and
 // history at the same revision. A watcher is a position in the history.
-import { Deque, OrderedMap } from "@keelson/base";
+import { Deque, equalBytes, OrderedMap } from "@keelson/base";
 import { historyAgeMs, historyEventsMax, historyEventsMin } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";
 import { PodsByNode } from "./pods-by-node.ts";
@@ -118,11 +118,21 @@ export class Collection {
     while (
       this.#history.size > historyEventsMax ||
       (this.#history.size > historyEventsMin && this.#oldestIsStale(change.atMs))
-    ) {
-      const dropped = this.#history.popFront();
-      this.#firstSequence++;
-      this.#historyStart = dropped?.revision ?? this.#historyStart;
-    }
+    )
+      this.#dropOldest();
+  }
+
+  /** Drops the history up to the last change of `key`, so that no watch can replay its earlier values from here. */
+  forget(key: Uint8Array): void {
+    let last = this.#history.size - 1;
+    while (last >= 0 && !equalBytes(this.#history.at(last).object.key, key)) last--;
+    for (; last >= 0; last--) this.#dropOldest();
+  }
+
+  #dropOldest(): void {
+    const dropped = this.#history.popFront();
+    this.#firstSequence++;
+    this.#historyStart = dropped?.revision ?? this.#historyStart;
   }
 
   #oldestIsStale(nowMs: number): boolean {

@@ -1,6 +1,7 @@
 // The API server's copy of the store: every key, at one revision, with recent history per resource. It is fed in
 // order and without gaps by the event log or the store's watch; everything here is synchronous.
-import { resourceOfKey } from "@keelson/wire";
+import { utf8 } from "@keelson/base";
+import { erasuresPrefix, resourceOfKey } from "@keelson/wire";
 import type { RevisionRecord } from "@keelson/wire";
 import type { Clock, Timer } from "@keelson/ports";
 import { CachedObject } from "./cached-object.ts";
@@ -16,6 +17,8 @@ export type SnapshotEntry = {
 };
 
 type Waiter = { readonly revision: number; readonly settle: (reached: boolean) => void; readonly timer: Timer };
+
+const erasuresResource = resourceOfKey(utf8(erasuresPrefix));
 
 export class WatchCache {
   readonly #clock: Clock;
@@ -89,6 +92,10 @@ export class WatchCache {
     for (const { type, key, value, createRevision } of record.events) {
       const collection = this.collection(resourceOfKey(key));
       touched.add(collection);
+      if (collection.name === erasuresResource) {
+        const erased = key.subarray(erasuresPrefix.length);
+        this.#collections.get(resourceOfKey(erased))?.forget(erased);
+      }
       if (type === "put") {
         const ownKey = key.slice();
         const own = this.ownWrites.take(ownKey, value);

@@ -39,7 +39,7 @@ export async function serveHistory(parts: HistoryParts, context: RequestContext)
   const handler = queries.get(route) ?? commands.get(route);
   const isServed = info.version === "v1" && !info.underNamespace && info.subresource === "";
   if (!isServed || (handler === undefined && route !== "watch changes")) return answerFailure(pathNotFound());
-  const unknown = context.query.keys().find((name) => !parameters.has(name));
+  const unknown = context.query.keys().find((name) => name !== "" && !parameters.has(name));
   if (unknown !== undefined)
     return answerFailure(failure(400, "BadRequest", `unknown parameter ${JSON.stringify(unknown)}`));
   try {

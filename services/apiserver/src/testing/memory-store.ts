@@ -20,7 +20,7 @@ export type MemoryStore = EtcdClient & {
 export function createMemoryStore(onChange: (record: RevisionRecord) => void): MemoryStore {
   let revision = 1;
   let compacted = 0;
-  const log: { readonly revision: number; readonly event: mvccpb.Event }[] = [];
+  const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: Uint8Array }[] = [];
   const versions: Version[] = [];
   const causes: unknown[] = [];
   const waiting = new Set<() => void>();
@@ -48,6 +48,7 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     const kv = { ...entry, lease: 0n };
     log.push({
       revision,
+      cause: utf8(JSON.stringify(causes.at(-1) ?? {})),
       event: {
         type: value === undefined ? 1 : 0,
         kv,
@@ -97,6 +98,24 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     causes,
     compact: async (at) => {
       compacted = at;
+    },
+    history: {
+      scan: async (after) => ({
+        revisions: log
+          .filter((item) => item.revision > Math.max(after, compacted))
+          .map(({ event, ...item }) => {
+            const kv = must(event.kv, "an event has a key");
+            return { ...item, keys: [{ key: kv.key, version: event.type === 1 ? 0 : kv.version }] };
+          }),
+        currentRevision: revision,
+        compactedRevision: compacted,
+      }),
+      revisions: async (wanted) =>
+        log
+          .filter((item) => item.revision > compacted && wanted.includes(item.revision))
+          .map(({ event, ...item }) => ({ ...item, events: [event] })),
+      erase: () => Promise.reject(new AppError("store.no-history", "the memory store cannot erase")),
+      createPlain: async (key, value, cause) => write(key, { value, expected: 0, how: { cause } }).ok,
     },
     range,
     get: async (key, options) => ({ entry: (await range(utf8(key), new Uint8Array(0), options)).entries[0], revision }),

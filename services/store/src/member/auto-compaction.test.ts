@@ -1,8 +1,9 @@
 // Proves that history is kept as long as the flags say and no longer than a minute more, also over restarts; only the
 // leader compacts; failures are tried again soon. One revision is written per minute.
-import { revision } from "@keelson/base";
+import { revision, utf8 } from "@keelson/base";
 import type { Logger, OwnedScope } from "@keelson/ports";
 import { createVirtualClock, MemoryStorage } from "@keelson/sim";
+import { mvccpb } from "@keelson/wire";
 import { describe, expect, it } from "vitest";
 import { createScope } from "@keelson/process";
 import { runAutoCompaction, type AutoCompactionPolicy } from "./auto-compaction.ts";
@@ -17,6 +18,7 @@ class Member {
   readonly flags = { leads: true, fails: false };
   readonly failed: number[] = [];
   compacted = 0;
+  holds: number[] = [];
   #revision = 1;
   #scope: OwnedScope | undefined;
   /** The wall clock against the monotonic one. */
@@ -56,6 +58,12 @@ class Member {
         },
         sweepPending: false,
         sizes: () => ({ totalBytes: 0, usedBytes: 0, liveBytes: 0, keys: 0 }),
+        range: () => {
+          const kvs = this.holds.map((held) =>
+            mvccpb.KeyValue.encode({ value: utf8(JSON.stringify({ revision: held })) }),
+          );
+          return { ok: true, value: { kvs, more: false, count: kvs.length, lastKey: undefined } };
+        },
       },
       policy,
       leads: () => flags.leads,
@@ -103,6 +111,19 @@ describe("periodic", () => {
       expect(member.historyMinutes).toBeGreaterThanOrEqual(30);
       expect(member.historyMinutes).toBeLessThanOrEqual(31);
     }
+    await member.stop();
+  });
+
+  it("keeps a held revision beyond the retention, until the hold is removed", async () => {
+    const member = new Member();
+    member.start({ mode: "periodic", retentionMs: 30 * minuteMs });
+    await member.pass(45);
+    member.holds = [2, 20, 40]; // the first has been compacted already, and holds nothing
+    await member.pass(60);
+    expect(member.compacted).toBe(20);
+    member.holds = [];
+    await member.pass(2);
+    expect(member.historyMinutes).toBeLessThanOrEqual(31);
     await member.stop();
   });
 
