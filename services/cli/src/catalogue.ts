@@ -1,6 +1,5 @@
 // All sub-commands of `keelson`, in the order in which `keelson --help` lists them.
 import type { Command } from "./command.ts";
-import { atCommand } from "./commands/at.ts";
 import { backupExtractCommand, backupListCommand } from "./commands/backup-read.ts";
 import { backupScheduleCommand } from "./commands/backup-schedule.ts";
 import { backupCommand } from "./commands/backup.ts";
@@ -8,6 +7,19 @@ import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./c
 import { certsRotateCommand } from "./commands/certs-rotate.ts";
 import { chaosCommand } from "./commands/chaos.ts";
 import { completionCommand } from "./commands/completion.ts";
+import { atCommand } from "./commands/history/at.ts";
+import { blameCommand } from "./commands/history/blame.ts";
+import { diffCommand } from "./commands/history/diff.ts";
+import { eventsCommand } from "./commands/history/events.ts";
+import { exportCommand } from "./commands/history/export.ts";
+import { forgetCommand } from "./commands/history/forget.ts";
+import { forkCommand } from "./commands/history/fork.ts";
+import { logCommand } from "./commands/history/log.ts";
+import { replayCommand } from "./commands/history/replay.ts";
+import { showCommand } from "./commands/history/show.ts";
+import { tagCommand } from "./commands/history/tag.ts";
+import { undoCommand } from "./commands/history/undo.ts";
+import { whyCommand } from "./commands/history/why.ts";
 import { kubeconfigCommands } from "./commands/kubeconfig.ts";
 import { initCommand } from "./commands/machine/init.ts";
 import { joinCommand } from "./commands/machine/join.ts";
@@ -22,7 +34,6 @@ import { downCommand, processCommands, statusCommand } from "./commands/running.
 import { snapshotRestoreCommand, snapshotStatusCommand } from "./commands/snapshot.ts";
 import { etcdctlCommand, kubectlCommand } from "./commands/tools.ts";
 import { storeUpCommand, upCommand } from "./commands/up.ts";
-import { whyCommand } from "./commands/why.ts";
 
 export const commands: readonly Command[] = [
   upCommand,
@@ -30,8 +41,19 @@ export const commands: readonly Command[] = [
   statusCommand,
   ...processCommands,
   ...nodeCommands,
+  logCommand,
+  showCommand,
+  diffCommand,
+  blameCommand,
   whyCommand,
+  undoCommand,
   atCommand,
+  replayCommand,
+  forkCommand,
+  eventsCommand,
+  tagCommand,
+  exportCommand,
+  forgetCommand,
   kubectlCommand,
   etcdctlCommand,
   // The first match wins, so these come before `backup`.

@@ -5,8 +5,9 @@ export type CommandContext = {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
-  /** True when stdout is a terminal: progress may redraw. */
+  /** True when stderr is a terminal: progress may redraw. */
   readonly interactive: boolean;
+  readonly outputIsTerminal?: boolean;
   /** True when stderr is the systemd journal, where interactive advice is left out. */
   readonly journal: boolean;
   /** Writes one error line to stderr, with error priority in the journal. */

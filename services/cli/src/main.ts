@@ -4,6 +4,7 @@ import { namingSources } from "@keelson/adapters/telemetry";
 import { AppError, messageOf } from "@keelson/base";
 import { usualDataDir } from "@keelson/supervisor";
 import type { Command, CommandContext } from "./command.ts";
+import { printable } from "./history/output.ts";
 
 const journal = stderrIsJournal(process.env);
 
@@ -12,6 +13,7 @@ const context: CommandContext = {
   out: (text) => void process.stdout.write(text),
   err: (text) => void process.stderr.write(text),
   interactive: process.stderr.isTTY === true,
+  outputIsTerminal: process.stdout.isTTY === true,
   journal,
   problem: (text) => void process.stderr.write(`${journal ? "<3>" : ""}keelson: ${text}\n`),
 };
@@ -84,7 +86,10 @@ main(process.argv.slice(2)).then(
   (error: unknown) => {
     // The CLI's own messages include the next step. Other errors get their code, which docs/errors.md explains.
     const code = error instanceof AppError && !error.code.startsWith("cli.") ? ` (${error.code})` : "";
-    context.problem(`${messageOf(error)}${code}`);
+    const message = messageOf(error);
+    // These quote the cluster, whose text must not control the terminal.
+    const isQuoted = error instanceof AppError && /^cli\.(?:history|undo|export)$/.test(error.code);
+    context.problem(`${isQuoted ? printable(message) : message}${code}`);
     if (!(error instanceof AppError) && error instanceof Error) context.err(`${namingSources(error.stack)}\n`);
     process.exit(1);
   },

@@ -1,15 +1,14 @@
 // The running cluster as the source of a backup: its snapshot, its identity, and on a machine its keys.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import type { ArchiveOptions, BackupOrigin } from "@keelson/backup";
 import { AppError, messageOf } from "@keelson/base";
 import { loadSettings, type MachineFiles, machineFiles, machineManifest, type MachineSettings } from "@keelson/machine";
-import type { RpcChannel } from "@keelson/ports";
+import type { RpcChannel, TlsMaterial } from "@keelson/ports";
 import { askControl, type ClusterReport, layoutOf } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
-import { tlsOf } from "../cluster-store.ts";
 import { memberForBackup } from "./tools.ts";
 
 const snapshotLimitMs = 3_600_000;
@@ -106,4 +105,10 @@ function hostOfUrl(url: string): string {
 
 function storeFailure(cause: unknown): AppError {
   return new AppError("backup.no-store", `the store failed: ${messageOf(cause)}; see keelson status`, { cause });
+}
+
+/** Undefined for a store that serves without TLS. */
+function tlsOf({ ca, cert, key }: ClusterReport["store"]): TlsMaterial | undefined {
+  const pem = (path: string | undefined): string => (path === undefined ? "" : readFileSync(path, "utf8"));
+  return ca === undefined ? undefined : { ca: pem(ca), certificate: pem(cert), key: pem(key) };
 }

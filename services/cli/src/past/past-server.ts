@@ -1,90 +1,121 @@
 // Serves the API as of one revision: a loopback proxy that turns every read into a list at that revision and rejects
-// writes. It uses admin credentials, so it serves only below a secret random path.
+// writes. It has the user's credentials, so it serves only below a secret random path.
 import { randomBytes } from "node:crypto";
-import { createServer, type Server } from "node:http";
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { text } from "@keelson/base";
-import { isJsonObject, type JsonObject } from "@keelson/api";
-import type { HttpOrigin } from "@keelson/ports";
+import { pipeline } from "node:stream/promises";
+import { failure, type FailureStatus, isJsonObject, type JsonObject } from "@keelson/api";
+import { AppError, messageOf } from "@keelson/base";
+import { listAt, textAt } from "@keelson/history";
+import type { Connection } from "../history/connection.ts";
+import { type PastRequest, pastRequestOf } from "./past-request.ts";
 
 const json = "application/json";
-const answerLimitMs = 60_000;
 
 export async function servePast(
-  origin: HttpOrigin,
+  connection: Connection,
   revision: number,
-): Promise<{ readonly url: string; readonly server: Server }> {
+  port: number,
+): Promise<{ readonly url: string; readonly close: () => void }> {
   const secret = `/${randomBytes(16).toString("hex")}`;
   const server = createServer((request, response) => {
-    const { method = "GET", headers } = request;
     if (request.url?.startsWith(`${secret}/`) !== true) return void response.writeHead(404).end();
     const url = request.url.slice(secret.length);
-    const finish = (status: number, body: string, type = json): void => {
-      response.writeHead(status, { "content-type": type }).end(body);
-    };
-    const asked = method === "GET" ? readOf(url, revision) : "a past state is read-only";
-    if (typeof asked === "string") return finish(405, failure(405, "MethodNotAllowed", asked));
-    const accept = headers.accept ?? json;
-    // Only JSON is requested, because a single object has to be extracted from the list here.
-    const sent = {
-      accept: accept.replaceAll(/application\/vnd\.kubernetes\.protobuf[^,]*,?/g, "") || json,
-    };
-    answer(origin, asked, sent).then(
-      ({ status, body, type }) => finish(status, body, type),
-      (error: unknown) => finish(502, failure(502, "BadGateway", error instanceof Error ? error.message : "no answer")),
-    );
+    serve({ connection, revision, request, response }, url).catch((error: unknown) => {
+      if (response.headersSent) response.destroy();
+      else reject(response, failure(502, "ServiceUnavailable", messageOf(error)));
+    });
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}${secret}`, server };
+  await once(server.listen(port, "127.0.0.1"), "listening").catch((error: unknown) => {
+    throw new AppError("net.address-in-use", `cannot listen on port ${port}: ${messageOf(error)}`, { cause: error });
+  });
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}${secret}`,
+    close: () => server.close().closeAllConnections(),
+  };
 }
 
-type Read = {
-  readonly target: string;
-  /** The name of the requested object; undefined for a list, or for a path that has no history. */
-  readonly name: string | undefined;
+type Exchange = {
+  readonly connection: Connection;
+  readonly revision: number;
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
 };
 
-/** Resource, name and subresource. `namespaces/NAME` is a prefix only if something follows it. */
-const objects =
-  /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/[^/]+(?=\/))?\/[^/]+(?:\/(?<name>[^/]+))?(?<below>\/.*)?$/;
-
-/** The request to send to the live API server, or a string that explains why there is none. Pure. */
-export function readOf(url: string, revision: number): Read | string {
-  const { pathname, searchParams } = new URL(url, "http://past");
-  const found = objects.exec(pathname)?.groups;
-  if (found === undefined) return { target: url, name: undefined }; // discovery and OpenAPI documents
-  const { name, below } = found;
-  if (below !== undefined) return "subresources cannot be read at a past revision";
-  if (searchParams.get("watch") === "true") return "a past state cannot be watched: leave out --watch";
-  if (name !== undefined) searchParams.set("fieldSelector", `metadata.name=${decodeURIComponent(name)}`);
-  searchParams.set("resourceVersion", String(revision));
-  searchParams.set("resourceVersionMatch", "Exact");
-  const list = name === undefined ? pathname : pathname.slice(0, -name.length - 1);
-  return { target: `${list}?${searchParams.toString()}`, name };
+async function serve(exchange: Exchange, url: string): Promise<void> {
+  const { request, response } = exchange;
+  const asked = pastRequestOf(request.method ?? "GET", url, exchange.revision);
+  switch (asked.kind) {
+    case "rejected":
+      return reject(response, failure(405, "MethodNotAllowed", asked.message));
+    case "metrics":
+      return reject(response, failure(503, "ServiceUnavailable", "a past state has no metrics"));
+    case "passed":
+    case "list":
+      return forward(exchange, asked.target);
+    case "get":
+      return get(exchange, asked);
+    case "watch":
+      return watch(exchange, asked);
+  }
 }
 
-type Answer = { readonly status: number; readonly body: string; readonly type?: string };
-
-async function answer(
-  origin: HttpOrigin,
-  { target, name }: Read,
-  headers: Readonly<Record<string, string>>,
-): Promise<Answer> {
-  const upstream = await origin.request({ method: "GET", target, headers, timeoutMs: answerLimitMs });
-  const { status } = upstream;
-  const type = upstream.headers["content-type"] ?? json;
-  let body = "";
-  for await (const piece of upstream.body) body += text(piece);
-  if (name === undefined || status !== 200) return { status, body, type };
-  const list = JSON.parse(body) as JsonObject;
-  if (list["kind"] === "Table" && Array.isArray(list["rows"]) && list["rows"].length > 0) return { status, body, type };
-  const [item] = Array.isArray(list["items"]) ? list["items"] : [];
-  if (!isJsonObject(item))
-    return { status: 404, body: failure(404, "NotFound", `${name} did not exist at that revision`) };
-  const { apiVersion, kind } = list as { readonly apiVersion: string; readonly kind: string };
-  return { status, body: JSON.stringify({ apiVersion, kind: kind.replace(/List$/, ""), ...item }), type };
+async function forward({ connection, request, response }: Exchange, target: string): Promise<void> {
+  const { method = "GET", headers } = request;
+  const accept = headers.accept ?? json;
+  const upstream = await connection.request(
+    method === "GET"
+      ? { method, target, headers: { accept } }
+      : { method, target, headers: { accept, "content-type": headers["content-type"] ?? json }, pieces: request },
+  );
+  response.writeHead(upstream.status, { "content-type": upstream.headers["content-type"] ?? json });
+  await pipeline(upstream.body, response);
 }
 
-function failure(code: number, reason: string, message: string): string {
-  return JSON.stringify({ kind: "Status", apiVersion: "v1", metadata: {}, status: "Failure", message, reason, code });
+async function get(exchange: Exchange, { target, name }: PastRequest & { kind: "get" }): Promise<void> {
+  const list = await readList(exchange, target);
+  if (list === undefined) return;
+  const [object] = objectsOf(list);
+  if (object === undefined)
+    return reject(exchange.response, failure(404, "NotFound", `${name} did not exist at that revision`));
+  exchange.response.writeHead(200, { "content-type": json }).end(JSON.stringify(object));
+}
+
+/** The response stays open until the client closes it. */
+async function watch(exchange: Exchange, { target, hasBookmark }: PastRequest & { kind: "watch" }): Promise<void> {
+  const { response, revision } = exchange;
+  const list = target === undefined ? {} : await readList(exchange, target);
+  if (list === undefined) return;
+  response.writeHead(200, { "content-type": json }).flushHeaders();
+  const send = (type: string, object: JsonObject): boolean => response.write(`${JSON.stringify({ type, object })}\n`);
+  for (const object of objectsOf(list)) send("ADDED", object);
+  const metadata = { resourceVersion: String(revision), annotations: { "k8s.io/initial-events-end": "true" } };
+  if (hasBookmark) send("BOOKMARK", { ...typeOfItems(list), metadata });
+}
+
+/** Reads a list as JSON, in the form that the client accepts. Undefined if the server's error has been passed on. */
+async function readList({ connection, request, response }: Exchange, target: string): Promise<JsonObject | undefined> {
+  const accepted = (request.headers.accept ?? "").split(",").filter((type) => type.trim().startsWith(json));
+  const accept = accepted.join(",").replaceAll(/as=PartialObjectMetadata\b/g, "as=PartialObjectMetadataList") || json;
+  const { code, body } = await connection.send("GET", target, undefined, { accept });
+  if (code === 200) return body;
+  response.writeHead(code, { "content-type": json }).end(JSON.stringify(body));
+  return undefined;
+}
+
+/** Each item as a request for it alone would return it. For a table, that is a table with one row. */
+function objectsOf(list: JsonObject): readonly JsonObject[] {
+  if (list["kind"] === "Table") return listAt(list, "rows").map((row) => ({ ...list, rows: [row] }));
+  return listAt(list, "items")
+    .filter(isJsonObject)
+    .map((item) => ({ ...typeOfItems(list), ...item }));
+}
+
+function typeOfItems(list: JsonObject): JsonObject {
+  return { apiVersion: textAt(list, "apiVersion"), kind: textAt(list, "kind").replace(/List$/, "") };
+}
+
+function reject(response: ServerResponse, status: FailureStatus): void {
+  response.writeHead(status.code, { "content-type": json }).end(JSON.stringify(status));
 }

@@ -1,0 +1,5 @@
+#!/usr/bin/env node
+// `kubectl keelson …`: kubectl runs a program of this name as a plug-in.
+"use strict";
+
+require("../keelson.cjs");

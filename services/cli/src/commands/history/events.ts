@@ -1,0 +1,49 @@
+// `keelson events`: searches the Events of the whole history.
+import type { PastEvent } from "@keelson/history";
+import { fileFlag, historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
+import type { Span } from "../../history/output.ts";
+import { formatTime } from "../../history/render.ts";
+
+export const eventsCommand = historyCommand({
+  name: "events",
+  summary: "search Events, also those that have expired",
+  usage: "[KIND[/NAME]]",
+  description: "kubectl shows Events for an hour. This lists them, newest first, for as long as the history is kept.",
+  flags: {
+    ...namespaceFlag,
+    ...fileFlag,
+    since: { kind: "string", default: undefined, help: "only Events after WHEN" },
+    until: { kind: "string", default: undefined, help: "only Events up to WHEN" },
+    grep: {
+      kind: "string",
+      default: undefined,
+      help: "only Events with this text in their type, reason, object or message, in any case",
+    },
+    limit: { kind: "int", default: 50, min: 0, help: "the most Events to list; 0 for all" },
+  },
+  args: [0, 2],
+  run: async ({ values, args, connection, output }) => {
+    const parameters = {
+      ...scopeOf(connection, takeObject(args).object, values.namespace),
+      since: values.since === undefined ? undefined : await connection.revisionOf(values.since, { start: true }),
+      until: await connection.revisionOf(values.until ?? "now"),
+      text: values.grep,
+      limit: values.limit || 500,
+    };
+    const events: PastEvent[] = [];
+    for await (const event of connection.items<PastEvent>("events", parameters))
+      if (events.push(event) === values.limit) break;
+    const rows = events.map(({ atMs, type, reason, namespace, object, message, count }): Span[] => [
+      ["dim", formatTime(atMs)],
+      type === "Warning" ? ["red", type] : type,
+      reason,
+      namespace,
+      ["cyan", object],
+      count > 1 ? `${message} (x${count})` : message,
+    ]);
+    if (output.isJson) output.json({ events });
+    else if (rows.length === 0) output.hint("no Events");
+    else output.table([["TIME", "TYPE", "REASON", "NAMESPACE", "OBJECT", "MESSAGE"], ...rows]);
+    return 0;
+  },
+});

@@ -1,0 +1,44 @@
+// `keelson show REVISION`: one change with its diff, its causes and its effects.
+import type { Change, Shown } from "@keelson/history";
+import type { Connection } from "../../history/connection.ts";
+import { fileFlag, historyCommand, secretsFlag } from "../../history/history-command.ts";
+import type { Output } from "../../history/output.ts";
+import { printChange, printChanges } from "../../history/render.ts";
+
+export const allFlag = {
+  all: { kind: "bool", default: false, help: "also show changes that only update counts and conditions" },
+} as const;
+
+export const showCommand = historyCommand({
+  name: "show",
+  summary: "show one change: its diff, its causes and all that followed",
+  usage: "REVISION",
+  description: "keelson log prints revisions.",
+  flags: { ...fileFlag, ...secretsFlag, ...allFlag },
+  args: [1, 1],
+  run: async ({ values, args: [when = ""], connection, output }) => {
+    await showRevision(connection, output, { when, isAll: values.all, showSecrets: values["show-secrets"] });
+    return 0;
+  },
+});
+
+export async function showRevision(
+  connection: Connection,
+  output: Output,
+  { when, isAll, showSecrets }: { readonly when: string; readonly isAll: boolean; readonly showSecrets: boolean },
+): Promise<void> {
+  const shown = await connection.get<Shown>(`changes/${await connection.revisionOf(when)}`, { showSecrets });
+  const effects = shown.effects.filter(({ isReport }) => isAll || !isReport);
+  if (output.isJson) return output.json({ ...shown, effects });
+  printChange(output, shown.change);
+  const section = (title: string, changes: readonly Change[]): void => {
+    if (changes.length === 0) return;
+    output.line();
+    output.line(["bold", title]);
+    printChanges(output, changes, { hasMs: true });
+  };
+  section("Caused by:", shown.causes);
+  section("The same command also made:", shown.sameCommand);
+  section("What followed:", effects);
+  if (shown.isTruncated) output.hint("later effects are left out: run keelson show on one of the last");
+}

@@ -1,0 +1,135 @@
+// `keelson undo`: shows the server's plan, asks, and carries it out with ordinary writes.
+import { setTimeout as sleep } from "node:timers/promises";
+import { AppError, messageOf } from "@keelson/base";
+import { type Change, executeUndo, type Remark, type UndoClient, type UndoPlan, type UndoStep } from "@keelson/history";
+import { confirm } from "../../history/confirm.ts";
+import type { Connection, Parameters } from "../../history/connection.ts";
+import { historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
+import type { Output } from "../../history/output.ts";
+import { printChanges, printPatch, qualified } from "../../history/render.ts";
+
+export const undoCommand = historyCommand({
+  name: "undo",
+  summary: "take back a command, or return an object or a namespace to an earlier time",
+  usage: "REVISION | KIND/NAME --to WHEN",
+  description: `With a revision, it takes back the whole command that made it, and keeps later changes to other fields. namespace/NAME stands
+for the namespace and its contents. It prints its plan and asks; without a terminal and without --yes, it only prints the plan.`,
+  flags: {
+    ...namespaceFlag,
+    to: { kind: "string", default: undefined, help: "the revision, time, time ago or tag to return to" },
+    yes: { kind: "bool", default: false, help: "do not ask (-y)" },
+    force: {
+      kind: "bool",
+      default: false,
+      help: "overwrite later changes that conflict, and skip objects that cannot be restored",
+    },
+  },
+  args: [1, 2],
+  run: async ({ values, args, connection, output, context }) => {
+    const { object } = takeObject(args);
+    if (/^\d+$/.test(object) === (values.to !== undefined))
+      throw new AppError(
+        "cli.usage",
+        "specify either a revision, or an object and --to: keelson undo deploy/web --to 10m",
+      );
+    const target =
+      values.to === undefined
+        ? { revision: object }
+        : { ...scopeOf(connection, object, values.namespace), to: values.to };
+    const plan = await planOf(connection, target);
+    const finish = (code: number, result: object = { isApplied: false }): number => {
+      if (output.isJson) output.json({ ...plan, steps: plan.steps.map(withoutBodies), ...result });
+      return code;
+    };
+    if (!output.isJson) printPlan(output, plan);
+    if (plan.conflicts.length > 0 && !values.force) {
+      output.hint(
+        "nothing was changed because of the conflicts; --force overwrites later changes and skips what cannot be restored",
+      );
+      return finish(1);
+    }
+    if (plan.steps.length === 0) {
+      output.hint("there is nothing to undo");
+      return finish(0);
+    }
+    if (!values.yes && !(await confirm(context, "Apply this plan?"))) {
+      output.hint("nothing was changed; --yes applies the plan without asking");
+      return finish(0);
+    }
+    const { revision, notes } = await apply(connection, plan, values.force);
+    if (!output.isJson) {
+      printRemarks(output, "note", notes);
+      output.line(["green", "Done."], revision === undefined ? "" : ` To take this back: keelson undo ${revision}`);
+    }
+    return finish(0, { isApplied: true, revision, notes: [...plan.notes, ...notes] });
+  },
+});
+
+/** The plan holds the values of Secrets, which are sent back to the server and never printed. */
+function planOf(connection: Connection, target: Parameters): Promise<UndoPlan> {
+  return connection.get("undoplans", { ...target, showSecrets: true });
+}
+
+function withoutBodies({ action, object, ref, preview }: UndoStep): object {
+  return { action, object, ref, ...preview };
+}
+
+/** Checks every step with a dry run first. If a write fails nevertheless, the earlier ones are taken back. */
+async function apply(
+  connection: Connection,
+  { steps, reason }: UndoPlan,
+  isForced: boolean,
+): Promise<{ readonly revision: number | undefined; readonly notes: readonly Remark[] }> {
+  const clientFor = (why: string): UndoClient => ({
+    send: (method, path, body) => connection.send(method, path, body, { "keelson-why": encodeURIComponent(why) }),
+    sleep,
+  });
+  await executeUndo(clientFor(reason), steps, { isDryRun: true, isForced }).catch((error: unknown) => {
+    throw new AppError("cli.undo", `${messageOf(error)}; nothing was changed`, { cause: error });
+  });
+  const since = await connection.revisionOf("now");
+  const firstWrite = async (): Promise<number | undefined> => {
+    const until = await connection.revisionOf("now");
+    for await (const { because, revision, command } of connection.items<Change>("changes", {
+      since,
+      until,
+      reverse: true,
+      all: true,
+    }))
+      if (because === reason && command === "keelson undo") return revision;
+    return undefined;
+  };
+  try {
+    const notes = await executeUndo(clientFor(reason), steps, { isDryRun: false, isForced });
+    return { revision: await firstWrite(), notes };
+  } catch (error) {
+    const rollBack = async (revision: number | undefined): Promise<string> => {
+      if (revision === undefined) return "nothing was changed";
+      const back = await planOf(connection, { revision });
+      await executeUndo(clientFor(`rollback of a failed ${reason}`), back.steps, { isDryRun: false, isForced: false });
+      return "the earlier steps were taken back";
+    };
+    const outcome = await firstWrite()
+      .then(rollBack)
+      .catch((second: unknown) => `earlier steps may have taken effect (${messageOf(second)}): see keelson log`);
+    throw new AppError("cli.undo", `${messageOf(error)}; ${outcome}`, { cause: error });
+  }
+}
+
+function printPlan(output: Output, { changes, steps, conflicts, notes }: UndoPlan): void {
+  if (changes.length > 0) {
+    printChanges(output, changes);
+    output.line();
+  }
+  for (const step of steps) {
+    output.line([step.action === "delete" ? "red" : "green", step.action], " ", ["cyan", qualified(step)]);
+    if (step.action === "update") printPatch(output, { ...step, ...step.preview });
+  }
+  printRemarks(output, "note", notes);
+  printRemarks(output, "conflict", conflicts);
+}
+
+function printRemarks(output: Output, label: "note" | "conflict", remarks: readonly Remark[]): void {
+  for (const { object, message } of remarks)
+    output.line([label === "note" ? "yellow" : "red", `${label}: `], ["cyan", object], `: ${message}`);
+}

@@ -1,0 +1,91 @@
+// The file of `keelson export`: gzip-compressed JSON lines. A header is followed by the objects at its revision, and
+// then by the changes after it.
+import { createReadStream, createWriteStream, renameSync, rmSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { createInterface } from "node:readline";
+import { PassThrough } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { createGunzip, createGzip } from "node:zlib";
+import { isJsonObject, type JsonObject } from "@keelson/api";
+import { AppError, messageOf } from "@keelson/base";
+import { type ChangeRecord, fieldAt, type StoredObject, textAt } from "@keelson/history";
+import type { Recording } from "@keelson/service-apiserver";
+import { objectIn } from "./connection.ts";
+
+const format = "keelson-history";
+/** A file is held in memory while it is open. */
+const exportBytesMax = 1024 ** 3;
+
+/** The file appears only when it is complete, and only its owner can read it. */
+export async function writeExport(
+  path: string,
+  revision: number,
+  entries: AsyncIterable<StoredObject | ChangeRecord>,
+): Promise<void> {
+  async function* lines(): AsyncIterable<string> {
+    let bytes = 0;
+    yield `${JSON.stringify({ format, version: 1, revision })}\n`;
+    for await (const entry of entries) {
+      const line = `${JSON.stringify(entry)}\n`;
+      if ((bytes += line.length) > exportBytesMax) throw tooLarge();
+      yield line;
+    }
+  }
+  const partial = `${path}.${process.pid}.partial`;
+  try {
+    await pipeline(lines(), createGzip(), createWriteStream(partial, { mode: 0o600, flags: "wx" }));
+    renameSync(partial, path);
+  } catch (error) {
+    rmSync(partial, { force: true });
+    throw error instanceof AppError ? error : new AppError("cli.export", `cannot write ${path}: ${messageOf(error)}`);
+  }
+}
+
+/** Also reads a file that has been decompressed. */
+export async function readExport(path: string): Promise<Recording> {
+  const entries: JsonObject[] = [];
+  try {
+    const contents = (await isCompressed(path)) ? createGunzip() : new PassThrough();
+    let bytes = 0;
+    contents.on("data", ({ length }: Uint8Array) => (bytes += length) > exportBytesMax && contents.destroy(tooLarge()));
+    const lines = createInterface({ input: contents, crlfDelay: Infinity }).on("error", () => undefined); // as below
+    lines.on("line", (line) => line.trim() !== "" && entries.push(objectIn(line.trim()) ?? {}));
+    await pipeline(createReadStream(path), contents);
+  } catch (error) {
+    throw new AppError("cli.export", `cannot read ${path}: ${messageOf(error)}`, { cause: error });
+  }
+  return recordingOf(path, entries);
+}
+
+function recordingOf(path: string, [header, ...entries]: readonly JsonObject[]): Recording {
+  const invalid = (problem: string): AppError => new AppError("cli.export", `${path} ${problem}`);
+  const revision = fieldAt(header, "revision");
+  if (textAt(header, "format") !== format || typeof revision !== "number")
+    throw invalid("is not a file of keelson export");
+  if (fieldAt(header, "version") !== 1) throw invalid("was written by a later release of Keelson");
+  const objects: StoredObject[] = [];
+  const records: ChangeRecord[] = [];
+  for (const [index, entry] of entries.entries()) {
+    const own = fieldAt(entry, "revision");
+    const hasRef = ["group", "resource", "namespace", "name"].every(
+      (field) => typeof fieldAt(entry, "ref", field) === "string",
+    );
+    const isRecord =
+      typeof own === "number" && own >= (records.at(-1)?.revision ?? revision + 1) && isJsonObject(entry["cause"]);
+    const isObject = isJsonObject(entry["object"]);
+    if (hasRef && isRecord && (isObject || entry["object"] === undefined)) records.push(entry as ChangeRecord);
+    else if (hasRef && own === undefined && isObject) objects.push(entry as StoredObject);
+    else throw invalid(`is damaged in line ${index + 2}`);
+  }
+  return { revision, objects, records };
+}
+
+async function isCompressed(path: string): Promise<boolean> {
+  await using file = await open(path);
+  const { buffer } = await file.read(new Uint8Array(2), 0, 2, 0);
+  return buffer[0] === 0x1f && buffer[1] === 0x8b;
+}
+
+function tooLarge(): AppError {
+  return new AppError("cli.export", "an export holds at most 1 GiB of JSON: choose a shorter time or one namespace");
+}

@@ -1,0 +1,129 @@
+// What the history commands share: their common flags, how they find the cluster, and how they name an object.
+import { AppError } from "@keelson/base";
+import { type FlagSpec, flagsHelp, type FlagValues, parseFlags } from "@keelson/process";
+import type { Command, CommandContext } from "../command.ts";
+import { Connection, type Parameters } from "./connection.ts";
+import { loadKubeconfig } from "./kubeconfig.ts";
+import { Output } from "./output.ts";
+
+export const clusterFlags = {
+  "data-dir": { kind: "string", default: undefined, help: "use the admin kubeconfig of this data directory" },
+  kubeconfig: {
+    kind: "string",
+    default: undefined,
+    help: "kubeconfig file; else $KUBECONFIG, the default data directory's, or ~/.kube/config",
+  },
+  context: { kind: "string", default: undefined, help: "the kubeconfig's context to use" },
+  as: { kind: "string", default: undefined, help: "impersonate this user" },
+  json: { kind: "bool", default: false, help: "print JSON" },
+  color: { kind: "string", default: "auto", oneOf: ["auto", "always", "never"], help: "when to use colour" },
+} as const satisfies FlagSpec;
+
+export const fileFlag = {
+  file: { kind: "string", default: undefined, help: "read a file of keelson export instead of a cluster" },
+} as const satisfies FlagSpec;
+
+export const namespaceFlag = {
+  namespace: {
+    kind: "string",
+    default: undefined,
+    help: "the namespace (-n); for an object, by default the context's",
+  },
+} as const satisfies FlagSpec;
+
+export const secretsFlag = {
+  "show-secrets": { kind: "bool", default: false, help: "include the values of Secrets that you may list" },
+} as const satisfies FlagSpec;
+
+export type Run<Spec extends FlagSpec> = {
+  readonly values: FlagValues<Spec & typeof clusterFlags>;
+  readonly args: readonly string[];
+  readonly connection: Connection;
+  readonly output: Output;
+  readonly context: CommandContext;
+};
+
+export type HistoryCommand<Spec extends FlagSpec> = {
+  readonly name: string;
+  readonly summary: string;
+  /** The arguments, as in `KIND/NAME [FIELD]`. */
+  readonly usage: string;
+  readonly description: string;
+  readonly flags: Spec;
+  /** The fewest and the most arguments. */
+  readonly args: readonly [number, number];
+  readonly run: (run: Run<Spec>) => Promise<number>;
+};
+
+const shortFlags: Readonly<Record<string, string>> = {
+  n: "namespace",
+  l: "selector",
+  p: "patch",
+  f: "follow",
+  y: "yes",
+  o: "output",
+  d: "delete",
+};
+
+export function historyCommand<const Spec extends FlagSpec>(command: HistoryCommand<Spec>): Command {
+  const { name, summary, usage } = command;
+  const flags = { ...command.flags, ...clusterFlags };
+  return {
+    name,
+    summary,
+    flags,
+    help: `keelson ${name} ${usage}\n\n${command.description}\n\n${flagsHelp(flags)}`,
+    run: async (argv, context) => {
+      const parsed = parseFlags(flags, {
+        argv: argv.map((word) =>
+          word.replace(/^-([a-z])(?==|$)/, (all, letter: string) =>
+            shortFlags[letter] ? `--${shortFlags[letter]}` : all,
+          ),
+        ),
+      });
+      const [least, most] = command.args;
+      if (!parsed.ok || parsed.positional.length < least || parsed.positional.length > most)
+        throw new AppError(
+          "cli.usage",
+          [...(parsed.ok ? [] : parsed.problems), `usage: keelson ${name} ${usage}`].join("; "),
+        );
+      const common = parsed.values as FlagValues<typeof clusterFlags>;
+      const connection = await connect(common, name, context);
+      try {
+        const output = new Output(context, common);
+        return await command.run({ values: parsed.values, args: parsed.positional, connection, output, context });
+      } finally {
+        await connection.close();
+      }
+    },
+  };
+}
+
+export type ClusterChoice = Partial<FlagValues<typeof clusterFlags & typeof fileFlag>>;
+
+export async function connect(values: ClusterChoice, name: string, { env }: CommandContext): Promise<Connection> {
+  const { file, kubeconfig, context, as } = values;
+  const dataDir = values["data-dir"];
+  if (file === undefined)
+    return new Connection(loadKubeconfig({ dataDir, kubeconfig, context }, env), { command: `keelson ${name}`, as });
+  if ([dataDir, kubeconfig, context, as].some((value) => value !== undefined))
+    throw new AppError("cli.usage", "--file cannot be combined with --data-dir, --kubeconfig, --context or --as");
+  // These load a whole API server.
+  const [{ connectToRecording }, { readExport }] = await Promise.all([
+    import("./recorded-connection.ts"),
+    import("./export-file.ts"),
+  ]);
+  return connectToRecording(await readExport(file));
+}
+
+/** Takes `KIND/NAME` or `KIND NAME` from the start of the arguments. */
+export function takeObject(args: readonly string[]): { readonly object: string; readonly rest: readonly string[] } {
+  const [first = "", second] = args;
+  const isSplit = !first.includes("/") && second !== undefined;
+  return { object: isSplit ? `${first}/${second}` : first, rest: args.slice(isSplit ? 2 : 1) };
+}
+
+/** A named object is in the context's namespace by default. Anything wider covers all namespaces. */
+export function scopeOf(connection: Connection, object: string, namespace: string | undefined): Parameters {
+  return { object, namespace: namespace ?? (object.includes("/") ? connection.namespace : undefined) };
+}

@@ -1,0 +1,68 @@
+// Writes the results of history commands. Everything that came from the cluster is printed as text: it can neither start
+// a new line nor control the terminal.
+import { styleText } from "node:util";
+import type { CommandContext } from "../command.ts";
+
+export type Style = "bold" | "dim" | "red" | "green" | "yellow" | "cyan";
+
+/** Text, with or without a style. */
+export type Span = string | readonly [Style, string];
+
+/** Control characters, line separators, and the marks that reorder text. */
+const unsafe = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
+
+function escapeCode(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+}
+
+export function printable(text: string): string {
+  return text.replaceAll(unsafe, (character) => shortEscapes[character] ?? escapeCode(character));
+}
+
+export class Output {
+  readonly isJson: boolean;
+  readonly #context: CommandContext;
+  readonly #hasColor: boolean;
+
+  constructor(context: CommandContext, { json, color }: { readonly json: boolean; readonly color: string }) {
+    const { env } = context;
+    const canColor = context.outputIsTerminal === true && (env["NO_COLOR"] ?? "") === "" && env["TERM"] !== "dumb";
+    this.isJson = json;
+    this.#context = context;
+    this.#hasColor = color === "always" || (color === "auto" && canColor);
+  }
+
+  line(...spans: readonly Span[]): void {
+    this.#context.out(`${spans.map((span) => this.#styled(span)).join("")}\n`);
+  }
+
+  /** Columns are as wide as their widest cell. The last cell of a row may consist of several spans. */
+  table(rows: readonly (readonly Span[])[], columns = rows[0]?.length ?? 0): void {
+    const widths = Array.from({ length: columns - 1 }, (_, column) =>
+      rows.reduce((widest, row) => Math.max(widest, widthOf(row[column] ?? "")), 0),
+    );
+    const padding = (cell: Span, width: number | undefined): string =>
+      width === undefined ? "" : " ".repeat(width - widthOf(cell) + 2);
+    for (const row of rows) this.line(...row.flatMap((cell, column) => [cell, padding(cell, widths[column])]));
+  }
+
+  json(value: unknown): void {
+    this.#context.out(`${JSON.stringify(value).replaceAll(unsafe, escapeCode)}\n`);
+  }
+
+  /** A remark for the person at the terminal, which does not belong to the result. */
+  hint(text: string): void {
+    this.#context.err(`${printable(text)}\n`);
+  }
+
+  #styled(span: Span): string {
+    if (typeof span === "string") return printable(span);
+    const text = printable(span[1]);
+    return this.#hasColor && text !== "" ? styleText(span[0], text, { validateStream: false }) : text;
+  }
+}
+
+function widthOf(span: Span): number {
+  return printable(typeof span === "string" ? span : span[1]).length;
+}

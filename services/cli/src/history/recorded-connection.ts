@@ -1,0 +1,35 @@
+// Serves a recording from an API server in this process, on loopback and behind a random token.
+import { randomBytes } from "node:crypto";
+import { compressGzip, createNodeHttpServer } from "@keelson/adapters/http";
+import { createNodeClock, createNodeEntropy } from "@keelson/adapters/node";
+import { createNodeTelemetry } from "@keelson/adapters/telemetry";
+import { createScope } from "@keelson/process";
+import { createRecordedServer, type Recording } from "@keelson/service-apiserver";
+import { Connection } from "./connection.ts";
+
+export async function connectToRecording(recording: Recording): Promise<Connection> {
+  const clock = createNodeClock();
+  const telemetry = await createNodeTelemetry({
+    service: "keelson",
+    instance: "export",
+    level: "error",
+    otlpEndpoint: undefined,
+  });
+  const scope = createScope("export", {
+    clock,
+    onFailure: (path, cause) => telemetry.logger.log("error", path, { cause }),
+  });
+  const token = randomBytes(16).toString("hex");
+  const world = { clock, scope, telemetry, entropy: createNodeEntropy(), compress: compressGzip };
+  const handler = await createRecordedServer(world, recording, token);
+  const listener = await createNodeHttpServer().listen({ address: "127.0.0.1:0", tls: undefined }, handler);
+  const onClose = async (): Promise<void> => {
+    await listener.close(0);
+    await scope.stop();
+  };
+  const config = { ca: undefined, certificate: undefined, key: undefined, namespace: undefined, token };
+  return new Connection(
+    { ...config, servers: [`http://${listener.address}`] },
+    { command: "keelson", as: undefined, onClose },
+  );
+}

@@ -1,0 +1,92 @@
+// Prints changes, patches and the chain of what an object waits for.
+import { type Change, type ObjectRef, patchLines, type Versions, type Wait } from "@keelson/history";
+import type { Output, Span } from "./output.ts";
+
+/** UTC, with the date unless it is today's. */
+export function formatTime(atMs: number | undefined, { hasMs = false } = {}): string {
+  if (atMs === undefined || atMs === 0) return "-";
+  const time = new Date(atMs).toISOString();
+  const date = time.slice(0, 10) === new Date().toISOString().slice(0, 10) ? "" : `${time.slice(0, 10)} `;
+  return date + time.slice(11, hasMs ? 23 : 19);
+}
+
+/** `deployment/web -n shop`. */
+export function qualified({ object, ref }: { readonly object: string; readonly ref: ObjectRef }): string {
+  return ref.namespace === "" ? object : `${object} -n ${ref.namespace}`;
+}
+
+export type TableOptions = { readonly hasMs?: boolean; readonly hasHeader?: boolean; readonly hasNamespace?: boolean };
+
+export function printChanges(output: Output, changes: readonly Change[], options: TableOptions = {}): void {
+  const namespaces = new Set(changes.map(({ ref }) => ref.namespace).filter((namespace) => namespace !== ""));
+  const hasNamespace = options.hasNamespace ?? namespaces.size > 1;
+  const header = ["REVISION", "TIME", "WHO", ...(hasNamespace ? ["NAMESPACE"] : []), "OBJECT", "WHAT AND WHY"];
+  const rows = changes.map((change): Span[] => [
+    ["yellow", String(change.revision)],
+    ["dim", formatTime(change.atMs, options)],
+    [change.user.startsWith("system:") ? "dim" : "bold", change.who],
+    ...(hasNamespace ? [change.ref.namespace] : []),
+    ["cyan", change.object],
+    change.did,
+    ["dim", `${change.because === "" ? "" : `, because: ${change.because}`}${unverified(change)}`],
+  ]);
+  output.table([...(options.hasHeader === false ? [] : [header]), ...rows], header.length);
+}
+
+/** Marks a cause that the cluster's own components did not record. */
+function unverified({ cause }: Change): string {
+  return cause === undefined || cause.link === "recorded" ? "" : ` [${cause.link} cause: ${cause.revision}]`;
+}
+
+/** One change in the style of `git show`. */
+export function printChange(output: Output, change: Change): void {
+  const { atMs, command, because, cause } = change;
+  output.line(["yellow", `revision ${change.revision}`]);
+  output.line("Author:  ", command === undefined ? change.who : `${change.user} (${command})`);
+  if (atMs !== undefined) output.line("Date:    ", new Date(atMs).toISOString());
+  if (cause !== undefined)
+    output.line("Cause:   ", `revision ${cause.revision}${cause.link === "recorded" ? "" : ` (${cause.link})`}`);
+  if (because !== "") output.line("Reason:  ", because);
+  output.line();
+  output.line("    ", ["cyan", qualified(change)], `: ${change.did}`);
+  output.line();
+  printPatch(output, { ...change, before: change.before, after: change.after });
+}
+
+export function printPatch(
+  output: Output,
+  patch: Versions & { readonly object: string; readonly ref: ObjectRef },
+): void {
+  const lines = patchLines(patch);
+  if (lines.length === 0) return;
+  output.line(["bold", `--- ${patch.before === undefined ? "/dev/null" : qualified(patch)}`]);
+  output.line(["bold", `+++ ${patch.after === undefined ? "/dev/null" : qualified(patch)}`]);
+  for (const { mark, text } of lines)
+    output.line(mark === " " ? ` ${text}` : [mark === "+" ? "green" : "red", mark + text]);
+}
+
+/** Each problem is indented below the one that it causes. */
+export function printWaits(output: Output, waits: readonly Wait[], indent = ""): void {
+  for (const { object, message, change, waits: below } of waits) {
+    const inner = indent === "" ? "" : `${indent.slice(2)}   `;
+    output.line(
+      indent === "" ? "" : `${indent.slice(2)}└─ `,
+      ["cyan", object],
+      " ",
+      below.length === 0 ? ["red", message] : message,
+    );
+    if (change !== undefined) {
+      const where = `revision ${change.revision}, ${formatTime(change.atMs)}`;
+      output.line(
+        `${inner}└─ `,
+        ["bold", change.who],
+        " on ",
+        ["cyan", change.object],
+        `: ${change.did} (`,
+        ["yellow", where],
+        ")",
+      );
+    }
+    printWaits(output, below, `  ${inner}`);
+  }
+}
