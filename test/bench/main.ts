@@ -3,6 +3,7 @@ import { apiserver } from "./apiserver.ts";
 import { cluster } from "./cluster.ts";
 import { dns } from "./dns.ts";
 import { footprint } from "./footprint.ts";
+import { history } from "./history.ts";
 import { kubelets } from "./kubelets.ts";
 import { libraries } from "./libraries.ts";
 import { nodes } from "./nodes.ts";
@@ -23,6 +24,7 @@ const benches: Readonly<
   },
   dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
+  history: { what: "log, blame and why with 100,000 and a million revisions; the cost of their index", run: history },
   kubelets: { what: "API server CPU time per kubelet, in a small and a large cluster", run: kubelets },
   libraries: { what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them", run: libraries },
   nodes: { what: "real containers: time to Running, a full node, a rolling restart under load", run: nodes },
