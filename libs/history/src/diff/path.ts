@@ -66,7 +66,7 @@ export function findFields(root: JsonValue, field: string): readonly Path[] {
   const wanted = field.replace(/^\./, "");
   const whole: Path[] = [];
   const partial: Path[] = [];
-  const visit = (value: JsonValue, path: Path, positions: Path): void => {
+  const visit = (value: JsonValue, path: Path, positions: readonly (string | number)[]): void => {
     const spellings = [formatPath(path), formatPath(positions), positions.join(".")];
     if (spellings.includes(wanted)) return void whole.push(path);
     if (spellings.some((spelling) => spelling.endsWith(`.${wanted}`))) return void partial.push(path);
