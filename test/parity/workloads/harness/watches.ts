@@ -67,7 +67,7 @@ export class Watches {
 
   /** Starts the kind's watch, unless it runs. Resolves once the existing objects are known. */
   watch(kind: string): Promise<void> {
-    const listed = this.#listed.get(kind) ?? this.#list(kind);
+    const listed = this.#listed.get(kind) ?? this.#list(kind).then((version) => void this.#follow(kind, version));
     this.#listed.set(kind, listed);
     return listed;
   }
@@ -76,10 +76,21 @@ export class Watches {
     this.#isStopped = true;
   }
 
-  async #list(kind: string): Promise<void> {
+  /** Applies what has changed since the last event, and returns the list's resourceVersion. */
+  async #list(kind: string): Promise<string> {
     const { metadata, items } = await this.#api.call<Listed>("GET", this.path(kind));
-    for (const object of items) this.#apply(kind, { type: "ADDED", object });
-    void this.#follow(kind, metadata.resourceVersion);
+    const uids = new Set(items.map((object) => object.metadata?.uid));
+    const known = [...this.#collections].flatMap(([key, { objects }]) =>
+      key.startsWith(`${kind}/`) ? [...objects.values()] : [],
+    );
+    for (const object of known) if (!uids.has(object.metadata?.uid)) this.#apply(kind, { type: "DELETED", object });
+    const versions = new Map(known.map((object) => [object.metadata?.uid, object.metadata?.resourceVersion]));
+    for (const object of items) {
+      const before = versions.get(object.metadata?.uid);
+      if (before !== object.metadata?.resourceVersion)
+        this.#apply(kind, { type: before === undefined ? "ADDED" : "MODIFIED", object });
+    }
+    return metadata.resourceVersion;
   }
 
   async #follow(kind: string, from: string): Promise<void> {
@@ -89,7 +100,12 @@ export class Watches {
         const query = `watch=true&allowWatchBookmarks=true&resourceVersion=${version}`;
         for await (const line of await this.#api.lines(`${this.path(kind)}?${query}`)) {
           const change = JSON.parse(line) as Change;
-          if (change.type === "ERROR") throw new Error(line);
+          if (change.type === "ERROR") {
+            // This process fell too far behind.
+            process.stderr.write(`the watch of ${kind} has missed changes: ${line}\n`);
+            version = await this.#list(kind);
+            break;
+          }
           version = change.object.metadata?.resourceVersion ?? version;
           if (change.type !== "BOOKMARK") this.#apply(kind, change);
         }
