@@ -81,6 +81,8 @@ export type PodMemory = {
   readonly probes: ReadonlyMap<string, ProbeView>;
   /** The postStart hook of a container's latest run, by container name, until it has succeeded. */
   readonly postStarts: ReadonlyMap<string, { readonly containerId: string; readonly state: PostStartState }>;
+  /** preStop hooks that began before their container's stop, by container ID, with their time limit until they end. */
+  readonly preStops: ReadonlyMap<string, { readonly runsForSeconds: number | undefined }>;
   /** Serialized requests and limits of containers resized since their creation, by container ID. */
   readonly resized: ReadonlyMap<string, string>;
 };
@@ -98,6 +100,7 @@ export function newMemory(acceptedMs: number): PodMemory {
     restarting: new Set(),
     probes: new Map(),
     postStarts: new Map(),
+    preStops: new Map(),
     resized: new Map(),
   };
 }
@@ -193,6 +196,11 @@ export function postStartEnded(memory: PodMemory, run: Run, outcome: "succeeded"
   if (postStartState(memory, run) === undefined) return memory; // the container has been restarted since
   if (outcome === "succeeded") return { ...memory, postStarts: without(memory.postStarts, run.name) };
   return { ...memory, postStarts: set(memory.postStarts, run.name, { containerId: run.id, state: "failed" }) };
+}
+
+/** `runsForSeconds` is undefined once the hook has ended. */
+export function preStopChanged(memory: PodMemory, containerId: string, runsForSeconds: number | undefined): PodMemory {
+  return { ...memory, preStops: set(memory.preStops, containerId, { runsForSeconds }) };
 }
 
 export function containerFailed(

@@ -20,12 +20,15 @@ export {
   terminationMessagePolicyAnnotation,
 } from "./config/names.ts";
 export type { DnsSettings } from "./config/pod-dns.ts";
-export { noDns, parseResolvConf } from "./config/pod-dns.ts";
+export { dnsWarning, noDns, parseResolvConf } from "./config/pod-dns.ts";
+export { hostnameProblem } from "./config/pod-hostname.ts";
+export { imageNameProblem } from "./config/image-name.ts";
+export { securityProblem } from "./config/security-profiles.ts";
 export type { Allocatable } from "./config/resource-value.ts";
 export type { RegistryCredential } from "./config/registry-credentials.ts";
 export { registryCredentials } from "./config/registry-credentials.ts";
 export type { ContainerConfigInput, SandboxConfigInput } from "./config/runtime-config.ts";
-export { containerConfig, linuxResources, sandboxConfig } from "./config/runtime-config.ts";
+export { containerConfig, sandboxConfig } from "./config/runtime-config.ts";
 export { serviceVariables } from "./config/service-variables.ts";
 export { sysctlPatternProblem, sysctlVerdict } from "./config/sysctls.ts";
 export { LogLines, TailFinder } from "./logs/log-lines.ts";
@@ -35,6 +38,7 @@ export { LogTail } from "./logs/log-tail.ts";
 export { previousAttempt } from "./logs/previous-run.ts";
 export type { ImageState, PodMemory, ProbeView, SetupFailure, Verdict } from "./memory.ts";
 export {
+  imageState,
   markedFailed,
   containerFailed,
   containerResized,
@@ -44,6 +48,7 @@ export {
   postStartBegan,
   postStartEnded,
   postStartState,
+  preStopChanged,
   probed,
   pullDone,
   pullFailed,
@@ -57,6 +62,8 @@ export {
   stopRequested,
   stopFailed,
 } from "./memory.ts";
+export type { NodeFeatures } from "./node/node-features.ts";
+export { featureVerdict, mountsImages } from "./node/node-features.ts";
 export type { Machine, NodeDescription, RuntimeHealth } from "./node/node-object.ts";
 export { newNode, nodeAnnotations, nodeLabels, nodeStatus, statusDiffers, statusPatch } from "./node/node-object.ts";
 export type { PlanInput, PodAction, PodPlan } from "./plan/plan-pod.ts";
@@ -88,13 +95,17 @@ export {
   runningContainer,
 } from "./runtime-view.ts";
 export type { ResourceAmounts } from "./resources/amounts.ts";
-export { amountsOfPod } from "./resources/amounts.ts";
+export { amountsOfContainer, amountsOfPod } from "./resources/amounts.ts";
+export type { Allocation } from "./resources/allocation.ts";
+export { actualAllocation, reportedAllocation, wantedAllocation, withAllocation } from "./resources/allocation.ts";
+export { linuxResources } from "./resources/linux-resources.ts";
 export type { CgroupSettings } from "./resources/cgroup-settings.ts";
 export { qosCgroupSettings, cgroupFiles, podCgroupSettings, sliceProperties } from "./resources/cgroup-settings.ts";
-export type { ResizeVerdict } from "./resources/resize.ts";
-export { isResizing, resizeVerdict, resourcesText } from "./resources/resize.ts";
+export type { PendingResize, ResizeVerdict } from "./resources/resize.ts";
+export { isResizing, pendingResize, resizeVerdict, resourcesText } from "./resources/resize.ts";
 export { unsupportedReason } from "./unsupported.ts";
 export { waitsChangeMs } from "./status/container-status.ts";
+export { resizeConditionTypes } from "./status/resize-conditions.ts";
 export type { PodStatusInput } from "./status/pod-status.ts";
 export { podStatus } from "./status/pod-status.ts";
 export { qosClassOf as qosClass } from "@keelson/api";
@@ -112,6 +123,7 @@ export {
 } from "./volumes/layout.ts";
 export type { MountEntry } from "./volumes/mount-table.ts";
 export { mountsUnder, parseMountTable } from "./volumes/mount-table.ts";
+export { usedVolumes, volumeImageName, volumeImages } from "./volumes/used-volumes.ts";
 export { tokenLifetime } from "./volumes/token-lifetime.ts";
 export type {
   FilesSource,
@@ -125,7 +137,7 @@ export type { VolumeSetup } from "./volumes/volume-setup.ts";
 export { mountProblem, persistentVolumeSetup, volumeSetup } from "./volumes/volume-setup.ts";
 export type { StaticPod, StaticPodInput } from "./static-pod.ts";
 export { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.ts";
-export { terminationFileBytesMax } from "./limits.ts";
+export { resizeRetryMs, terminationFileBytesMax } from "./limits.ts";
 export type { TerminationMessageInput } from "./status/termination-message.ts";
 export { fallsBackToLogs, terminationMessage } from "./status/termination-message.ts";
 export { resourceMetrics } from "./stats/resource-metrics.ts";

@@ -4,20 +4,14 @@ import { expect, test } from "vitest";
 import { unsupportedReason } from "./unsupported.ts";
 
 const container = { name: "c" };
-const file = { volumeName: "v", path: "env", key: "A" };
 
 test.each<[Partial<PodSpec>, string | undefined]>([
   [{}, undefined],
   [{ hostUsers: true, os: { name: "linux" } }, undefined],
   [{ hostUsers: false }, "spec.hostUsers: false"],
-  [{ os: { name: "windows" } }, "spec.os.name: windows"],
   [{ resourceClaims: [{ name: "card" }] }, "spec.resourceClaims"],
   [{ securityContext: { windowsOptions: { runAsUserName: "ContainerUser" } } }, undefined],
   [{ containers: [{ ...container, securityContext: { windowsOptions: { hostProcess: false } } }] }, undefined],
-  [
-    { containers: [{ ...container, env: [{ name: "A", valueFrom: { fileKeyRef: file } }] }] },
-    "spec.containers[0].env[0].valueFrom.fileKeyRef",
-  ],
   [{ containers: [{ ...container, restartPolicyRules: [{ action: "Restart" }] }] }, undefined],
   [
     { initContainers: [{ ...container, restartPolicyRules: [{ action: "RestartAllContainers" }] }] },

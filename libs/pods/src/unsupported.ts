@@ -10,12 +10,9 @@ export function unsupportedReason(pod: Pod): string | undefined {
 }
 
 function unsupportedField(pod: Pod): string | undefined {
-  const { hostUsers, os, resourceClaims = [], securityContext } = pod.spec ?? {};
+  const { hostUsers, resourceClaims = [] } = pod.spec ?? {};
   if (hostUsers === false) return "spec.hostUsers: false";
-  if (os !== undefined && os.name !== "linux") return `spec.os.name: ${os.name}`;
   if (resourceClaims.length > 0) return "spec.resourceClaims";
-  if (securityContext?.supplementalGroupsPolicy === "Strict")
-    return "spec.securityContext.supplementalGroupsPolicy: Strict";
   const lists = { containers: mainContainers(pod), initContainers: initContainers(pod) };
   for (const [list, containers] of Object.entries(lists))
     for (const [index, container] of containers.entries()) {
@@ -25,9 +22,7 @@ function unsupportedField(pod: Pod): string | undefined {
   return undefined;
 }
 
-function unsupportedInContainer({ env = [], restartPolicyRules = [] }: Container): string | undefined {
-  const variable = env.findIndex(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined);
-  if (variable >= 0) return `env[${variable}].valueFrom.fileKeyRef`;
+function unsupportedInContainer({ restartPolicyRules = [] }: Container): string | undefined {
   const rule = restartPolicyRules.findIndex(({ action }) => action !== "Restart");
   return rule < 0 ? undefined : `restartPolicyRules[${rule}].action: ${restartPolicyRules[rule]?.action}`;
 }

@@ -59,7 +59,7 @@ export const plainPortRetryMs = 5_000;
 export const logPollMs = 250;
 /** A log file is read in pieces of at most this many bytes. */
 export const logReadBytesMax = 64 * 1024;
-/** Redirects that one probe follows. */
+/** Requests of one probe that follows redirects. */
 export const probeRedirectsMax = 10;
 /** Characters of a probe's output that are shown. */
 export const probeOutputMax = 1_024;
@@ -67,7 +67,7 @@ export const probeOutputMax = 1_024;
 export const transitionalStatusMs = 250;
 /** Images named in the node's status. */
 export const nodeImagesMax = 50;
-/** Minimum grace period after the preStop hook, however long that took. */
+/** Minimum time between the stop signal and SIGKILL, whatever the grace period and however long the preStop hook took. */
 export const graceMinSeconds = 2;
 /** A postStart hook that takes longer has failed. Upstream has no limit; this one only ends calls that hang. */
 export const hookTimeoutMs = 86_400_000;
@@ -102,3 +102,11 @@ export const certificateRetryMs = 5_000;
 export const renewalLookMs = 3_600_000;
 /** Delay before a new PodCertificateRequest, after the signer denied or failed one. */
 export const certificateDeniedRetryMs = 5 * 60_000;
+/** Bytes of an HTTP probe's response that are read. */
+export const probeBodyBytesMax = 10 * 1024;
+/** Size of a file that variables are read from. */
+export const envFileBytesMax = 1024 * 1024;
+/** How long the features of the kernel and the runtime are cached. */
+export const featuresFreshMs = 60_000;
+/** How long a running static pod waits for its mirror pod after a kubelet restart, to keep its probe results. */
+export const mirrorWaitMs = 10_000;

@@ -318,6 +318,7 @@ class Kubelet implements KubeletService {
       health: this.#health,
       podsMax,
       capacity: { ...(await this.#parts?.capacity()), ...capacity },
+      thresholds: this.#parts?.thresholds ?? {},
       labels,
       taints,
       podCidr,

@@ -149,6 +149,7 @@ export class WorkerNode {
       },
       cgroups: noCgroups,
       unsupportedReason,
+      features: () => Promise.resolve({ appArmor: true }),
       allowedUnsafeSysctls: [],
       services: () => [],
       allocatable: () => ({}),

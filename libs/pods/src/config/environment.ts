@@ -1,7 +1,8 @@
 // A container's environment: literal values, references to the pod, its resources, ConfigMaps and Secrets. Values
 // found earlier may be used in later ones as $(NAME).
-import type { ConfigMap, Container, EnvVar, Pod, Secret } from "@keelson/api";
+import type { ConfigMap, Container, EnvVar, FileKeySelector, Pod, Secret } from "@keelson/api";
 import { decodeBase64, text } from "@keelson/base";
+import { envFileValue } from "./env-file.ts";
 import { formatMap } from "./format-map.ts";
 import { resourceValue, type Allocatable } from "./resource-value.ts";
 
@@ -17,6 +18,8 @@ export type EnvironmentInput = {
   readonly references: References;
   /** Service environment variables; the container's own take precedence. */
   readonly services: ReadonlyMap<string, string>;
+  /** The text of a file in one of the pod's volumes; undefined if it does not exist. */
+  readonly file?: (selector: FileKeySelector) => string | undefined;
   readonly allocatable: Allocatable;
   readonly hostIps: readonly string[];
   readonly podIps: readonly string[];
@@ -77,6 +80,7 @@ function valueOf(
     const found = resourceValue(input.pod, input.container, source.resourceFieldRef, input.allocatable);
     return found.ok ? found.value : { problem: found.message };
   }
+  if (source.fileKeyRef !== undefined) return fileValue(input.file?.(source.fileKeyRef), source.fileKeyRef);
   const { configMapKeyRef, secretKeyRef } = source;
   const reference = configMapKeyRef ?? secretKeyRef;
   if (reference === undefined) return "";
@@ -90,6 +94,15 @@ function valueOf(
   };
 }
 
+function fileValue(file: string | undefined, selector: FileKeySelector): string | Problem | undefined {
+  const { key, optional = false, path, volumeName } = selector;
+  const where = `file "${path}" of volume "${volumeName}"`;
+  if (file === undefined) return optional ? undefined : { problem: `couldn't find the ${where}` };
+  const found = envFileValue(file, key);
+  if (!found.ok) return { problem: `couldn't parse line ${found.line} of the ${where}: expected NAME='value'` };
+  return found.value ?? (optional ? undefined : { problem: `environment variable key "${key}" not found in ${where}` });
+}
+
 /** `$(NAME)` becomes the value of an earlier variable; `$$(NAME)` stays as `$(NAME)`; unknown names stay as they are. */
 export function expandReferences(value: string, known: ReadonlyMap<string, string>): string {
   return value.replace(/\$\$|\$\(([^)]*)\)/g, (match, name: string | undefined) =>
@@ -101,7 +114,10 @@ export function expandReferences(value: string, known: ReadonlyMap<string, strin
 export function fieldValue(input: Pick<EnvironmentInput, "pod" | "hostIps" | "podIps">, path: string): string {
   const { metadata, spec } = input.pod;
   const keyed = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path);
-  if (keyed !== null) return metadata?.[keyed[1] as "labels" | "annotations"]?.[keyed[2] as string] ?? "";
+  if (keyed !== null) {
+    const map = metadata?.[keyed[1] as "labels" | "annotations"] ?? {};
+    return Object.entries(map).find(([key]) => key === keyed[2])?.[1] ?? "";
+  }
   switch (path) {
     case "metadata.name":
       return metadata?.name ?? "";

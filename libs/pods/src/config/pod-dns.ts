@@ -35,6 +35,14 @@ export function podDns(pod: Pod, input: PodDnsInput): DnsSettings {
   };
 }
 
+/** The message of a DNSConfigForming Event, if name servers beyond the resolver's limit are dropped. */
+export function dnsWarning(pod: Pod, input: PodDnsInput): string | undefined {
+  const servers = unique([...baseOf(pod, input).servers, ...(pod.spec?.dnsConfig?.nameservers ?? [])]);
+  if (servers.length <= serversMax) return undefined;
+  const applied = servers.slice(0, serversMax).join(" ");
+  return `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${applied}`;
+}
+
 function baseOf({ metadata, spec }: Pod, { servers, domain, node }: PodDnsInput): DnsSettings {
   const { dnsPolicy = "ClusterFirst", hostNetwork = false } = spec ?? {};
   if (dnsPolicy === "None") return noDns;

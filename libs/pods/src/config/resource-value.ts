@@ -1,12 +1,6 @@
 // Resolves resourceFieldRef: a container's requests and limits for downward API variables and files.
-import {
-  parseQuantity,
-  quantityValue,
-  type Container,
-  type Pod,
-  type Quantity,
-  type ResourceFieldSelector,
-} from "@keelson/api";
+import { parseQuantity, type Container, type Pod, type Quantity, type ResourceFieldSelector } from "@keelson/api";
+import { amountsOfPod } from "../resources/amounts.ts";
 
 /** The node's allocatable resources, which are the default for a container without a limit. */
 export type Allocatable = Readonly<Record<string, string>>;
@@ -31,7 +25,7 @@ export function resourceValue(
   const [, list, name = ""] = match;
   const stated = quantity(container.resources?.[list as "limits" | "requests"]?.[name]);
   const isOpen = list === "limits" && !name.startsWith("hugepages-") && (stated === undefined || stated.nanos === 0n);
-  const amount = isOpen ? (quantity(allocatable[name]) ?? stated) : stated;
+  const amount = isOpen ? (quantity(pod.spec?.resources?.limits?.[name] ?? allocatable[name]) ?? stated) : stated;
   const divisor = quantity(reference.divisor);
   const nanos = divisor === undefined || divisor.nanos === 0n ? 1_000_000_000n : divisor.nanos;
   return { ok: true, value: String(ceilDivide(amount?.nanos ?? 0n, nanos)) };
@@ -39,13 +33,7 @@ export function resourceValue(
 
 /** The memory that the containers of a pod may use together; undefined when one of them has no limit. */
 export function podMemoryLimitBytes(pod: Pod): number | undefined {
-  const limits = (pod.spec?.containers ?? []).map(({ resources }) => quantity(resources?.limits?.["memory"]));
-  let total = 0;
-  for (const limit of limits) {
-    if (limit === undefined || limit.nanos === 0n) return undefined;
-    total += quantityValue(limit);
-  }
-  return total;
+  return amountsOfPod(pod).memoryLimitBytes || undefined;
 }
 
 function quantity(text: string | number | undefined): Quantity | undefined {

@@ -4,12 +4,12 @@ import type { Init } from "@keelson/base";
 import type { AppArmorProfile, Container, Pod, SELinuxOptions } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
 import { graceSeconds, mainContainers, initContainers, runsToCompletion, specHash } from "../pod-spec.ts";
-import { amountsOfContainer } from "../resources/amounts.ts";
-import { cpuPeriodUs, cpuQuotaUs, cpuShares } from "../resources/cgroup-settings.ts";
+import { linuxResources } from "../resources/linux-resources.ts";
 import { resourcesText } from "../resources/resize.ts";
 import { cgroupParent, type Cgroups } from "./cgroup-parent.ts";
 import { noDns, podDns, type DnsSettings, type PodDnsInput } from "./pod-dns.ts";
 import { kernelHostname } from "./pod-hostname.ts";
+import { appArmorProfile, seccompProfile } from "./security-profiles.ts";
 import { dottedSysctl } from "./sysctls.ts";
 import { expandReferences } from "./environment.ts";
 import {
@@ -160,33 +160,8 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
     stdin: container.stdin === true,
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,
-    linux: { resources: linuxResources(container, input.memoryCapacityBytes), securityContext: securityOf(input) },
+    linux: { resources: linuxResources(container, input.memoryCapacityBytes, pod), securityContext: securityOf(input) },
   };
-}
-
-/** Requests and limits as CRI Linux resources; sent on creation and on resize. */
-export function linuxResources(container: Container, memoryCapacityBytes: number): Init<criv1.LinuxContainerResources> {
-  const { cpuRequest, cpuLimit, memoryRequestBytes, memoryLimitBytes } = amountsOfContainer(container);
-  return {
-    cpuShares: cpuShares(cpuRequest),
-    ...(cpuLimit === 0 ? {} : { cpuPeriod: cpuPeriodUs, cpuQuota: cpuQuotaUs(cpuLimit) }),
-    memoryLimitInBytes: memoryLimitBytes,
-    oomScoreAdj: oomScore(memoryRequestBytes, memoryLimitBytes, cpuRequest, cpuLimit, memoryCapacityBytes),
-  };
-}
-
-/** The oom_score_adj: Guaranteed containers are killed last, BestEffort ones first. */
-function oomScore(
-  memoryRequest: number,
-  memoryLimit: number,
-  cpuRequest: number,
-  cpuLimit: number,
-  capacityBytes: number,
-): number {
-  if (memoryRequest === 0 && memoryLimit === 0 && cpuRequest === 0 && cpuLimit === 0) return 1000;
-  if (memoryLimit > 0 && memoryRequest === memoryLimit && cpuLimit > 0 && cpuRequest === cpuLimit) return -997;
-  const share = capacityBytes === 0 ? 0 : Math.floor((1000 * memoryRequest) / capacityBytes);
-  return Math.min(999, Math.max(3, 1000 - share));
 }
 
 /** Upstream's default masked paths. Runtimes do not add any themselves. */
@@ -237,8 +212,11 @@ function securityOf({
       ...(shared.fsGroup === undefined ? [] : [shared.fsGroup]),
       ...(shared.supplementalGroups ?? []),
     ],
-    seccomp: seccompOf(own.seccompProfile ?? shared.seccompProfile),
-    ...appArmorOf(own.appArmorProfile ?? shared.appArmorProfile),
+    ...(shared.supplementalGroupsPolicy === "Strict"
+      ? { supplementalGroupsPolicy: criv1.SupplementalGroupsPolicy.Strict }
+      : {}),
+    seccomp: seccompOf(seccompProfile(pod, container)),
+    ...appArmorOf(appArmorProfile(pod, container)),
     ...seLinuxOf(own.seLinuxOptions ?? shared.seLinuxOptions),
     maskedPaths: seesAll ? [] : [...maskedPaths],
     readonlyPaths: seesAll ? [] : [...readonlyPaths],
@@ -254,7 +232,10 @@ function seccompOf(
   const { RuntimeDefault, Localhost, Unconfined } = criv1.ProfileType;
   if (profile?.type === "Localhost")
     return { profileType: Localhost, localhostRef: `${seccompRoot}/${profile.localhostProfile ?? ""}` };
-  return { profileType: profile?.type === "RuntimeDefault" ? RuntimeDefault : Unconfined, localhostRef: "" };
+  return {
+    profileType: (profile?.type ?? "Unconfined") === "Unconfined" ? Unconfined : RuntimeDefault,
+    localhostRef: "",
+  };
 }
 
 /** Sets both fields, since older runtimes read only the string. A node without AppArmor rejects the container. */
@@ -269,7 +250,7 @@ function appArmorOf(
       apparmor: { profileType: Localhost, localhostRef: localhostProfile },
       apparmorProfile: `localhost/${localhostProfile}`,
     };
-  return type === "RuntimeDefault"
+  return type !== "Unconfined"
     ? { apparmor: { profileType: RuntimeDefault, localhostRef: "" }, apparmorProfile: "runtime/default" }
     : { apparmor: { profileType: Unconfined, localhostRef: "" }, apparmorProfile: "unconfined" };
 }

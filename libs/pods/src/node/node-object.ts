@@ -1,5 +1,6 @@
 // The Node as its kubelet describes it: labels, capacity, addresses, conditions, system information. Pure.
 import { canonicalQuantity, formatTime, localPath, type Node, type NodeCondition, type NodeStatus } from "@keelson/api";
+import { allocatableOf, type Thresholds } from "../pressure/thresholds.ts";
 
 /** Facts about the host. */
 export type Machine = {
@@ -32,6 +33,8 @@ export type NodeDescription = {
   readonly podsMax: number;
   /** Overrides of the machine's capacity. */
   readonly capacity: Readonly<Record<string, string>>;
+  /** Hard eviction thresholds. What they keep free is not allocatable. */
+  readonly thresholds?: Thresholds;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];
   /** Directory of local-path volumes; undefined if the node has none. */
@@ -102,7 +105,7 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
   };
   return {
     capacity,
-    allocatable: capacity,
+    allocatable: allocatableOf(capacity, description.thresholds ?? {}),
     addresses: [
       ...description.addresses.map((address) => ({ type: "InternalIP", address })),
       { type: "Hostname", address: description.name },

@@ -57,6 +57,8 @@ function brief(action: PodAction): string {
       return `start ${action.container.name} ${action.attempt}`;
     case "stop":
       return `stop ${action.container.id} ${action.graceSeconds}`;
+    case "pre-stop":
+      return `pre-stop ${action.container.id}`;
     case "pull":
       return `pull ${action.container.name} ${action.policy}`;
     case "remove-container":
@@ -540,7 +542,7 @@ it("a pod that asks for more than there is keeps what it has, and says so", () =
     return [resize, containerStatuses?.[0]?.allocatedResources, planPod(input).actions.map(brief)];
   });
   expect(seen).toEqual([
-    ["InProgress", { cpu: "1" }, ["resize c0"]],
+    ["InProgress", { cpu: "3" }, ["resize c0"]],
     ["Deferred", { cpu: "1" }, []],
     ["Infeasible", { cpu: "1" }, []],
   ]);

@@ -22,45 +22,17 @@ import { resizeOf, type ResizeVerdict } from "../resources/resize.ts";
 import { countedEndMs, restartAtMs } from "../restart-backoff.ts";
 import {
   currentSandbox,
-  activeContainers,
   newestContainer,
   type RuntimeContainer,
   type RuntimePod,
   type RuntimeSandbox,
 } from "../runtime-view.ts";
+import { volumeImages } from "../volumes/used-volumes.ts";
+import { endingOf, stopAll } from "./plan-stop.ts";
+import type { PodAction } from "./pod-action.ts";
 import { holdsLaterContainers } from "./start-order.ts";
 
-export type PodAction =
-  | { readonly kind: "run-sandbox"; readonly attempt: number }
-  | { readonly kind: "stop-sandbox"; readonly sandboxId: string }
-  | { readonly kind: "remove-sandbox"; readonly sandboxId: string }
-  /** Ensures that the image is present; runs concurrently with other actions. */
-  | { readonly kind: "pull"; readonly container: Container; readonly policy: string }
-  /** Creates and starts. */
-  | {
-      readonly kind: "start";
-      readonly container: Container;
-      readonly attempt: number;
-      readonly sandboxId: string;
-      readonly imageRef: string;
-      /** When the container that this one replaces ended. */
-      readonly replacesFinishedMs: number | undefined;
-    }
-  /** Stops gracefully, and kills after the grace period; runs concurrently with other actions. */
-  | {
-      readonly kind: "stop";
-      readonly container: RuntimeContainer;
-      /** The grace period for this container. */
-      readonly graceSeconds: number;
-      /** The pod's grace period. If it is shortened later, the stop is requested again. */
-      readonly podGraceSeconds: number;
-      /** The container will be restarted, whatever its exit code. */
-      readonly restarts: boolean;
-      readonly message: string;
-    }
-  /** Resizes a running container to the resources in its spec. */
-  | { readonly kind: "resize"; readonly container: Container; readonly containerId: string }
-  | { readonly kind: "remove-container"; readonly containerId: string };
+export type { PodAction };
 
 export type PodPlan = {
   /** In order. Empty: nothing to do before `wakeAtMs` or a change. */
@@ -138,50 +110,6 @@ function stopSandboxes({ runtime, memory }: PlanInput): readonly PodAction[] {
     .map(({ id }) => ({ kind: "stop-sandbox", sandboxId: id }));
 }
 
-type Ending = {
-  readonly podGraceSeconds: number;
-  /** Sidecars in start order. They stop after all other containers, in reverse order. */
-  readonly sidecars?: readonly string[];
-  /** The grace period that remains for the sidecars. */
-  readonly sidecarGraceSeconds?: number;
-  /** Whether a container is to run again afterwards; none when undefined. */
-  readonly restarts?: (container: string) => boolean;
-};
-
-/** Minimum grace period of a sidecar that had to wait for other containers. */
-const sidecarGraceMinSeconds = 2;
-
-function endingOf({ pod, memory, nowMs }: Pick<PlanInput, "pod" | "memory" | "nowMs">): Ending {
-  const podGraceSeconds = Math.min(graceSeconds(pod), memory.verdict?.graceSeconds ?? Number.POSITIVE_INFINITY);
-  const untilMs = Date.parse(pod.metadata?.deletionTimestamp ?? "");
-  const leftSeconds = Number.isNaN(untilMs) ? podGraceSeconds : Math.ceil((untilMs - nowMs) / 1000);
-  const sidecarGraceSeconds = Math.min(podGraceSeconds, Math.max(sidecarGraceMinSeconds, leftSeconds));
-  const sidecars = initContainers(pod)
-    .filter(isSidecar)
-    .map(({ name }) => name);
-  return { podGraceSeconds, sidecars, sidecarGraceSeconds };
-}
-
-/** Undefined if nothing is running; empty while stops are in progress. */
-function stopAll(runtime: RuntimePod, memory: PodMemory, ending: Ending): readonly PodAction[] | undefined {
-  const { podGraceSeconds, restarts, sidecars = [], sidecarGraceSeconds = podGraceSeconds } = ending;
-  const living = activeContainers(runtime);
-  if (living.length === 0) return undefined;
-  const others = living.filter(({ name }) => !sidecars.includes(name));
-  const last = sidecars.findLast((sidecar) => living.some(({ name }) => name === sidecar));
-  const due = others.length > 0 ? others : living.filter(({ name }) => name === last);
-  return due
-    .filter(({ id }) => (memory.stopping.get(id) ?? Number.POSITIVE_INFINITY) > podGraceSeconds)
-    .map((container) => ({
-      kind: "stop",
-      container,
-      graceSeconds: others.length > 0 ? podGraceSeconds : sidecarGraceSeconds,
-      podGraceSeconds,
-      restarts: restarts?.(container.name) === true,
-      message: `Stopping container ${container.name}`,
-    }));
-}
-
 type Step = { readonly actions: readonly PodAction[]; readonly wakeAtMs?: number | undefined; readonly why?: string };
 
 function planRun(input: PlanInput): PodPlan {
@@ -235,7 +163,7 @@ function planSandbox(input: PlanInput): PodPlan {
   const done = mainContainers(pod).every((container) =>
     isPermanentlyTerminated(input, container, newestContainer(runtime, container.name)),
   );
-  if (done) return { ...nothing, why: "all containers have ended" };
+  if (done || hasFailedInit(input, runtime.sandboxes[0]?.id)) return { ...nothing, why: "all containers have ended" };
   const retryAtMs = setupRetryAtMs(memory.sandbox);
   if (retryAtMs > nowMs)
     return { actions: [], wakeAtMs: retryAtMs, finished: false, why: "the sandbox could not be set up; waiting" };
@@ -332,26 +260,29 @@ function planRunning(input: PlanInput, container: Container, running: RuntimeCon
   const { pod, memory } = input;
   if (memory.stopping.has(running.id)) return { actions: [] };
   const podGraceSeconds = graceSeconds(pod);
-  const stop = (what: string, grace: number, isRestart: boolean): Step => {
-    const message = `Container ${container.name} ${what}${isRestart ? ", will be restarted" : ""}`;
+  const stop = (message: string, grace: number, isRestart: boolean): Step => {
     const how = { graceSeconds: grace, podGraceSeconds, restarts: isRestart };
     return { actions: [{ kind: "stop", container: running, ...how, message }] };
   };
+  const restarted = (why: string): string => `Container ${container.name} ${why}, will be restarted`;
   // Restart regardless of the restart policy, since the new definition has not run yet.
   if (running.specHash !== "" && running.specHash !== specHash(container))
-    return stop("definition changed", podGraceSeconds, true);
-  if (postStartState(memory, running) === "failed") return stop("failed postStart hook", podGraceSeconds, false);
+    return stop(restarted("definition changed"), podGraceSeconds, true);
+  if (postStartState(memory, running) === "failed") return stop("FailedPostStartHook", podGraceSeconds, false);
   const failed = memory.probes.get(running.id)?.failedLiveness;
   if (failed === undefined) {
     const resize = resizeOf(memory, container, running);
     if (resize === undefined) return { actions: [] };
     if (resize === "restart" && input.resizeVerdict === undefined)
-      return stop("resize requires restart", podGraceSeconds, true);
+      return stop(restarted("resize requires restart"), podGraceSeconds, true);
     return planResize(input, container, running);
   }
   const probe = failed === "startup" ? container.startupProbe : container.livenessProbe;
   const grace = probe?.terminationGracePeriodSeconds ?? podGraceSeconds;
-  return stop(`failed ${failed} probe`, grace, policyOf(pod, container) !== "Never");
+  const why = `failed ${failed} probe`;
+  if (initContainers(pod).includes(container)) return stop(`Init container ${container.name} ${why}`, grace, true);
+  const isRestart = policyOf(pod, container) !== "Never";
+  return stop(isRestart ? restarted(why) : `Container ${container.name} ${why}`, grace, isRestart);
 }
 
 function planResize({ memory, nowMs, resizeVerdict }: PlanInput, container: Container, { id }: RuntimeContainer): Step {
@@ -363,33 +294,32 @@ function planResize({ memory, nowMs, resizeVerdict }: PlanInput, container: Cont
 }
 
 function start(
-  { memory, nowMs }: PlanInput,
+  input: PlanInput,
   sandbox: RuntimeSandbox,
   container: Container,
   before: { readonly attempt: number; readonly finishedMs: number | undefined },
 ): Step {
+  const { pod, memory, nowMs } = input;
   const retryAtMs = setupRetryAtMs(memory.setup.get(container.name));
   if (retryAtMs > nowMs)
     return { actions: [], wakeAtMs: retryAtMs, why: `${container.name} could not be started; waiting` };
   const image = imageState(memory, container);
+  if (image?.kind !== "ready") return planPull(input, container);
+  const missing = volumeImages(pod, container).find((volume) => imageState(memory, volume)?.kind !== "ready");
+  if (missing !== undefined) return planPull(input, missing);
+  const { attempt, finishedMs: replacesFinishedMs } = before;
+  return {
+    actions: [
+      { kind: "start", container, attempt, sandboxId: sandbox.id, imageRef: image.imageRef, replacesFinishedMs },
+    ],
+    why: `${container.name} needs to be started`,
+  };
+}
+
+function planPull({ memory, nowMs }: PlanInput, container: Container): Step {
+  const image = imageState(memory, container);
   if (image?.kind === "pulling") return { actions: [], why: `${container.name} waits for its image` };
-  if (image?.kind === "ready") {
-    const { attempt, finishedMs } = before;
-    return {
-      actions: [
-        {
-          kind: "start",
-          container,
-          attempt,
-          sandboxId: sandbox.id,
-          imageRef: image.imageRef,
-          replacesFinishedMs: finishedMs,
-        },
-      ],
-      why: `${container.name} needs to be started`,
-    };
-  }
-  const pullAtMs = image === undefined ? nowMs : image.sinceMs + image.delayMs;
+  const pullAtMs = image?.kind === "failed" ? image.sinceMs + image.delayMs : nowMs;
   if (pullAtMs > nowMs) return { actions: [], wakeAtMs: pullAtMs, why: `${container.name} has no image; waiting` };
   return {
     actions: [{ kind: "pull", container, policy: pullPolicy(container) }],
@@ -409,16 +339,15 @@ function isFinished(input: PlanInput, sandbox: RuntimeSandbox): boolean {
   const { pod, runtime } = input;
   const ended = (container: Container): boolean =>
     isPermanentlyTerminated(input, container, newestContainer(runtime, container.name));
-  const initFailed = initContainers(pod).some((container) => {
-    const newest = newestContainer(runtime, container.name, sandbox.id);
-    return (
-      !isSidecar(container) &&
-      newest?.phase === "exited" &&
-      newest.exitCode !== 0 &&
-      !restartsAfter(pod, container, newest.exitCode)
-    );
+  return hasFailedInit(input, sandbox.id) || (mainContainers(pod).length > 0 && mainContainers(pod).every(ended));
+}
+
+function hasFailedInit({ pod, runtime }: PlanInput, sandboxId: string | undefined): boolean {
+  return initContainers(pod).some((container) => {
+    const newest = newestContainer(runtime, container.name, sandboxId);
+    const hasFailed = !isSidecar(container) && newest?.phase === "exited" && newest.exitCode !== 0;
+    return hasFailed && !restartsAfter(pod, container, newest.exitCode);
   });
-  return initFailed || (mainContainers(pod).length > 0 && mainContainers(pod).every(ended));
 }
 
 /** Removes exited containers that are no longer needed for the status. */

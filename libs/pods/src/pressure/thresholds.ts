@@ -48,6 +48,21 @@ function thresholdIn(text: string): Threshold | undefined {
   return quantity === undefined ? undefined : { bytes: quantityValue(quantity) };
 }
 
+/** The capacity without the memory and storage that the thresholds keep free. */
+export function allocatableOf(capacity: Resources, thresholds: Thresholds): Resources {
+  const kept = { memory: thresholds["memory.available"], "ephemeral-storage": thresholds["nodefs.available"] };
+  const reduced = Object.entries(kept).flatMap(([name, threshold]) => {
+    const quantity = parseQuantity(capacity[name] ?? "");
+    if (threshold === undefined || quantity === undefined) return [];
+    const bytes = quantityValue(quantity);
+    const left = Math.max(0, bytes - ("bytes" in threshold ? threshold.bytes : threshold.share * bytes));
+    return [[name, left < 1_024 ? "0" : `${Math.floor(left / 1_024)}Ki`] as const];
+  });
+  return { ...capacity, ...Object.fromEntries(reduced) };
+}
+
+type Resources = Readonly<Record<string, string>>;
+
 export type Shortage = {
   readonly signal: PressureSignal;
   readonly available: number;

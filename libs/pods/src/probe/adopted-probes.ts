@@ -1,13 +1,18 @@
-// Recovers probe results from the pod's status, so that a kubelet restart changes nothing for running containers.
+// Recovers probe results and in-place resizes from the pod's status, so that a kubelet restart changes nothing for
+// running containers.
 import type { Pod } from "@keelson/api";
-import { probed, type PodMemory } from "../memory.ts";
+import { containerResized, probed, type PodMemory } from "../memory.ts";
+import { resourcesText } from "../resources/resize.ts";
 import { runningContainer, type RuntimePod } from "../runtime-view.ts";
 
 /** Only a status that describes the very run that the runtime has is used. */
 export function adoptedProbes(memory: PodMemory, { status }: Pod, runtime: RuntimePod): PodMemory {
   const reported = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return reported.reduce((known, { name, containerID = "", ready, started }) => {
+  return reported.reduce((known, { name, containerID = "", ready, started, resources = {} }) => {
     const id = runningContainer(runtime, name)?.id;
-    return id !== undefined && containerID.endsWith(`://${id}`) ? probed(known, id, { ready, started }) : known;
+    if (id === undefined || !containerID.endsWith(`://${id}`)) return known;
+    const withProbes = probed(known, id, { ready, started });
+    if (Object.keys(resources).length === 0) return withProbes;
+    return containerResized(withProbes, { id, name }, resourcesText({ name, resources }));
   }, memory);
 }

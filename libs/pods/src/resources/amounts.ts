@@ -24,7 +24,7 @@ export function amountsOfContainer({ resources }: Pick<Container, "resources">):
   };
 }
 
-/** The larger of the containers plus sidecars and the largest init step, as upstream computes it. */
+/** The larger of the containers plus sidecars and the largest init step, plus the RuntimeClass's overhead, as upstream computes it. */
 export function amountsOfPod(pod: Pod): ResourceAmounts {
   const main = mainContainers(pod).map(amountsOfContainer);
   const init = initContainers(pod).map((container) => ({
@@ -44,10 +44,17 @@ export function amountsOfPod(pod: Pod): ResourceAmounts {
     [...main, ...init].some((amounts) => amounts[name] === 0) ? 0 : total(name);
   // Pod-level resources take precedence over the sum of the containers.
   const whole = amountsOfContainer({ resources: pod.spec?.resources });
+  const { cpuRequest: cpu, memoryRequestBytes: memory } = amountsOfContainer({
+    resources: { requests: pod.spec?.overhead ?? {} },
+  });
+  const [cpuLimit, memoryLimit] = [
+    whole.cpuLimit || limit("cpuLimit"),
+    whole.memoryLimitBytes || limit("memoryLimitBytes"),
+  ];
   return {
-    cpuRequest: whole.cpuRequest || total("cpuRequest"),
-    cpuLimit: whole.cpuLimit || limit("cpuLimit"),
-    memoryRequestBytes: whole.memoryRequestBytes || total("memoryRequestBytes"),
-    memoryLimitBytes: whole.memoryLimitBytes || limit("memoryLimitBytes"),
+    cpuRequest: (whole.cpuRequest || total("cpuRequest")) + cpu,
+    cpuLimit: cpuLimit === 0 ? 0 : cpuLimit + cpu,
+    memoryRequestBytes: (whole.memoryRequestBytes || total("memoryRequestBytes")) + memory,
+    memoryLimitBytes: memoryLimit === 0 ? 0 : memoryLimit + memory,
   };
 }

@@ -2,13 +2,16 @@
 import type { Container, Pod, ResourceRequirements } from "@keelson/api";
 import { parseQuantity, quantityMilliValue, quantityValue } from "@keelson/api";
 import type { Allocatable } from "../config/resource-value.ts";
-import { isTerminalPhase, mainContainers } from "../pod-spec.ts";
+import { initContainers, isSidecar, isTerminalPhase, mainContainers } from "../pod-spec.ts";
 import type { PodMemory } from "../memory.ts";
 import { runningContainer, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
 import { amountsOfContainer, amountsOfPod } from "./amounts.ts";
 
 /** `Infeasible`: the node is too small. `Deferred`: it would fit once other pods free resources. */
 export type ResizeVerdict = "Infeasible" | "Deferred";
+
+/** The reason and message of the condition PodResizePending. */
+export type PendingResize = { readonly reason: ResizeVerdict; readonly message: string };
 
 /** Serializes a container's requests and limits for an annotation that survives kubelet restarts. */
 export function resourcesText({ resources }: Container): string {
@@ -48,7 +51,7 @@ export function resizeOf(
 
 /** Whether any running container's resources differ from its spec. */
 export function isResizing(pod: Pod, runtime: RuntimePod, memory: PodMemory): boolean {
-  return mainContainers(pod).some((container) => {
+  return [...initContainers(pod).filter(isSidecar), ...mainContainers(pod)].some((container) => {
     const running = runningContainer(runtime, container.name);
     return running !== undefined && resizeOf(memory, container, running) !== undefined;
   });
@@ -56,6 +59,11 @@ export function isResizing(pod: Pod, runtime: RuntimePod, memory: PodMemory): bo
 
 /** Undefined if the pod's new requests fit on the node alongside the other pods. */
 export function resizeVerdict(pod: Pod, others: readonly Pod[], allocatable: Allocatable): ResizeVerdict | undefined {
+  return pendingResize(pod, others, allocatable)?.reason;
+}
+
+/** Like `resizeVerdict`, with upstream's message. */
+export function pendingResize(pod: Pod, others: readonly Pod[], allocatable: Allocatable): PendingResize | undefined {
   const own = amountsOfPod(pod);
   const taken = others.filter(({ status }) => !isTerminalPhase(status?.phase)).map(amountsOfPod);
   const [cpu, memory] = [parseQuantity(allocatable["cpu"] ?? ""), parseQuantity(allocatable["memory"] ?? "")];
@@ -63,9 +71,23 @@ export function resizeVerdict(pod: Pod, others: readonly Pod[], allocatable: All
     cpuRequest: cpu === undefined ? Number.POSITIVE_INFINITY : quantityMilliValue(cpu),
     memoryRequestBytes: memory === undefined ? Number.POSITIVE_INFINITY : quantityValue(memory),
   };
-  const names = ["cpuRequest", "memoryRequestBytes"] as const;
-  if (names.some((name) => own[name] > available[name])) return "Infeasible";
-  const total = (name: (typeof names)[number]): number =>
-    taken.reduce((sum, amounts) => sum + amounts[name], own[name]);
-  return names.some((name) => total(name) > available[name]) ? "Deferred" : undefined;
+  const amounts = (["memoryRequestBytes", "cpuRequest"] as const).map((name) => ({
+    asked: `${name === "cpuRequest" ? "cpu" : "memory"}, requested: ${own[name]}`,
+    requested: own[name],
+    used: taken.reduce((sum, other) => sum + other[name], 0),
+    capacity: available[name],
+  }));
+  const tooLarge = amounts.find(({ requested, capacity }) => requested > capacity);
+  if (tooLarge !== undefined)
+    return {
+      reason: "Infeasible",
+      message: `Node didn't have enough capacity: ${tooLarge.asked}, capacity: ${tooLarge.capacity}`,
+    };
+  const short = amounts.find(({ requested, used, capacity }) => requested + used > capacity);
+  if (short === undefined) return undefined;
+  const { asked, used, capacity } = short;
+  return {
+    reason: "Deferred",
+    message: `Node didn't have enough resource: ${asked}, used: ${used}, capacity: ${capacity}`,
+  };
 }

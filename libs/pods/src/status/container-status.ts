@@ -10,10 +10,12 @@ import {
 import { pullErrorShownMs } from "../limits.ts";
 import { isPermanentlyTerminated } from "../ended.ts";
 import { imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
-import { isSidecar, podLabel } from "../pod-spec.ts";
-import { actualResources } from "../resources/resize.ts";
+import type { NodeFeatures } from "../node/node-features.ts";
+import { initContainers, isSidecar, podLabel } from "../pod-spec.ts";
+import { actualResources, type ResizeVerdict } from "../resources/resize.ts";
 import { restartAtMs } from "../restart-backoff.ts";
-import { currentSandbox, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
+import { currentSandbox, newestContainer, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
+import { volumeImages } from "../volumes/used-volumes.ts";
 import { shortened } from "./termination-message.ts";
 
 export type StatusInput = {
@@ -25,6 +27,8 @@ export type StatusInput = {
   readonly runtimeName: string;
   /** The pod will start nothing more. */
   readonly ending: boolean;
+  readonly resizeVerdict?: ResizeVerdict | undefined;
+  readonly features?: NodeFeatures | undefined;
 };
 
 export function containerStatus(input: StatusInput, container: Container): ContainerStatus {
@@ -32,13 +36,16 @@ export function containerStatus(input: StatusInput, container: Container): Conta
   const [newest, before] = own;
   const lost = newest === undefined ? lastReport(input.pod, container) : undefined;
   const waiting = input.ending ? undefined : waitingState(input, container, newest);
-  const state: ContainerState = waiting === undefined ? stateOf(input, newest) : { waiting };
+  const known = newest === undefined ? absentState(input, container, lost) : stateOf(input, newest);
+  const state: ContainerState = waiting === undefined ? known : { waiting };
   const last = waiting !== undefined && newest?.phase === "exited" ? newest : before;
   const running = newest?.phase === "running" && waiting === undefined;
   const probe = newest === undefined ? undefined : input.memory.probes.get(newest.id);
   // An ordinary init container is ready when it is done, never while it runs.
   const runsToCompletion = isInit(input.pod, container) && !isSidecar(container);
-  const started = running && !runsToCompletion && (container.startupProbe === undefined || probe?.started === true);
+  const started = running && (container.startupProbe === undefined || probe?.started === true);
+  const isEphemeral = input.pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name) === true;
+  const isServing = started && !runsToCompletion && !isEphemeral && !input.ending;
   const done = runsToCompletion && newest?.phase === "exited" && newest.exitCode === 0;
   return {
     name: container.name,
@@ -50,25 +57,35 @@ export function containerStatus(input: StatusInput, container: Container): Conta
     ...containerId(input, newest, lost),
     state,
     lastState: last === undefined || last.phase !== "exited" ? {} : { terminated: terminated(input, last) },
-    ready: done || (started && (container.readinessProbe === undefined || probe?.ready === true) && !input.ending),
-    started,
+    ready: done || (isServing && (container.readinessProbe === undefined || probe?.ready === true)),
+    ...(isEphemeral ? {} : { started }),
     restartCount: newest?.attempt ?? lost?.restartCount ?? 0,
     ...resourcesOf(input, container, running ? newest : undefined),
+    ...mountsOf(input, container),
   };
 }
 
-/** The container's actual and allocated resources; empty if it specifies none. */
+function mountsOf({ features }: StatusInput, { volumeMounts = [] }: Container): Pick<ContainerStatus, "volumeMounts"> {
+  const mounts = volumeMounts.map(({ name, mountPath, readOnly = false, recursiveReadOnly = "Disabled" }) => {
+    const isRecursive = recursiveReadOnly !== "Disabled" && features?.recursiveReadOnlyMounts === true;
+    return { name, mountPath, ...(readOnly && { readOnly, recursiveReadOnly: isRecursive ? "Enabled" : "Disabled" }) };
+  });
+  return mounts.length === 0 ? {} : { volumeMounts: mounts };
+}
+
+/** The container's actual and allocated resources. */
 function resourcesOf(
-  { memory }: StatusInput,
+  { memory, resizeVerdict }: StatusInput,
   { resources: wanted }: Container,
   running: RuntimeContainer | undefined,
 ): Pick<ContainerStatus, "allocatedResources" | "resources"> {
   const actual = (running === undefined ? undefined : actualResources(memory, running)) ?? wanted;
   const { limits = {}, requests = {} } = actual ?? {};
   const isEmpty = (list: object): boolean => Object.keys(list).length === 0;
-  if (isEmpty(limits) && isEmpty(requests)) return {};
+  if (isEmpty(limits) && isEmpty(requests)) return running === undefined ? {} : { resources: {} };
+  const allocatedResources = resizeVerdict === undefined ? (wanted?.requests ?? {}) : requests;
   return {
-    ...(isEmpty(requests) ? {} : { allocatedResources: requests }),
+    ...(isEmpty(allocatedResources) ? {} : { allocatedResources }),
     resources: { ...(isEmpty(limits) ? {} : { limits }), ...(isEmpty(requests) ? {} : { requests }) },
   };
 }
@@ -121,13 +138,14 @@ function waitingState(
   // Init containers run again in a new sandbox; other finished containers stay finished.
   const isThere = !isInit(pod, container) || sandbox === undefined || newest?.sandboxId === sandbox.id;
   if (isThere && isPermanentlyTerminated(input, container, newest)) return undefined;
-  const image = imageState(memory, container);
+  const pulls = [container, ...volumeImages(pod, container)].map((one) => imageState(memory, one));
+  const image = pulls.find((pull) => pull?.kind === "failed");
   if (image?.kind === "failed") {
     const shown = nowMs < image.sinceMs + pullErrorShownMs || image.reason !== "ErrImagePull";
     if (shown) return { reason: image.reason, message: image.message };
     return {
       reason: "ImagePullBackOff",
-      message: `Back-off pulling image "${container.image}": ${image.reason}: ${image.message}`,
+      message: `Back-off pulling image "${image.image}": ${image.reason}: ${image.message}`,
     };
   }
   const failure = memory.setup.get(container.name);
@@ -157,8 +175,24 @@ function goSeconds(ms: number): string {
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
 }
 
-function stateOf(input: StatusInput, newest: RuntimeContainer | undefined): ContainerState {
-  if (newest === undefined) return { waiting: { reason: firstReason(input.pod) } };
+/** In a pod that has ended, a container that never ran or was lost counts as killed, unless initialization never finished. */
+function absentState(
+  { pod, runtime }: StatusInput,
+  container: Container,
+  lost: ContainerStatus | undefined,
+): ContainerState {
+  if (lost?.state?.terminated !== undefined) return lost.state;
+  const hasFinished = ({ name }: Container): boolean => {
+    const run = newestContainer(runtime, name);
+    return run?.phase === "exited" && run.exitCode === 0;
+  };
+  const isInitialized = !isInit(pod, container) && initContainers(pod).every(hasFinished);
+  if (!isInitialized && lost?.containerID === undefined) return { waiting: { reason: firstReason(pod) } };
+  const message = "The container could not be located when the pod was terminated";
+  return { terminated: { exitCode: 137, reason: "ContainerStatusUnknown", message } };
+}
+
+function stateOf(input: StatusInput, newest: RuntimeContainer): ContainerState {
   switch (newest.phase) {
     case "running":
       return { running: { startedAt: formatTime(newest.startedMs) } };

@@ -11,6 +11,7 @@ import {
 } from "@keelson/api";
 import { activeDeadlineMs, startMs } from "../plan/plan-pod.ts";
 import type { PodMemory, Verdict } from "../memory.ts";
+import type { NodeFeatures } from "../node/node-features.ts";
 import {
   ephemeralContainers,
   initContainers,
@@ -20,9 +21,10 @@ import {
   mainContainers,
   restartsAfter,
 } from "../pod-spec.ts";
-import { isResizing, type ResizeVerdict } from "../resources/resize.ts";
+import { isResizing, type PendingResize, type ResizeVerdict } from "../resources/resize.ts";
 import { currentSandbox, activeContainers, newestContainer, type RuntimePod } from "../runtime-view.ts";
 import { containerStatus, type StatusInput } from "./container-status.ts";
+import { resizeConditions, resizeConditionTypes } from "./resize-conditions.ts";
 
 export type PodStatusInput = {
   readonly pod: Pod;
@@ -31,18 +33,21 @@ export type PodStatusInput = {
   readonly nowMs: number;
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
+  /** For a pod whose spec has the requested resources. Prefer `pendingResize`, with the granted ones in the spec. */
   readonly resizeVerdict?: ResizeVerdict | undefined;
+  readonly pendingResize?: PendingResize | undefined;
+  readonly features?: NodeFeatures | undefined;
 };
 
 /** The status of a pod as this node sees it. */
 export function podStatus(input: PodStatusInput): PodStatus {
   const { pod, runtime, memory, nowMs, hostIps } = input;
-  const initial: StatusInput = { ...input, ending: isTerminating(pod) && activeContainers(runtime).length === 0 };
+  const isLate = (activeDeadlineMs(input) ?? Number.POSITIVE_INFINITY) <= nowMs;
+  const isOver = isTerminating(pod) || isTerminalPhase(pod.status?.phase) || isLate || memory.verdict !== undefined;
+  const initial: StatusInput = { ...input, ending: isOver && activeContainers(runtime).length === 0 };
   const initStatuses = initContainers(pod).map((container) => containerStatus(initial, container));
   const statuses = mainContainers(pod).map((container) => containerStatus(initial, container));
-  const deadline = activeDeadlineMs(input);
   const ephemeral = ephemeralContainers(pod).map((container) => containerStatus(initial, container));
-  const isLate = deadline !== undefined && deadline <= nowMs;
   const verdict = isTerminating(pod) ? undefined : (memory.verdict ?? (isLate ? tooLate : undefined));
   const found = phaseOf(input, initStatuses, statuses, verdict !== undefined);
   const stated = pod.status?.phase;
@@ -54,6 +59,8 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const isRejected =
     phase === "Failed" && runtime.containers.length + (pod.status?.containerStatuses ?? []).length === 0;
   const { generation } = pod.metadata;
+  const inProgress = isResizing(pod, runtime, memory) ? (input.resizeVerdict ?? "InProgress") : undefined;
+  const resize = input.pendingResize?.reason ?? inProgress;
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
     phase,
@@ -65,11 +72,15 @@ export function podStatus(input: PodStatusInput): PodStatus {
     ...(ips[0] === undefined ? {} : { podIP: ips[0], podIPs: ips.map((ip) => ({ ip })) }),
     startTime: formatTime(startMs(pod, memory)),
     ...(isRejected || initStatuses.length === 0 ? {} : { initContainerStatuses: initStatuses }),
-    ...(isRejected ? {} : { containerStatuses: statuses }),
-    ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
+    ...(isRejected ? {} : { containerStatuses: statuses.toSorted(byName) }),
+    ...(ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral.toSorted(byName) }),
     qosClass: pod.status?.qosClass ?? qosClassOf(pod),
-    ...(isResizing(pod, runtime, memory) ? { resize: input.resizeVerdict ?? "InProgress" } : {}),
+    ...(resize === undefined ? {} : { resize }),
   };
+}
+
+function byName(a: ContainerStatus, b: ContainerStatus): number {
+  return a.name < b.name ? -1 : 1;
 }
 
 const tooLate: Verdict = {
@@ -91,10 +102,9 @@ function podIps({ pod, runtime, hostIps }: PodStatusInput): readonly string[] {
   return known.length > 0 ? known : (pod.status?.podIPs ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-/** Names of the init containers that the pod still waits for; none once a main container exists in its sandbox. */
+/** Names of the init containers that the pod still waits for; none once a main container has been created. */
 function incompleteInit({ pod, runtime }: PodStatusInput, { phase, initStatuses }: Facts): readonly string[] {
-  const sandboxId = runtime.sandboxes[0]?.id;
-  const mainBegan = mainContainers(pod).some(({ name }) => newestContainer(runtime, name, sandboxId) !== undefined);
+  const mainBegan = mainContainers(pod).some(({ name }) => newestContainer(runtime, name) !== undefined);
   if (mainBegan || phase === "Succeeded") return [];
   return initContainers(pod)
     .filter((container, i) => {
@@ -127,6 +137,11 @@ function phaseOf(
     statuses.length - running.length - ended.filter((status) => status.state?.running === undefined).length;
   // A terminating pod starts nothing more, so it has failed unless all containers succeeded.
   if (isTerminating(pod) && !living) return allSucceeded(statuses) ? "Succeeded" : "Failed";
+  // Init containers run again in a new sandbox.
+  const isInitializing = initContainers(pod).some(
+    (container, i) => !isSidecar(container) && initStatuses[i]?.state?.running !== undefined,
+  );
+  if (isInitializing && running.length === 0) return "Pending";
   // A pod that was Running does not return to Pending when the runtime loses its containers.
   if (neverRan > 0) return stated === "Running" ? "Running" : "Pending";
   if (running.length > 0) return "Running";
@@ -182,6 +197,7 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
     gateReady(pod, ready),
     { type: "ContainersReady", ...ready },
     { type: "PodScheduled", status: "True" },
+    ...(over ? [] : resizeConditions(input)),
     ...(verdict?.isDisruption === true
       ? [
           {
@@ -197,7 +213,9 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
   const { generation } = pod.metadata;
   const seen = generation === undefined ? {} : { observedGeneration: generation };
   const merged = own.map((condition) => withTransition({ ...condition, ...seen }, previous, input.nowMs));
-  const foreign = previous.filter((condition) => !own.some(({ type }) => type === condition.type));
+  const foreign = previous.filter(
+    ({ type }) => !resizeConditionTypes.includes(type) && !own.some((one) => one.type === type),
+  );
   return [...merged, ...foreign];
 }
 

@@ -42,10 +42,11 @@ export function containerMounts(input: MountInput): MountPlans {
     const subPath = subPathOf(mount, input.variables);
     if (typeof subPath !== "string") return { ok: false, message: subPath.problem };
     const recursive = recursiveReadOnly(mount, input.recursiveReadOnly);
-    if (typeof recursive === "string") return { ok: false, message: recursive };
-    const { configMap, secret, downwardAPI, projected, persistentVolumeClaim } = volume;
+    if (typeof recursive === "string")
+      return { ok: false, message: `failed to resolve recursive read-only mode: ${recursive}` };
+    const { configMap, secret, downwardAPI, projected, image, persistentVolumeClaim } = volume;
     // Volumes that the kubelet writes are read-only, since an update would overwrite a container's changes.
-    const isManaged = [configMap, secret, downwardAPI, projected].some((source) => source !== undefined);
+    const isManaged = [configMap, secret, downwardAPI, projected, image].some((source) => source !== undefined);
     mounts.push({
       volume: mount.name,
       index,
@@ -78,10 +79,10 @@ function subPathOf(
       : subPathExpr.replace(/\$\$|\$\(([^)]*)\)/g, (match, name: string | undefined) => {
           if (match === "$$") return "$";
           const value = variables.get(name ?? "");
-          if (value === undefined) missing.push(name ?? "");
+          if ((value ?? "") === "") missing.push(name ?? "");
           return value ?? match;
         });
-  if (missing.length > 0) return { problem: `missing value for "${missing[0]}"` };
+  if (missing.length > 0) return { problem: `missing value for ${[...new Set(missing)].toSorted().join(", ")}` };
   if (path.startsWith("/")) return { problem: `error SubPath \`${path}\` must not be an absolute path` };
   if (path.split("/").includes(".."))
     return { problem: `unable to provision SubPath \`${path}\`: must not contain '..'` };
@@ -95,13 +96,12 @@ function recursiveReadOnly(
 ): boolean | string {
   if (wish === "Disabled") return false;
   if (mount.readOnly !== true)
-    return `volumeMount "${mount.name}" requested recursive read-only mode, but it is not read-only`;
+    return `volume "${mount.name}" requested recursive read-only mode, but it is not read-only`;
   if (mount.mountPropagation !== undefined && mount.mountPropagation !== "None")
-    return `volumeMount "${mount.name}" requested recursive read-only mode, but it is not compatible with propagation ${mount.mountPropagation}`;
+    return `volume "${mount.name}" requested recursive read-only mode, but it is not compatible with propagation ${mount.mountPropagation}`;
   if (wish === "IfPossible") return supported;
   if (wish !== "Enabled") return `unknown recursive read-only mode "${wish}"`;
   return (
-    supported ||
-    `volumeMount "${mount.name}" requested recursive read-only mode, but it is not supported by the runtime`
+    supported || `volume "${mount.name}" requested recursive read-only mode, but it is not supported by the runtime`
   );
 }

@@ -32,6 +32,8 @@ export type VolumeSetup =
       readonly mode?: number;
     }
   | { readonly kind: "claim"; readonly name: string; readonly ephemeral: boolean }
+  /** The runtime mounts it. */
+  | { readonly kind: "image" }
   | { readonly kind: "refused"; readonly message: string };
 
 /** Formats the message of a FailedMount Event. */
@@ -57,6 +59,7 @@ export function volumeSetup(pod: Pod, volume: Volume, allocatable: Allocatable):
     const sizeBytes = memory ? tmpfsBytes(sizeLimit) : 0;
     return { kind: "own", directory: "empty-dir", memory, sizeBytes, files: undefined };
   }
+  if (volume.image !== undefined) return { kind: "image" };
   if (hostPath !== undefined) return hostPathSetup(hostPath);
   if (persistentVolumeClaim !== undefined)
     return { kind: "claim", name: persistentVolumeClaim.claimName, ephemeral: false };

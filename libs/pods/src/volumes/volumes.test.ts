@@ -69,10 +69,10 @@ describe("mounts of a container", () => {
     [{ name: "none" }, 'cannot find volume "none" to mount into container "c"'],
     [{ subPath: "a/../../b" }, "unable to provision SubPath `a/../../b`: must not contain '..'"],
     [{ subPath: "/a" }, "error SubPath `/a` must not be an absolute path"],
-    [{ subPathExpr: "$(B)" }, 'missing value for "B"'],
+    [{ subPathExpr: "$(B)" }, "missing value for B"],
     [
       { readOnly: true, recursiveReadOnly: "Enabled" },
-      'volumeMount "v" requested recursive read-only mode, but it is not supported by the runtime',
+      'failed to resolve recursive read-only mode: volume "v" requested recursive read-only mode, but it is not supported by the runtime',
     ],
   ])("%j is refused: %s", (more, message) => expect(mount(more)).toBe(message));
 });

@@ -3244,6 +3244,7 @@ export type Mount = {
   readonly gidMappings: readonly IDMapping[];
   readonly recursiveReadOnly: boolean;
   readonly image: ImageSpec | undefined;
+  readonly imageSubPath: string;
 };
 
 export const Mount = {
@@ -3303,6 +3304,10 @@ export const Mount = {
         w.close(start);
       };
     }
+    if (m.imageSubPath !== undefined && m.imageSubPath !== "") {
+      w.uint32(82);
+      w.string(m.imageSubPath);
+    }
   },
   encode(message: Init<Mount>): Uint8Array {
     const w = new ByteWriter();
@@ -3319,6 +3324,7 @@ export const Mount = {
     let gidMappings: IDMapping[] = [];
     let recursiveReadOnly: boolean = false;
     let image: ImageSpec | undefined = undefined;
+    let imageSubPath: string = "";
     while (!r.done) {
       const key = r.tag();
       switch (key) {
@@ -3358,11 +3364,15 @@ export const Mount = {
           image = ImageSpec.read(r.nested());
           break;
         }
+        case 82: {
+          imageSubPath = r.string();
+          break;
+        }
         default:
           r.skip(key);
       }
     }
-    return { containerPath, hostPath, readonly, selinuxRelabel, propagation, uidMappings, gidMappings, recursiveReadOnly, image };
+    return { containerPath, hostPath, readonly, selinuxRelabel, propagation, uidMappings, gidMappings, recursiveReadOnly, image, imageSubPath };
   },
   decode(bytes: Uint8Array): Mount {
     return Mount.read(new ByteReader(bytes));

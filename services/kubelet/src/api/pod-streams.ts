@@ -2,7 +2,7 @@
 // returns, whatever the protocol. Paths and messages are upstream's.
 import type { Pod } from "@keelson/api";
 import { messageOf, utf8 } from "@keelson/base";
-import type { Clock, HttpClient, HttpRequest, HttpResponse } from "@keelson/ports";
+import type { Clock, HttpClient, HttpOrigin, HttpRequest, HttpResponse } from "@keelson/ports";
 import { currentSandbox, newestContainer, type RuntimePod } from "@keelson/pods";
 import type { Query } from "@keelson/rest";
 import { proxyUpgrade } from "@keelson/relay";
@@ -40,14 +40,15 @@ export async function servePodStreams(options: PodStreamsOptions, asked: StreamR
     return refuse(response, isNotFound(error) ? 404 : 500, describeFailure(error));
   }
   if (url === undefined) return refuse(response, 500, missing(asked));
-  const origin = options.http.origin(url, undefined);
   const target = url.replace(/^https?:\/\/[^/]*/, "");
+  let origin: HttpOrigin | undefined;
   try {
+    origin = options.http.origin(url, undefined);
     await proxyUpgrade({ origin, target, request, response, clock: options.clock });
   } catch (error) {
     refuse(response, 502, `cannot reach the container runtime's streaming server: ${messageOf(error)}`);
   } finally {
-    origin.close();
+    origin?.close();
   }
 }
 

@@ -7,6 +7,8 @@ import {
   type Allocatable,
   type CgroupDriver,
   type DnsSettings,
+  type NodeFeatures,
+  type Thresholds,
   type UsageReport,
   type Verdict,
 } from "@keelson/pods";
@@ -48,6 +50,7 @@ import { followLocalVolumes } from "../volumes/local-volumes.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
 import { createSimulatedVolumes } from "../volumes/simulated-volumes.ts";
 import { nodeDns } from "./node-dns.ts";
+import { nodeFeatures } from "./node-features.ts";
 import { storageCapacity } from "./storage-capacity.ts";
 
 export type NodeParts = {
@@ -55,6 +58,9 @@ export type NodeParts = {
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
+  readonly features: () => Promise<NodeFeatures>;
+  /** Hard eviction thresholds. */
+  readonly thresholds: Thresholds;
   /** Directory of local-path volumes; undefined if the node has none. */
   readonly localVolumes: string | undefined;
   readonly prober: Prober;
@@ -93,6 +99,14 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
     volumes: createSimulatedVolumes({ ...world, onUnblocked: world.volumesChanged }),
     cgroups: noCgroups,
     unsupportedReason: () => undefined,
+    features: () =>
+      Promise.resolve({
+        appArmor: true,
+        imageVolumes: true,
+        recursiveReadOnlyMounts: true,
+        supplementalGroupsPolicy: true,
+      }),
+    thresholds: {},
     localVolumes: undefined,
     prober: createSimulatedProber(runtime),
     lastClients: () => Promise.resolve(),
@@ -178,6 +192,8 @@ export function realNode(world: RealNodeWorld): NodeParts {
   return {
     cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
     unsupportedReason,
+    features: nodeFeatures(world),
+    thresholds: config.thresholds,
     localVolumes,
     volumes: new DiskVolumes({
       ...world,

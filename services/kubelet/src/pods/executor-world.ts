@@ -1,7 +1,7 @@
 // The dependencies of a pod's actions: those shared by all pods on the node, and those of the pod's worker.
 import type { Pod, Service } from "@keelson/api";
 import type { Clock, Disk, Scope, Telemetry } from "@keelson/ports";
-import type { Allocatable, DnsSettings, PodMemory, RuntimePod, SandboxConfigInput } from "@keelson/pods";
+import type { Allocatable, DnsSettings, NodeFeatures, PodMemory, RuntimePod, SandboxConfigInput } from "@keelson/pods";
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -24,6 +24,7 @@ export type ExecutorWorld = {
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
+  readonly features: () => Promise<NodeFeatures>;
   readonly allowedUnsafeSysctls: readonly string[];
   /** ConfigMaps and Secrets of the node's pods. */
   readonly objects: UsedObjects;
@@ -45,6 +46,7 @@ export type ExecutorWorld = {
 
 /** The worker's side: its memory and its wake-up calls. */
 export type ExecutorHost = {
+  /** With the resources that the node has granted, which differ from the spec while a resize is pending. */
   readonly pod: Pod;
   readonly traceparent: string | undefined;
   readonly runtimePod: () => RuntimePod;

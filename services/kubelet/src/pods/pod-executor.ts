@@ -6,7 +6,7 @@ import { pullImage } from "./steps/pull-image.ts";
 import { resizeContainer } from "./steps/resize-container.ts";
 import { runSandbox } from "./steps/run-sandbox.ts";
 import { startContainer } from "./steps/start-container.ts";
-import { beginStop } from "./steps/stop-container.ts";
+import { beginPreStop, beginStop } from "./steps/stop-container.ts";
 
 /** Carries out one action; failures are remembered, not thrown. */
 export async function executeAction(world: ExecutorWorld, host: ExecutorHost, action: PodAction): Promise<void> {
@@ -27,6 +27,8 @@ export async function executeAction(world: ExecutorWorld, host: ExecutorHost, ac
       return world.scope.run("pull", () => pullImage(world, host, action.container, action.policy));
     case "resize":
       return await resizeContainer(world, host, action);
+    case "pre-stop":
+      return beginPreStop(world, host, action);
     case "stop":
       return beginStop(world, host, action);
   }

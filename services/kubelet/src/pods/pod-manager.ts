@@ -41,9 +41,10 @@ export class PodManager {
     return this.#workers.size;
   }
 
-  /** The pods to run: those from the API, with static pods in place of their mirror pods. */
+  /** The pods to run: those from the API, with static pods in place of their mirror pods. A pending resize does not show. */
   pods(): readonly Pod[] {
-    return [...this.#informer.list().filter((pod) => !isMirror(pod)), ...this.#static.values()];
+    const pods = [...this.#informer.list().filter((pod) => !isMirror(pod)), ...this.#static.values()];
+    return pods.map((pod) => this.#workers.get(pod.metadata?.uid ?? "")?.pod ?? pod);
   }
 
   staticPods(): readonly Pod[] {

@@ -133,3 +133,28 @@ test("a new image does not wait out the old one's backoff", async () => {
   await node.update({ spec: { containers: [{ ...main, image: "web:2" }] } });
   expect(node.history.at(-1)).toBe("start main-2");
 });
+
+test.each<[Partial<PodSpec>, string]>([
+  [
+    { securityContext: { seccompProfile: { type: "runtime/default" } } },
+    'unknown seccompProfile.type "runtime/default"',
+  ],
+  [{ containers: [{ ...main, securityContext: { seccompProfile: { type: "" } } }] }, 'unknown seccompProfile.type ""'],
+  [
+    { securityContext: { appArmorProfile: { type: "runtimeDefault" } } },
+    'unknown appArmorProfile.type "runtimeDefault"',
+  ],
+  [{ securityContext: { appArmorProfile: { type: "Localhost" } } }, 'invalid appArmorProfile.localhostProfile ""'],
+  [
+    { securityContext: { seccompProfile: { type: "Localhost", localhostProfile: "../x" } } },
+    'invalid seccompProfile.localhostProfile "../x"',
+  ],
+  [{ securityContext: { supplementalGroupsPolicy: "strict" } }, 'unknown supplementalGroupsPolicy "strict"'],
+])("a stored pod with a security value that is not understood does not run: %j", async (spec, message) => {
+  const node = await nodeWith(spec).start();
+  expect(node.containers).toEqual([]);
+  expect(node.pod.status?.containerStatuses?.[0]?.state?.waiting).toEqual({
+    reason: "CreateContainerConfigError",
+    message,
+  });
+});

@@ -1,39 +1,49 @@
 // One pod's worker loop: read the runtime's state, plan, report status, act. It is level-triggered, so spurious
 // wake-ups are harmless. It ends when the pod is gone from both the API and the runtime.
-import { jsonEqual, objectKey, resources, type Pod, type PodStatus } from "@keelson/api";
+import { jsonEqual, objectKey, resources, type Container, type Pod } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
   adoptedProbes,
   markedFailed,
   graceSeconds,
-  isResizing,
+  initContainers,
   isTerminalPhase,
   isTerminating,
+  mainContainers,
   newMemory,
+  pendingResize,
   planPod,
   planRemoval,
   podLogDirectory,
   podStatus,
-  resizeVerdict,
+  probesOf,
+  reportedAllocation,
+  resizeRetryMs,
+  runningContainer,
   sandboxStarted,
   settled,
   specUpdated,
   waitsChangeMs,
+  wantedAllocation,
+  withAllocation,
+  type Allocation,
+  type NodeFeatures,
+  type PendingResize,
   type PodAction,
   type PodMemory,
   type PodPlan,
-  type ResizeVerdict,
   type Verdict,
 } from "@keelson/pods";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
-import { apiRetryMaxMs } from "../limits.ts";
+import { apiRetryMaxMs, mirrorWaitMs } from "../limits.ts";
 import type { Semaphore } from "./semaphore.ts";
 import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
+import { StatusEvents } from "./status-events.ts";
 import { ownConditions, StatusWriter } from "./status-writer.ts";
 
 export type WorkerWorld = {
@@ -59,12 +69,15 @@ export class PodWorker implements ExecutorHost {
   /** Uid of the object that the writer reports to. */
   #apiUid: string | undefined;
   readonly #probes: ProbeRunner;
+  readonly #events: StatusEvents;
   #pod: Pod | undefined;
   #lastPod: Pod | undefined;
   #memory: PodMemory;
   #woken = true;
   #wake: (() => void) | undefined;
-  #notes = new Set<string>();
+  #allocation: Allocation;
+  #pendingResize: PendingResize | undefined;
+  #features: NodeFeatures | undefined;
   #deleted = false;
 
   constructor(world: WorkerWorld, uid: string, pod: Pod | undefined, traceparent: string | undefined) {
@@ -75,6 +88,8 @@ export class PodWorker implements ExecutorHost {
     this.traceparent = traceparent;
     this.#memory = newMemory(world.executor.clock.wallMs());
     this.#probes = new ProbeRunner(world.executor, this);
+    this.#events = new StatusEvents(world.executor, this);
+    this.#allocation = pod === undefined ? new Map() : reportedAllocation(pod);
     this.#writer = this.#createWriter();
   }
 
@@ -92,7 +107,7 @@ export class PodWorker implements ExecutorHost {
     else {
       this.#memory = specUpdated(this.#memory, this.#lastPod ?? pod, pod);
       this.#lastPod = pod;
-      this.#world.executor.volumes.changed(pod);
+      this.#world.executor.volumes.changed(this.pod);
     }
     this.wake();
   }
@@ -116,8 +131,9 @@ export class PodWorker implements ExecutorHost {
   };
 
   get pod(): Pod {
-    const runtime = this.#world.cache.get(this.uid);
-    return this.#lastPod ?? { metadata: { uid: this.uid, namespace: runtime.namespace, name: runtime.name } };
+    if (this.#lastPod !== undefined) return withAllocation(this.#lastPod, this.#allocation);
+    const { namespace, name } = this.#world.cache.get(this.uid);
+    return { metadata: { uid: this.uid, namespace, name } };
   }
 
   runtimePod = () => this.#world.cache.get(this.uid);
@@ -142,12 +158,15 @@ export class PodWorker implements ExecutorHost {
       if (rejection !== undefined) this.evict(rejection);
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
-      this.#world.executor.volumes.adopt(this.#pod);
+      this.#world.executor.volumes.adopt(this.pod);
+    await this.#awaitMirror(scope);
     this.#memory = adoptedProbes(this.#memory, this.#world.apiPodOf(this.pod) ?? this.pod, this.runtimePod());
     while (!scope.stopped) {
+      this.#features ??= await this.#world.executor.features().catch(() => undefined);
       this.#woken = false;
       const runtime = this.runtimePod();
       this.#memory = settled(this.#memory, runtime);
+      this.#allocate();
       const plan = this.#plan();
       if (plan === undefined) {
         await this.#cleanUp("release");
@@ -170,6 +189,19 @@ export class PodWorker implements ExecutorHost {
     }
   }
 
+  /** A static pod starts before the API is known, but only its mirror pod has the probe results of an earlier kubelet. */
+  async #awaitMirror(scope: Scope): Promise<void> {
+    const containers = [...initContainers(this.pod), ...mainContainers(this.pod)];
+    const isProbed = (container: Container): boolean =>
+      probesOf(container).length > 0 && runningContainer(this.runtimePod(), container.name) !== undefined;
+    const untilMs = this.#nowMs() + mirrorWaitMs;
+    while (this.#world.apiPodOf(this.pod) === undefined && containers.some(isProbed) && this.#nowMs() < untilMs) {
+      if (scope.stopped) return;
+      this.#woken = false;
+      await this.#wait(untilMs, scope);
+    }
+  }
+
   /** Undefined: the worker is done. */
   #plan(): PodPlan | undefined {
     const runtime = this.runtimePod();
@@ -177,19 +209,25 @@ export class PodWorker implements ExecutorHost {
       const plan = planRemoval(runtime, this.#memory, this.#lastPod === undefined ? 0 : graceSeconds(this.#lastPod));
       return plan.finished ? undefined : plan;
     }
-    const pod = this.#current(this.#pod);
-    const resizeVerdict = this.#resizeVerdict(pod);
-    return planPod({ pod, runtime, memory: this.#memory, nowMs: this.#nowMs(), resizeVerdict });
+    return planPod({ pod: this.#current(this.pod), runtime, memory: this.#memory, nowMs: this.#nowMs() });
   }
 
-  #resizeVerdict(pod: Pod): ResizeVerdict | undefined {
-    if (!isResizing(pod, this.runtimePod(), this.#memory)) return undefined;
-    return resizeVerdict(pod, this.#world.otherPods(), this.#world.executor.allocatable());
+  /** Grants the resources of the spec if the node has room for them. A pod that has not run was checked by admission. */
+  #allocate(): void {
+    const pod = this.#pod;
+    if (pod === undefined) return;
+    const isResized = withAllocation(pod, this.#allocation) !== pod;
+    this.#pendingResize = isResized
+      ? pendingResize(pod, this.#world.otherPods(), this.#world.executor.allocatable())
+      : undefined;
+    if (this.#pendingResize !== undefined) return;
+    this.#allocation = wantedAllocation(pod);
+    if (isResized) this.#world.executor.volumes.changed(pod);
   }
 
   #report(pod: Pod): void {
     const { runtimeName, hostIps } = this.#world;
-    const current = this.#current(pod);
+    const current = this.#current(this.pod);
     const status = podStatus({
       pod: current,
       runtime: this.runtimePod(),
@@ -197,9 +235,10 @@ export class PodWorker implements ExecutorHost {
       nowMs: this.#nowMs(),
       runtimeName,
       hostIps,
-      resizeVerdict: this.#resizeVerdict(current),
+      pendingResize: this.#pendingResize,
+      features: this.#features,
     });
-    this.#recordBackoffEvents(status);
+    this.#events.record(status, current.status);
     const shown = this.#world.apiPodOf(pod);
     if (shown === undefined) return; // no mirror pod to report to yet
     const { uid } = shown.metadata ?? {};
@@ -218,43 +257,6 @@ export class PodWorker implements ExecutorHost {
       ({ type }) => !own.some((condition) => condition.type === type),
     );
     return { ...pod, status: { ...pod.status, ...reported, conditions: [...own, ...foreign] } };
-  }
-
-  /** Records one Event per backoff. */
-  #recordBackoffEvents(status: PodStatus): void {
-    for (const { name, state, restartCount } of [
-      ...(status.initContainerStatuses ?? []),
-      ...(status.containerStatuses ?? []),
-    ]) {
-      const reason = state?.waiting?.reason;
-      const image = [...(this.pod.spec?.initContainers ?? []), ...(this.pod.spec?.containers ?? [])].find(
-        (container) => container.name === name,
-      )?.image;
-      const id = `${name}/${reason}/${restartCount}/${this.#failures(name)}`;
-      if (this.#notes.has(id)) continue;
-      if (reason === "CrashLoopBackOff") {
-        const { metadata } = this.pod;
-        note(
-          this.#world.executor,
-          this,
-          "Warning",
-          "BackOff",
-          `Back-off restarting failed container ${name} in pod ${metadata?.name}_${metadata?.namespace}(${metadata?.uid})`,
-          { name },
-        );
-      } else if (reason === "ImagePullBackOff") {
-        note(this.#world.executor, this, "Normal", "BackOff", `Back-off pulling image "${image}"`, { name });
-        note(this.#world.executor, this, "Warning", "Failed", "Error: ImagePullBackOff", { name });
-      } else continue;
-      // Only the newest of each container matters.
-      for (const old of this.#notes) if (old.startsWith(`${name}/`)) this.#notes.delete(old);
-      this.#notes.add(id);
-    }
-  }
-
-  #failures(container: string): number {
-    const image = this.#memory.images.get(container);
-    return image?.kind === "failed" ? image.failures : 0;
   }
 
   async #execute(actions: readonly PodAction[], scope: Scope): Promise<void> {
@@ -348,6 +350,7 @@ export class PodWorker implements ExecutorHost {
     const dueMs = Math.min(
       wakeAtMs ?? Number.POSITIVE_INFINITY,
       waitsChangeMs(this.#memory, this.#nowMs()),
+      this.#pendingResize?.reason === "Deferred" ? this.#nowMs() + resizeRetryMs : Number.POSITIVE_INFINITY,
       unfinished ? this.#nowMs() + apiRetryMaxMs : Number.POSITIVE_INFINITY,
     );
     return new Promise((resolve) => {

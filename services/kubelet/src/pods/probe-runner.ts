@@ -5,7 +5,9 @@ import { text } from "@keelson/base";
 import { RpcError, rpcStatus, type Scope } from "@keelson/ports";
 import {
   afterProbe,
+  expandReferences,
   initialProbeState,
+  isTerminating,
   postStartState,
   probed,
   probesOf,
@@ -68,30 +70,33 @@ export class ProbeRunner {
     const firstMs = running.startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
     await scope.sleep(Math.max(0, firstMs - clock.wallMs()));
     while (!scope.stopped && this.#isRunning(running.id)) {
-      if (this.#mayProbe(target)) {
+      // A pod that is being stopped gets its whole grace period.
+      if (kind === "liveness" && isTerminating(this.#host.pod)) return;
+      const isDue = this.#mayProbe(target);
+      if (isDue) {
         const result = await this.#probe(target);
         if (scope.stopped || !this.#isRunning(running.id)) return;
-        if (result.warning !== undefined)
-          note(this.#world, this.#host, "Warning", "ProbeWarning", result.warning, target.container);
+        this.#reportResult(target, result);
         const before = state;
         if (result.passed !== undefined) state = afterProbe(state, result.passed, probe);
-        if (result.passed === false)
-          note(
-            this.#world,
-            this.#host,
-            "Warning",
-            "Unhealthy",
-            `${capital(kind)} probe failed: ${result.output}`,
-            target.container,
-          );
         if (before.passing !== state.passing || before.last === undefined)
-          this.#recordEvent(target, { passing: state.passing });
-        if (wantsRestart(kind, state, probe)) return this.#recordEvent(target, { passing: false, restart: true });
+          this.#remember(target, { passing: state.passing });
+        if (wantsRestart(kind, state, probe)) return this.#remember(target, { passing: false, restart: true });
         if (kind === "startup" && state.passing) return;
       }
       // Poll quickly while waiting for the startup probe; this is cheap, since no probe runs.
-      await scope.sleep(this.#mayProbe(target) ? Math.max(1, probe.periodSeconds ?? 10) * 1000 : 250);
+      await scope.sleep(isDue ? Math.max(1, probe.periodSeconds ?? 10) * 1000 : 250);
     }
+  }
+
+  #reportResult({ container, kind }: Target, { passed, isError = false, output, warning }: ProbeResult): void {
+    const say = (reason: string, message: string): void =>
+      note(this.#world, this.#host, "Warning", reason, `${capital(kind)} probe ${message}`, container);
+    if (warning !== undefined) say("ProbeWarning", `warning: ${warning.slice(0, probeOutputMax)}`);
+    if (passed === true) return;
+    const outcome = passed === undefined ? "unknown" : "failure";
+    const what = passed === false && !isError ? "failed" : `errored and resulted in ${outcome} state`;
+    say("Unhealthy", `${what}: ${output.slice(0, probeOutputMax)}`);
   }
 
   /** Liveness and readiness wait for the startup probe. */
@@ -100,7 +105,7 @@ export class ProbeRunner {
     return this.#memory().probes.get(running.id)?.started === true;
   }
 
-  #recordEvent({ kind, running }: Target, verdict: { readonly passing: boolean; readonly restart?: boolean }): void {
+  #remember({ kind, running }: Target, verdict: { readonly passing: boolean; readonly restart?: boolean }): void {
     const view =
       verdict.restart === true
         ? { failedLiveness: kind }
@@ -128,7 +133,7 @@ export class ProbeRunner {
     const { pod } = this.#host;
     const where: ProbeTarget = { pod, runtime: this.#host.runtimePod(), container, containerId: running.id };
     try {
-      if (probe.exec !== undefined) return await this.#exec(running.id, probe.exec.command ?? [], timeoutMs);
+      if (probe.exec !== undefined) return await this.#exec(running.id, commandOf(container, probe), timeoutMs);
       if (probe.httpGet !== undefined) return await prober.http(where, probe.httpGet, timeoutMs);
       if (probe.grpc !== undefined)
         return await prober.grpc(where, { port: probe.grpc.port, service: probe.grpc.service ?? "" }, timeoutMs);
@@ -138,10 +143,9 @@ export class ProbeRunner {
       if (!(error instanceof RpcError)) throw error;
       // A runtime error is not a probe failure, unless the command timed out.
       const late = error.status === rpcStatus.deadlineExceeded;
-      return {
-        passed: late ? false : undefined,
-        output: late ? `command timed out after ${timeoutMs / 1000}s` : describeFailure(error),
-      };
+      if (!late) return { passed: undefined, output: describeFailure(error) };
+      const command = JSON.stringify(commandOf(container, probe).join(" "));
+      return { passed: false, output: `command timed out: ${command} timed out after ${timeoutMs / 1000}s` };
     }
   }
 
@@ -150,6 +154,12 @@ export class ProbeRunner {
     const output = (text(answer.stdout) + text(answer.stderr)).slice(0, probeOutputMax);
     return { passed: answer.exitCode === 0, output };
   }
+}
+
+/** As upstream, only literal values are known here: a variable with `valueFrom` expands to nothing. */
+function commandOf({ env = [] }: Container, { exec }: Probe): readonly string[] {
+  const literals = new Map(env.map(({ name, value = "" }) => [name, value]));
+  return (exec?.command ?? []).map((word) => expandReferences(word, literals));
 }
 
 function capital(kind: ProbeKind): string {

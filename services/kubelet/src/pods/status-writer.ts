@@ -3,7 +3,7 @@
 // so that a timed-out write that is still in flight cannot undo a later one.
 import { jsonEqual, keyOf, resources, type Pod, type PodCondition, type PodStatus } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { isTerminalPhase } from "@keelson/pods";
+import { isTerminalPhase, resizeConditionTypes } from "@keelson/pods";
 import type { Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { apiRetryMaxMs, apiRetryMinMs, transitionalStatusMs } from "../limits.ts";
@@ -22,6 +22,7 @@ export const ownConditions: ReadonlySet<string> = new Set([
   "ContainersReady",
   "PodScheduled",
   "DisruptionTarget",
+  ...resizeConditionTypes,
 ]);
 
 /** Whether the status only says that the pod is starting. It is held back briefly, to be merged with the next. */
@@ -40,6 +41,17 @@ function isLate(status: PodStatus | undefined, present: PodStatus | undefined): 
   return isTerminalPhase(present?.phase) && !isTerminalPhase(status?.phase);
 }
 
+function hasCondition(status: PodStatus | undefined, type: string): boolean {
+  return status?.conditions?.some((condition) => condition.type === type) === true;
+}
+
+/** The part of a patch that replaces a list of addresses, if the API may hold another. */
+function replacing(list: "podIPs" | "hostIPs", status: PodStatus, earlier: readonly (PodStatus | undefined)[]): object {
+  const wanted = status[list];
+  if (wanted === undefined || earlier.every((one) => jsonEqual(one?.[list] ?? wanted, wanted))) return {};
+  return { [list]: [...wanted, { $patch: "replace" }] };
+}
+
 /** "dropped": the write can never succeed. "outdated": its resourceVersion was stale. */
 type WriteResult = "written" | "dropped" | "outdated" | "failed";
 
@@ -48,6 +60,8 @@ export class StatusWriter {
   readonly #options: StatusWriterOptions;
   #wanted: { readonly pod: Pod; readonly status: PodStatus; readonly traceparent: string | undefined } | undefined;
   #written: PodStatus | undefined;
+  /** The status at `#revision`. */
+  #stored: PodStatus | undefined;
   /** The pod as it was last seen. */
   #latest: Pod | undefined;
   #writing: Promise<void> | undefined;
@@ -145,9 +159,20 @@ export class StatusWriter {
         ...status,
         resize: status.resize ?? null,
         // Conditions are merged, so fields that are no longer set must be cleared explicitly.
-        conditions: (status.conditions ?? [])
-          .filter(({ type }) => ownConditions.has(type))
-          .map((condition) => ({ reason: null, message: null, ...condition })),
+        conditions: [
+          ...(status.conditions ?? [])
+            .filter(({ type }) => ownConditions.has(type))
+            .map((condition) => ({ reason: null, message: null, ...condition })),
+          ...resizeConditionTypes
+            .filter(
+              (type) =>
+                !hasCondition(status, type) && [pod.status, this.#stored].some((one) => hasCondition(one, type)),
+            )
+            .map((type) => ({ type, $patch: "delete" })),
+        ],
+        // Addresses are merged too, which would keep that of an earlier sandbox.
+        ...replacing("podIPs", status, [pod.status, this.#stored]),
+        ...replacing("hostIPs", status, [pod.status, this.#stored]),
         ...(pod.status?.reason !== undefined && status.reason === undefined ? { reason: null, message: null } : {}),
       },
     };
@@ -188,6 +213,7 @@ export class StatusWriter {
   }
 
   #saw(pod: Pod): void {
+    this.#stored = pod.status;
     this.#revision = Math.max(this.#revision, Number(pod.metadata?.resourceVersion ?? 0));
   }
 }

@@ -7,6 +7,10 @@ export type ProbeResult = {
   /** Undefined if the probe could not be run, which is neither a success nor a failure. */
   readonly passed: boolean | undefined;
   readonly output: string;
+  /** The probe failed with an error, rather than with an answer. */
+  readonly isError?: boolean;
+  /** Of an HTTP response. */
+  readonly status?: number;
   /** Set if the probe succeeded with a warning. */
   readonly warning?: string;
 };
@@ -19,8 +23,13 @@ export type ProbeTarget = {
 };
 
 export interface Prober {
-  /** Passed: a status from 200 to 399. */
-  http(target: ProbeTarget, action: HTTPGetAction, timeoutMs: number): Promise<ProbeResult>;
+  /** Passed: a status from 200 to 399. The purpose goes into the User-Agent. */
+  http(
+    target: ProbeTarget,
+    action: HTTPGetAction,
+    timeoutMs: number,
+    purpose?: "probe" | "lifecycle",
+  ): Promise<ProbeResult>;
   /** Passed: something accepts the connection. */
   tcp(target: ProbeTarget, where: Place, timeoutMs: number): Promise<ProbeResult>;
   /** Passed: the standard health service says SERVING. */

@@ -36,6 +36,7 @@ const target: ProbeTarget = {
 
 function prober(pages: Readonly<Record<string, Page>>) {
   return createNetworkProber({
+    clock: { monoMs: () => 0, after: () => ({ cancel: () => undefined }) },
     http: web(pages),
     net: { probe: (address) => Promise.resolve(address === "10.1.0.7:5432" ? "accepted" : "refused") },
     rpc: { connect: () => expect.unreachable("no gRPC here") },
@@ -69,7 +70,7 @@ test("a redirect to another host passes with a warning", async () => {
   const pages = { "http://10.1.0.7:8080/": { status: 302, headers: { location: "https://example.test/" } } };
   const answer = await prober(pages).http(target, { port: 8080 }, 1_000);
   expect(answer.passed).toBe(true);
-  expect(answer.warning).toContain("https://example.test/");
+  expect(answer.warning).toContain("Probe terminated redirects");
 });
 
 test("a connection that opens is enough for TCP", async () => {
@@ -79,5 +80,5 @@ test("a connection that opens is enough for TCP", async () => {
     passed: false,
     output: "dial tcp 10.1.0.7:8080: connect: connection refused",
   });
-  expect(await tcp(target, { host: undefined, port: "nobody" }, 1_000)).toMatchObject({ passed: false });
+  expect(await tcp(target, { host: undefined, port: "nobody" }, 1_000)).toMatchObject({ passed: undefined });
 });

@@ -1,6 +1,7 @@
 // The pod workers' interface to volumes. The implementation for simulated nodes does not touch the disk.
 import type { Init } from "@keelson/base";
-import type { Container, Pod } from "@keelson/api";
+import type { Container, FileKeySelector, Pod } from "@keelson/api";
+import type { NodeFeatures } from "@keelson/pods";
 import type { criv1 } from "@keelson/wire";
 
 /** The message of a `FailedMount` Event, in upstream's wording. */
@@ -13,6 +14,9 @@ export type ContainerMountsRequest = {
   readonly attempt: number;
   readonly variables: ReadonlyMap<string, string>;
   readonly podIps: readonly string[];
+  /** References of the pulled images of `image` volumes, by `volumeImageName`. */
+  readonly images?: ReadonlyMap<string, string>;
+  readonly features?: NodeFeatures;
 };
 
 export type ContainerMounts =
@@ -24,9 +28,11 @@ export interface PodVolumes {
   prepare(pod: Pod): Promise<VolumeProblem | undefined>;
   /** What is to be mounted into a container that is about to start, after `prepare`. */
   mounts(request: ContainerMountsRequest): Promise<ContainerMounts>;
+  /** The text of a file in a volume, after `prepare`; undefined if it is missing. Throws AppError if it is unusable. */
+  envFile(pod: Pod, selector: FileKeySelector): Promise<string | undefined>;
   /** Takes over a pod started by an earlier kubelet, and keeps its volumes up to date. */
   adopt(pod: Pod): void;
-  /** The pod may have other labels or annotations than before. */
+  /** The pod may have other labels, annotations or resources than before. */
   changed(pod: Pod): void;
   /** Removes a finished pod's volumes but keeps its termination messages. Throws AppError if they are busy. */
   retire(uid: string): Promise<void>;

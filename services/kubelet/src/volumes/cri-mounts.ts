@@ -6,6 +6,7 @@ import {
   hostsFile,
   hostsFilePath,
   subPathDirectory,
+  volumeImageName,
   type MountPlan,
   type Propagation,
 } from "@keelson/pods";
@@ -37,6 +38,18 @@ export async function mountOf(world: World, part: Part): Promise<Init<criv1.Moun
     recursiveReadOnly: plan.recursive,
     propagation: propagations[plan.propagation],
   };
+}
+
+/** The mount of a volume that has no directory, or why there can be none. */
+export function imageMountOf(
+  { container, features, images }: ContainerMountsRequest,
+  plan: MountPlan,
+): Init<criv1.Mount> | string {
+  const image = images?.get(volumeImageName(plan.volume));
+  if (image === undefined) return `cannot find volume "${plan.volume}" to mount into container "${container.name}"`;
+  if (features?.imageVolumes !== true)
+    return `volume "${plan.volume}" is of type image, which needs containerd 2.1 or CRI-O 1.31`;
+  return { containerPath: plan.containerPath, readonly: true, image: { image }, imageSubPath: plan.subPath };
 }
 
 /** Undefined if the path escapes the volume. No detail is given, since it would leak information about the host. */

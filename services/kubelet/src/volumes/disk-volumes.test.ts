@@ -51,7 +51,11 @@ async function setUp() {
 
 const podWith = (volumes: readonly Volume[], more: Partial<Pod> = {}): Pod => ({
   metadata: { name: "web", namespace: "shop", uid: "u-1", labels: { app: "web" } },
-  spec: { containers: [{ name: "main", volumeMounts: [] }], volumes, serviceAccountName: "default" },
+  spec: {
+    containers: [{ name: "main", volumeMounts: volumes.map(({ name }) => ({ name, mountPath: `/${name}` })) }],
+    volumes,
+    serviceAccountName: "default",
+  },
   ...more,
 });
 const config = (data: Record<string, string>, more: Partial<ConfigMap> = {}): ConfigMap => ({
@@ -196,7 +200,7 @@ test("mounts: parts of volumes, the hosts file, the termination message", async 
   expect(await machine.files.list(inVolume)).toEqual(["f"]);
   expect(await volumes.mounts({ ...request, variables: new Map() })).toEqual({
     ok: false,
-    message: 'missing value for "POD"',
+    message: "missing value for POD",
   });
   await volumes.release("u-1");
   expect(await machine.files.list(`${root}/pods`)).toEqual([]);

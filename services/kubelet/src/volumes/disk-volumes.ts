@@ -1,15 +1,23 @@
 // Manages pod volumes on disk. Every step first inspects what exists, so the same call sets up a new pod, resumes after
 // a killed kubelet, and updates files. The disk is the only source of truth.
-import type { Pod, PodCertificateProjection, ServiceAccountTokenProjection, Volume } from "@keelson/api";
+import type {
+  FileKeySelector,
+  Pod,
+  PodCertificateProjection,
+  ServiceAccountTokenProjection,
+  Volume,
+} from "@keelson/api";
 import { AppError, text, type Prng } from "@keelson/base";
 import {
   containerMounts,
   mountProblem,
   podDirectory,
   podsDirectory,
+  usedVolumes,
   volumeDirectory,
   volumeFiles,
   volumeSetup,
+  wantedAllocation,
   type Allocatable,
   type FilesSource,
   type PodCredential,
@@ -23,8 +31,9 @@ import { Semaphore } from "../pods/semaphore.ts";
 import { replaceFiles } from "./atomic-files.ts";
 import { setupOfClaim } from "./claims.ts";
 import type { ContainerMounts, ContainerMountsRequest, PodVolumes, VolumeProblem } from "./contract.ts";
-import { mountOf, systemMounts } from "./cri-mounts.ts";
+import { imageMountOf, mountOf, systemMounts } from "./cri-mounts.ts";
 import { makeDirectories } from "./directories.ts";
+import { readEnvFile } from "./env-files.ts";
 import { checkHostPath } from "./host-path.ts";
 import { Mounts } from "./mounts.ts";
 import type { UsedObjects } from "./objects.ts";
@@ -84,9 +93,11 @@ export class DiskVolumes implements PodVolumes {
   prepare(pod: Pod): Promise<VolumeProblem | undefined> {
     const known = this.#know(pod);
     return known.turns.withPermit(async () => {
-      if (known.ready) return undefined; // and kept up to date since
+      // Volumes are kept up to date once ready, but an ephemeral container may use one that no other container does.
+      const isPlaced = ({ name, image }: Volume): boolean => image !== undefined || known.places.has(name);
+      if (known.ready && usedVolumes(pod).every(isPlaced)) return undefined;
       const problem = await this.#setUpAll(known);
-      known.ready = problem === undefined;
+      known.ready ||= problem === undefined;
       return problem;
     });
   }
@@ -121,7 +132,7 @@ export class DiskVolumes implements PodVolumes {
     let problem: VolumeProblem | undefined;
     const podPath = await this.#pathOf(uidOf(pod));
     await makeDirectories(this.#world.files, `${podPath}/volumes`);
-    for (const volume of pod.spec?.volumes ?? []) {
+    for (const volume of usedVolumes(pod)) {
       const found = await this.#setUp(known, volume, podPath);
       if (found !== undefined) problem ??= mountProblem(volume.name, found);
     }
@@ -141,32 +152,41 @@ export class DiskVolumes implements PodVolumes {
   async #mountsOf(request: ContainerMountsRequest): Promise<ContainerMounts> {
     const { pod, container, variables } = request;
     const known = this.#pods.get(uidOf(pod));
-    const plans = containerMounts({ pod, container, variables, recursiveReadOnly: false });
+    const plans = containerMounts({
+      pod,
+      container,
+      variables,
+      recursiveReadOnly: request.features?.recursiveReadOnlyMounts === true,
+    });
     if (!plans.ok) return plans;
     const podPath = await this.#pathOf(uidOf(pod));
     const world = { files: this.#world.files, mounts: this.#mounts, podPath };
     const mounts = [];
     for (const plan of plans.mounts) {
       const place = known?.places.get(plan.volume);
-      if (place === undefined)
-        return {
-          ok: false,
-          message: `cannot find volume "${plan.volume}" to mount into container "${container.name}"`,
-        };
-      const made = await mountOf(world, { container: container.name, place, plan });
+      const made =
+        place === undefined
+          ? imageMountOf(request, plan)
+          : await mountOf(world, { container: container.name, place, plan });
       if (typeof made === "string") return { ok: false, message: made };
       mounts.push(made);
     }
     return { ok: true, mounts: [...mounts, ...(await systemMounts(world, request, this.#world.clusterDomain))] };
   }
 
+  async envFile(pod: Pod, { volumeName, path }: FileKeySelector): Promise<string | undefined> {
+    const place = this.#pods.get(uidOf(pod))?.places.get(volumeName);
+    return place === undefined ? undefined : await readEnvFile(this.#world.files, place, path);
+  }
+
   changed(pod: Pod): void {
     const known = this.#pods.get(uidOf(pod));
     if (known === undefined || known.pod === pod) return;
-    const { metadata: before } = known.pod;
+    const before = known.pod;
     known.pod = pod;
-    const told = ({ labels, annotations }: NonNullable<typeof before>): string => JSON.stringify([labels, annotations]);
-    if (told(before ?? {}) !== told(pod.metadata ?? {})) this.#update(uidOf(pod));
+    const exposed = (one: Pod): string =>
+      JSON.stringify([one.metadata?.labels, one.metadata?.annotations, ...wantedAllocation(one).values()]);
+    if (exposed(before) !== exposed(pod)) this.#update(uidOf(pod));
   }
 
   async retire(uid: string): Promise<void> {
@@ -231,6 +251,8 @@ export class DiskVolumes implements PodVolumes {
       switch (setup.kind) {
         case "refused":
           return setup.message;
+        case "image":
+          return undefined;
         case "own": {
           const directory = volumeDirectory(podPath, setup.directory, volume.name);
           known.places.set(volume.name, directory);
@@ -260,7 +282,8 @@ export class DiskVolumes implements PodVolumes {
     if (problem !== undefined) return problem;
     const { fsGroup: gid, fsGroupChangePolicy: policy = "Always" } = pod.spec?.securityContext ?? {};
     // Apply fsGroup only once, not while containers are using the volume.
-    if (setup.owned && gid !== undefined && !places.has(volume.name))
+    const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
+    if (setup.owned && gid !== undefined && !isReadOnly && !places.has(volume.name))
       await applyFsGroup(files, setup.path, { gid, policy });
     places.set(volume.name, setup.path);
     return undefined;
@@ -270,24 +293,26 @@ export class DiskVolumes implements PodVolumes {
     const gid = known.pod.spec?.securityContext?.fsGroup;
     const [wanted] = await Promise.all([
       setup.files === undefined ? undefined : this.#filesOf(known, setup.files, directory),
-      this.#makeOwn(setup, directory, gid),
+      this.#makeOwn(known.pod, setup, directory),
     ]);
     if (typeof wanted === "string") return wanted;
     if (wanted !== undefined) await replaceFiles(this.#world, directory, wanted, gid);
     return undefined;
   }
 
-  /** The mode is set last, so it marks the directory as complete; later changes by containers are preserved. */
-  async #makeOwn(setup: Own, directory: string, gid: number | undefined): Promise<void> {
+  /** Once a container has run, the mode of an existing emptyDir is its own business. */
+  async #makeOwn(pod: Pod, setup: Own, directory: string): Promise<void> {
     const { files } = this.#world;
-    await makeDirectories(this.#world.files, directory);
-    if (setup.memory) {
-      const isMounted = (await this.#mounts.table()).some(({ target }) => target === directory);
-      if (!isMounted) await this.#mounts.tmpfs(directory, setup.sizeBytes);
+    const gid = pod.spec?.securityContext?.fsGroup;
+    let isNew = (await files.look(directory)) === undefined;
+    await makeDirectories(files, directory);
+    if (setup.memory && !(await this.#mounts.table()).some(({ target }) => target === directory)) {
+      await this.#mounts.tmpfs(directory, setup.sizeBytes);
+      isNew = true;
     }
+    if (!isNew && setup.files === undefined && hasRun(pod)) return;
     const mode = 0o777 | (setup.memory ? 0o1000 : 0) | (gid === undefined ? 0 : 0o2000);
-    const facts = await files.look(directory);
-    if (facts?.mode !== mode) await files.change(directory, { gid, mode });
+    if (isNew || (await files.look(directory))?.mode !== mode) await files.change(directory, { gid, mode });
   }
 
   /** The files as they are to be now, or what is missing. */

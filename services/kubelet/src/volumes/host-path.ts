@@ -26,7 +26,9 @@ export async function checkHostPath(
     if (demand.kind === "directory") {
       await makeDirectories(files, parentOf(path), 0o755);
       await files.makeDirectory(path, mode);
-    } else await files.write(path, new Uint8Array(0), 0o644);
+    } else if ((await files.look(parentOf(path), { follow: true })) === undefined)
+      return `open ${path}: no such file or directory`;
+    else await files.write(path, new Uint8Array(0), 0o644);
     facts = await files.look(path, { follow: true });
   }
   return facts?.kind === demand.kind ? undefined : `hostPath type check failed: ${path} is not ${demand.words}`;

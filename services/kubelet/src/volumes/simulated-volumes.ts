@@ -2,7 +2,7 @@
 // real node.
 import type { Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
-import { mountProblem, volumeFiles, volumeSetup, type Allocatable } from "@keelson/pods";
+import { mountProblem, usedVolumes, volumeFiles, volumeSetup, type Allocatable } from "@keelson/pods";
 import type { PodVolumes, VolumeProblem } from "./contract.ts";
 import { sourceObjects } from "./source-objects.ts";
 import type { UsedObjects } from "./objects.ts";
@@ -26,6 +26,14 @@ export function createSimulatedVolumes(world: SimulatedVolumesWorld): PodVolumes
       return problem;
     },
     mounts: () => Promise.resolve({ ok: true, mounts: [] }),
+    // No program has run that could have written the file.
+    envFile: ({ spec }) => {
+      const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
+      const keys = containers.flatMap(({ env = [] }) =>
+        env.flatMap(({ valueFrom }) => valueFrom?.fileKeyRef?.key ?? []),
+      );
+      return Promise.resolve(keys.map((key) => `${key}=''\n`).join(""));
+    },
     adopt: () => undefined,
     changed: () => undefined,
     retire: nothing,
@@ -41,7 +49,7 @@ async function firstProblem(
   { objects, allocatable }: SimulatedVolumesWorld,
   pod: Pod,
 ): Promise<VolumeProblem | undefined> {
-  for (const volume of pod.spec?.volumes ?? []) {
+  for (const volume of usedVolumes(pod)) {
     const setup = volumeSetup(pod, volume, allocatable());
     // Skip projected volumes: every pod has the service account's, and thousands of nodes would each watch its CA.
     if (setup.kind !== "own" || setup.files === undefined || volume.projected !== undefined) continue;

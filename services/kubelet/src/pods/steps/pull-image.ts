@@ -1,6 +1,13 @@
 // Action: ensures that a container's image is present, according to its pull policy.
 import type { Container, EventNote } from "@keelson/api";
-import { pullDone, pullFailed, registryCredentials, type RegistryCredential } from "@keelson/pods";
+import {
+  imageNameProblem,
+  pullDone,
+  pullFailed,
+  registryCredentials,
+  volumeImageName,
+  type RegistryCredential,
+} from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../../cri/runtime-client.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
@@ -15,11 +22,17 @@ export async function pullImage(
 ): Promise<void> {
   const image = container.image ?? "";
   const say = (type: EventNote["type"], reason: string, message: string): void =>
-    note(world, host, type, reason, message, container);
+    note(world, host, type, reason, message, container.name.startsWith(volumeImageName("")) ? undefined : container);
   const fail = (reason: string, message: string): void => {
     say("Warning", "Failed", `Error: ${reason}`);
     host.setMemory(pullFailed(host.memory(), container, { reason, message, nowMs: world.clock.wallMs() }));
   };
+  const invalid = imageNameProblem(image);
+  if (invalid !== undefined) {
+    say("Warning", "InspectFailed", invalid);
+    fail("InvalidImageName", invalid);
+    return host.wake();
+  }
   try {
     const present = policy === "Always" ? undefined : await world.runtime.imageRef(image);
     if (present !== undefined) {

@@ -1,9 +1,10 @@
 // Fetches the ConfigMaps and Secrets that a container's environment references, when the container starts.
-import type { ConfigMap, Container, Pod, Secret } from "@keelson/api";
+import type { ConfigMap, Container, FileKeySelector, Pod, Secret } from "@keelson/api";
 import type { References } from "@keelson/pods";
 import type { ExecutorWorld } from "../executor-world.ts";
+import { note } from "../pod-events.ts";
 
-type World = Pick<ExecutorWorld, "objects">;
+type World = Pick<ExecutorWorld, "events" | "objects" | "volumes">;
 
 /** Throws AppError if the API is unavailable, so that an optional object is not mistaken for a missing one. */
 export async function fetchReferences({ objects }: World, pod: Pod, container: Container): Promise<References> {
@@ -23,12 +24,31 @@ export async function fetchReferences({ objects }: World, pod: Pod, container: C
   return { configMap: (name) => maps.get(name), secret: (name) => secrets.get(name) };
 }
 
-/** Fetches the pod's image pull secrets, skipping missing ones. */
-export async function fetchPullSecrets({ objects }: World, { metadata, spec }: Pod): Promise<readonly Secret[]> {
+/** Reads the files that the container's variables come from. Throws AppError if one cannot be used. */
+export async function fetchEnvFiles(
+  { volumes }: World,
+  pod: Pod,
+  { env = [] }: Container,
+): Promise<(selector: FileKeySelector) => string | undefined> {
+  const texts = new Map<string, string | undefined>();
+  const keyOf = ({ volumeName, path }: FileKeySelector): string => `${volumeName}/${path}`;
+  for (const selector of env.flatMap(({ valueFrom }) => valueFrom?.fileKeyRef ?? []))
+    if (!texts.has(keyOf(selector))) texts.set(keyOf(selector), await volumes.envFile(pod, selector));
+  return (selector) => texts.get(keyOf(selector));
+}
+
+/** Fetches the pod's image pull secrets. Missing ones are reported and skipped. */
+export async function fetchPullSecrets(world: World, pod: Pod): Promise<readonly Secret[]> {
+  const { metadata, spec } = pod;
   const found: Secret[] = [];
+  const missing: string[] = [];
   for (const { name = "" } of spec?.imagePullSecrets ?? []) {
-    const secret = await objects.read(metadata?.uid ?? "", "secrets", `${metadata?.namespace}/${name}`);
-    if (secret !== undefined) found.push(secret);
+    if (name === "") continue;
+    const secret = await world.objects.read(metadata?.uid ?? "", "secrets", `${metadata?.namespace}/${name}`);
+    if (secret === undefined) missing.push(name);
+    else found.push(secret);
   }
+  const message = `Unable to retrieve some image pull secrets (${missing.join(", ")}); attempting to pull the image may not succeed.`;
+  if (missing.length > 0) note(world, { pod }, "Warning", "FailedToRetrieveImagePullSecret", message);
   return found;
 }

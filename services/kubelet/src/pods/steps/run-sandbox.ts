@@ -2,6 +2,9 @@
 import { resources, type Pod } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import {
+  dnsWarning,
+  featureVerdict,
+  hostnameProblem,
   initContainers,
   mainContainers,
   markedFailed,
@@ -18,7 +21,7 @@ import { note, spanOf } from "../pod-events.ts";
 export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attempt: number): Promise<void> {
   const { pod } = host;
   // Checked for every sandbox, so that it also holds for static pods and after the allow-list has shrunk.
-  const forbidden = sysctlVerdict(pod, world.allowedUnsafeSysctls);
+  const forbidden = sysctlVerdict(pod, world.allowedUnsafeSysctls) ?? featureVerdict(pod, await world.features());
   if (forbidden !== undefined) {
     note(world, host, "Warning", forbidden.reason, forbidden.told ?? forbidden.message);
     return host.setMemory(markedFailed(host.memory(), forbidden));
@@ -42,6 +45,11 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
   const span = spanOf(world, host, "run pod sandbox");
   try {
     const nodeDns = await world.nodeDns();
+    const { dns } = world.sandboxes;
+    const warning = dnsWarning(pod, { ...dns, node: nodeDns });
+    if (warning !== undefined) note(world, host, "Warning", "DNSConfigForming", warning);
+    const tooLong = hostnameProblem(pod, dns.domain);
+    if (tooLong !== undefined) throw new AppError("kubelet.hostname", tooLong);
     const handler = await runtimeHandler(world, pod);
     await world.runtime.runSandbox(sandboxConfig({ ...world.sandboxes, nodeDns, pod, attempt }), handler);
     await world.cgroups.set(pod);

@@ -8,22 +8,26 @@ import {
   containerStarted,
   containerUser,
   environmentOf,
+  imageState,
   isStatic,
   postStartBegan,
   postStartEnded,
   runningContainer,
   sandboxConfig,
+  securityProblem,
   serviceVariables,
   startFailed,
   targetContainer,
+  volumeImages,
+  type ContainerConfigInput,
   type PodAction,
-  type References,
 } from "@keelson/pods";
 import { hookTimeoutMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { runHook } from "../lifecycle-hooks.ts";
 import { note, spanOf } from "../pod-events.ts";
-import { fetchReferences } from "./references.ts";
+import { fetchEnvFiles, fetchReferences } from "./references.ts";
+import { limitPod } from "./resize-container.ts";
 
 export type Start = PodAction & { readonly kind: "start" };
 
@@ -34,30 +38,13 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     note(world, host, "Warning", "Failed", `Error: ${message}`, container);
     host.setMemory(containerFailed(host.memory(), container.name, { reason, message, nowMs: world.clock.wallMs() }));
   };
-  let references: References;
-  try {
-    references = await fetchReferences(world, pod, container);
-  } catch (error) {
-    if (!(error instanceof AppError)) throw error;
-    return fail("CreateContainerConfigError", error.message);
-  }
-  const { hostIps, volumes } = world;
-  const podIps = pod.spec?.hostNetwork === true ? hostIps : (host.runtimePod().sandboxes[0]?.ips ?? []);
-  const environment = environmentOf({
-    pod,
-    container,
-    references,
-    services: serviceVariables(pod, isStatic(pod) ? [] : await world.services()),
-    allocatable: world.allocatable(),
-    hostIps,
-    podIps,
+  const insecure = securityProblem(pod, container);
+  if (insecure !== undefined) return fail("CreateContainerConfigError", insecure);
+  const inputs = await variablesAndMounts(world, host, action).catch((error: unknown) => {
+    if (error instanceof AppError) return error.message;
+    throw error;
   });
-  if (!environment.ok) return fail("CreateContainerConfigError", environment.message);
-  const { variables } = environment;
-  const problem = await volumes.prepare(pod);
-  if (problem !== undefined) return fail("CreateContainerConfigError", problem.message);
-  const mounts = await volumes.mounts({ pod, container, attempt, variables, podIps });
-  if (!mounts.ok) return fail("CreateContainerConfigError", mounts.message);
+  if (typeof inputs === "string") return fail("CreateContainerConfigError", inputs);
   const imageUser = needsImageUser(pod, container)
     ? await world.runtime.imageUser(imageRef)
     : { uid: undefined, username: "" };
@@ -74,13 +61,14 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     container,
     attempt,
     imageRef,
-    variables,
-    mounts: mounts.mounts,
+    ...inputs,
     memoryCapacityBytes: world.memoryCapacityBytes,
     imageUid: user.imageUid,
     imageUsername: user.imageUsername,
     targetId,
   });
+  // The container may have been resized since its last run.
+  if (attempt > 0) await limitPod(world, host);
   const span = spanOf(world, host, "start container", container);
   let created: string;
   try {
@@ -109,16 +97,55 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   world.scope.run("post start", () => postStart(world, host, { container, hook, id: created }));
 }
 
+/** A string says what is missing. Throws AppError if the API or a file cannot be read. */
+async function variablesAndMounts(
+  world: ExecutorWorld,
+  host: ExecutorHost,
+  { container, attempt }: Start,
+): Promise<Pick<ContainerConfigInput, "variables" | "mounts"> | string> {
+  const { pod } = host;
+  const { hostIps, volumes } = world;
+  const references = await fetchReferences(world, pod, container);
+  const problem = await volumes.prepare(pod);
+  if (problem !== undefined) return problem.message;
+  const podIps = pod.spec?.hostNetwork === true ? hostIps : (host.runtimePod().sandboxes[0]?.ips ?? []);
+  const environment = environmentOf({
+    pod,
+    container,
+    references,
+    file: await fetchEnvFiles(world, pod, container),
+    services: serviceVariables(pod, isStatic(pod) ? [] : await world.services()),
+    allocatable: world.allocatable(),
+    hostIps,
+    podIps,
+  });
+  if (!environment.ok) return environment.message;
+  const { variables } = environment;
+  const images = new Map(
+    volumeImages(pod, container).flatMap((volume) => {
+      const pulled = imageState(host.memory(), volume);
+      return pulled?.kind === "ready" ? [[volume.name, pulled.imageRef] as const] : [];
+    }),
+  );
+  const features = await world.features();
+  const mounts = await volumes.mounts({ pod, container, attempt, variables, podIps, images, features });
+  return mounts.ok ? { variables, mounts: mounts.mounts } : mounts.message;
+}
+
 type Hooked = { readonly container: Container; readonly hook: LifecycleHandler; readonly id: string };
 
 /** The plan stops a container whose hook has failed; the restart policy decides whether it runs again. */
 async function postStart(world: ExecutorWorld, host: ExecutorHost, { container, hook, id }: Hooked): Promise<void> {
   const target = { pod: host.pod, runtime: host.runtimePod(), container, containerId: id };
-  const problem = await runHook(world, target, hook, hookTimeoutMs);
+  const isNeeded = (): boolean => host.runtimePod().containers.find((run) => run.id === id)?.phase !== "exited";
+  const succeeded = await runHook(world, target, {
+    name: "PostStart",
+    handler: hook,
+    timeoutMs: hookTimeoutMs,
+    isNeeded,
+  });
   if (world.scope.stopped) return;
-  if (problem !== undefined)
-    note(world, host, "Warning", "FailedPostStartHook", `PostStartHook failed: ${problem}`, container);
-  const outcome = problem === undefined ? "succeeded" : "failed";
+  const outcome = succeeded ? "succeeded" : "failed";
   host.setMemory(postStartEnded(host.memory(), { id, name: container.name }, outcome));
   host.wake();
 }

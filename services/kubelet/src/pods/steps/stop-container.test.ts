@@ -3,7 +3,7 @@
 import type { Pod } from "@keelson/api";
 import { newMemory, type RuntimeContainer } from "@keelson/pods";
 import { createScope } from "@keelson/process";
-import { createVirtualClock } from "@keelson/sim";
+import { createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { describe, expect, it } from "vitest";
 import type { ExecutorHost } from "../executor-world.ts";
 import { beginStop, type Stop, type StopWorld } from "./stop-container.ts";
@@ -52,6 +52,7 @@ function stopping(pod: Pod, graceSeconds = 30) {
   const world: StopWorld = {
     clock,
     scope,
+    telemetry: silentTelemetry,
     events: { record: () => undefined, flushed: () => Promise.resolve() } as StopWorld["events"],
     prober: { http: unused, tcp: unused, grpc: unused },
     lastClients: (uid, limitMs) => {
@@ -115,6 +116,6 @@ describe("a container that is to end", () => {
     const forced = stopping(podOf(deleted), 0);
     forced.stop();
     await forced.clock.advance(1);
-    expect(forced.log).toEqual(["c has 0 s", "ended"]);
+    expect(forced.log).toEqual(["c has 2 s", "ended"]);
   });
 });

@@ -1,7 +1,14 @@
 // Action: stops a container gracefully. The preStop hook and the wait for traffic to drain run concurrently; then the
 // container gets its stop signal and the remaining grace period.
 import type { Pod } from "@keelson/api";
-import { isTerminating, stopRequested, stopFailed, type PodAction } from "@keelson/pods";
+import {
+  isTerminating,
+  preStopChanged,
+  runningContainer,
+  stopRequested,
+  stopFailed,
+  type PodAction,
+} from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import { graceMinSeconds, lastClientsMaxMs } from "../../limits.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
@@ -9,6 +16,8 @@ import { runHook, type HookWorld } from "../lifecycle-hooks.ts";
 import { note } from "../pod-events.ts";
 
 export type Stop = PodAction & { readonly kind: "stop" };
+
+type PreStop = PodAction & { readonly kind: "pre-stop" };
 
 export type StopWorld = HookWorld &
   Pick<ExecutorWorld, "clock" | "events" | "lastClients"> & {
@@ -18,14 +27,19 @@ export type StopWorld = HookWorld &
 /** Runs the preStop hook and the drain; returns the remaining grace period in seconds. */
 async function beforeStop(world: StopWorld, host: ExecutorHost, stop: Stop): Promise<number> {
   const { graceSeconds } = stop;
-  if (graceSeconds <= 0) return graceSeconds;
+  if (graceSeconds <= 0) return 0;
+  const hasRunHook = host.memory().preStops.has(stop.container.id);
   const startedMs = world.clock.monoMs();
-  await Promise.all([preStop(world, host, stop), waitForDrain(world, host.pod, stop)]);
+  await Promise.all([hasRunHook ? undefined : preStop(world, host, stop), waitForDrain(world, host.pod, stop)]);
   const usedSeconds = Math.floor((world.clock.monoMs() - startedMs) / 1000);
-  return Math.max(Math.min(graceMinSeconds, graceSeconds), graceSeconds - usedSeconds);
+  return graceSeconds - usedSeconds;
 }
 
-async function preStop(world: StopWorld, host: ExecutorHost, { container, graceSeconds }: Stop): Promise<void> {
+async function preStop(
+  world: StopWorld,
+  host: ExecutorHost,
+  { container, graceSeconds }: Stop | PreStop,
+): Promise<void> {
   const { spec } = host.pod;
   const wanted = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].find(
     ({ name }) => name === container.name,
@@ -33,9 +47,18 @@ async function preStop(world: StopWorld, host: ExecutorHost, { container, graceS
   const hook = wanted?.lifecycle?.preStop;
   if (wanted === undefined || hook === undefined) return;
   const target = { pod: host.pod, runtime: host.runtimePod(), container: wanted, containerId: container.id };
-  const problem = await runHook(world, target, hook, graceSeconds * 1000);
-  if (problem !== undefined)
-    note(world, host, "Warning", "FailedPreStopHook", `PreStopHook failed: ${problem}`, wanted);
+  const isNeeded = (): boolean => runningContainer(host.runtimePod(), container.name)?.id === container.id;
+  await runHook(world, target, { name: "PreStop", handler: hook, timeoutMs: graceSeconds * 1000, isNeeded });
+}
+
+/** Returns at once; the worker is woken when the hook has ended. */
+export function beginPreStop(world: StopWorld, host: ExecutorHost, action: PreStop): void {
+  host.setMemory(preStopChanged(host.memory(), action.container.id, action.graceSeconds));
+  world.scope.run("pre stop", async () => {
+    await preStop(world, host, action);
+    host.setMemory(preStopChanged(host.memory(), action.container.id, undefined));
+    host.wake();
+  });
 }
 
 /** Waits for traffic to drain. Only a deleted pod leaves its Services, and sidecars stop after the drain anyway. */
@@ -58,7 +81,7 @@ async function stop(world: StopWorld, host: ExecutorHost, action: Stop, isFirst:
   note(world, host, "Normal", "Killing", action.message, { name: container.name });
   try {
     const leftSeconds = isFirst ? await beforeStop(world, host, action) : action.graceSeconds;
-    await world.runtime.stopContainer(container.id, leftSeconds);
+    await world.runtime.stopContainer(container.id, Math.max(graceMinSeconds, leftSeconds));
   } catch (error) {
     if (world.scope.stopped) return;
     note(world, host, "Warning", "FailedKillPod", `error killing pod: ${describeFailure(error)}`);

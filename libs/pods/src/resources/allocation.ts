@@ -1,0 +1,40 @@
+// The resources that the node has granted to a pod's containers. They differ from the spec while a resize is pending, and
+// everything that the kubelet does for the pod, or counts against the node, goes by them.
+import { jsonEqual, type Container, type Pod, type ResourceRequirements } from "@keelson/api";
+import type { PodMemory } from "../memory.ts";
+import { initContainers, mainContainers } from "../pod-spec.ts";
+import { runningContainer, type RuntimePod } from "../runtime-view.ts";
+import { actualResources } from "./resize.ts";
+
+/** By container name. */
+export type Allocation = ReadonlyMap<string, ResourceRequirements | undefined>;
+
+/** What the spec asks for. */
+export function wantedAllocation(pod: Pod): Allocation {
+  return new Map([...initContainers(pod), ...mainContainers(pod)].map(({ name, resources }) => [name, resources]));
+}
+
+/** What an earlier kubelet granted, according to the status. Empty for a pod that has not run. */
+export function reportedAllocation({ status }: Pod): Allocation {
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+  const known = statuses.filter(({ resources }) => Object.keys(resources ?? {}).length > 0);
+  return new Map(known.map(({ name, resources }) => [name, resources]));
+}
+
+/** What the running containers have now. */
+export function actualAllocation(runtime: RuntimePod, memory: PodMemory): Allocation {
+  const running = runtime.containers.flatMap(({ name }) => runningContainer(runtime, name) ?? []);
+  const known = running.map((run) => [run.name, actualResources(memory, run)] as const);
+  return new Map(known.filter(([, resources]) => resources !== undefined));
+}
+
+/** The pod with these resources in its spec; the same object if it has them already. */
+export function withAllocation(pod: Pod, allocation: Allocation): Pod {
+  const differs = ({ name, resources }: Container): boolean =>
+    allocation.has(name) && !jsonEqual(allocation.get(name) ?? {}, resources ?? {});
+  if (pod.spec === undefined || ![...initContainers(pod), ...mainContainers(pod)].some(differs)) return pod;
+  const granted = (container: Container): Container =>
+    differs(container) ? { ...container, resources: allocation.get(container.name) ?? {} } : container;
+  const containers = { initContainers: initContainers(pod).map(granted), containers: mainContainers(pod).map(granted) };
+  return { ...pod, spec: { ...pod.spec, ...containers } };
+}
