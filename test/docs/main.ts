@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { configurationPage } from "./configuration.ts";
+import { withDifferences } from "./differences.ts";
 import { repository } from "./documents.ts";
 import { withKinds } from "./kinds.ts";
 import { withPorts } from "./ports.ts";
@@ -11,3 +12,5 @@ const compatibility = join(repository, "docs/compatibility.md");
 writeFileSync(compatibility, withKinds(readFileSync(compatibility, "utf8")));
 const machines = join(repository, "docs/machines.md");
 writeFileSync(machines, withPorts(readFileSync(machines, "utf8")));
+const differences = join(repository, "docs/differences.md");
+writeFileSync(differences, withDifferences(readFileSync(differences, "utf8")));

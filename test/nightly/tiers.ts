@@ -52,8 +52,11 @@ export const nightlyTiers: readonly NightlyTier[] = [
   },
   {
     name: "parity",
-    summary: "the store's answers compared with etcd's",
-    commands: ({ seed }) => [["test/parity/main.ts", `--seed=${seed}`]],
+    summary: "the store's answers compared with etcd's, and all workload scenarios with their recordings of upstream",
+    commands: ({ seed }) => [
+      ["test/parity/main.ts", `--seed=${seed}`],
+      ["test/parity/main.ts", "workloads", "--replay"],
+    ],
   },
   {
     name: "soak",

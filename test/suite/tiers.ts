@@ -16,6 +16,8 @@ export type Group = {
 export const groups: readonly Group[] = [
   // Five machines with real containers.
   { name: "containers", tier: "ci", include: ["test/e2e/machines-containers.test.ts"] },
+  // Two nodes with real containers, compared with the recordings of upstream.
+  { name: "workloads", tier: "ci", include: ["test/parity/workloads/replay.test.ts"] },
   // Real containers under faults.
   { name: "nodes", tier: "nodes", include: ["test/e2e/nodes/**/*.test.ts"] },
   // Clusters that are broken, flooded or filled for minutes.

@@ -27,6 +27,8 @@ export type Difference = {
   readonly reason: string;
   /** Keelson's values, by scenario and observation. An entry that equals upstream's value fails as stale. */
   readonly observed: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  /** Upstream's result depends on a race and sometimes equals Keelson's, so the entries are never stale. */
+  readonly upstreamVaries?: boolean;
 };
 
 export type Side = "upstream" | "keelson";

@@ -15,22 +15,38 @@ export type Verdict = {
 
 export const differences = { pods, workloads, traffic } as const;
 
-/** The values that the lists expect of Keelson in this scenario. */
-export function intendedIn(scenario: string, lists: readonly Difference[] = Object.values(differences).flat()) {
-  return Object.fromEntries(lists.flatMap(({ observed }) => Object.entries(observed[scenario] ?? {}))) as Observations;
+/** Keelson's listed value of one observation. */
+type Intended = ReadonlyMap<string, { readonly value: unknown; readonly upstreamVaries: boolean }>;
+
+/** What the lists expect of Keelson in this scenario, by observation. */
+export function intendedIn(
+  scenario: string,
+  lists: readonly Difference[] = Object.values(differences).flat(),
+): Intended {
+  return new Map(
+    lists.flatMap(({ observed, upstreamVaries = false }) =>
+      Object.entries(observed[scenario] ?? {}).map(([name, value]) => [name, { value, upstreamVaries }] as const),
+    ),
+  );
 }
 
-export function judge(seen: { upstream: Observations; keelson: Observations; intended: Observations }): Verdict {
+export function judge(seen: { upstream: Observations; keelson: Observations; intended: Intended }): Verdict {
   const { upstream, keelson, intended } = seen;
-  const details = Object.keys({ ...upstream, ...keelson, ...intended }).flatMap((name) => {
-    const isListed = Object.hasOwn(intended, name);
-    const values = [`  upstream: ${JSON.stringify(upstream[name])}`, `  keelson:  ${JSON.stringify(keelson[name])}`];
-    if (isDeepStrictEqual(upstream[name], keelson[name]))
-      return isListed ? [`${name}: listed as a difference, but equal`] : [];
-    if (!isListed) return [`${name}:`, ...values];
-    if (isDeepStrictEqual(intended[name], keelson[name])) return [];
-    return [`${name}:`, ...values, `  listed:   ${JSON.stringify(intended[name])}`];
+  const names = new Set([...Object.keys({ ...upstream, ...keelson }), ...intended.keys()]);
+  const details = [...names].flatMap((name) => {
+    const listed = intended.get(name);
+    const isEqual = isDeepStrictEqual(upstream[name], keelson[name]);
+    const lines = [
+      `${name}:`,
+      `  upstream: ${JSON.stringify(upstream[name])}`,
+      `  keelson:  ${JSON.stringify(keelson[name])}`,
+    ];
+    if (listed === undefined) return isEqual ? [] : lines;
+    if (isEqual && !listed.upstreamVaries) return [`${name}: listed as a difference, but equal`];
+    return isDeepStrictEqual(listed.value, keelson[name])
+      ? []
+      : [...lines, `  listed:   ${JSON.stringify(listed.value)}`];
   });
   if (details.length > 0) return { kind: "different", details };
-  return { kind: Object.keys(intended).length > 0 ? "known" : "equal", details };
+  return { kind: intended.size > 0 ? "known" : "equal", details };
 }

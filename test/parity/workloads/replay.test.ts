@@ -1,0 +1,16 @@
+// Proves that Keelson behaves as upstream did when the scenarios were recorded. The slow ones run in the nightly tier.
+import { expect, test } from "vitest";
+import { whyNoMachine } from "../../e2e/offline-machine.ts";
+import { compareWorkloads } from "./compare.ts";
+
+const problem = whyNoMachine();
+
+test.skipIf(problem !== undefined)(
+  `the quick scenarios match their recordings${problem === undefined ? "" : ` (${problem})`}`,
+  { timeout: 900_000 },
+  async () => {
+    const lines: string[] = [];
+    const exitCode = await compareWorkloads(["--replay", "--quick"], (line) => void lines.push(line));
+    expect(exitCode, lines.join("\n")).toBe(0);
+  },
+);
