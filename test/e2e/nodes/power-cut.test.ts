@@ -22,7 +22,6 @@ const programs = postgresPrograms() ?? "";
 const problem = whyNoMachine() ?? (programs === "" ? "needs Debian's postgresql" : undefined);
 const scratch = temporaryDirectory("power-cut");
 const dataDir = join(scratch, "cluster");
-const cuts = 2;
 const rowsBeforeCut = 500;
 const rowsPerWriterMax = 10_000_000;
 const waitMs = 180_000;
@@ -55,24 +54,35 @@ test.skipIf(problem !== undefined)("every committed row survives power cuts", { 
   disk.sync();
   await createDatabase("safe", []);
 
-  for (let cut = 1; cut <= cuts; cut++) {
-    const writers = await Promise.all([startWriter("safe", cut), startWriter("unsafe", cut)]);
-    await eventually("commits", async () => writers.every(({ committed }) => committed() >= rowsBeforeCut), waitMs);
-    disk.cutPower();
-    await nodeCommand("stop");
-    const [safe, unsafe] = await Promise.all([writers[0].stop(), writers[1].stop()]);
-    disk.restorePower();
-    await nodeCommand("start");
+  const [first, unsafe] = await cutDuringWrites(1, ["safe", "unsafe"]);
+  expect(first?.lost).toBe(0);
+  expect(unsafe?.lost).toBeGreaterThan(0);
 
-    const kept = { safe: await countRows("safe", cut, safe), unsafe: await countRows("unsafe", cut, unsafe) };
-    process.stdout.write(
-      `cut ${cut}: ${kept.safe} of ${safe} rows kept; with fsync=off, ${kept.unsafe} of ${unsafe}\n`,
-    );
-    expect(kept.safe).toBe(safe);
-    expect(kept.unsafe).toBeLessThan(unsafe);
-  }
+  // Again, right after the recovery. The unsafe database would now be too damaged to start.
+  await succeed(cluster.kubectl("delete", "statefulset/unsafe"));
+  const [second] = await cutDuringWrites(2, ["safe"]);
+  expect(second?.lost).toBe(0);
   await succeed(cluster.kubectl("rollout", "status", "statefulset/safe", `--timeout=${waitMs}ms`));
 });
+
+/** Cuts the power while each database commits rows, restarts the node, and counts the committed rows that are missing. */
+async function cutDuringWrites(cut: number, names: readonly string[]): Promise<readonly { readonly lost: number }[]> {
+  const writers = await Promise.all(names.map((name) => startWriter(name, cut)));
+  await eventually("commits", async () => writers.every(({ committed }) => committed() >= rowsBeforeCut), waitMs);
+  disk.cutPower();
+  await nodeCommand("stop");
+  const counts = await Promise.all(writers.map(({ stop }) => stop()));
+  disk.restorePower();
+  await nodeCommand("start");
+  return Promise.all(
+    names.map(async (name, i) => {
+      const committed = counts[i] ?? 0;
+      const lost = committed - (await countRows(name, cut, committed));
+      process.stdout.write(`cut ${cut}: ${name} lost ${lost} of ${committed} committed rows\n`);
+      return { lost };
+    }),
+  );
+}
 
 async function createDatabase(name: string, args: readonly string[]): Promise<void> {
   await succeed(
