@@ -8,6 +8,7 @@ import {
   type Action,
   type DaemonSet,
   type DaemonSetStatus,
+  type EventNote,
   type Node,
   type NodeSelectorTerm,
   type ObjectKey,
@@ -23,7 +24,7 @@ import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart } from "../shared/pod-from-template.ts";
 import { availableAtMs, createdMs, isActive, isFinished, isReady, isTerminating } from "../shared/pods.ts";
 import { replaceableAtMs } from "../shared/rejected-pods.ts";
-import { claimRevisions, planHistory, revisionHashLabel } from "../shared/revisions.ts";
+import { claimRevisions, planHistory, revisionHashLabel, type History } from "../shared/revisions.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
 import { daemonTolerations, fitOf, type Fit } from "./nodes.ts";
 
@@ -32,6 +33,9 @@ const defaultHistory = 10;
 
 /** One node and its daemon pods. */
 type DaemonNode = { readonly node: Node; readonly fit: Fit; readonly pods: readonly Pod[] };
+
+/** The revision that new pods get, and the plan's context. */
+type Current = Pick<History, "hash" | "revision"> & { readonly context: PlanContext };
 
 /** Reconciles one DaemonSet. */
 export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
@@ -57,15 +61,18 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
   const daemonNodes = daemonNodesOf(view, set, claims.mine);
   const { status, wakeAtMs } = nextStatus(set, daemonNodes, { hash: history.hash, nowMs: context.nowMs });
   const write = withStatus(statusUpdate(type, set, status));
-  const managed = manage(set, daemonNodes, { hash: history.hash, context });
-  const replaced = managed.length === 0 ? replaceOld(set, daemonNodes, { hash: history.hash, context }) : [];
+  const current = { ...history, context };
+  const managed = manage(set, daemonNodes, current);
+  const replaced = managed.length === 0 ? replaceOld(set, daemonNodes, current) : [];
   const actions = managed.length > 0 ? managed : replaced;
   const deletions = [...actions.filter(({ verb }) => verb === "delete"), ...deleteStrandedPods(view, set, claims.mine)];
   const creations = actions.filter(({ verb }) => verb === "create");
   const steps = [history.actions, deletions, ...slowStart(creations)].filter((step) => step.length > 0);
   if (steps.length === 0 && write.status === undefined) return { ...idlePlan(), ...earliest(wakeAtMs) };
   const why = `${status.desiredNumberScheduled} nodes should run it, ${status.currentNumberScheduled} do: create ${creations.length}, delete ${deletions.length}`;
-  return { steps, ...write, ...earliest(wakeAtMs), why };
+  const deleted = new Set(deletions.map((action) => ("key" in action ? action.key : "")));
+  const events = claims.mine.filter((pod) => isFinished(pod) && deleted.has(keyOf(pod))).map((pod) => finishedEvent(set, pod));
+  return { steps, ...write, ...earliest(wakeAtMs), events, why };
 }
 
 /** Deletes unscheduled daemon pods whose node no longer exists. */
@@ -104,15 +111,16 @@ function nodeOf(pod: Pod): string | undefined {
 function manage(
   set: DaemonSet,
   daemonNodes: readonly DaemonNode[],
-  { hash, context }: { readonly hash: string; readonly context: PlanContext },
+  current: Current,
 ): readonly Action[] {
+  const { hash, context } = current;
   const actions: Action[] = [];
   const surge = surgeOf(set, daemonNodes);
   for (const { node, fit, pods } of daemonNodes) {
     const failed = pods.filter((pod) => isFinished(pod) && !isTerminating(pod));
     for (const pod of failed)
       if ((replaceableAtMs(pod) ?? 0) <= context.nowMs)
-        actions.push({ ...deletePod(type, set, pod), event: finishedEvent(set, pod, node) });
+        actions.push(deletePod(type, set, pod));
     const alive = pods.filter((pod) => !failed.includes(pod));
     if (!fit.stay)
       for (const pod of alive.filter((one) => !isTerminating(one))) actions.push(deletePod(type, set, pod));
@@ -127,7 +135,7 @@ function manage(
           ? notFailed.slice(0, 1)
           : [next, ...notFailed.filter((pod) => pod !== next && !isUp(set, next, context.nowMs)).slice(0, 1)];
       for (const pod of notFailed) if (!kept.includes(pod)) actions.push(deletePod(type, set, pod));
-      if (fit.start && pods.length === 0) actions.push(daemonOn(set, node, { hash, context }));
+      if (fit.start && pods.length === 0) actions.push(daemonOn(set, node, current));
     }
   }
   return actions.slice(0, burstReplicas);
@@ -148,8 +156,8 @@ function isBound({ spec }: Pod): boolean {
   return (spec?.nodeName ?? "") !== "";
 }
 
-function finishedEvent(set: DaemonSet, pod: Pod, node: Node): NonNullable<Action["event"]> {
-  const place = `daemon pod ${keyOf(pod)} on node ${node.metadata.name ?? ""}`;
+function finishedEvent(set: DaemonSet, pod: Pod): EventNote {
+  const place = `daemon pod ${keyOf(pod)} on node ${nodeOf(pod) ?? ""}`;
   return pod.status?.phase === "Failed"
     ? eventAbout(type, set, {
         type: "Warning",
@@ -165,8 +173,9 @@ function finishedEvent(set: DaemonSet, pod: Pod, node: Node): NonNullable<Action
 function daemonOn(
   set: DaemonSet,
   node: Node,
-  { hash, context }: { readonly hash: string; readonly context: PlanContext },
+  current: Current,
 ): Action {
+  const { hash, revision, context } = current;
   const template = set.spec?.template ?? {};
   const maker = { ownerType: type, owner: set, template };
   const pod = podFromTemplate(maker, { base: `${set.metadata.name ?? ""}-`, prng: context.prng });
@@ -179,7 +188,7 @@ function daemonOn(
     ...pod,
     metadata: {
       ...pod.metadata,
-      labels: { ...pod.metadata.labels, [revisionHashLabel]: hash, ...generationLabel(set) },
+      labels: { ...pod.metadata.labels, [revisionHashLabel]: hash, "pod-template-generation": String(revision) },
     },
     spec: {
       ...spec,
@@ -189,19 +198,14 @@ function daemonOn(
   });
 }
 
-/** Upstream still sets this label from the API server's annotation, and some tools select by it. */
-function generationLabel({ metadata }: DaemonSet): Readonly<Record<string, string>> {
-  const generation = metadata.annotations?.["deprecated.daemonset.template.generation"] ?? "";
-  return /^\d{1,19}$/.test(generation) ? { "pod-template-generation": generation } : {};
-}
-
 /** Deletes outdated pods within maxUnavailable or, with maxSurge, creates their replacements first. */
 function replaceOld(
   set: DaemonSet,
   daemonNodes: readonly DaemonNode[],
-  { hash, context }: { readonly hash: string; readonly context: PlanContext },
+  current: Current,
 ): readonly Action[] {
-  const { nowMs } = context;
+  const { hash } = current;
+  const { nowMs } = current.context;
   const strategy = set.spec?.updateStrategy;
   if ((strategy?.type ?? "RollingUpdate") !== "RollingUpdate") return [];
   const wanted = daemonNodes.filter(({ fit }) => fit.start);
@@ -212,12 +216,13 @@ function replaceOld(
     const down = outdated.filter(({ pods }) => !pods.some((pod) => isUp(set, pod, nowMs)));
     const surging = wanted.filter(({ pods }) => pods.some(isNew) && !pods.every(isNew)).length;
     const rest = outdated.filter((place) => !down.includes(place)).slice(0, Math.max(0, surge - surging));
-    return [...down, ...rest].map(({ node }) => daemonOn(set, node, { hash, context }));
+    return [...down, ...rest].map(({ node }) => daemonOn(set, node, current));
   }
   const budget = Math.max(1, scaledValue(strategy?.rollingUpdate?.maxUnavailable ?? 1, wanted.length, "up") ?? 1);
   const up = (pod: Pod): boolean => isUp(set, pod, nowMs);
   let left = budget - wanted.filter(({ pods }) => !pods.some(up)).length;
-  const old = wanted.flatMap(({ pods }) =>
+  // This includes a pod that only stays on its node because it ran before a NoSchedule taint. It is not replaced.
+  const old = daemonNodes.flatMap(({ pods }) =>
     pods.filter((pod) => !isTerminating(pod) && pod.metadata.labels?.[revisionHashLabel] !== hash),
   );
   const actions: Action[] = [];

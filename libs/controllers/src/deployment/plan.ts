@@ -134,6 +134,7 @@ function planCreation(view: ObjectView, family: Family, { nowMs, failure }: Plan
     message: string,
     kind: "Normal" | "Warning" = "Normal",
   ): ReturnType<typeof eventAbout> => eventAbout(type, deployment, { type: kind, reason, message });
+  const failed = `Failed to create new replica set "${name}"`;
   const create: Action = {
     verb: "create",
     type: setType,
@@ -141,11 +142,11 @@ function planCreation(view: ObjectView, family: Family, { nowMs, failure }: Plan
     ...(replicasOf(set) === 0
       ? {}
       : { event: subject("ScalingReplicaSet", `Scaled up replica set ${name} from 0 to ${replicasOf(set)}`) }),
-    failureEvent: subject("ReplicaSetCreateError", `Failed to create new replica set "${name}": {error}`, "Warning"),
+    failureEvent: subject("ReplicaSetCreateError", `${failed}: {error}`, "Warning"),
   };
   const condition: Condition =
     failure?.action.verb === "create"
-      ? { type: "Progressing", status: "False", reason: "ReplicaSetCreateError", message: failure.message }
+      ? { type: "Progressing", status: "False", reason: "ReplicaSetCreateError", message: `${failed}: ${failure.message}` }
       : {
           type: "Progressing",
           status: "True",

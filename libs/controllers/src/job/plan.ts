@@ -160,7 +160,7 @@ function planEnding(facts: Facts, verdict: Verdict): Plan {
     settled ? [first, condition(job, verdict.kind, verdict, context.nowMs)] : [first],
   );
   const ended = settled && verdict.kind === "Complete" ? { completionTime: formatTime(context.nowMs) } : {};
-  const status: JobStatus = { ...countedStatus(facts), conditions, ...ended };
+  const status: JobStatus = { startTime: formatTime(context.nowMs), ...countedStatus(facts), conditions, ...ended };
   const events = settled ? [endEvent(job, verdict)] : [];
   return {
     steps: [...stepsOf(tally.releases), ...deletions],

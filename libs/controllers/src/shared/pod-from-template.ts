@@ -10,7 +10,7 @@ import {
 } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import { eventAbout } from "./events.ts";
-import { generatedName } from "./names.ts";
+import { generatedName, objectNameMax } from "./names.ts";
 import { controllerReference } from "./owners.ts";
 
 export type PodMaker = {
@@ -32,7 +32,7 @@ export function podFromTemplate(
     metadata: {
       ...("exact" in name
         ? { name: name.exact }
-        : { generateName: name.base, name: generatedName(name.base, name.prng) }),
+        : { generateName: name.base.slice(0, objectNameMax), name: generatedName(name.base, name.prng) }),
       namespace: owner.metadata?.namespace ?? "",
       ...optional("labels", template?.metadata?.labels),
       ...optional("annotations", template?.metadata?.annotations),

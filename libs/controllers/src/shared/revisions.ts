@@ -35,6 +35,8 @@ export type History = {
   readonly hash: string;
   /** Name of its ControllerRevision. */
   readonly name: string;
+  /** Its number, which grows with each change of the template. */
+  readonly revision: number;
   /** Writes that create, renumber and delete revisions; empty if the history is up to date. */
   readonly actions: readonly Action[];
   readonly revisions: readonly ControllerRevision[];
@@ -86,7 +88,7 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
       uid: revision.metadata.uid,
     });
   }
-  return { hash: present?.metadata.labels?.[request.hashLabel] ?? hash, name: current, actions, revisions };
+  return { hash: present?.metadata.labels?.[request.hashLabel] ?? hash, name: current, revision: present?.revision === highest ? highest : highest + 1, actions, revisions };
 }
 
 /** The template that a revision keeps. */

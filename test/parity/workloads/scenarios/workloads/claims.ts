@@ -184,9 +184,6 @@ export const scenarios: readonly Scenario[] = [
       await createClaim(t, "unbound");
       await Promise.all([t.pod("a", using("missing")), t.pod("b", using("unbound"))]);
       t.observe("reasons", [await whyPending(t, "a"), await whyPending(t, "b")]);
-      await createVolume(t, "disk", {}, { node: "node-2" });
-      await createClaim(t, "missing", { volumeName: volumeName(t, "disk") });
-      await t.delete("PersistentVolumeClaim", "unbound");
     },
   },
   {

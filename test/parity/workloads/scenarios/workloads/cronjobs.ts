@@ -3,7 +3,7 @@ import type { Job } from "@keelson/api";
 import type { Context, Scenario } from "../../scenario.ts";
 import { limit, nameOf, secondsAgo, template } from "./idle-pods.ts";
 import { exitOne } from "./job-pods.ts";
-import { conditionsOf, eventReasons, settle, touch, words } from "./settle.ts";
+import { conditionsOf, eventReasons, settle, words } from "./settle.ts";
 
 const yearSeconds = 366 * 86_400;
 const jobSpec = { backoffLimit: 0, template: template("v1", { restartPolicy: "Never" }) };
@@ -25,8 +25,10 @@ function miss(t: Context, seconds = yearSeconds): Promise<unknown> {
 
 /** Makes a run due that was scheduled `run` minutes after the first. */
 async function makeDue(t: Context, run: number): Promise<void> {
-  await t.patch("CronJob", "web", { spec: { schedule: `${7 + run} 3 1 1 *` } });
-  await touch(t, "CronJob", "web");
+  // Upstream does not reconcile for a new schedule alone, and forgets a new Job if its CronJob changes meanwhile.
+  await t.patch("CronJob", "web", { spec: { suspend: true, schedule: `${7 + run} 3 1 1 *` } });
+  await t.sleep(2);
+  await t.patch("CronJob", "web", { spec: { suspend: false } });
 }
 
 /** Without the year. */

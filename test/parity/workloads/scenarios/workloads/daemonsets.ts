@@ -170,7 +170,7 @@ export const scenarios: readonly Scenario[] = [
       const web = await running(t);
       await setExited(t, (await activePods(t))[0] ?? "", code);
       await web.observe("replaced", { until: hasActive(2) });
-      await web.observeEvents("SuccessfulDelete");
+      await web.observeEvents("SuccessfulDelete", code === 0 ? "SucceededDaemonPod" : "FailedDaemonPod");
     },
   })),
   {

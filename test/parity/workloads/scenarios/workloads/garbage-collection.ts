@@ -45,7 +45,7 @@ function remove(t: Context, name: string, propagationPolicy: string): Promise<vo
   return t.delete("ConfigMap", name, { propagationPolicy });
 }
 
-/** The kinds, and the policy that each has by default. */
+/** A kind, a propagation policy or the kind's default, and the number of pods that remain. */
 const deletions: readonly (readonly [WorkloadKind, string | undefined, number])[] = [
   ["Deployment", "Background", 0],
   ["Deployment", "Foreground", 0],

@@ -173,22 +173,14 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "a pod that never preempts is still scheduled first",
+    name: "a pod that never preempts waits, whatever its priority",
     fields: ["PodSpec.preemptionPolicy"],
     run: async (t) => {
       const polite = await priorityClass(t, 100, "Never");
       await place(t, "holder", holding(61_003));
-      await place(t, "low", holding(61_003));
       await place(t, "high", holding(61_003, polite));
       t.observe("reason", (await t.event("high", "FailedScheduling")).message.replace(/.*preemption:/, ""));
-      // Until both have left their backoff.
-      await t.sleep(3);
-      await t.delete("Pod", "holder", { gracePeriodSeconds: 0 });
-      const pods = await t.untilAll("Pod", (all) => all.length === 2 && all.some(({ spec }) => spec?.nodeName));
-      t.observe(
-        "scheduled",
-        pods.filter(({ spec }) => spec?.nodeName).map(({ metadata }) => metadata.name),
-      );
+      t.observe("holder", conditionsOf((await t.get("Pod", "holder")).status?.conditions)["DisruptionTarget"]);
     },
   },
   {

@@ -10,21 +10,23 @@ export type Reading = {
 };
 
 const pollSeconds = 0.3;
-const holdSeconds = 1;
-/** A state that never catches up is returned after this many equal readings, which gives a better report than a timeout. */
-const equalReadingsMax = 120;
+/** Upstream's controllers batch their work for up to a second, and can write a status before they act on it. */
+const holdSeconds = { upstream: 3, keelson: 1 };
+/** A state that never catches up is reported after this many equal readings. */
+const equalReadingsMax = 300;
 
-/** Reads until the state has caught up and then stays the same for a second. */
+/** Reads until the state has caught up and then stays the same for a while. */
 export async function settle(t: Context, read: () => Promise<Reading>): Promise<unknown> {
   let previous = await read();
   for (let equal = 0; equal < equalReadingsMax;) {
-    await t.sleep(previous.isCaughtUp ? holdSeconds : pollSeconds);
+    const wasCaughtUp = previous.isCaughtUp;
+    await t.sleep(wasCaughtUp ? holdSeconds[t.side] : pollSeconds);
     const next = await read();
     equal = isDeepStrictEqual(next, previous) ? equal + 1 : 0;
     previous = next;
-    if (equal > 0 && next.isCaughtUp) break;
+    if (equal > 0 && wasCaughtUp && next.isCaughtUp) return next.state;
   }
-  return previous.state;
+  throw new Error(`the state did not settle: ${JSON.stringify(previous.state)}`);
 }
 
 /** The distinct types and reasons of the Events about an object, once it has one with each of the `awaited` reasons. */

@@ -1,6 +1,7 @@
 // The claims of StatefulSets: their creation, and their retention when the policy changes.
+import { isDeepStrictEqual } from "node:util";
 import type { Context, Scenario } from "../../scenario.ts";
-import { limit, nameOf, template } from "./idle-pods.ts";
+import { limit, template } from "./idle-pods.ts";
 import { settle, touch, words } from "./settle.ts";
 import { createWorkload, hasActive, type Workload } from "./workload.ts";
 
@@ -107,18 +108,12 @@ export const scenarios: readonly Scenario[] = [
     name: "a claim outlives its pod's deletion and update under the policy Delete",
     run: async (t) => {
       const web = await running(t, policy("Delete", "Delete"));
+      const uids = async () => (await t.list("PersistentVolumeClaim")).map(({ metadata }) => metadata.uid);
+      const before = await uids();
       await t.delete("Pod", "web-1");
       await web.rollOut("v2");
       await web.settle({ ready: true, until: hasActive(2) });
-      const before = await t.list("PersistentVolumeClaim");
-      t.observe("claims", before.map(nameOf));
-      t.observe(
-        "created",
-        t
-          .events("web")
-          .filter(({ message }) => /claim/i.test(message))
-          .map(({ count }) => count),
-      );
+      t.observe("same claims", isDeepStrictEqual(await uids(), before));
     },
   },
   {

@@ -86,12 +86,18 @@ async function read(t: Context, kind: WorkloadKind, wait: Wait): Promise<Reading
   const owned = pods.filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => owners.includes(uid)));
   const isObserved = ({ metadata, status }: { metadata: ObjectMeta; status?: object | undefined }): boolean =>
     metadata.generation === (status as Status | undefined)?.["observedGeneration"];
+  const sizes: readonly unknown[] = [undefined, ...sets.map((set) => set.status?.replicas)];
   const isCaughtUp =
     (kind === "Job" || [object, ...sets].every(isObserved)) &&
     countsAgree(kind, status, owned) &&
+    (kind !== "Deployment" || (sets.every(hasItsPods) && sizes.includes(status["updatedReplicas"]))) &&
     (wait.ready !== true || pods.filter(isActive).every(isReady)) &&
     Boolean(wait.until?.({ pods, status }) ?? wait.until === undefined);
   return { state, isCaughtUp };
+}
+
+function hasItsPods({ spec, status }: ReplicaSet): boolean {
+  return spec?.replicas === status?.replicas || status?.conditions !== undefined;
 }
 
 function countsAgree(kind: WorkloadKind, status: Status, pods: readonly Pod[]): boolean {
@@ -112,8 +118,9 @@ function countsAgree(kind: WorkloadKind, status: Status, pods: readonly Pod[]): 
       // The status counts nodes, and looks at the oldest pod of each.
       const newestFirst = pods.toSorted((a, b) => createdMs(b) - createdMs(a));
       const oldest = [...new Map(newestFirst.map((pod) => [pinnedNode(pod), pod])).values()];
-      const areCounted = counts("currentNumberScheduled", oldest) && counts("numberReady", oldest.filter(isReady));
-      return areCounted || status["numberMisscheduled"] !== 0;
+      const misscheduled = Number(status["numberMisscheduled"]);
+      const isReadyCounted = misscheduled > 0 || counts("numberReady", oldest.filter(isReady));
+      return Number(status["currentNumberScheduled"]) + misscheduled === oldest.length && isReadyCounted;
     }
     case "StatefulSet":
       return counts("replicas", pods) && counts("readyReplicas", pods.filter(isReady));
