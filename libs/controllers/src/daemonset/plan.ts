@@ -71,7 +71,9 @@ export function planDaemonSet(view: ObjectView, key: ObjectKey, context: PlanCon
   if (steps.length === 0 && write.status === undefined) return { ...idlePlan(), ...earliest(wakeAtMs) };
   const why = `${status.desiredNumberScheduled} nodes should run it, ${status.currentNumberScheduled} do: create ${creations.length}, delete ${deletions.length}`;
   const deleted = new Set(deletions.map((action) => ("key" in action ? action.key : "")));
-  const events = claims.mine.filter((pod) => isFinished(pod) && deleted.has(keyOf(pod))).map((pod) => finishedEvent(set, pod));
+  const events = claims.mine
+    .filter((pod) => isFinished(pod) && deleted.has(keyOf(pod)))
+    .map((pod) => finishedEvent(set, pod));
   return { steps, ...write, ...earliest(wakeAtMs), events, why };
 }
 
@@ -108,19 +110,13 @@ function nodeOf(pod: Pod): string | undefined {
 }
 
 /** Creates missing daemon pods, and deletes misscheduled, failed and duplicate ones. */
-function manage(
-  set: DaemonSet,
-  daemonNodes: readonly DaemonNode[],
-  current: Current,
-): readonly Action[] {
+function manage(set: DaemonSet, daemonNodes: readonly DaemonNode[], current: Current): readonly Action[] {
   const { hash, context } = current;
   const actions: Action[] = [];
   const surge = surgeOf(set, daemonNodes);
   for (const { node, fit, pods } of daemonNodes) {
     const failed = pods.filter((pod) => isFinished(pod) && !isTerminating(pod));
-    for (const pod of failed)
-      if ((replaceableAtMs(pod) ?? 0) <= context.nowMs)
-        actions.push(deletePod(type, set, pod));
+    for (const pod of failed) if ((replaceableAtMs(pod) ?? 0) <= context.nowMs) actions.push(deletePod(type, set, pod));
     const alive = pods.filter((pod) => !failed.includes(pod));
     if (!fit.stay)
       for (const pod of alive.filter((one) => !isTerminating(one))) actions.push(deletePod(type, set, pod));
@@ -170,11 +166,7 @@ function finishedEvent(set: DaemonSet, pod: Pod): EventNote {
       });
 }
 
-function daemonOn(
-  set: DaemonSet,
-  node: Node,
-  current: Current,
-): Action {
+function daemonOn(set: DaemonSet, node: Node, current: Current): Action {
   const { hash, revision, context } = current;
   const template = set.spec?.template ?? {};
   const maker = { ownerType: type, owner: set, template };
@@ -199,11 +191,7 @@ function daemonOn(
 }
 
 /** Deletes outdated pods within maxUnavailable or, with maxSurge, creates their replacements first. */
-function replaceOld(
-  set: DaemonSet,
-  daemonNodes: readonly DaemonNode[],
-  current: Current,
-): readonly Action[] {
+function replaceOld(set: DaemonSet, daemonNodes: readonly DaemonNode[], current: Current): readonly Action[] {
   const { hash } = current;
   const { nowMs } = current.context;
   const strategy = set.spec?.updateStrategy;

@@ -146,7 +146,12 @@ function planCreation(view: ObjectView, family: Family, { nowMs, failure }: Plan
   };
   const condition: Condition =
     failure?.action.verb === "create"
-      ? { type: "Progressing", status: "False", reason: "ReplicaSetCreateError", message: `${failed}: ${failure.message}` }
+      ? {
+          type: "Progressing",
+          status: "False",
+          reason: "ReplicaSetCreateError",
+          message: `${failed}: ${failure.message}`,
+        }
       : {
           type: "Progressing",
           status: "True",

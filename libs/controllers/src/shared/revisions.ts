@@ -88,7 +88,13 @@ export function planHistory(view: ObjectView, request: HistoryRequest): History 
       uid: revision.metadata.uid,
     });
   }
-  return { hash: present?.metadata.labels?.[request.hashLabel] ?? hash, name: current, revision: present?.revision === highest ? highest : highest + 1, actions, revisions };
+  return {
+    hash: present?.metadata.labels?.[request.hashLabel] ?? hash,
+    name: current,
+    revision: present?.revision === highest ? highest : highest + 1,
+    actions,
+    revisions,
+  };
 }
 
 /** The template that a revision keeps. */

@@ -137,10 +137,10 @@ async function takeFromBudget(
   dryRun: boolean,
 ): Promise<FailureStatus | undefined> {
   const budgets = budgetsOf(parts, pod);
-  if (budgets.length > 1)
-    return internalError(
-      "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
-    );
+  if (budgets.length > 1) {
+    const message = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.";
+    return { ...internalError(message), message, details: {} };
+  }
   const [budget] = budgets;
   if (budget === undefined) return undefined;
   const name = budget.metadata.name ?? "";
