@@ -5,6 +5,8 @@ export const pageItemsDefault = 100;
 export const pageItemsMax = 1_000;
 /** A page ends early, with a continue token, once this many changes were read or objects authorized. */
 export const pageReadsMax = 4_000;
+/** Or once this many changes were passed over because the caller may not read them. */
+export const pageRowsMax = 50_000;
 /** A page of objects or patches also ends once its objects have this size. */
 export const pageBytesMax = 16 * 1024 * 1024;
 /** Changes that are read from the store at once. */

@@ -145,7 +145,7 @@ export class RevisionIndex {
     const id = this.#end++;
     const at = id % pageRows;
     if (at === 0) this.#pages.set(id / pageRows, new Page());
-    const page = this.#pageOf(id);
+    const page = this.#pageWith(id);
     const user = this.#intern(cause.actor ?? "");
     page.revisions[at] = revision;
     page.times[at] = this.#timeMs;
@@ -178,8 +178,8 @@ export class RevisionIndex {
   }
 
   #link(parent: number, child: number): void {
-    const { lastChildren } = this.#pageOf(parent);
-    const { parents, previousSiblings } = this.#pageOf(child);
+    const { lastChildren } = this.#pageWith(parent);
+    const { parents, previousSiblings } = this.#pageWith(child);
     const sibling = lastChildren[parent % pageRows] as number;
     parents[child % pageRows] = child - parent;
     previousSiblings[child % pageRows] = sibling === 0 ? 0 : child - (parent + sibling);
@@ -188,7 +188,7 @@ export class RevisionIndex {
 
   #dropThrough(compacted: number): void {
     for (const end = this.#firstAfter(compacted); this.#first < end; this.#first++) {
-      const object = must(this.#pageOf(this.#first).objects[this.#first % pageRows], "a row has an object");
+      const object = must(this.#pageWith(this.#first).objects[this.#first % pageRows], "a row has an object");
       if (object.last === this.#first) this.#objects.delete(object.key);
       if ((this.#first + 1) % pageRows === 0) this.#pages.delete(Math.floor(this.#first / pageRows));
     }
@@ -197,13 +197,13 @@ export class RevisionIndex {
   }
 
   #follow(id: number, column: "previous" | "parents" | "lastChildren" | "previousSiblings", sign: 1 | -1) {
-    const distance = id < this.#first ? 0 : (this.#pageOf(id)[column][id % pageRows] as number);
+    const distance = id < this.#first ? 0 : (this.#pageWith(id)[column][id % pageRows] as number);
     return distance === 0 ? undefined : this.#row(id + sign * distance);
   }
 
   #row(id: number): Row | undefined {
     if (id < this.#first || id >= this.#end) return undefined;
-    const page = this.#pageOf(id);
+    const page = this.#pageWith(id);
     const at = id % pageRows;
     const flags = page.flags[at] as number;
     const object = page.objects[at] as IndexedObject;
@@ -231,13 +231,13 @@ export class RevisionIndex {
     let [low, high] = [this.#first, this.#end];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if (isPast(this.#pageOf(middle), middle % pageRows)) high = middle;
+      if (isPast(this.#pageWith(middle), middle % pageRows)) high = middle;
       else low = middle + 1;
     }
     return low;
   }
 
-  #pageOf(id: number): Page {
+  #pageWith(id: number): Page {
     return must(this.#pages.get(Math.floor(id / pageRows)), "a kept row has a page");
   }
 

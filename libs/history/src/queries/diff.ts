@@ -38,6 +38,8 @@ export async function diff(
     query.isAll || (!row.isStatus && (query.object !== undefined || !isRoutine(row.ref)));
   const all = spansOf(Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
   const spans = all.filter(({ first }) => first.revision >= query.start);
+  const isHidden = async (span: Span | undefined): Promise<boolean> =>
+    span !== undefined && !(await reader.mayRead(span.first.ref));
   const items: ObjectDiff[] = [];
   let [at, bytes] = [0, 0];
   while (at < spans.length && items.length < query.limit && reader.work < pageReadsMax && bytes < pageBytesMax) {
@@ -49,6 +51,8 @@ export async function diff(
       bytes += size;
     }
     at = end;
+    // A hidden object does not make a full page continue, which would reveal that it changed.
+    while (reader.work < pageReadsMax && (await isHidden(spans[at]))) at++;
   }
   return { items, next: spans[at]?.first.revision };
 }

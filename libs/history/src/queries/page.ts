@@ -1,5 +1,5 @@
 // Fills one page of an answer from a sequence of rows, within the limits on work and size.
-import { pageBytesMax, pageReadsMax, readBatch } from "../limits.ts";
+import { pageBytesMax, pageReadsMax, pageRowsMax, readBatch } from "../limits.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 
@@ -27,13 +27,17 @@ export async function fillPage<Item>(
     }
     batch = [];
   };
-  let last: number | undefined;
+  let [last, examined] = [0, 0];
   for (const row of rows) {
-    if (row.revision !== last && batch.length >= Math.min(readBatch, limit - items.length)) {
+    // A hidden row does not make a full page continue, which would reveal that it exists.
+    const isVisible = await reader.mayRead(row.ref);
+    const isExhausted = ++examined > pageRowsMax || reader.work >= pageReadsMax;
+    const isBatchFull = isVisible && batch.length >= Math.min(readBatch, limit - items.length);
+    if (row.revision !== last && (isBatchFull || isExhausted)) {
       await flush();
-      if (items.length >= limit || reader.work >= pageReadsMax || bytes >= pageBytesMax) return { items, last };
+      if (items.length >= limit || isExhausted || bytes >= pageBytesMax) return { items, last };
     }
-    batch.push(row);
+    if (isVisible) batch.push(row);
     last = row.revision;
   }
   await flush();

@@ -170,3 +170,12 @@ current-context: c`,
   expect(bodies[1]?.kind).toBe("EventList");
   expect(bodies[1]?.items.map((event) => (event["objectRef"] as { name: string }).name)).toEqual(["a", "b"]);
 });
+
+it("a request for history is recorded, but never its answer, which can hold Secrets", async () => {
+  const { test, lines } = await start(`${head}rules: [{level: RequestResponse}]`);
+  const path = "/apis/history.keelson.io/v1/states?showSecrets=true";
+  await test.send({ path });
+  const last = (await lines()).at(-1);
+  expect(last).toMatchObject({ requestURI: path, objectRef: { resource: "states" }, responseStatus: { code: 200 } });
+  expect(last).not.toHaveProperty("responseObject");
+});

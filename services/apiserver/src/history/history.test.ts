@@ -176,6 +176,11 @@ describe("a user who may read only one namespace", () => {
     }
   });
 
+  it("gets no continue token for changes that are hidden", async () => {
+    const page = await askHistory<Page>(test, "changes?object=cm&reverse=true&limit=1", bob);
+    expect(page).toMatchObject({ items: [{ revision: seen }], metadata: { continue: "" } });
+  });
+
   it("cannot tell a hidden object or revision from one that does not exist", async () => {
     const errorOf = (target: string, varying: string) =>
       askHistory(test, target, bob).then(String, (error: Error) => error.message.replace(varying, "X"));

@@ -34,7 +34,7 @@ export const queries: ReadonlyMap<string, Query> = new Map<string, Query>([
 ]);
 
 /** `revision` is the end of the range. Pass it as `until` with the continue token, or as `since` to a watch. */
-function pageOf(items: readonly object[], revision: number, token: number | string | undefined): object {
+function listBody(items: readonly object[], revision: number, token: number | string | undefined): object {
   return { metadata: { resourceVersion: String(revision), continue: token === undefined ? "" : String(token) }, items };
 }
 
@@ -67,7 +67,7 @@ function selectorOf(text: string): Selector | undefined {
 async function listChanges(request: HistoryRequest): Promise<object> {
   const query = await logQueryOf(request);
   const { items, last } = await log(request.reader, { ...query, ...rest(request, query, query.isOldestFirst) });
-  return pageOf(items, query.until, last);
+  return listBody(items, query.until, last);
 }
 
 async function showChange(request: HistoryRequest): Promise<object> {
@@ -93,7 +93,7 @@ async function listDiffs(request: HistoryRequest): Promise<object> {
     start: request.number("continue") ?? 0,
     limit: request.limit,
   });
-  return pageOf(items, to, next);
+  return listBody(items, to, next);
 }
 
 async function planUndo(request: HistoryRequest): Promise<object> {
@@ -111,7 +111,7 @@ async function listEvents(request: HistoryRequest): Promise<object> {
     text: request.text("text"),
     limit: request.limit,
   });
-  return pageOf(items, range.until, last);
+  return listBody(items, range.until, last);
 }
 
 async function listState(request: HistoryRequest): Promise<object> {
@@ -124,12 +124,12 @@ async function listState(request: HistoryRequest): Promise<object> {
     after: request.text("continue"),
     limit: request.limit,
   });
-  return pageOf(items, revision, last);
+  return listBody(items, revision, last);
 }
 
 async function listRecords(request: HistoryRequest): Promise<object> {
   const range = await request.range();
   const query = { ...(await request.scope()), ...rest(request, range, true), limit: request.limit };
   const { items, last } = await records(request.reader, query);
-  return pageOf(items, range.until, last);
+  return listBody(items, range.until, last);
 }
