@@ -52,7 +52,11 @@ export function installedFiles(): readonly InstalledFile[] {
 
 /** By name of the command: the file that Node starts, in an installed copy. */
 export function installedCommands(): Readonly<Record<string, string>> {
-  const services: Readonly<Record<string, string>> = { keelson: "cli", "keelson-proxy": "kube-proxy" };
+  const services: Readonly<Record<string, string>> = {
+    keelson: "cli",
+    "kubectl-keelson": "cli",
+    "keelson-proxy": "kube-proxy",
+  };
   return Object.fromEntries(
     Object.keys(readManifest(checkout).bin ?? {}).map((name) => {
       const service = services[name] ?? name.replace(/^keelson-/, "");

@@ -2,7 +2,6 @@
 // then by the changes after it.
 import { createReadStream, createWriteStream, renameSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { createInterface } from "node:readline";
 import { PassThrough } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { createGunzip, createGzip } from "node:zlib";
@@ -11,6 +10,7 @@ import { AppError, messageOf } from "@keelson/base";
 import { type ChangeRecord, fieldAt, type StoredObject, textAt } from "@keelson/history";
 import type { Recording } from "@keelson/service-apiserver";
 import { objectIn } from "./connection.ts";
+import { linesOf } from "./lines.ts";
 
 const format = "keelson-history";
 /** A file is held in memory while it is open. */
@@ -45,12 +45,14 @@ export async function writeExport(
 export async function readExport(path: string): Promise<Recording> {
   const entries: JsonObject[] = [];
   try {
-    const contents = (await isCompressed(path)) ? createGunzip() : new PassThrough();
-    let bytes = 0;
-    contents.on("data", ({ length }: Uint8Array) => (bytes += length) > exportBytesMax && contents.destroy(tooLarge()));
-    const lines = createInterface({ input: contents, crlfDelay: Infinity }).on("error", () => undefined); // as below
-    lines.on("line", (line) => line.trim() !== "" && entries.push(objectIn(line.trim()) ?? {}));
-    await pipeline(createReadStream(path), contents);
+    const decompress = (await isCompressed(path)) ? createGunzip() : new PassThrough();
+    await pipeline(createReadStream(path), decompress, async (pieces: AsyncIterable<Uint8Array>) => {
+      let bytes = 0;
+      for await (const line of linesOf(pieces)) {
+        if ((bytes += line.length) > exportBytesMax) throw tooLarge();
+        if (line.trim() !== "") entries.push(objectIn(line) ?? {});
+      }
+    });
   } catch (error) {
     throw new AppError("cli.export", `cannot read ${path}: ${messageOf(error)}`, { cause: error });
   }

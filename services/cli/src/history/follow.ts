@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, text } from "@keelson/base";
 import { type Change, textAt } from "@keelson/history";
 import { bodyOf, type Connection, historyPath, objectIn, type Parameters, rejection } from "./connection.ts";
+import { linesOf } from "./lines.ts";
 
 /** It gives up after five minutes without a connection. */
 const attemptsMax = 300;
@@ -36,15 +37,5 @@ export async function* followChanges(
     } catch (error) {
       if (!(error instanceof AppError) || !error.retryable || ++failures >= attemptsMax) throw error;
     }
-  }
-}
-
-async function* linesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string, void> {
-  const decoder = new TextDecoder();
-  let rest = "";
-  for await (const piece of body) {
-    const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
-    rest = lines.pop() ?? "";
-    yield* lines;
   }
 }

@@ -24,6 +24,7 @@ export class Output {
   readonly isJson: boolean;
   readonly #context: CommandContext;
   readonly #hasColor: boolean;
+  #widths: readonly number[] = [];
 
   constructor(context: CommandContext, { json, color }: { readonly json: boolean; readonly color: string }) {
     const { env } = context;
@@ -37,11 +38,18 @@ export class Output {
     this.#context.out(`${spans.map((span) => this.#styled(span)).join("")}\n`);
   }
 
-  /** Columns are as wide as their widest cell. The last cell of a row may consist of several spans. */
-  table(rows: readonly (readonly Span[])[], columns = rows[0]?.length ?? 0): void {
+  /**
+   * Columns are as wide as their widest cell, also of the previous table if this one continues it. The last cell of a row
+   * may consist of several spans.
+   */
+  table(rows: readonly (readonly Span[])[], columns = rows[0]?.length ?? 0, { isContinued = false } = {}): void {
     const widths = Array.from({ length: columns - 1 }, (_, column) =>
-      rows.reduce((widest, row) => Math.max(widest, widthOf(row[column] ?? "")), 0),
+      rows.reduce(
+        (widest, row) => Math.max(widest, widthOf(row[column] ?? "")),
+        isContinued ? (this.#widths[column] ?? 0) : 0,
+      ),
     );
+    this.#widths = widths;
     const padding = (cell: Span, width: number | undefined): string =>
       width === undefined ? "" : " ".repeat(width - widthOf(cell) + 2);
     for (const row of rows) this.line(...row.flatMap((cell, column) => [cell, padding(cell, widths[column])]));

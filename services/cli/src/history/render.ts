@@ -15,7 +15,11 @@ export function qualified({ object, ref }: { readonly object: string; readonly r
   return ref.namespace === "" ? object : `${object} -n ${ref.namespace}`;
 }
 
-export type TableOptions = { readonly hasMs?: boolean; readonly hasHeader?: boolean; readonly hasNamespace?: boolean };
+export type TableOptions = {
+  readonly hasMs?: boolean;
+  readonly isContinued?: boolean;
+  readonly hasNamespace?: boolean;
+};
 
 export function printChanges(output: Output, changes: readonly Change[], options: TableOptions = {}): void {
   const namespaces = new Set(changes.map(({ ref }) => ref.namespace).filter((namespace) => namespace !== ""));
@@ -30,7 +34,7 @@ export function printChanges(output: Output, changes: readonly Change[], options
     change.did,
     ["dim", `${change.because === "" ? "" : `, because: ${change.because}`}${unverified(change)}`],
   ]);
-  output.table([...(options.hasHeader === false ? [] : [header]), ...rows], header.length);
+  output.table([...(options.isContinued === true ? [] : [header]), ...rows], header.length, options);
 }
 
 /** Marks a cause that the cluster's own components did not record. */

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
 import { keyOfRef, type StoredObject } from "@keelson/history";
-import { createFork, freePortBase } from "@keelson/local/fork";
+import { createFork, freePortBase } from "@keelson/local";
 import { nodesForFork, objectForFork } from "../../history/fork-objects.ts";
 import { fileFlag, historyCommand, secretsFlag } from "../../history/history-command.ts";
 import { downCommand } from "../running.ts";

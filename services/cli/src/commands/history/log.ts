@@ -70,7 +70,7 @@ controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (
     else print(output, changes.toReversed(), options);
     for await (const change of followChanges(connection, filter, until)) {
       if (output.isJson) output.json(change);
-      else print(output, [change], { ...options, hasHeader: false });
+      else print(output, [change], { ...options, isContinued: true });
     }
     return 0;
   },

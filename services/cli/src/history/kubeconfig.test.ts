@@ -1,0 +1,49 @@
+// Proves that the history commands read kubeconfigs as kubectl does.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+import { loadKubeconfig } from "./kubeconfig.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "keelson-kubeconfig-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function file(name: string, contents: string | Buffer): string {
+  writeFileSync(join(folder, name), contents, { mode: 0o700 });
+  return join(folder, name);
+}
+
+file("ca.crt", "the CA");
+file("login", `#!/bin/sh\necho "{\\"status\\": {\\"token\\": \\"$1-$TEAM\\"}}"\n`);
+const contexts = `current-context: work\r
+contexts:\r
+- {name: work, context: {cluster: one, user: plugin, namespace: shop}}\r
+- {name: broken, context: {cluster: one, user: failing}}\r
+- {name: typo, context: {cluster: one, user: nobody}}\r
+`;
+const first = file("first", Buffer.from(`\ufeff${contexts}`, "utf16le"));
+const second = file(
+  "second",
+  `current-context: other
+clusters: [{name: one, cluster: {server: "https://one:6443", certificate-authority: ca.crt}}]
+users:
+- {name: plugin, user: {exec: {command: ./login, args: [ada], env: [{name: TEAM, value: sre}]}}}
+- {name: failing, user: {exec: {command: "false"}}}`,
+);
+const load = (context?: string) =>
+  loadKubeconfig(
+    { dataDir: undefined, kubeconfig: undefined, context },
+    { ...process.env, KUBECONFIG: `${first}:/nowhere:${second}` },
+  );
+
+test("several files are merged, paths are relative to their file, and a credential plug-in is run", () => {
+  expect(load()).toMatchObject({ servers: ["https://one:6443"], ca: "the CA", token: "ada-sre", namespace: "shop" });
+});
+
+test.each([
+  ["broken", "the credential plug-in false failed"],
+  ["typo", 'user "nobody" is not defined'],
+  ["absent", 'context "absent" is not defined'],
+])("the context %s is an error, and never anonymous", (context, message) => {
+  expect(() => load(context)).toThrow(message);
+});
