@@ -36,8 +36,14 @@ describe.skipIf(!onPath("kubectl"))("clusters of 421ee686 (needs kubectl)", () =
       unpack("local-cluster.tar.gz", dataDir);
       const ca = (): string => readFileSync(join(dataDir, "pki/cluster-ca.crt"), "utf8");
       const before = ca();
-      const cluster = await startLocalCluster([], dataDir);
+      const cluster = await startLocalCluster(["--history=0"], dataDir);
       await expectShop((...words) => cluster.kubectl(...words));
+      const history = async (...words: string[]) => (await keelson(...words, "-n", "shop", "--data-dir", dataDir)).out;
+      expect(await history("blame", "configmap/settings")).toMatch(/^\d+ +kubernetes-admin \(kubectl\) .*greeting:/m);
+      const creation = /^(\d+) .* deployment\/web +created$/m.exec(await history("log"))?.[1] ?? "";
+      expect((await keelson("show", creation, "--data-dir", dataDir)).out).toMatch(
+        /What followed:[^]*pod\/web-\S+ +created/,
+      );
       expect(ca()).toContain(before);
     } finally {
       await keelson("down", "--data-dir", dataDir);

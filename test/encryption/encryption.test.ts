@@ -10,6 +10,7 @@ import { RpcError, type RpcListener, rpcStatus, unary } from "@keelson/ports";
 import { createMemoryDisk, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { kmsv2 } from "@keelson/wire";
 import { expect, it } from "vitest";
+import { undo } from "../../services/apiserver/src/testing/history-client.ts";
 import { createTestServer, type TestServer } from "../../services/apiserver/src/testing/test-server.ts";
 
 const secrets = "/api/v1/namespaces/default/secrets";
@@ -185,4 +186,13 @@ it("a KMS plug-in on a unix socket holds the key; writes cost no calls, and its 
   } finally {
     await plugin.listener.close(0);
   }
+});
+
+it("the history of an encrypted Secret can be read and undone", async () => {
+  const test = await start(configOf(`[{aesgcm: {keys: [${named("one", 1)}]}}]`));
+  await create(test);
+  await test.send({ method: "DELETE", path: `${secrets}/s` });
+  await undo(test, `revision=${await test.store.revision()}`, "session");
+  expect((await test.send({ path: `${secrets}/s` })).json()["data"]).toEqual(secret.data);
+  expect(text((await rawOf(test)).subarray(0, 8))).toBe("k8s:enc:");
 });

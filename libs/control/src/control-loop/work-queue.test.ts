@@ -25,6 +25,18 @@ describe("WorkQueue", () => {
     expect(queue.depth).toBe(0);
   });
 
+  it("keeps a change of the spec as the cause over a later status update, and over a retry", async () => {
+    const { queue, clock } = world();
+    queue.add("a", { parentRevision: 1 });
+    queue.add("a", { parentRevision: 2, isStatusUpdate: true });
+    const item = await queue.take();
+    expect(item?.cause.parentRevision).toBe(1);
+    queue.retry("a", { baseMs: 10, maxMs: 10 }, item?.cause);
+    queue.done("a");
+    await clock.advance(20);
+    expect((await queue.take())?.cause.parentRevision).toBe(1);
+  });
+
   it("holds a key back while it is worked on, and gives it again afterwards", async () => {
     const { queue } = world();
     queue.add("a");

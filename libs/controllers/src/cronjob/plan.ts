@@ -31,7 +31,8 @@ export function planCronJob(view: ObjectView, key: ObjectKey, context: PlanConte
   const cron = view.get(type, key);
   if (cron?.spec === undefined || isTerminating(cron)) return idlePlan();
   const { tidy, running, status, events } = reviewJobs(view, cron);
-  const idle: Plan = { steps: steps(tidy), ...withStatus(statusUpdate(type, cron, status)), events, why: "" };
+  const why = tidy.length === 0 ? "" : "its finished Jobs exceed the history limits";
+  const idle: Plan = { steps: steps(tidy), ...withStatus(statusUpdate(type, cron, status)), events, why };
   const schedule = parseSchedule(cron.spec.schedule, cron.spec.timeZone ?? undefined);
   if (schedule === undefined) {
     const message = `unparseable schedule: ${cron.spec.schedule}`;
