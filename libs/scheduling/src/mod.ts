@@ -9,6 +9,7 @@ export { NodeState } from "./cluster/node-state.ts";
 export type { VolumeView } from "./cluster/volume-view.ts";
 export type { PodInfo } from "./cluster/pod-info.ts";
 export { podInfo } from "./cluster/pod-info.ts";
+export { reservesSame } from "./cluster/resizing.ts";
 export type { ClusterObjects, NodeVerdict } from "./explain.ts";
 export { explainScheduling } from "./explain.ts";
 export { matchesNodeAffinity } from "./filters/node-filters.ts";

@@ -9,13 +9,13 @@ import {
   type ObjectKey,
   type Pod,
   type PodAffinityTerm,
-  type PodSpec,
   type Toleration,
   type TopologySpreadConstraint,
   type Labels,
 } from "@keelson/api";
 import { type DeclaredTerm, declaredTerms } from "./affinity-terms.ts";
 import { podRequest, podNonZeroRequest, type Amounts } from "./amounts.ts";
+import { reservedSpec, reservesSame } from "./resizing.ts";
 
 export type HostPort = { readonly ip: string; readonly protocol: string; readonly port: number };
 export type WeightedTerm = { readonly weight: number; readonly term: PodAffinityTerm };
@@ -92,7 +92,8 @@ export function podInfo(pod: Pod): PodInfo {
   const { metadata, spec } = pod;
   const affinity = spec?.affinity;
   const nodeAffinity = affinity?.nodeAffinity;
-  const request = podRequest(spec);
+  const reserved = reservedSpec(pod);
+  const request = podRequest(reserved);
   const info: PodInfo = {
     pod,
     key: keyOf(pod),
@@ -105,7 +106,7 @@ export function podInfo(pod: Pod): PodInfo {
     terminating: typeof metadata?.deletionTimestamp === "string",
     ownerUid: controllerOf(pod)?.uid,
     request,
-    weight: podNonZeroRequest(spec, request),
+    weight: podNonZeroRequest(reserved, request),
     hostPorts: hostPortsOf(pod),
     claims: claimsOf(pod),
     tolerations: spec?.tolerations ?? [],
@@ -126,20 +127,14 @@ export function podInfo(pod: Pod): PodInfo {
 
 /** Reuses `info` for a new version of a scheduled pod; undefined if a field that plug-ins read has changed. */
 export function renewedInfo(info: PodInfo, pod: Pod): PodInfo | undefined {
-  const { metadata, spec } = pod;
+  const { metadata } = pod;
   const isSame =
     metadata?.uid === info.uid &&
     (typeof metadata.deletionTimestamp === "string") === info.terminating &&
     controllerOf(pod)?.uid === info.ownerUid &&
     jsonEqual(metadata.labels ?? {}, info.labels) &&
-    jsonEqual(resourcesOf(spec), resourcesOf(info.pod.spec));
+    reservesSame(info.pod, pod);
   return isSame ? { ...info, pod } : undefined;
-}
-
-/** What can be resized while the pod runs. */
-function resourcesOf(spec: PodSpec | undefined): unknown {
-  const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
-  return [spec?.resources, ...containers.map(({ resources }) => resources)];
 }
 
 function claimsOf(pod: Pod): readonly PodClaim[] {

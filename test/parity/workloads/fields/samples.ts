@@ -68,6 +68,8 @@ const values: Json = {
   ...Object.fromEntries(
     ["ConfigMap", "DownwardAPI", "Projected", "Secret"].map((type) => [`${type}VolumeSource.defaultUser`, 1000]),
   ),
+  "ClusterTrustBundleProjection.user": 1000,
+  "PodCertificateProjection.user": 1000,
   "KeyToPath.user": 1000,
   "DownwardAPIVolumeFile.user": 1000,
   "ServiceAccountTokenProjection.user": 1000,
@@ -109,6 +111,8 @@ const surroundings: Readonly<Record<string, Json>> = {
   grpc: { port: 80 },
   configMap: { name: "settings" },
   secret: { secretName: "secret" },
+  clusterTrustBundle: { name: "bundle", path: "ca.pem" },
+  podCertificate: { signerName: "example.com/pods", keyType: "ED25519", credentialBundlePath: "pod.pem" },
   serviceAccountToken: { path: "token" },
 };
 

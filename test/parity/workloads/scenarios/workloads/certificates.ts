@@ -60,6 +60,16 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
+    name: "a pod's certificate request carries its annotations for the signer",
+    fields: ["PodCertificateProjection.userAnnotations"],
+    run: async (t) => {
+      const wanted = { signerName: "example.com/pods", keyType: "ED25519", credentialBundlePath: "bundle" };
+      await t.pod("p", projecting({ podCertificate: { ...wanted, userAnnotations: { "example.com/role": "web" } } }));
+      const [request] = await t.untilAll("PodCertificateRequest", ({ length }) => length > 0);
+      t.observe("annotations", (request?.["spec"] as Record<string, unknown> | undefined)?.["unverifiedUserAnnotations"]);
+    },
+  },
+  {
     name: "a pod starts when its certificate is issued, and not when it is denied",
     fields: [
       "VolumeProjection.podCertificate",

@@ -1,5 +1,6 @@
 // Scheduling by the properties of nodes: selectors, node affinity, resources, taints, gates and priorities.
 import type { NodeSelectorTerm, PodSpec } from "@keelson/api";
+import { idle, shell } from "../../manifests.ts";
 import type { Context, Scenario } from "../../scenario.ts";
 import { unscheduled } from "./idle-pods.ts";
 import { labelNode, pinnedTo, taintNode, untaintNode } from "./nodes.ts";
@@ -107,6 +108,21 @@ export const scenarios: readonly Scenario[] = [
       t.observe("extended", await place(t, "c", { containers: container({ limits: { "example.com/card": "1" } }) }));
       t.observe("pod", await place(t, "d", { resources: tooMuch }));
     },
+  },
+  {
+    name: "an infeasible resize does not fill its node",
+    run: async (t) => {
+      const containers = (cpu: string) => [shell("main", idle, { resources: { requests: { cpu } } })];
+      await t.pod("resized", { ...on("node-1"), containers: containers("10m") });
+      await t.ready("resized");
+      await t.patch("Pod", "resized/resize", { spec: { containers: containers("1000") } });
+      await t.until("Pod", "resized", ({ status }) => status?.conditions?.some(({ reason }) => reason === "Infeasible"));
+      await parkedPod(t, "next", { ...on("node-1"), containers: containers("10m") });
+      t.observe("node", await nodeOf(t, "next"));
+    },
+    // Until its kubelet has answered, the resize does fill the node.
+    alone: true,
+    slow: true,
   },
   {
     name: "a RuntimeClass adds its overhead and its node selector",
