@@ -11,7 +11,14 @@ import {
   type Pod,
   type Service,
 } from "@keelson/api";
-import { ClusterCache, hasLabels, podInfo, type PodInfo, reservesSame, type SchedulingQueue } from "@keelson/scheduling";
+import {
+  ClusterCache,
+  hasLabels,
+  podInfo,
+  type PodInfo,
+  reservesSame,
+  type SchedulingQueue,
+} from "@keelson/scheduling";
 import type { Clock } from "@keelson/ports";
 import type { Informers } from "@keelson/control";
 import { VolumeFollower } from "./volume-follower.ts";
@@ -140,7 +147,11 @@ function labelKey(namespace: string, [key, value]: readonly [string, string]): s
 /** Pod status changes constantly; only the fields that filters read, and the start of termination, matter. */
 function podChangeMatters(before: Pod, after: Pod): boolean {
   const isLeaving = ({ metadata }: Pod): boolean => typeof metadata.deletionTimestamp === "string";
-  return isLeaving(before) !== isLeaving(after) || !jsonEqual(before.metadata.labels, after.metadata.labels) || !reservesSame(before, after);
+  return (
+    isLeaving(before) !== isLeaving(after) ||
+    !jsonEqual(before.metadata.labels, after.metadata.labels) ||
+    !reservesSame(before, after)
+  );
 }
 
 /** Heartbeats update a node every few seconds; only the fields that filters read matter. */

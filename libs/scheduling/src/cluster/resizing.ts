@@ -1,5 +1,13 @@
 // What a pod reserves while it is resized in place, when its spec and what its node has granted differ.
-import { compareQuantity, jsonEqual, quantityOf, type Container, type ContainerStatus, type Pod, type PodSpec } from "@keelson/api";
+import {
+  compareQuantity,
+  jsonEqual,
+  quantityOf,
+  type Container,
+  type ContainerStatus,
+  type Pod,
+  type PodSpec,
+} from "@keelson/api";
 
 type Requests = NonNullable<ContainerStatus["allocatedResources"]>;
 
@@ -10,7 +18,9 @@ type Requests = NonNullable<ContainerStatus["allocatedResources"]>;
 export function reservedSpec({ spec, status }: Pod): PodSpec | undefined {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
   if (spec === undefined || statuses.length === 0) return spec;
-  const isInfeasible = status?.conditions?.some(({ type, reason }) => type === "PodResizePending" && reason === "Infeasible");
+  const isInfeasible = status?.conditions?.some(
+    ({ type, reason }) => type === "PodResizePending" && reason === "Infeasible",
+  );
   const reserved = (container: Container): Container => {
     const wanted = container.resources?.requests;
     const found = statuses.find(({ name }) => name === container.name);
@@ -33,6 +43,8 @@ export function reservesSame(before: Pod, after: Pod): boolean {
 }
 
 function largest(lists: readonly Requests[]): Requests {
-  const ascending = lists.flatMap((list) => Object.entries(list)).sort(([, a], [, b]) => compareQuantity(quantityOf(a), quantityOf(b)));
+  const ascending = lists
+    .flatMap((list) => Object.entries(list))
+    .sort(([, a], [, b]) => compareQuantity(quantityOf(a), quantityOf(b)));
   return Object.fromEntries(ascending);
 }

@@ -13,8 +13,13 @@ export const differences: readonly Difference[] = [
     observed: { "a StatefulSet with OnDelete updates only deleted pods": { "current revision": "v2" } },
   },
   {
-    reason: "A pod certificate's `userAnnotations` are passed to its signer. Upstream 1.34 does not have the field yet.",
-    observed: { "a pod's certificate request carries its annotations for the signer": { annotations: { "example.com/role": "web" } } },
+    reason:
+      "A pod certificate's `userAnnotations` are passed to its signer. Upstream 1.34 does not have the field yet.",
+    observed: {
+      "a pod's certificate request carries its annotations for the signer": {
+        annotations: { "example.com/role": "web" },
+      },
+    },
   },
   {
     reason: "Suspending a Job clears its `status.startTime`, as in Kubernetes 1.36 and later. Upstream 1.34 keeps it.",

@@ -66,7 +66,10 @@ export const scenarios: readonly Scenario[] = [
       const wanted = { signerName: "example.com/pods", keyType: "ED25519", credentialBundlePath: "bundle" };
       await t.pod("p", projecting({ podCertificate: { ...wanted, userAnnotations: { "example.com/role": "web" } } }));
       const [request] = await t.untilAll("PodCertificateRequest", ({ length }) => length > 0);
-      t.observe("annotations", (request?.["spec"] as Record<string, unknown> | undefined)?.["unverifiedUserAnnotations"]);
+      t.observe(
+        "annotations",
+        (request?.["spec"] as Record<string, unknown> | undefined)?.["unverifiedUserAnnotations"],
+      );
     },
   },
   {

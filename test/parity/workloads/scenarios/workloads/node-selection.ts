@@ -116,7 +116,9 @@ export const scenarios: readonly Scenario[] = [
       await t.pod("resized", { ...on("node-1"), containers: containers("10m") });
       await t.ready("resized");
       await t.patch("Pod", "resized/resize", { spec: { containers: containers("1000") } });
-      await t.until("Pod", "resized", ({ status }) => status?.conditions?.some(({ reason }) => reason === "Infeasible"));
+      await t.until("Pod", "resized", ({ status }) =>
+        status?.conditions?.some(({ reason }) => reason === "Infeasible"),
+      );
       await parkedPod(t, "next", { ...on("node-1"), containers: containers("10m") });
       t.observe("node", await nodeOf(t, "next"));
     },
