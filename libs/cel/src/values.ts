@@ -1,6 +1,6 @@
 // Converts between JSON and CEL values. Whole numbers are ints unless the type says otherwise, and no object has
 // inherited keys. The fields of a typed object are converted when they are read, so a rule pays only for what it uses.
-import { formatDuration, isPlainObject } from "@keelson/api";
+import { formatDuration, integerOf, isPlainObject } from "@keelson/api";
 import { decodeBase64Loose, encodeBase64 } from "@keelson/base";
 import { type CelType, fieldsOf } from "./cel-type.ts";
 import { textOf } from "./runtime/text.ts";
@@ -141,7 +141,7 @@ export function jsonOfCelValue(value: unknown): unknown {
 }
 
 function jsonOf(value: Value): unknown {
-  if (typeof value === "bigint") return Number(value);
+  if (typeof value === "bigint") return integerOf(value);
   if (value instanceof Uint) return jsonOf(value.value);
   if (value instanceof Timestamp) return value.toString();
   if (value instanceof Duration) return formatDuration(Number(value.nanos) / 1e6);

@@ -2,6 +2,7 @@
 // given other values; a field that it lacks is added. Each case is a list of edits of one base.
 import { createHash } from "node:crypto";
 import { definition, isJsonObject, isStored, type JsonObject, type JsonValue, type ValueType } from "@keelson/api";
+import { rootTypeOf } from "./custom-resources.ts";
 import { type Edit, formatEdit, formatPath, parsePath, type Path } from "./edits.ts";
 import type { Base, Fixture } from "./fixtures.ts";
 import { hasFields, keysToTry, valuesToTry, wrongType } from "./values.ts";
@@ -42,7 +43,7 @@ export function casesOf(fixture: Fixture, facts: FieldFacts): Map<string, Case[]
   const { served } = fixture;
   const root: Position = {
     path: [],
-    type: { of: "definition", name: served.definition ?? "" },
+    type: rootTypeOf(served),
     field: "",
     context: "",
   };
@@ -68,7 +69,7 @@ export function casesOf(fixture: Fixture, facts: FieldFacts): Map<string, Case[]
   return new Map(
     Object.entries(fixture.bases).map(([name, base], index) => {
       const common = index === 0 && isStored(served) ? commonCases(base.object, hasStatus) : [];
-      const all = [...common, ...generate(base), ...writtenCases(base)];
+      const all = [...common, ...generate(base), ...writtenCases(base), ...triedCases(base)];
       return [name, [...new Map(all.map((each) => [each.name, each])).values()]];
     }),
   );
@@ -158,6 +159,12 @@ function commonCases(object: JsonObject, hasStatus: boolean): Case[] {
     ...(hasStatus ? [...metadata("status"), set("status", "spec", undefined), set("update", "status", {})] : []),
     ...(object["status"] === undefined ? [] : [set("create", "status", object["status"])]),
   ];
+}
+
+function triedCases({ tries = {} }: Base): Case[] {
+  return Object.entries(tries).flatMap(([operation, byPath]) =>
+    Object.entries(byPath).flatMap(([path, values]) => values.map((value) => named(operation, [{ path: parsePath(path), value }]))),
+  );
 }
 
 function writtenCases({ cases = {} }: Base): Case[] {

@@ -1,9 +1,10 @@
 // Reads testdata/fixtures/*.yaml: for each kind, its valid base objects, hand-written cases and listed differences.
 // The README describes the format.
 import { readdirSync, readFileSync } from "node:fs";
-import { builtinKinds, formatApiVersion, type JsonObject, type Kind } from "@keelson/api";
+import { builtinKinds, formatApiVersion, type JsonObject, type JsonValue, type Kind } from "@keelson/api";
 import { parseAllDocuments } from "yaml";
 import type { ListedDifference } from "./compare.ts";
+import { customKindOf } from "./custom-resources.ts";
 
 /** Paths and their new values; null removes. */
 export type WrittenEdits = JsonObject;
@@ -15,6 +16,8 @@ export type Base = {
   readonly vary?: readonly string[];
   /** Hand-written cases, by operation: `create`, `update`, or the name of a subresource. */
   readonly cases?: Readonly<Record<string, readonly WrittenEdits[]>>;
+  /** More hand-written cases, by operation and path: each value is one case, and null is a value. */
+  readonly tries?: Readonly<Record<string, Readonly<Record<string, readonly JsonValue[]>>>>;
 };
 
 type FixtureDocument = {
@@ -26,6 +29,10 @@ type FixtureDocument = {
   readonly needs?: readonly JsonObject[];
   /** Paths that a controller inside the API server writes, and that are therefore not compared. */
   readonly ignore?: readonly string[];
+  /** Of a custom resource: the one version of its definition, without `name`, `served` and `storage`. */
+  readonly version?: JsonObject;
+  /** A stricter `version`, which replaces it once the only base is stored. It must reject that base. */
+  readonly tightened?: JsonObject;
   readonly bases: Readonly<Record<string, Base>>;
   readonly differences?: readonly ListedDifference[];
 };
@@ -43,7 +50,7 @@ export function loadFixtures(): Fixture[] {
     .sort()
     .flatMap((file) => readYaml<FixtureDocument>(`fixtures/${file}`))
     .map((document) => {
-      const served = kindOf(document);
+      const served = document.version === undefined ? kindOf(document) : customKindOf(document.kind, document.version);
       return { ...document, served, name: nameOf(served) };
     });
 }

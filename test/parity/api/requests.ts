@@ -43,7 +43,9 @@ export function transportOf({ name, operation, edits, isMistyped }: Case, kind: 
     if (operation === "create" || !isRemoval) choices.push("apply");
     if (operation !== "create" && !isRemoval) choices.push("strategic patch");
   }
-  return choices[hash % choices.length] as Transport;
+  const choice = choices[hash % choices.length] as Transport;
+  // Custom resources have neither of these.
+  return kind.custom !== undefined && (choice === "protobuf" || choice === "strategic patch") ? "json" : choice;
 }
 
 export function pathOf({ kind, namespace }: Target, ...rest: readonly string[]): string {

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatApiVersion, isStored, type JsonObject } from "@keelson/api";
 import { type Case, hashOf } from "./cases.ts";
+import { define, rootTypeOf, tighten } from "./custom-resources.ts";
 import { edited } from "./edits.ts";
 import { type Fixture, kindOf } from "./fixtures.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
@@ -36,6 +37,7 @@ export async function runKind(
     const { code, body } = await send(jsonRequest("POST", pathOf({ kind: kindOf(need), namespace }), need));
     if (code !== 201) throw new Error(`${fixture.name} needs ${nameIn(need)}: ${JSON.stringify(body)}`);
   }
+  if (fixture.version !== undefined) await define(send, target, fixture.version);
   const outcomes = new Map<string, Outcome>();
   for (const [name, list] of cases) {
     const wanted = list.filter((each) => options.isWanted(`${name}: ${each.name}`));
@@ -87,6 +89,8 @@ class BaseRun {
     await this.#runAll(creates, { before: () => created.body, undo: (name) => remove(send, target, name) });
     if (!isStored(target.kind)) return;
     await this.#store();
+    const { tightened } = this.#context.fixture;
+    if (tightened !== undefined) await tighten(send, target, { version: tightened, base: this.#base });
     const undo = async (name: string): Promise<void> => {
       await remove(send, target, name);
       await this.#store();
@@ -96,7 +100,10 @@ class BaseRun {
   }
 
   async #runAll(cases: readonly Case[], how: { before: () => JsonObject; undo: (name: string) => Promise<void> }) {
-    const [real, dry] = split(cases, (each) => isRealWrite(each) && isStored(this.#context.target.kind));
+    const { target, fixture } = this.#context;
+    // A base that the definition has come to reject cannot be stored again.
+    const canUndo = isStored(target.kind) && fixture.tightened === undefined;
+    const [real, dry] = split(cases, (each) => isRealWrite(each) && canUndo);
     const queue = dry.values();
     const work = async (): Promise<void> => {
       for (const each of queue) await this.#exchange(each, { before: how.before(), isDryRun: true });
@@ -138,7 +145,7 @@ class BaseRun {
       response = { ...response, body };
     }
     const name = `${this.#context.name}: ${each.name}`;
-    const type = { of: "definition", name: target.kind.definition ?? "" } as const;
+    const type = rootTypeOf(target.kind);
     const expectation = {
       type,
       before,

@@ -4,6 +4,7 @@ import { Agent, request as httpsRequest } from "node:https";
 import { json } from "node:stream/consumers";
 import type { JsonObject } from "@keelson/api";
 import { createNodeClock } from "@keelson/adapters";
+import { reconcileDefinitions } from "../../../services/apiserver/src/extensions/definitions.ts";
 import { createTestServer } from "../../../services/apiserver/src/testing/test-server.ts";
 import { render, type ServerKind, startServer } from "../../bench/apiserver/servers.ts";
 import type { Request, Send } from "./requests.ts";
@@ -101,6 +102,8 @@ export async function startInProcess(): Promise<Send> {
   const server = await createTestServer(createNodeClock(), render(commonFlags));
   return async (asked) => {
     const answer = await server.send({ ...asked, headers: headersOf(asked) });
+    // No loop runs in this server.
+    if (/customresourcedefinitions(?!.*dryRun)/.test(asked.path)) await reconcileDefinitions(server.server);
     return { code: answer.code, warnings: warningsIn(answer.headers["warning"]), body: answer.json() as JsonObject };
   };
 }
