@@ -99,7 +99,10 @@ export class Cel {
         const isCheck = name.endsWith(requestResource) && declared(ownerOf(name))?.kind === "authorizer";
         return isCheck ? { type: namedType(resourceCheckType) } : constantOf(name);
       },
-      overloads: (name) => overloadsOf(name, { isNew }),
+      overloads: (name) =>
+        isNew && name.startsWith("jsonpatch.") && !this.#structs.includes("JSONPatch")
+          ? undefined
+          : overloadsOf(name, { isNew }),
       struct: (name) => declareStruct(name, this.#structs, !isNew),
       isNullUniversal: !isNew,
     };

@@ -163,7 +163,9 @@ function commonCases(object: JsonObject, hasStatus: boolean): Case[] {
 
 function triedCases({ tries = {} }: Base): Case[] {
   return Object.entries(tries).flatMap(([operation, byPath]) =>
-    Object.entries(byPath).flatMap(([path, values]) => values.map((value) => named(operation, [{ path: parsePath(path), value }]))),
+    Object.entries(byPath).flatMap(([path, values]) =>
+      values.map((value) => named(operation, [{ path: parsePath(path), value }])),
+    ),
   );
 }
 

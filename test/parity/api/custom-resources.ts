@@ -15,7 +15,12 @@ function definitionOf(kind: string, version: JsonObject): CustomResourceDefiniti
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
     metadata: { name: `${plural}.${group}` },
-    spec: { group, scope: "Namespaced", names: { kind, plural }, versions: [{ name: "v1", served: true, storage: true, ...version }] },
+    spec: {
+      group,
+      scope: "Namespaced",
+      names: { kind, plural },
+      versions: [{ name: "v1", served: true, storage: true, ...version }],
+    },
   };
 }
 
@@ -38,10 +43,18 @@ export async function define(send: Send, target: Target, version: JsonObject): P
 }
 
 /** Replaces the version, and waits until a new object like `base` is rejected. */
-export async function tighten(send: Send, target: Target, { version, base }: { version: JsonObject; base: JsonObject }): Promise<void> {
+export async function tighten(
+  send: Send,
+  target: Target,
+  { version, base }: { version: JsonObject; base: JsonObject },
+): Promise<void> {
   await apply(send, definitionOf(target.kind.kind, version));
   const body = JSON.stringify({ ...base, metadata: { name: "probe" } });
-  await awaitCode(send, { method: "POST", path: `${pathOf(target)}?dryRun=All`, contentType: "application/json", body }, 422);
+  await awaitCode(
+    send,
+    { method: "POST", path: `${pathOf(target)}?dryRun=All`, contentType: "application/json", body },
+    422,
+  );
 }
 
 async function apply(send: Send, definition: CustomResourceDefinition): Promise<void> {

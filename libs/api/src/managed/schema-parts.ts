@@ -34,8 +34,12 @@ export function partsOfList(value: readonly unknown[], schema: JSONSchemaProps):
         kind: "set",
         items: new Map(value.map((item) => [`v:${JSON.stringify(item)}`, { value: item, position }])),
       };
-    case "map":
-      return { kind: "list", items: new Map(value.map((item) => [keyElement(item, keys), { value: item, position }])) };
+    case "map": {
+      // An applied item may leave out a key that has a default.
+      const defaults = Object.fromEntries(keys.map((key) => [key, inner.properties?.[key]?.default]));
+      const keyOf = (item: unknown): string => keyElement({ ...defaults, ...(item as object) }, keys);
+      return { kind: "list", items: new Map(value.map((item) => [keyOf(item), { value: item, position }])) };
+    }
     default:
       return undefined;
   }

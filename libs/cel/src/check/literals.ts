@@ -12,6 +12,8 @@ const validators: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ["duration", (text: string) => parseGoDuration(text) !== undefined],
   ["timestamp", (text: string) => parseTimestamp(text) !== undefined],
   ["matches", isPattern],
+  ["find", isPattern],
+  ["findAll", isPattern],
 ]);
 
 /** `isInFormat`: the node is below a call of `format`, whose arguments may have any types. */
@@ -38,7 +40,7 @@ function mixedTypes(items: readonly Item<Notes>[]): readonly Issue[] {
 }
 
 function argumentIssues({ name, args }: ExprOf<"call", Notes>): readonly Issue[] {
-  const argument = args.at(-1);
+  const argument = args[1] ?? args[0];
   if (argument?.kind !== "literal" || typeof argument.value !== "string") return [];
   return validators.get(name)?.(argument.value) === false
     ? [{ at: argument.at, message: `invalid ${name} argument` }]

@@ -76,8 +76,11 @@ function customKind(definition: CustomResourceDefinition, version: Version): Cus
     variant: `${definition.metadata.uid ?? ""}/${definition.metadata.generation ?? 0}`,
     storedAs: formatApiVersion({ group, version: storage.name }),
     conform: (body, { sparse } = { sparse: false }) => {
-      const { value, unknown } = keepsAll ? { value: body, unknown: [] } : prune(body, schema, true);
-      return { value: sparse ? { ...(value as Record<string, unknown>) } : shown(value, schema), unknown };
+      const { value, unknown, misspelled } = keepsAll
+        ? { value: body, unknown: [], misspelled: [] }
+        : prune(body, schema, true);
+      if (sparse) return { value: { ...(value as Record<string, unknown>) }, unknown: misspelled };
+      return { value: shown(value, schema), unknown };
     },
     read: (stored) => {
       const { value } = keepsAll ? { value: stored } : prune(stored, schema, true);

@@ -1,5 +1,6 @@
 // Warnings about a definition that is valid, but has parts without effect.
 import type { CustomResourceDefinition } from "@keelson/api";
+import { parseJsonPath } from "../schema/json-path.ts";
 import { itemsOf, levelsOf, type Schema } from "../schema/schema.ts";
 import { formatOf } from "../validation/formats.ts";
 
@@ -14,8 +15,15 @@ export function definitionWarnings(
 }
 
 function warningsOf({ spec }: CustomResourceDefinition): ReadonlySet<string> {
-  const schemas = (spec.versions ?? []).flatMap(({ schema }) => levelsOf(schema?.openAPIV3Schema ?? {}).flat());
-  return new Set(schemas.flatMap(schemaWarnings));
+  const schemas = spec.versions.flatMap(({ schema }) => levelsOf(schema?.openAPIV3Schema ?? {}).flat());
+  const columns = spec.versions.flatMap(({ additionalPrinterColumns = [] }) => additionalPrinterColumns);
+  const unreadable = columns.filter(({ jsonPath }) => parseJsonPath(jsonPath) === undefined);
+  return new Set([
+    ...schemas.flatMap(schemaWarnings),
+    ...unreadable.map(
+      ({ name }) => `printer column ${JSON.stringify(name)} is stored and has no effect: its jsonPath cannot be parsed`,
+    ),
+  ]);
 }
 
 function schemaWarnings(schema: Schema): readonly string[] {

@@ -6,20 +6,24 @@ export type Pruned = {
   readonly value: unknown;
   /** Paths of what was dropped. */
   readonly unknown: readonly string[];
+  /** Those of them in an object that declares other fields. Server-side apply rejects only these. */
+  readonly misspelled: readonly string[];
 };
+
+type Dropped = { readonly unknown: string[]; readonly misspelled: string[] };
 
 /** A copy of `value` with only what `schema` declares; `isRoot` for a whole resource, whose metadata always stays. */
 export function prune(value: unknown, schema: Schema | undefined, isRoot: boolean): Pruned {
-  const unknown: string[] = [];
+  const dropped: Dropped = { unknown: [], misspelled: [] };
   const root = isRoot ? { ...schema, "x-kubernetes-embedded-resource": true } : schema;
-  return { value: pruned(value, { schema: root, path: "", keepsUnknown: false }, unknown), unknown };
+  return { value: pruned(value, { schema: root, path: "", keepsUnknown: false }, dropped), ...dropped };
 }
 
 /** An embedded resource's metadata is pruned as ObjectMeta. Values of the wrong type are left for validation. */
-function embeddedMetadata(value: unknown, path: string, unknown: string[]): unknown {
+function embeddedMetadata(value: unknown, path: string, dropped: Dropped): unknown {
   const conformed = conform(value, "meta.v1.ObjectMeta", { sparse: true });
   if (!conformed.ok) return value;
-  unknown.push(...conformed.unknown.map((field) => `${path}.${field}`));
+  for (const field of conformed.unknown) for (const list of Object.values(dropped)) list.push(`${path}.${field}`);
   return conformed.value;
 }
 
@@ -30,13 +34,13 @@ type Place = {
   readonly keepsUnknown: boolean;
 };
 
-function pruned(value: unknown, place: Place, unknown: string[]): unknown {
+function pruned(value: unknown, place: Place, dropped: Dropped): unknown {
   const { schema, path } = place;
   const keepsUnknown = place.keepsUnknown || schema?.["x-kubernetes-preserve-unknown-fields"] === true;
   if (Array.isArray(value)) {
     const items = itemsOf(schema);
     return value.map((item, index) =>
-      pruned(item, { schema: items, path: `${path}[${index}]`, keepsUnknown }, unknown),
+      pruned(item, { schema: items, path: `${path}[${index}]`, keepsUnknown }, dropped),
     );
   }
   if (!isJsonObject(value)) return value;
@@ -45,15 +49,18 @@ function pruned(value: unknown, place: Place, unknown: string[]): unknown {
     const at = path === "" ? name : `${path}.${name}`;
     const declared = propertyOf(schema, name);
     if (schema?.["x-kubernetes-embedded-resource"] === true && typeFields.has(name))
-      out[name] = name === "metadata" && path !== "" ? embeddedMetadata(inner, at, unknown) : inner;
+      out[name] = name === "metadata" && path !== "" ? embeddedMetadata(inner, at, dropped) : inner;
     else if (declared !== undefined)
-      out[name] = pruned(inner, { schema: declared, path: at, keepsUnknown: false }, unknown);
+      out[name] = pruned(inner, { schema: declared, path: at, keepsUnknown: false }, dropped);
     else if (schema !== undefined && isMap(schema)) {
       const values = valuesOf(schema);
       const below = { schema: values, path: at, keepsUnknown: values === undefined && keepsUnknown };
-      out[name] = pruned(inner, below, unknown);
+      out[name] = pruned(inner, below, dropped);
     } else if (keepsUnknown) out[name] = inner;
-    else unknown.push(at);
+    else {
+      dropped.unknown.push(at);
+      if (schema?.properties !== undefined) dropped.misspelled.push(at);
+    }
   }
   return out;
 }

@@ -3,6 +3,7 @@ import {
   type AnyStrategy,
   type CustomResourceSubresourceScale as Scale,
   defineStrategy,
+  isJsonObject,
   type KubeObject,
   Problems,
 } from "@keelson/api";
@@ -75,20 +76,27 @@ function newDuplicates(object: KubeObject, old: KubeObject | undefined, schema: 
 const replicasMax = 2 ** 31 - 1;
 
 function validateScale(object: KubeObject, old: KubeObject | undefined, scale: Scale, problems: Problems): void {
-  const changedAt = (path: string): unknown => {
-    const [now, before] = [object, old].map((root) => path.split(".").slice(1).reduce<unknown>(oldField, root));
-    return now === before ? undefined : now;
+  const { specReplicasPath, statusReplicasPath, labelSelectorPath = "" } = scale;
+  const check = (path: string, problemOf: (value: unknown) => string | undefined): void => {
+    let [value, before]: unknown[] = [object, old];
+    for (const name of path.split(".").slice(1)) {
+      if (value === undefined || value === null || value === before) return;
+      if (!isJsonObject(value)) return problems.at(path).invalid(value, "should be inside an object");
+      [value, before] = [oldField(value, name), oldField(before, name)];
+    }
+    const problem = value === undefined || value === null || value === before ? undefined : problemOf(value);
+    if (problem !== undefined) problems.at(path).invalid(value, problem);
   };
-  for (const path of [scale.specReplicasPath, scale.statusReplicasPath]) {
-    const replicas = changedAt(path) ?? 0;
-    const at = problems.at(path);
-    if (typeof replicas !== "bigint" && !Number.isInteger(replicas)) at.invalid(replicas, "should be an integer");
-    else if (Number(replicas) < 0) at.invalid(replicas, "should be a non-negative integer");
-    else if (Number(replicas) > replicasMax) at.invalid(replicas, `should be less than or equal to ${replicasMax}`);
-  }
-  const { labelSelectorPath = "" } = scale;
-  const selector = labelSelectorPath === "" ? "" : (changedAt(labelSelectorPath) ?? "");
-  if (typeof selector !== "string") problems.at(labelSelectorPath).invalid(selector, "should be a string");
+  check(specReplicasPath, replicasProblem);
+  check(statusReplicasPath, replicasProblem);
+  if (labelSelectorPath !== "")
+    check(labelSelectorPath, (value) => (typeof value === "string" ? undefined : "should be a string"));
+}
+
+function replicasProblem(value: unknown): string | undefined {
+  if (typeof value !== "bigint" && !Number.isInteger(value)) return "should be an integer";
+  if (Number(value) < 0) return "should be a non-negative integer";
+  return Number(value) > replicasMax ? `should be less than or equal to ${replicasMax}` : undefined;
 }
 
 const standardFinalizers = ["orphan", "foregroundDeletion", "kubernetes"];
