@@ -170,7 +170,7 @@ describe("a definition says", () => {
   const size = { type: "integer", default: 1 };
   const ports = {
     type: "array",
-    items: { type: "object", required: ["name"], properties: { name: { type: "string" }, port: { type: "integer" } } },
+    items: { type: "object", properties: { name: { type: "string", default: "http" }, port: { type: "integer" } } },
     "x-kubernetes-list-type": "map",
     "x-kubernetes-list-map-keys": ["name"],
   };
@@ -239,7 +239,9 @@ describe("a definition says", () => {
   it("how lists merge in server-side apply", async () => {
     const apply = (manager: string, port: object) =>
       patch(`${widgets}/a?fieldManager=${manager}`, widget("a", { ports: [port] }), "apply-patch+yaml");
-    await apply("one", { name: "http", port: 80 });
+    // The key of the first item is its default.
+    await apply("one", { port: 80 });
+    await apply("one", { port: 8080 });
     expect((await apply("two", { name: "admin", port: 81 })).json()).toMatchObject({
       spec: { ports: [{ name: "http" }, { name: "admin" }] },
     });

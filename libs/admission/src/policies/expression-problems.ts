@@ -81,7 +81,9 @@ function checkCommon(spec: Common, base: Omit<Context, "declared">, problems: Pr
   checkConditions(spec.matchConditions, { stored: base.stored, declared }, problems);
   let context: Context = { ...base, declared, variables: {} };
   problems.at("variables").each(spec.variables, ({ name, expression }, at) => {
-    const type = check(expression, undefined, context, at.at("expression"))?.resultType ?? { kind: "dyn" };
+    // Only mutations can build an Object or a JSONPatch.
+    const own = base.stored.has(expression) ? context : { ...context, structs: [] };
+    const type = check(expression, undefined, own, at.at("expression"))?.resultType ?? { kind: "dyn" };
     context = { ...context, variables: { ...context.variables, [name]: type } };
   });
   return context;

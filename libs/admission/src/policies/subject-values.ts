@@ -19,7 +19,8 @@ const request: CelType = {
   kind: "object",
   name: "kubernetes.AdmissionRequest",
   fields: {
-    uid: text,
+    // Kubernetes has no such field, and it has no value here. Only stored expressions may name it.
+    uid: { ...text, isUntyped: true },
     kind,
     resource,
     subResource: text,
