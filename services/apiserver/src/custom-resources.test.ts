@@ -240,8 +240,8 @@ describe("a definition says", () => {
     const apply = (manager: string, port: object) =>
       patch(`${widgets}/a?fieldManager=${manager}`, widget("a", { ports: [port] }), "apply-patch+yaml");
     // The key of the first item is its default.
+    await apply("one", { port: 79 });
     await apply("one", { port: 80 });
-    await apply("one", { port: 8080 });
     expect((await apply("two", { name: "admin", port: 81 })).json()).toMatchObject({
       spec: { ports: [{ name: "http" }, { name: "admin" }] },
     });
