@@ -98,7 +98,7 @@ describe.skipIf(!onPath("kubectl"))("custom resources (needs kubectl)", () => {
     const again = await cluster.kubectlApply(certificate("secretName: web-tls, dnsNames: [a.example.com]"));
     expect(again.out).toBe("certificate.pki.example.com/web unchanged\n");
     expect((await cluster.kubectlApply(certificate("secretName: web-tls, copies: 6"))).err).toContain(
-      'The Certificate "web" is invalid: spec: Invalid value: "object": at most five copies',
+      'The Certificate "web" is invalid: spec: Invalid value: at most five copies',
     );
     expect((await cluster.kubectlApply(certificate("secretName: other"))).err).toContain("secretName is immutable");
     expect((await cluster.kubectlApply(certificate("secretname: web-tls"))).err).toContain(

@@ -2,7 +2,6 @@
 // given other values; a field that it lacks is added. Each case is a list of edits of one base.
 import { createHash } from "node:crypto";
 import { definition, isJsonObject, isStored, type JsonObject, type JsonValue, type ValueType } from "@keelson/api";
-import { rootTypeOf } from "./custom-resources.ts";
 import { type Edit, formatEdit, formatPath, parsePath, type Path } from "./edits.ts";
 import type { Base, Fixture } from "./fixtures.ts";
 import { hasFields, keysToTry, valuesToTry, wrongType } from "./values.ts";
@@ -73,6 +72,11 @@ export function casesOf(fixture: Fixture, facts: FieldFacts): Map<string, Case[]
       return [name, [...new Map(all.map((each) => [each.name, each])).values()]];
     }),
   );
+}
+
+/** A custom resource is opaque to the generator, and is compared as it is. */
+export function rootTypeOf({ definition: name }: Fixture["served"]): ValueType {
+  return name === undefined ? { of: "scalar", scalar: "object" } : { of: "definition", name };
 }
 
 /** Every value of an object and every absent field, with undefined as its value. */

@@ -1,6 +1,6 @@
 // The definitions of the fixtures that are custom resources: their kinds, and their installation on a server.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { CustomResourceDefinition, JsonObject, Kind, ValueType } from "@keelson/api";
+import type { CustomResourceDefinition, JsonObject, Kind } from "@keelson/api";
 import { must } from "@keelson/base";
 import { customKinds } from "@keelson/crd";
 import { pathOf, type Request, type Send, type Target } from "./requests.ts";
@@ -29,11 +29,6 @@ export function customKindOf(kind: string, version: JsonObject): Kind {
   const conditions = ["NamesAccepted", "Established"].map((type) => ({ type, status: "True" }));
   const [served] = customKinds({ ...definition, status: { acceptedNames: definition.spec.names, conditions } });
   return must(served, "an established definition has a kind");
-}
-
-/** A custom resource is opaque to the generator, and is compared as it is. */
-export function rootTypeOf({ definition }: Kind): ValueType {
-  return definition === undefined ? { of: "scalar", scalar: "object" } : { of: "definition", name: definition };
 }
 
 /** Creates the definition, and waits until its resource is served. */

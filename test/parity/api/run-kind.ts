@@ -2,8 +2,8 @@
 // Most cases are dry runs. The others are written, read back and undone.
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatApiVersion, isStored, type JsonObject } from "@keelson/api";
-import { type Case, hashOf } from "./cases.ts";
-import { define, rootTypeOf, tighten } from "./custom-resources.ts";
+import { type Case, hashOf, rootTypeOf } from "./cases.ts";
+import { define, tighten } from "./custom-resources.ts";
 import { edited } from "./edits.ts";
 import { type Fixture, kindOf } from "./fixtures.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
