@@ -57,6 +57,7 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
   const versions = await reader.present(row.ref, loaded);
   const { before, after } = tidy(versions, { hasStatus: row.type === "update" });
   const { text, isReport } = describeChange(versions.before, versions.after);
+  const isEviction = cause.subresource === "eviction" && /^(?:deleted|requested its deletion)$/.test(text);
   const tool = row.isByComponent ? "" : toolOf(cause);
   const user = row.user === "" ? "(store)" : row.user;
   const parent = reader.index.parentOf(row);
@@ -76,7 +77,7 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     object: displayName(row.ref),
     ref: plainRef(row.ref),
     type: row.type,
-    did: text,
+    did: isEviction ? "evicted it" : text,
     isReport,
     fields:
       row.type === "update"
@@ -84,7 +85,7 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
             .slice(0, fieldsMax)
             .map(({ path }) => path)
         : [],
-    because: isCauseVisible ? (cause.why ?? changeCauseOf(versions)) : "",
+    because: isCauseVisible ? (cause.why ?? (isEviction ? (cause.command ?? "") : changeCauseOf(versions))) : "",
     cause: revision === undefined ? undefined : { revision, link },
     ...(options.hasPatch === true ? { before, after } : {}),
   };

@@ -85,7 +85,13 @@ export function parseObject(kinds: KindTable, text: string, namespace: string): 
       [one.resource, one.singular, one.kind.toLowerCase(), ...one.shortNames].includes(resource) &&
       (one.group.startsWith(group) || `${one.version}.${one.group}` === group),
   );
+  if (kind?.namespaced === true && name !== "" && namespace === "")
+    throw new AppError("history.bad-request", `${text} needs a namespace`);
   if (kind !== undefined) return refOfKind(kind, namespace, name);
   if (group.includes(".")) return { group, resource, namespace, name };
-  throw new AppError("history.bad-request", `the server does not have a resource type ${JSON.stringify(word)}`);
+  const hint = "if its definition was deleted, spell it PLURAL.GROUP";
+  throw new AppError(
+    "history.bad-request",
+    `the server does not have a resource type ${JSON.stringify(word)}; ${hint}`,
+  );
 }

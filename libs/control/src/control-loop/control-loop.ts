@@ -319,7 +319,10 @@ class ControlLoop {
       default:
         this.#queue.retry(key, { baseMs: retryBaseMs, maxMs: retryMaxMs }, cause);
     }
-    if (plan.wakeAtMs !== undefined) this.#queue.addAfter(key, Math.max(1, plan.wakeAtMs - this.#world.clock.wallMs()));
+    if (plan.wakeAtMs === undefined) return;
+    // What a timer does follows from the change that set it, unless another change comes first. It starts a new trace.
+    const timerCause = { parentRevision: cause.parentRevision, isStatusUpdate: true };
+    this.#queue.addAfter(key, Math.max(1, plan.wakeAtMs - this.#world.clock.wallMs()), timerCause);
   }
 
   #recordDecision(decision: Decision): void {

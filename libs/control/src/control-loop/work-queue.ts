@@ -64,9 +64,10 @@ export class WorkQueue {
     return true;
   }
 
-  /** Adds the key after `delayMs`. If it is already scheduled, the earlier time wins. */
-  addAfter(key: ObjectKey, delayMs: number): void {
+  /** Adds the key after `delayMs`. If it is already scheduled, the earlier time wins. `cause` replaces only a weaker one. */
+  addAfter(key: ObjectKey, delayMs: number, cause: KeyCause = {}): void {
     if (this.#closed) return;
+    if (rankOf(cause) > rankOf(this.#causes.get(key) ?? {})) this.#causes.set(key, cause);
     if (delayMs <= 0) return void this.add(key);
     const atMs = this.#clock.monoMs() + delayMs;
     if ((this.#due.get(key) ?? Infinity) <= atMs) return;
@@ -76,12 +77,11 @@ export class WorkQueue {
   }
 
   /** Adds the key after its next backoff, with up to 50% jitter. `cause` is that of the failed attempt. */
-  retry(key: ObjectKey, terms: BackoffTerms, cause: KeyCause = {}): void {
-    if (rankOf(cause) > rankOf(this.#causes.get(key) ?? {})) this.#causes.set(key, cause);
+  retry(key: ObjectKey, terms: BackoffTerms, cause?: KeyCause): void {
     const failures = (this.#failures.get(key) ?? 0) + 1;
     this.#failures.set(key, failures);
     const pauseMs = Math.min(terms.maxMs, terms.baseMs * 2 ** Math.min(failures - 1, 30));
-    this.addAfter(key, pauseMs * (1 + this.#prng.float() / 2));
+    this.addAfter(key, pauseMs * (1 + this.#prng.float() / 2), cause);
   }
 
   /** Resets the key's backoff after a success. */

@@ -275,7 +275,7 @@ function applyScale(reconcile: Reconcile, { target, replicas, memory, metrics, w
   return {
     steps: write === undefined ? [[scale]] : [[scale], [write]],
     memory: rescaled(memory, event, spec.behavior),
-    why: succeeded,
+    why: `HorizontalPodAutoscaler ${reconcile.autoscaler.metadata.name ?? ""}: ${why}`,
   };
 }
 

@@ -8,6 +8,7 @@ import {
   inferenceCandidatesMax,
   inferenceRowsMax,
   inferenceWindowMs,
+  pageReadsMax,
 } from "../limits.ts";
 import { isCustom, keyOfRef } from "../object-ref.ts";
 import { ownerOf } from "../owners.ts";
@@ -90,7 +91,7 @@ async function inferCause(reader: Reader, { row, before, after }: LoadedChange):
 }
 
 async function inferEffects(reader: Reader, cause: Row): Promise<readonly Row[]> {
-  if (!isCustom(cause.ref) || cause.isStatus) return [];
+  if (!isCustom(cause.ref) || cause.isStatus || reader.work >= pageReadsMax) return [];
   const { namespace } = cause.ref;
   const candidates: Row[] = [];
   for (const row of reader.index.forward(cause.revision).take(inferenceRowsMax)) {

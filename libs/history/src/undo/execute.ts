@@ -77,6 +77,7 @@ class UndoRun {
 
   /** Owners that were not restored are left out, because the garbage collector would delete the object again. */
   async restoreOwners(step: CreateStep): Promise<void> {
+    if (!this.#uids.has(step.formerUid)) return;
     const ownerReferences: JsonValue[] = [];
     for (const owner of step.owners.filter(isJsonObject)) {
       const uid = this.#uids.get(textAt(owner, "uid"));
@@ -107,6 +108,13 @@ class UndoRun {
     let response = await this.#client.send("POST", collection, step.body);
     if (response.code === 409 && step.mayExist)
       response = await this.#client.send("PATCH", pathOf(step) + this.#query, step.body);
+    if (response.code === 409 && textAt(response.body, "reason") === "AlreadyExists") {
+      this.notes.push({
+        object: step.object,
+        message: "has just been created by another client, and is left as it is",
+      });
+      return { code: 200, body: {} };
+    }
     if (response.code === 422 && step.fallback !== undefined && /allocated/.test(textAt(response.body, "message"))) {
       response = await this.#client.send("POST", collection, step.fallback);
       this.notes.push({

@@ -26,7 +26,10 @@ export const deletionWaits: WaitRule = async (context, found) => {
 async function blockersOf(context: WaitContext, found: Found): Promise<readonly Wait[]> {
   const { reader } = context;
   const { ref, object } = found;
-  if (isResource(ref, "namespaces")) return problemsOf(context, await contentsOf(context, ref.name));
+  if (isResource(ref, "namespaces")) {
+    const waits = await problemsOf(context, await contentsOf(context, ref.name));
+    return waits.length > 0 ? waits : namespaceWaits(context, found);
+  }
   if (isResource(ref, "pods")) {
     const waits = await descendTo(context, builtinRef("nodes", "", textAt(object, "spec", "nodeName")));
     return waits.filter(({ message }) => message.startsWith("is not ready"));
@@ -37,6 +40,16 @@ async function blockersOf(context: WaitContext, found: Found): Promise<readonly 
     .filter((pod) => referencesOf(pod).some((reference) => keyOfRef(reference.ref) === keyOfRef(ref)))
     .slice(0, waitsPerObjectMax)
     .map((pod) => wait(pod.ref, `still uses ${displayName(ref)}`));
+}
+
+/** What a Namespace itself says, when none of its readable contents is stuck. */
+async function namespaceWaits({ reader }: WaitContext, found: Found): Promise<readonly Wait[]> {
+  const problems = listAt(found.object, "status", "conditions").filter((one) => textAt(one, "status") === "True");
+  if (problems.length > 0) return problems.map((one) => wait(found.ref, `reports: ${textAt(one, "message")}`));
+  const finalizers = listAt(found.object, "spec", "finalizers").map((finalizer) => textAt(finalizer));
+  if (finalizers.every((finalizer) => finalizer === "kubernetes")) return [];
+  const change = await whoSet(reader, found, ["spec", "finalizers"]);
+  return [wait(found.ref, `has the finalizer ${finalizers.join(", ")} in its spec`, { change })];
 }
 
 /** The first few objects of each resource that are left in a namespace. */

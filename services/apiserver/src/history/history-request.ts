@@ -4,6 +4,7 @@ import { AppError } from "@keelson/base";
 import type { EtcdClient } from "@keelson/feeds";
 import {
   type History,
+  keyOfRef,
   type ObjectRef,
   pageItemsDefault,
   pageItemsMax,
@@ -79,7 +80,12 @@ export class HistoryRequest {
     const [text, namespace] = [this.text("object"), this.text("namespace")];
     if (text === "") return { object: undefined, namespace };
     const object = parseObject(this.reader.kinds, text, namespace);
-    if (object.name !== "") await this.reader.require(object);
+    if (object.name === "") return { object, namespace };
+    // Only the history knows whether a kind that is no longer served was namespaced.
+    const clusterScoped = { ...object, namespace: "" };
+    const hasChanges = this.reader.index.changesOf(keyOfRef(clusterScoped)).next().done !== true;
+    if (hasChanges && (await this.reader.mayRead(clusterScoped))) return { object: clusterScoped, namespace };
+    await this.reader.require(object);
     return { object, namespace };
   }
 

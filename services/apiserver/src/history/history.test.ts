@@ -125,6 +125,43 @@ it("undo says that the data of a deleted volume is gone", async () => {
   expect((await test.send({ path: `${claims}/db` })).json()["spec"]).not.toHaveProperty("volumeName");
 });
 
+it("why names the drain that evicted a pod, and the finalizer that holds a namespace", async () => {
+  await create("/api/v1/namespaces/default/serviceaccounts", "default");
+  await create("/api/v1/namespaces/default/pods", "p", { spec: { containers: [{ name: "c", image: "i" }] } });
+  const eviction = { apiVersion: "policy/v1", kind: "Eviction" };
+  await create(
+    "/api/v1/namespaces/default/pods/p/eviction",
+    "p",
+    eviction,
+    named("grace", { "kubectl-command": "kubectl drain" }),
+  );
+  const { steps } = await askHistory<Explanation>(test, "explanations?object=pod/p&namespace=default");
+  expect(steps).toContainEqual(expect.objectContaining({ user: "grace", did: "evicted it", because: "kubectl drain" }));
+
+  await create("/api/v1/namespaces", "stuck");
+  await create(maps("stuck"), "m");
+  await write("PATCH", `${maps("stuck")}/m`, { metadata: { finalizers: ["example.com/backup"] } }, named("grace"));
+  await write("DELETE", "/api/v1/namespaces/stuck");
+  await write("DELETE", `${maps("stuck")}/m`, undefined, named("system:kube-controller-manager"));
+  const finalizer = { message: expect.stringContaining("example.com/backup"), change: { user: "grace" } };
+  expect((await askHistory<Explanation>(test, "explanations?object=ns/stuck")).waits).toMatchObject([
+    { change: { user: "ada" }, waits: [{ object: "configmap/m", waits: [finalizer] }] },
+  ]);
+});
+
+it("why traces a pod that cannot start to the deletion of its ConfigMap", async () => {
+  await create("/api/v1/namespaces/default/serviceaccounts", "default");
+  await create(maps("default"), "settings");
+  const containers = [{ name: "c", image: "i", envFrom: [{ configMapRef: { name: "settings" } }] }];
+  await create("/api/v1/namespaces/default/pods", "p", {
+    spec: { nodeName: "n", containers, automountServiceAccountToken: false },
+  });
+  await write("DELETE", `${maps("default")}/settings`, undefined, named("grace"));
+  expect((await askHistory<Explanation>(test, "explanations?object=pod/p&namespace=default")).waits).toMatchObject([
+    { waits: [{ object: "configmap/settings", message: "was deleted", change: { user: "grace" } }] },
+  ]);
+});
+
 describe("a user who may read only one namespace", () => {
   let [hidden, seen] = [0, 0];
   const grant = (verbs: string[]) =>

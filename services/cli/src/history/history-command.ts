@@ -31,6 +31,15 @@ export const namespaceFlag = {
   },
 } as const satisfies FlagSpec;
 
+export const scopeFlags = {
+  ...namespaceFlag,
+  "all-namespaces": {
+    kind: "bool",
+    default: false,
+    help: "all namespaces (-A); the default unless an object is named",
+  },
+} as const satisfies FlagSpec;
+
 export const secretsFlag = {
   "show-secrets": { kind: "bool", default: false, help: "include the values of Secrets that you may list" },
 } as const satisfies FlagSpec;
@@ -56,6 +65,7 @@ export type HistoryCommand<Spec extends FlagSpec> = {
 };
 
 const shortFlags: Readonly<Record<string, string>> = {
+  A: "all-namespaces",
   n: "namespace",
   l: "selector",
   p: "patch",
@@ -76,7 +86,7 @@ export function historyCommand<const Spec extends FlagSpec>(command: HistoryComm
     run: async (argv, context) => {
       const parsed = parseFlags(flags, {
         argv: argv.map((word) =>
-          word.replace(/^-([a-z])(?==|$)/, (all, letter: string) =>
+          word.replace(/^-(\w)(?==|$)/, (all, letter: string) =>
             shortFlags[letter] ? `--${shortFlags[letter]}` : all,
           ),
         ),
@@ -124,6 +134,13 @@ export function takeObject(args: readonly string[]): { readonly object: string; 
 }
 
 /** A named object is in the context's namespace by default. Anything wider covers all namespaces. */
-export function scopeOf(connection: Connection, object: string, namespace: string | undefined): Parameters {
-  return { object, namespace: namespace ?? (object.includes("/") ? connection.namespace : undefined) };
+export function scopeOf(
+  connection: Connection,
+  object: string,
+  flags: { readonly namespace: string | undefined; readonly "all-namespaces"?: boolean },
+): Parameters {
+  const isNamed = object.includes("/");
+  if (flags["all-namespaces"] === true && (isNamed || flags.namespace !== undefined))
+    throw new AppError("cli.usage", "--all-namespaces cannot be combined with --namespace or an object's name");
+  return { object, namespace: flags.namespace ?? (isNamed ? connection.namespace : undefined) };
 }

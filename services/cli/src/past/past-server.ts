@@ -45,6 +45,8 @@ type Exchange = {
 
 async function serve(exchange: Exchange, url: string): Promise<void> {
   const { request, response } = exchange;
+  if (request.headers["impersonate-user"] !== undefined)
+    return reject(response, failure(400, "BadRequest", "to impersonate a user, give --as to keelson at, before WHEN"));
   const asked = pastRequestOf(request.method ?? "GET", url, exchange.revision);
   switch (asked.kind) {
     case "rejected":

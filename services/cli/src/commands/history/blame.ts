@@ -25,7 +25,7 @@ the older ones were bisected.`,
   },
   args: [1, 2],
   run: async ({ values, args, connection, output }) => {
-    const scope = scopeOf(connection, takeObject(args).object, values.namespace);
+    const scope = scopeOf(connection, takeObject(args).object, values);
     const blame = await connection.get<Blame>("blames", {
       ...scope,
       all: values.all,

@@ -7,7 +7,7 @@ import {
   connect,
   fileFlag,
   historyCommand,
-  namespaceFlag,
+  scopeFlags,
   scopeOf,
   secretsFlag,
   takeObject,
@@ -23,7 +23,7 @@ export const diffCommand = historyCommand({
   description: `The second moment is now by default. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (10m, 2d) or a tag.
 namespace/NAME stands for the namespace and its contents. A list that was only reordered is not a difference.`,
   flags: {
-    ...namespaceFlag,
+    ...scopeFlags,
     ...fileFlag,
     ...secretsFlag,
     stat: { kind: "bool", default: false, help: "one line for each object" },
@@ -44,7 +44,7 @@ namespace/NAME stands for the namespace and its contents. A list that was only r
     let diffs: readonly ObjectDiff[];
     if (values.against === undefined) {
       const until = to ?? (await connection.revisionOf("now"));
-      const scope = scopeOf(connection, object, values.namespace);
+      const scope = scopeOf(connection, object, values);
       diffs = await Array.fromAsync(connection.items<ObjectDiff>("diffs", { ...scope, ...options, since, until }));
     } else {
       if (more.length > 0)

@@ -1,6 +1,6 @@
 // `keelson events`: searches the Events of the whole history.
 import type { PastEvent } from "@keelson/history";
-import { fileFlag, historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
+import { fileFlag, historyCommand, scopeFlags, scopeOf, takeObject } from "../../history/history-command.ts";
 import type { Span } from "../../history/output.ts";
 import { formatTime } from "../../history/render.ts";
 
@@ -10,7 +10,7 @@ export const eventsCommand = historyCommand({
   usage: "[KIND[/NAME]]",
   description: "kubectl shows Events for an hour. This lists them, newest first, for as long as the history is kept.",
   flags: {
-    ...namespaceFlag,
+    ...scopeFlags,
     ...fileFlag,
     since: { kind: "string", default: undefined, help: "only Events after WHEN" },
     until: { kind: "string", default: undefined, help: "only Events up to WHEN" },
@@ -24,7 +24,7 @@ export const eventsCommand = historyCommand({
   args: [0, 2],
   run: async ({ values, args, connection, output }) => {
     const parameters = {
-      ...scopeOf(connection, takeObject(args).object, values.namespace),
+      ...scopeOf(connection, takeObject(args).object, values),
       since: values.since === undefined ? undefined : await connection.revisionOf(values.since, { start: true }),
       until: await connection.revisionOf(values.until ?? "now"),
       text: values.grep,

@@ -19,7 +19,7 @@ and it does not reach backups and exported files.`,
     const erased = await connection.call<{ object: string; exists: boolean }>(
       "POST",
       "erasures",
-      scopeOf(connection, object, values.namespace),
+      scopeOf(connection, object, values),
     );
     if (output.isJson) output.json(erased);
     else

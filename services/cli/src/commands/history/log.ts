@@ -5,7 +5,7 @@ import { followChanges } from "../../history/follow.ts";
 import {
   fileFlag,
   historyCommand,
-  namespaceFlag,
+  scopeFlags,
   scopeOf,
   secretsFlag,
   takeObject,
@@ -20,7 +20,7 @@ export const logCommand = historyCommand({
   description: `Without an argument, it lists what people and their programs changed. For a kind or an object, it also lists what the cluster's
 controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (10m, 2d) or a tag.`,
   flags: {
-    ...namespaceFlag,
+    ...scopeFlags,
     ...fileFlag,
     ...secretsFlag,
     since: { kind: "string", default: undefined, help: "only changes after WHEN" },
@@ -40,7 +40,7 @@ controllers did. WHEN is a revision, a time (2026-01-31T12:00:00Z), a time ago (
   run: async ({ values, args, connection, output }) => {
     if (values.follow && (values.until ?? values.file) !== undefined)
       throw new AppError("cli.usage", "--follow cannot be combined with --until or --file");
-    const scope = scopeOf(connection, takeObject(args).object, values.namespace);
+    const scope = scopeOf(connection, takeObject(args).object, values);
     const { by, all, patch, limit } = values;
     const filter = { ...scope, by, all, patch, labelSelector: values.selector, showSecrets: values["show-secrets"] };
     const since = values.since === undefined ? undefined : await connection.revisionOf(values.since, { start: true });

@@ -29,7 +29,7 @@ so the result can differ from the decision.`,
   args: [1, 2],
   run: async ({ values, args, connection, output }) => {
     const { object } = takeObject(args);
-    const scope = scopeOf(connection, object.includes("/") ? object : `pod/${object}`, values.namespace);
+    const scope = scopeOf(connection, object.includes("/") ? object : `pod/${object}`, values);
     const profile = profileWith(values.weight);
     await requireWholeCluster(connection);
     const { pod, binding, revision: decided } = await decisionOf(connection, scope);

@@ -33,9 +33,7 @@ for the namespace and its contents. It prints its plan and asks; without a termi
         "specify either a revision, or an object and --to: keelson undo deploy/web --to 10m",
       );
     const target =
-      values.to === undefined
-        ? { revision: object }
-        : { ...scopeOf(connection, object, values.namespace), to: values.to };
+      values.to === undefined ? { revision: object } : { ...scopeOf(connection, object, values), to: values.to };
     const plan = await planOf(connection, target);
     const finish = (code: number, result: object = { isApplied: false }): number => {
       if (output.isJson) output.json({ ...plan, steps: plan.steps.map(withoutBodies), ...result });

@@ -20,7 +20,7 @@ export const whyCommand = historyCommand({
       await showRevision(connection, output, { when: object, isAll: values.all, showSecrets: false });
       return 0;
     }
-    const parameters = { ...scopeOf(connection, object, values.namespace), field: rest[0] };
+    const parameters = { ...scopeOf(connection, object, values), field: rest[0] };
     const explanation = await connection.get<Explanation>("explanations", parameters);
     const steps = explanation.steps.filter(({ isReport }) => values.all || !isReport);
     if (output.isJson) {
