@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
+import { sourceRevision } from "@keelson/adapters/node";
 
 const root = resolve(import.meta.dirname, "../..");
 const output = join(root, "dist");
@@ -42,6 +43,8 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
     copyFileSync(join(root, path), join(output, path));
   }
 }
+
+writeFileSync(join(output, "build.json"), JSON.stringify(await sourceRevision()));
 
 const bundler = spawnSync(process.execPath, [join(output, "libs/supervisor/src/bundles/main.js")], {
   stdio: ["ignore", 2, 2],

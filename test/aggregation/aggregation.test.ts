@@ -123,7 +123,9 @@ it("has an APIService for what it serves itself, as scripts expect", async () =>
   const list = await test.send({ path: apiServices });
   const items = list.json()["items"] as readonly { readonly metadata: { readonly name: string } }[];
   const names = items.map(({ metadata }) => metadata.name);
-  expect(names).toEqual(expect.arrayContaining(["v1.", "v1.apps", "v2.autoscaling", "v1beta1.metrics.k8s.io"]));
+  expect(names).toEqual(expect.arrayContaining(["v1.", "v1.apps", "v2.autoscaling"]));
+  // metrics-server's chart creates it.
+  expect(names).not.toContain("v1beta1.metrics.k8s.io");
   expect((await test.send({ path: `${apiServices}/v1.apps` })).json()).toMatchObject({
     status: { conditions: [{ type: "Available", status: "True", reason: "Local" }] },
   });
@@ -144,6 +146,17 @@ it("says what is wrong with a server that cannot be used, and serves everything 
   expect((await test.send({ path: "/apis" })).code).toBe(200);
   expect((await post("/api/v1/namespaces", { metadata: { name: "other" } })).code).toBe(201);
   expect((await test.send({ method: "DELETE", path: "/api/v1/namespaces/other" })).code).toBe(200);
+});
+
+it("follows the endpoints of an available server", async () => {
+  await register(adapter.port);
+  expect(await availability()).toMatchObject({ status: "True" });
+  const body = { spec: { type: "ClusterIP", externalName: null } };
+  const headers = { "content-type": "application/merge-patch+json" };
+  expect((await test.send({ method: "PATCH", path: `${services}/adapter`, headers, body })).code).toBe(200);
+  await clock.advance(2_000);
+  const { status } = (await test.send({ path: `${apiServices}/v1beta2.custom.metrics.k8s.io` })).json();
+  expect(status).toMatchObject({ conditions: [{ status: "False", reason: "MissingEndpoints" }] });
 });
 
 it("does not trust a server with another certificate", async () => {

@@ -131,7 +131,13 @@ it("a configuration that would not encrypt what it seems to is refused with its 
   expect(await refused(configOf("[{kms: {apiVersion: v2, name: a, endpoint: 'http://x'}}]"))).toContain("endpoint");
 });
 
-type Plugin = { readonly endpoint: string; keyId: string; calls: string[]; readonly listener: RpcListener };
+type Plugin = {
+  readonly endpoint: string;
+  keyId: string;
+  healthz: string;
+  calls: string[];
+  readonly listener: RpcListener;
+};
 
 /** Encrypts with a key per key id, as a real one would with its own. */
 async function startPlugin(endpoint: string): Promise<Plugin> {
@@ -140,11 +146,11 @@ async function startPlugin(endpoint: string): Promise<Plugin> {
     const stream = createHmac("sha512", keyId).digest();
     return bytes.map((byte, index) => byte ^ (stream[index] ?? 0));
   };
-  const state = { endpoint, keyId: "one", calls: [] as string[] };
+  const state = { endpoint, keyId: "one", healthz: "ok", calls: [] as string[] };
   const listener = await createGrpcServer(silentTelemetry).listen(
     { address: endpoint, tls: undefined, maxRequestBytes: 65_536 },
     [
-      unary(Status, async () => ({ version: "v2", healthz: "ok", keyId: state.keyId })),
+      unary(Status, async () => ({ version: "v2", healthz: state.healthz, keyId: state.keyId })),
       unary(Encrypt, async ({ plaintext }) => {
         state.calls.push("encrypt");
         return { ciphertext: mask(plaintext, state.keyId), keyId: state.keyId, annotations: { "a.b": utf8("1") } };
@@ -177,12 +183,17 @@ it("a KMS plug-in on a unix socket holds the key; writes cost no calls, and its 
     expect(plugin.calls.filter((call) => call === "decrypt")).toHaveLength(1);
     const before = await rawOf(test);
     plugin.keyId = "two";
-    await test.clock.advance(61_000);
-    await test.send({ method: "POST", path: secrets, body: { metadata: { name: "new" } } });
+    await test.clock.advance(1_000);
     await replaceUnchanged(test);
     const after = kmsv2.EncryptedObject.decode((await rawOf(test)).subarray("k8s:enc:kms:v2:vault:".length));
     expect(after.keyId).toBe("two");
     expect(await rawOf(test)).not.toEqual(before);
+
+    expect((await test.send({ path: "/readyz?verbose" })).text()).toContain("[+]kms-providers ok");
+    plugin.healthz = "sealed";
+    await test.clock.advance(1_000);
+    expect((await test.send({ path: "/readyz" })).text()).toContain("[-]kms-providers failed");
+    expect((await test.send({ path: "/livez" })).code).toBe(200);
   } finally {
     await plugin.listener.close(0);
   }

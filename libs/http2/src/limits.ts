@@ -21,13 +21,13 @@ export const concurrentStreamsMax = 10_000;
 /**
  * Decoded size of a header list per RFC 9113 §6.5.2 (32 extra bytes per field). A larger one is reported as oversized.
  */
-export const headerListBytesMax = 64 * 1024;
+export const headerListBytesMax = 1024 * 1024;
 /** Fields of a header list; further ones are not kept. */
 export const headerFieldsMax = 256;
 /** Encoded bytes of a header block with all its CONTINUATION frames. */
-export const headerBlockBytesMax = 128 * 1024;
+export const headerBlockBytesMax = 2 * headerListBytesMax;
 /** CONTINUATION frames of one header block, however small. */
-export const continuationFramesMax = 32;
+export const continuationFramesMax = 128;
 
 /** Entries in the header block cache, and the size of the largest cached block. */
 export const knownBlocksMax = 16;

@@ -19,20 +19,20 @@ import {
 } from "@keelson/supervisor";
 import { certificateWarnings, keepRenewed } from "@keelson/pki";
 import { findNatsServer, tellNatsServers } from "@keelson/components";
+import { certificatesOf, ensureCertificates } from "./certificates.ts";
+import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
 import { describeCluster } from "./describe.ts";
-import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { ports, portsInUse } from "./layout.ts";
-import { clearCluster } from "./clear-cluster.ts";
-import { chooseRuntime } from "./machines/choose-runtime.ts";
 import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
+import { chooseRuntime } from "./machines/choose-runtime.ts";
+import { type Reachable, reachableFromNodes } from "./machines/host-relay.ts";
 import { ensureBridge } from "./machines/machine-bridge.ts";
 import { createNodeControl } from "./machines/node-control.ts";
-import { type RealNodes, realNodesOf, powerOffAll, powerOnAll } from "./machines/real-nodes.ts";
-import { reachableMirror } from "./machines/registry-mirror.ts";
-import { writeNatsConfigs } from "./write-nats-configs.ts";
+import { powerOffAll, powerOnAll, type RealNodes, realNodesOf } from "./machines/real-nodes.ts";
 import type { UpRequest } from "./options.ts";
 import { processTable } from "./process-table.ts";
+import { writeNatsConfigs } from "./write-nats-configs.ts";
 
 export type RunningCluster = {
   readonly identity: ClusterIdentity;
@@ -97,7 +97,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopped ??= end().then(() => {
-      nodes.relay?.close();
+      for (const relay of nodes.relays) relay.close();
       loadBalancer?.close();
       control.close();
       rmSync(layout.controlSocket, { force: true });
@@ -130,7 +130,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   return { identity, layout, supervisor, warnings, stop };
 }
 
-type PreparedNodes = { readonly realNodes: RealNodes | undefined; readonly relay: Server | undefined };
+type PreparedNodes = { readonly realNodes: RealNodes | undefined; readonly relays: readonly Server[] };
 
 /** Powers on real nodes; simulated ones need nothing. */
 async function prepareNodes(
@@ -139,16 +139,18 @@ async function prepareNodes(
   request: UpRequest,
   hooks: StartHooks,
 ): Promise<PreparedNodes> {
-  if (identity.options.runtime !== "containerd") return { realNodes: undefined, relay: undefined };
+  if (identity.options.runtime !== "containerd") return { realNodes: undefined, relays: [] };
   const images = await ensureImages(layout.data("images"), ["pause", "web"]);
   const realNodes = realNodesOf(identity, layout, images);
-  if (realNodes === undefined) return { realNodes, relay: undefined };
+  if (realNodes === undefined) return { realNodes, relays: [] };
   ensureBridge(realNodes.network);
-  const mirror =
-    request.registryMirror === undefined ? undefined : await reachableMirror(request.registryMirror, realNodes.network);
+  const reachable = async (url: string | undefined): Promise<Reachable | undefined> =>
+    url === undefined ? undefined : reachableFromNodes(url, realNodes.network);
+  const [mirror, collector] = [await reachable(request.registryMirror), await reachable(request.otlpEndpoint)];
   await powerOnAll(realNodes, mirror?.url);
   hooks.onStep(`powered on ${realNodes.machines.length} nodes`);
-  return { realNodes, relay: mirror?.relay };
+  const relays = [mirror?.relay, collector?.relay].filter((relay) => relay !== undefined);
+  return { realNodes: { ...realNodes, otlpEndpoint: collector?.url }, relays };
 }
 
 async function prepare(

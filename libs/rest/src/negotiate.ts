@@ -63,10 +63,11 @@ function hasProtobuf(shape: Shape, { protobuf }: Offer): boolean {
 export function acceptsKind(
   accept: string,
   kind: { readonly group: string; readonly version: string; readonly as: string },
+  media: Negotiated["media"] = "json",
 ): boolean {
   return parseAccept(accept).some(
     ({ type, parameters }) =>
-      mediaOf(type) === "json" &&
+      mediaOf(type) === media &&
       parameters.get("g") === kind.group &&
       parameters.get("v") === kind.version &&
       parameters.get("as") === kind.as,

@@ -14,6 +14,7 @@ import { createTokenAuthenticator } from "./auth/service-account-tokens.ts";
 import { authorizerSteps, tokenSources } from "./auth/sources.ts";
 import { mayBeAnonymousAt } from "./auth/tokens/config.ts";
 import { WatchCache } from "./cache/watch-cache.ts";
+import { withoutDisabled } from "./catalog/runtime-config.ts";
 import { servedKinds } from "./catalog/served-kinds.ts";
 import type { ApiserverConfig } from "./config.ts";
 import { WebhookCaller } from "./egress/webhook-caller.ts";
@@ -48,7 +49,7 @@ export function assemble(
   const transformer = createTransformer(world, config.encryption);
   const encrypted = transformer === undefined ? undefined : createEncryptedStore(rawStore, transformer);
   const store = encrypted?.store ?? rawStore;
-  const objects = new ObjectStore(store, cache, () => clock.monoMs(), encrypted?.isStale);
+  const objects = new ObjectStore(store, cache, () => clock.monoMs(), encrypted);
   const lookup = createLookup(cache, objects);
   const sleep = (ms: number): Promise<void> => world.scope.sleep(ms);
   const steps = authorizerSteps(world, config);
@@ -69,7 +70,7 @@ export function assemble(
       lookup.get(resource === "nodes" ? `/registry/minions/${name}` : `/registry/${resource}/${namespace}/${name}`),
   });
   const aggregation = createAggregation({ world, cache, objects, lookup, identity: config.frontProxyTls });
-  const ownKinds = servedKinds(cache);
+  const ownKinds = withoutDisabled(servedKinds(cache), config.runtimeConfig);
   const kinds = (): KindTable => aggregation.kinds.with(ownKinds());
   const drainCallbacks = new Set<() => void>();
   let draining = false;

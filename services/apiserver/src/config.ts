@@ -8,6 +8,7 @@ import { type IpRange, parseRange } from "./allocation/ip-range.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
+import { parseRuntimeConfig, type RuntimeConfig } from "./catalog/runtime-config.ts";
 import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
 import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
 import type { TlsFiles } from "./tls-files.ts";
@@ -138,7 +139,7 @@ const spec = {
     help: "CA that the NATS servers' certificates are verified against",
   },
   "event-log-nkey-seed-file": { kind: "string", default: undefined, help: "NKEY seed of the API server's NATS user" },
-  "allow-privileged": { kind: "bool", default: true, help: "accepted for compatibility" },
+  "allow-privileged": { kind: "bool", default: true, help: "allow privileged containers in pods and pod templates" },
   "anonymous-auth": {
     kind: "bool",
     default: true,
@@ -179,8 +180,16 @@ const spec = {
     help: "accepted for compatibility; objects are always stored as JSON",
     deprecated: noEffect,
   },
-  "feature-gates": { kind: "list", default: [], help: "accepted for compatibility", deprecated: noEffect },
-  "runtime-config": { kind: "list", default: [], help: "accepted for compatibility", deprecated: noEffect },
+  "feature-gates": {
+    kind: "list",
+    default: [],
+    help: "NAME=true|false; gates cannot be changed, and each one given is logged as a warning",
+  },
+  "runtime-config": {
+    kind: "list",
+    default: [],
+    help: "built-in APIs to turn off or on, such as batch/v1=false, apps/v1/daemonsets=false or api/beta=false",
+  },
   profiling: { kind: "bool", default: false, help: "accepted for compatibility", deprecated: noEffect },
   v: { kind: "int", default: 0, help: "accepted; see --log-level", deprecated: noEffect },
 } as const satisfies FlagSpec;
@@ -211,6 +220,8 @@ export type ApiserverConfig = {
   readonly authorizationModes: readonly AuthorizationMode[];
   /** Names of the enabled admission plugins. */
   readonly admission: { readonly plugins: ReadonlySet<string> };
+  readonly allowPrivileged: boolean;
+  readonly runtimeConfig: RuntimeConfig;
   readonly auth: AuthConfig;
   readonly audit: AuditConfig;
   readonly encryption: EncryptionFlags;
@@ -277,8 +288,15 @@ export function parseApiserverConfig(
   const audit = auditConfigOf(values, problems);
   const given = { modes: values["authorization-mode"], isModeGiven: parsed.given.has("authorization-mode") };
   const auth = authConfigOf(values, given, problems);
+  const warnings = [...parsed.warnings];
+  const runtimeConfig = parseRuntimeConfig(values["runtime-config"], { problems, warnings });
+  for (const gate of values["feature-gates"]) {
+    if (/^\s*\w+\s*=\s*(true|false)\s*$/i.test(gate))
+      warnings.push(`--feature-gates: ${gate} has no effect: every gate has its default value`);
+    else problems.push(`--feature-gates: ${JSON.stringify(gate)} is not NAME=true or NAME=false`);
+  }
   if (problems.length > 0 || range === undefined || ports === undefined) return { ok: false, problems };
-  return { ok: true, config: { ...configOf(values, range, ports), audit, auth }, warnings: parsed.warnings };
+  return { ok: true, config: { ...configOf(values, range, ports), audit, auth, runtimeConfig }, warnings };
 }
 
 type Values = Extract<ReturnType<typeof parseFlags<typeof spec>>, { ok: true }>["values"];
@@ -287,7 +305,7 @@ function configOf(
   values: Values,
   range: IpRange,
   nodePorts: { from: number; to: number },
-): Omit<ApiserverConfig, "audit" | "auth"> {
+): Omit<ApiserverConfig, "audit" | "auth" | "runtimeConfig"> {
   const port = values["secure-port"];
   const host = values["bind-address"];
   const advertised = values["advertise-address"] ?? (host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host);
@@ -324,6 +342,7 @@ function configOf(
     apiAudiences: values["api-audiences"].length > 0 ? values["api-audiences"] : values["service-account-issuer"],
     authorizationModes: values["authorization-mode"] as readonly string[] as readonly AuthorizationMode[],
     admission: { plugins: pluginsInUse(values["enable-admission-plugins"], values["disable-admission-plugins"]) },
+    allowPrivileged: values["allow-privileged"],
     serviceIpRange: range,
     nodePorts,
     aggregation: aggregationConfigOf(values, []),

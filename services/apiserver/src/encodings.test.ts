@@ -21,7 +21,7 @@ beforeEach(async () => {
 });
 
 function decoded(answer: TestAnswer, definition: string): unknown {
-  expect(answer.headers["content-type"]).toBe(protobuf);
+  expect(answer.headers["content-type"]).toContain(protobuf);
   const envelope = openProtobuf(concatBytes(answer.writes));
   return envelope.ok ? decodeProtobuf(definition, envelope.value.raw) : envelope;
 }
@@ -64,6 +64,13 @@ it("errors, deletions, metadata and discovery are protobuf too", async () => {
     decoded(await test.send({ method: "DELETE", path: `${maps}/a`, headers }), "meta.v1.Status");
   expect(await remove()).toMatchObject({ value: { status: "Success" } });
   expect(await remove()).toMatchObject({ value: { reason: "NotFound" } });
+  const aggregated = await test.send({
+    path: "/api",
+    headers: { accept: `${protobuf};g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList` },
+  });
+  expect(decoded(aggregated, "apidiscovery.v2.APIGroupDiscoveryList")).toMatchObject({
+    value: { items: [{ versions: [{ version: "v1" }] }] },
+  });
   const discovery = await test.send({ path: "/apis/apps/v1", headers });
   expect(decoded(discovery, "meta.v1.APIResourceList")).toMatchObject({ value: { groupVersion: "apps/v1" } });
 });

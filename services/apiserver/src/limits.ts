@@ -48,8 +48,11 @@ export const auditWebhookAttempts = 5;
 export const auditWebhookTimeoutMs = 30_000;
 /** Size limit of a response from an audit, authentication or authorization webhook, or a token issuer (bytes). */
 export const hookResponseBytesMax = 1024 * 1024;
-/** How often a KMS plugin's current key is checked during writes, and how long a seed stays usable without that. */
-export const kmsStatusIntervalMs = 60_000;
+/** How often a KMS plugin is asked for its health and its current key. */
+export const kmsStatusIntervalMs = 10_000;
+/** How old that answer may be for a health check, or for an unchanged write that may have to re-encrypt. */
+export const kmsStatusFreshMs = 1_000;
+/** How long a seed stays usable while the plugin does not confirm its key. */
 export const kmsSeedValidMs = 180_000;
 /** Cached KMS seeds; the oldest is evicted and decrypted again when needed. */
 export const kmsSeedsMax = 4_096;

@@ -4,7 +4,7 @@ import { createGrpcClient } from "@keelson/adapters/grpc";
 import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
 import { openEventBus } from "@keelson/adapters/nats";
-import { createNodeNames, createNodeNetProbe, createNodeSecrets, runMain } from "@keelson/adapters/node";
+import { createNodeNames, createNodeNetProbe, createNodeSecrets, describeBuild, runMain } from "@keelson/adapters/node";
 import { must } from "@keelson/base";
 import { createNamedClient } from "@keelson/feeds";
 import { watchCertificates } from "@keelson/process";
@@ -41,6 +41,7 @@ await runMain({
     return createApiserverService(
       {
         ...world,
+        build: describeBuild(),
         rpcClient: createNamedClient(createGrpcClient(), { names: createNodeNames(), clock: world.clock }),
         kmsClient: external?.createExternalGrpcClient(),
         netProbe: createNodeNetProbe(),

@@ -1,7 +1,8 @@
 // The Kubernetes version that this server reports.
+import type { Build } from "./world.ts";
 
-/** The /version document. kubectl adapts its behaviour to it. */
-export const versionDocument = {
+/** kubectl adapts its behaviour to it. */
+export const kubernetesVersion = {
   major: "1",
   minor: "37",
   emulationMajor: "1",
@@ -9,10 +10,10 @@ export const versionDocument = {
   minCompatibilityMajor: "1",
   minCompatibilityMinor: "36",
   gitVersion: "v1.37.3",
-  gitCommit: "",
-  gitTreeState: "clean",
-  buildDate: "2026-11-25T10:39:40Z",
-  goVersion: "go1.26.11",
-  compiler: "gc",
-  platform: "linux/amd64",
 } as const;
+
+/** The /version document. Clients require every field, so what is not known is empty. */
+export function versionDocument(build: Build | undefined): object {
+  const { gitCommit = "", gitTreeState = "", buildDate = "", compiler = "", platform = "" } = build ?? {};
+  return { ...kubernetesVersion, gitCommit, gitTreeState, buildDate, goVersion: "", compiler, platform };
+}

@@ -42,7 +42,11 @@ export type HostFiles = {
   readonly print: (text: string) => void;
 };
 
+/** What this program was built from and runs on, in the terms of /version. */
+export type Build = Readonly<Record<"gitCommit" | "gitTreeState" | "buildDate" | "compiler" | "platform", string>>;
+
 export type ApiserverWorld = {
+  readonly build?: Promise<Build> | undefined;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly scope: Scope;

@@ -110,9 +110,12 @@ func read(client *rest.RESTClient, k kind, object runtime.Object, store string) 
 	defer events.Stop()
 	callStore(store+"/v3/kv/put", map[string][]byte{"key": []byte(k.Key), "value": must(json.Marshal(object))})
 	defer callStore(store+"/v3/kv/deleterange", map[string][]byte{"key": []byte(k.Key)})
-	expect(k.normal((<-events.ResultChan()).Object), object)
-	expect(k.normal(must(k.at(client.Get()).Name(name).Do(ctx).Get())), object)
-	items := must(objects.ExtractList(must(byName().Do(ctx).Get())))
+	added := (<-events.ResultChan()).Object
+	revision := must(objects.Accessor(added)).GetResourceVersion()
+	expect(k.normal(added), object)
+	// One of the server's controllers may have changed the object since.
+	list := byName().Param("resourceVersion", revision).Param("resourceVersionMatch", "Exact")
+	items := must(objects.ExtractList(must(list.Do(ctx).Get())))
 	expect(len(items), 1)
 	expect(k.normal(items[0]), object)
 }

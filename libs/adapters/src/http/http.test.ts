@@ -9,7 +9,7 @@ import type { HttpHandler, HttpListener, HttpOrigin } from "@keelson/ports";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { makePki } from "../../test/pki.ts";
 import { createNodeHttpClient } from "./client.ts";
-import { headerBytesMax } from "./limits.ts";
+import { apiHeaderBytesMax } from "./limits.ts";
 import { createNodeHttpServer } from "./server.ts";
 
 const pki = await makePki();
@@ -354,12 +354,12 @@ describe("requests that a handler never sees", () => {
   it("because of headers beyond the bound, in either version", async () => {
     seen = 0;
     const url = await serve(counting);
-    const answer = await exchange(url, `GET / HTTP/1.1\r\nHost: h\r\nX-A: ${"a".repeat(headerBytesMax)}\r\n\r\n`);
+    const answer = await exchange(url, `GET / HTTP/1.1\r\nHost: h\r\nX-A: ${"a".repeat(apiHeaderBytesMax)}\r\n\r\n`);
     expect(answer).toMatch(/^HTTP\/1\.1 431 /);
-    const session = connect(url, { ca: pki.server.ca ?? "" });
+    const session = connect(url, { ca: pki.server.ca ?? "", maxSendHeaderBlockLength: 2 * apiHeaderBytesMax });
     const ended = new Promise<number>((resolve) => {
       session.on("error", () => resolve(431));
-      const stream = session.request({ ":path": "/", "x-a": "a".repeat(headerBytesMax) });
+      const stream = session.request({ ":path": "/", "x-a": "a".repeat(apiHeaderBytesMax) });
       stream.on("response", (headers) => resolve(Number(headers[":status"])));
       stream.on("error", () => resolve(431));
     });

@@ -3,7 +3,7 @@
 import { AppError, concatBytes } from "@keelson/base";
 import { HeaderList, type MessageHead, type Stream, type StreamReceiver } from "@keelson/http2";
 import type { HttpHeaders, HttpRequest, HttpResponse } from "@keelson/ports";
-import { earlyResponseLingerMs, headerBytesMax, responseBytesMax } from "./limits.ts";
+import { apiHeaderBytesMax, earlyResponseLingerMs, responseBytesMax } from "./limits.ts";
 
 /** The client of one connection. */
 export type Client = Pick<HttpRequest, "remoteAddress" | "clientCertificate">;
@@ -269,7 +269,7 @@ function readHead({ pseudo, headers, repeated, oversized }: MessageHead): Reques
     path: mark < 0 ? target : target.slice(0, mark),
     query: mark < 0 ? "" : target.slice(mark + 1),
     headers: all,
-    isTooLarge: oversized || bytes > headerBytesMax,
+    isTooLarge: oversized || bytes > apiHeaderBytesMax,
   };
 }
 

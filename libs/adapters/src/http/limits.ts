@@ -3,6 +3,8 @@
 
 /** Request line and headers together (bytes). */
 export const headerBytesMax = 16 * 1024;
+/** The same for the API server and the kubelet, as upstream. A label selector can be this long. */
+export const apiHeaderBytesMax = 1024 * 1024;
 /** Time to complete a TLS handshake. */
 export const handshakeTimeoutMs = 10_000;
 /** Time from the first byte of a request to the end of its headers. */

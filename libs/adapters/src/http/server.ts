@@ -5,6 +5,7 @@ import { createServer as createTlsServer, type SecureContextOptions, type TLSSoc
 import type { HttpHandler, HttpListener, HttpListenOptions, HttpServer, TlsMaterial } from "@keelson/ports";
 import { Http2Connections } from "./http2-connections.ts";
 import {
+  apiHeaderBytesMax,
   handshakeTimeoutMs,
   headerBytesMax,
   headersTimeoutMs,
@@ -55,7 +56,7 @@ function http1Server(handler: HttpHandler): Http1Server {
     });
   };
   const bounds = {
-    maxHeaderSize: headerBytesMax,
+    maxHeaderSize: apiHeaderBytesMax,
     headersTimeout: headersTimeoutMs,
     requestTimeout: requestTimeoutMs,
     keepAliveTimeout: keepAliveTimeoutMs,

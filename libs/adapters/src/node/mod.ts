@@ -1,5 +1,6 @@
 // The Node process: clock, entropy, disk, telemetry and the entry point of binaries. Each sibling folder has its own
 // entry, so a process spends memory and startup time only on the libraries that it uses.
+export { describeBuild, sourceRevision } from "./build.ts";
 export { createNodeClock } from "./clock.ts";
 export { createNodeConnections } from "./connections.ts";
 export { createNodeDatagrams } from "./datagrams.ts";

@@ -86,3 +86,10 @@ users: [{name: u, user: {client-certificate: c.pem, client-key: k.pem, token: ol
     expect(() => parseKubeconfig(text, noFiles)).toThrow(`kubeconfig: ${problem}`);
   });
 });
+
+it("an undefined user and a YAML error are named", () => {
+  const file =
+    "clusters: [{name: c, cluster: {server: 'https://a'}}]\ncontexts: [{name: x, context: {cluster: c, user: ada}}]\n";
+  expect(() => parseKubeconfig(file, () => "")).toThrow('user "ada" of context "x" is not defined');
+  expect(() => parseKubeconfig(`${file}users: a: b\n`, () => "")).toThrow(/not YAML: .* at line 3, column 8$/);
+});

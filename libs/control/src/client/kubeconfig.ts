@@ -1,7 +1,7 @@
 // Kubeconfig files, read the way kubectl reads them, with one addition: every cluster entry that trusts the same
 // CA as the current context's cluster is another address of the same API, to fail over to. Pure: files that the
 // configuration points to come in through `readFile`.
-import { AppError, decodeBase64Loose, text as decodeText } from "@keelson/base";
+import { AppError, decodeBase64Loose, messageOf, text as decodeText } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 
 /**
@@ -44,7 +44,8 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
     if (material(other, "certificate-authority", readFile) === ca) servers.push(address);
   }
   const userName = string(context["user"]);
-  const user = (userName === undefined ? undefined : users.get(userName)) ?? {};
+  const user = userName === undefined ? {} : users.get(userName);
+  if (user === undefined) throw invalid(`user "${userName ?? ""}" of context "${contextName ?? ""}" is not defined`);
   rejectUnsupported(user, `user "${userName ?? ""}"`, [
     "exec",
     "auth-provider",
@@ -52,13 +53,18 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
     "password",
     "as",
     "as-groups",
+    "as-uid",
+    "as-user-extra",
   ]);
+  const [certificate, key] = [material(user, "client-certificate", readFile), material(user, "client-key", readFile)];
+  if ((certificate === undefined) !== (key === undefined))
+    throw invalid(`user "${userName ?? ""}" needs both client-certificate and client-key`);
   const tokenFile = string(user["tokenFile"]);
   return {
     servers: servers.map((address) => address.replace(/\/+$/, "")),
     ca,
-    certificate: material(user, "client-certificate", readFile),
-    key: material(user, "client-key", readFile),
+    certificate,
+    key,
     token: tokenFile === undefined ? string(user["token"]) : readFile(tokenFile).trim(),
     namespace: string(context["namespace"]),
   };
@@ -78,7 +84,8 @@ function parseFile(text: string): unknown {
   try {
     return parseYaml(text);
   } catch (error) {
-    throw new AppError("kubeconfig.invalid", "kubeconfig: not YAML", { cause: error });
+    // The first line has the position. The others quote the file, which holds credentials.
+    throw invalid(`not YAML: ${messageOf(error).split("\n", 1).join("").replace(/:$/, "")}`);
   }
 }
 

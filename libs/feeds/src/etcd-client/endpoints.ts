@@ -2,12 +2,20 @@
 // is unavailable or too slow, until its time budget is spent. The first endpoint is the nearest, and is preferred again
 // once it recovers. Reads can always be retried; the caller must make writes idempotent through their compare.
 import { AppError, messageOf, must } from "@keelson/base";
-import type { Clock, NetProbe, RpcChannel, RpcClient, Telemetry, TlsMaterial } from "@keelson/ports";
-import { RpcError, rpcStatus } from "@keelson/ports";
-import { attemptMs, backoffMaxMs, backoffMinMs, callBudgetMs, probeMs } from "./limits.ts";
+import {
+  type Clock,
+  type NetProbe,
+  type RpcChannel,
+  type RpcClient,
+  RpcError,
+  rpcStatus,
+  type Telemetry,
+  type TlsMaterial,
+} from "@keelson/ports";
 import { MemberHealth } from "../members/member-health.ts";
 import { serves } from "../members/serves.ts";
 import { DeadHostDetector } from "./dead-host-detector.ts";
+import { attemptMs, backoffMaxMs, backoffMinMs, callBudgetMs, probeMs } from "./limits.ts";
 
 export type EndpointsOptions = {
   readonly rpcClient: RpcClient;
@@ -194,7 +202,12 @@ function asAmbiguous(failure: AppError): AppError {
 
 /** False if the request was never sent, or was rejected before anything was proposed. */
 export function mayHaveEffect(error: unknown): boolean {
-  return !(error instanceof RpcError && (error.unsent || refusedTexts.has(error.message)));
+  return !(error instanceof RpcError && (error.unsent || refusedTexts.has(error.message) || isTooLarge(error)));
+}
+
+/** gRPC reports a request beyond the server's message limit with the status that otherwise means overload. */
+function isTooLarge({ status, message }: RpcError): boolean {
+  return status === rpcStatus.resourceExhausted && message.includes("message larger than max");
 }
 
 /** Maps a failed call to `store.unavailable`, `store.timeout`, `store.compacted`, `store.future`, `store.no-space`, `store.too-large` or `store.failed`. */
@@ -205,6 +218,7 @@ export function storeError(error: unknown): AppError {
   if (message === compactedText) return new AppError("store.compacted", message, { cause: error });
   if (message === futureRevisionText) return new AppError("store.future", message, { cause: error });
   if (message === noSpaceText) return new AppError("store.no-space", message, { cause: error });
+  if (isTooLarge(error)) return new AppError("store.too-large", message, { cause: error });
   switch (error.status) {
     case rpcStatus.unavailable:
     case rpcStatus.canceled:

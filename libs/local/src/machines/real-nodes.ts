@@ -9,7 +9,7 @@ import type { ClusterIdentity } from "../cluster-file.ts";
 import { removeBridgeForwarding } from "./bridge-forwarding.ts";
 import { removeBridge } from "./machine-bridge.ts";
 import { machineNetwork, type MachineNetwork } from "./machine-network.ts";
-import { powerOff, powerOn, type NodeMachine } from "./node-machine.ts";
+import { type NodeMachine, powerOff, powerOn } from "./node-machine.ts";
 import { removeCgroups } from "./node-processes.ts";
 
 export type RealNodes = {
@@ -19,6 +19,8 @@ export type RealNodes = {
   readonly images: readonly NodeImage[];
   /** The preloaded image that responds to HTTP with its pod's name, and its port. */
   readonly sample: { readonly image: string; readonly port: number };
+  /** The OTLP collector at an address that nodes can reach. */
+  readonly otlpEndpoint?: string | undefined;
 };
 
 export type NodeImage = { readonly reference: string; readonly archive: string };

@@ -42,11 +42,14 @@ export function addOns(input: ProfileInput, { network }: RealNodes): readonly Pr
   return [...numbered(addOnReplicas, dns), ...numbered(addOnReplicas, ingress)];
 }
 
-export function realNodes(input: ProfileInput, { machines, network, images }: RealNodes): readonly ProcessSpec[] {
+export function realNodes(
+  input: ProfileInput,
+  { machines, network, images, otlpEndpoint }: RealNodes,
+): readonly ProcessSpec[] {
   return machines.flatMap((machine, i) => {
     const { name: nodeName, cgroupRoot } = machine;
     const { address: nodeIp, podCidr } = machine.network;
-    const onThisNode = { home: input, node: nodeName, prefix: onNode(machine) };
+    const onThisNode = { home: { layout: input.layout, otlpEndpoint }, node: nodeName, prefix: onNode(machine) };
     const instance = (name: string, port: number): Instance => ({
       ...onThisNode,
       name,

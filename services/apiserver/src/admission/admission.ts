@@ -77,6 +77,7 @@ export type AdmissionPlugin = {
   readonly name:
     | PluginName
     | "RBACEscalation"
+    | "DenyPrivilegedContainers"
     | "DeviceChecks"
     | "CertificateRequestChecks"
     | "ExpressionCheck"

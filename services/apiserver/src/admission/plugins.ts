@@ -8,7 +8,7 @@ import { generateSuffix, uuid } from "../ids.ts";
 import { QuotaCharger } from "../quota/charger.ts";
 import type { Lookup } from "../storage/lookup.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { versionDocument } from "../version.ts";
+import { kubernetesVersion } from "../version.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { AdmissionPlugin } from "./admission.ts";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from "./certificate-approval.ts";
@@ -26,6 +26,7 @@ import { defaultTolerationSeconds, priority, taintNodesByCondition } from "./pod
 import { podSecurity } from "./pod-security.ts";
 import { podTolerationRestriction } from "./pod-toleration-restriction.ts";
 import { validatingPolicies } from "./policies.ts";
+import { denyPrivilegedContainers } from "./privileged-containers.ts";
 import { rbacEscalation } from "./rbac-escalation.ts";
 import { resourceQuota } from "./resource-quota.ts";
 import { runtimeClass } from "./runtime-class.ts";
@@ -38,7 +39,11 @@ import { mutatingWebhooks, validatingWebhooks, type WebhookParts } from "./webho
 
 export type PluginInputs = {
   readonly world: ApiserverWorld;
-  readonly config: { readonly listenAddress: string; readonly admission: { readonly plugins: ReadonlySet<string> } };
+  readonly config: {
+    readonly listenAddress: string;
+    readonly allowPrivileged: boolean;
+    readonly admission: { readonly plugins: ReadonlySet<string> };
+  };
   readonly lookup: Lookup;
   readonly objects: ObjectStore;
   readonly authorizer: Authorizer;
@@ -78,7 +83,7 @@ export function admissionPlugins({
     serviceAccount(lookup, () => generateSuffix(entropy)),
     nodeRestriction(lookup, authorizer),
     taintNodesByCondition,
-    podSecurity({ lookup, objects, latest: Number(versionDocument.minor) }),
+    podSecurity({ lookup, objects, latest: Number(kubernetesVersion.minor) }),
     priority(lookup),
     defaultTolerationSeconds,
     podTolerationRestriction(lookup),
@@ -101,6 +106,7 @@ export function admissionPlugins({
   ];
   // These checks run regardless of the flags, and before any quota is charged.
   const always = [
+    ...(config.allowPrivileged ? [] : [denyPrivilegedContainers]),
     rbacEscalation(authorizer),
     deviceChecks(lookup),
     certificateRequestChecks(authorizer, world),

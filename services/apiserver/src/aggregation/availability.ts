@@ -5,7 +5,7 @@ import { AppError, messageOf, text } from "@keelson/base";
 import type { Clock, HttpClientResponse } from "@keelson/ports";
 import { child, items, numberAt, textAt, withField } from "@keelson/rest";
 import { readResponseBody } from "../egress/response-body.ts";
-import { endpointsOf } from "../egress/service-endpoints.ts";
+import { endpointsOf, type ServiceEndpoint } from "../egress/service-endpoints.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { systemCause } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -28,8 +28,8 @@ export type Availability = {
 };
 
 export async function checkApi(parts: AvailabilityParts, api: RemoteApi): Promise<Availability> {
-  const lacking = lackingEndpoints(parts, api);
-  if (lacking !== undefined) return { isAvailable: false, ...lacking };
+  const endpoints = endpointsOfApi(parts, api);
+  if ("reason" in endpoints) return { isAvailable: false, ...endpoints };
   const failed = (url: string, why: string): Availability => ({
     isAvailable: false,
     reason: "FailedDiscoveryCheck",
@@ -59,19 +59,21 @@ export async function checkApi(parts: AvailabilityParts, api: RemoteApi): Promis
   }
 }
 
-function lackingEndpoints(
+/** The ready endpoints of an APIService (none for an ExternalName), or why it cannot be reached. */
+export function endpointsOfApi(
   { objects }: AvailabilityParts,
-  { service: { namespace, name, port } }: RemoteApi,
-): Pick<Availability, "reason" | "message"> | undefined {
+  { service: { namespace, name, port } }: Pick<RemoteApi, "service">,
+): readonly ServiceEndpoint[] | Pick<Availability, "reason" | "message"> {
   const place = `service/${name} in ${JSON.stringify(namespace)}`;
   const service = objects.cached(`/registry/services/specs/${namespace}/${name}`)?.object;
   if (service === undefined) return { reason: "ServiceNotFound", message: `${place} is not present` };
   const spec = child(service, "spec");
-  if (textAt(spec, "type") === "ExternalName") return undefined;
+  if (textAt(spec, "type") === "ExternalName") return [];
   const found = items(spec, "ports").find((one) => numberAt(one, "port") === port);
   if (found === undefined) return { reason: "ServicePortError", message: `${place} is not listening on port ${port}` };
   const portName = textAt(found, "name");
-  if (endpointsOf(objects, service, portName).length > 0) return undefined;
+  const ready = endpointsOf(objects, service, portName);
+  if (ready.length > 0) return ready;
   const message = `endpoints for ${place} have no addresses with port name ${JSON.stringify(portName)}`;
   return { reason: "MissingEndpoints", message };
 }

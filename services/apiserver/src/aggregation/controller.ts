@@ -1,10 +1,16 @@
-// Checks the availability of remote APIServices, periodically and soon after an APIService or its Service changes. Each
-// is checked independently, so that a hanging server does not delay the others.
+// Checks the availability of remote APIServices, periodically and soon after an APIService, its Service or its
+// endpoints change. Each is checked independently, so that a hanging server does not delay the others.
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import type { ApiserverWorld } from "../world.ts";
 import type { Aggregation } from "./aggregation.ts";
-import { type Availability, type AvailabilityParts, checkApi, writeAvailability } from "./availability.ts";
+import {
+  type Availability,
+  type AvailabilityParts,
+  checkApi,
+  endpointsOfApi,
+  writeAvailability,
+} from "./availability.ts";
 import { availableRecheckMs, unavailableRecheckMs } from "./limits.ts";
 import { LocalApis, type LocalApisParts } from "./local-apis.ts";
 import type { RemoteApi } from "./remote-apis.ts";
@@ -16,7 +22,7 @@ export type AggregationControllerParts = AvailabilityParts &
 const pollIntervalMs = 1_000;
 
 type Known = {
-  /** Fingerprint of the checked configuration. A change triggers an immediate check. */
+  /** Fingerprint of the checked configuration and endpoints. A change triggers an immediate check. */
   readonly fingerprint: string;
   readonly checkedMs: number;
   readonly isAvailable: boolean;
@@ -42,12 +48,13 @@ export async function runAggregationController(parts: AggregationControllerParts
     const apis = parts.aggregation.apis.all();
     for (const name of known.keys()) if (!apis.some((api) => api.name === name)) known.delete(name);
     for (const api of apis) {
-      if (busy.has(api.name) || !isDue(parts, api, known.get(api.name))) continue;
+      const fingerprint = fingerprintOf(parts, api);
+      if (busy.has(api.name) || !isDue(parts, fingerprint, known.get(api.name))) continue;
       busy.add(api.name);
       scope.run(`check ${api.name}`, async () => {
         try {
           const found = await checkApi(parts, api);
-          known.set(api.name, knownFrom(parts, api, found, known.get(api.name)));
+          known.set(api.name, knownFrom(parts, fingerprint, found, known.get(api.name)));
           // Update discovery first: a client that waits for the condition must find the resources there.
           publishDiscovery();
           await attempt(parts, api.name, () => writeAvailability(parts, api, found));
@@ -61,20 +68,20 @@ export async function runAggregationController(parts: AggregationControllerParts
   }
 }
 
-function isDue({ world }: AggregationControllerParts, api: RemoteApi, known: Known | undefined): boolean {
-  if (known === undefined || known.fingerprint !== fingerprintOf(api)) return true;
+function isDue({ world }: AggregationControllerParts, fingerprint: string, known: Known | undefined): boolean {
+  if (known === undefined || known.fingerprint !== fingerprint) return true;
   const pauseMs = known.isAvailable ? availableRecheckMs : unavailableRecheckMs;
   return world.clock.monoMs() - known.checkedMs >= pauseMs;
 }
 
 function knownFrom(
   { world }: AggregationControllerParts,
-  api: RemoteApi,
+  fingerprint: string,
   found: Availability,
   before: Known | undefined,
 ): Known {
   return {
-    fingerprint: fingerprintOf(api),
+    fingerprint,
     checkedMs: world.clock.monoMs(),
     isAvailable: found.isAvailable,
     resources: found.resources ?? before?.resources,
@@ -91,6 +98,6 @@ async function attempt(parts: AggregationControllerParts, what: string, write: (
   }
 }
 
-function fingerprintOf({ isAvailable: _isAvailable, ...api }: RemoteApi): string {
-  return JSON.stringify(api);
+function fingerprintOf(parts: AvailabilityParts, { isAvailable: _isAvailable, ...api }: RemoteApi): string {
+  return JSON.stringify([api, endpointsOfApi(parts, api)]);
 }

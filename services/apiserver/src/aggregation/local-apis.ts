@@ -1,7 +1,9 @@
 // Registers an APIService for each locally served group version, as upstream does. Scripts wait for them, and an
-// aggregated server takes one over by setting its Service.
+// aggregated server takes one over by setting its Service. The built-in metrics API has none: it is a fallback, and Helm
+// refuses to install metrics-server over an object that it does not own.
 import { formatTime, internalError, type KindTable, type KubeObject } from "@keelson/api";
 import { child } from "@keelson/rest";
+import { metricsGroup } from "../catalog/metrics-kinds.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
@@ -41,9 +43,8 @@ export class LocalApis {
     const { objects, world } = this.#parts;
     const nowMs = world.clock.monoMs();
     for (const object of objects.cachedBelow(prefix)) {
-      const { name = "", labels } = object.metadata;
-      const isOwn = labels?.[automanaged] !== undefined && child(object, "spec")?.["service"] === undefined;
-      if (!isOwn || served.has(name)) this.#idleSince.delete(name);
+      const { name = "" } = object.metadata;
+      if (!isLocal(object) || served.has(name)) this.#idleSince.delete(name);
       else if (!this.#idleSince.has(name)) this.#idleSince.set(name, nowMs);
     }
     for (const [name, sinceMs] of this.#idleSince) {
@@ -51,35 +52,43 @@ export class LocalApis {
       this.#idleSince.delete(name);
       const gone = (): ReturnType<typeof internalError> => internalError("the APIService was deleted");
       const options = { cause: systemCause, dryRun: false, missing: gone, exhausted: gone };
-      await objects.modify(`${prefix}${name}`, options, (): Modification => ({ kind: "remove" }));
+      await objects.modify(`${prefix}${name}`, options, ({ object }): Modification => ({
+        kind: isLocal(object) ? "remove" : "keep",
+      }));
     }
   }
 }
 
+function isLocal(service: KubeObject): boolean {
+  return service.metadata.labels?.[automanaged] !== undefined && child(service, "spec")?.["service"] === undefined;
+}
+
 /** Groups listed earlier in discovery get a higher priority. */
 function apiServicesOf({ groups }: KindTable, now: string): readonly KubeObject[] {
-  return groups.flatMap(({ group, versions }, at) =>
-    versions.map((version, index) => ({
-      apiVersion: "apiregistration.k8s.io/v1",
-      kind: "APIService",
-      metadata: { name: `${version}.${group}`, labels: { [automanaged]: "onstart" } },
-      spec: {
-        ...(group === "" ? {} : { group }),
-        version,
-        groupPriorityMinimum: Math.max(100, 18_000 - at * 100),
-        versionPriority: 100 - index,
-      },
-      status: {
-        conditions: [
-          {
-            type: "Available",
-            status: "True",
-            lastTransitionTime: now,
-            reason: "Local",
-            message: "Local APIServices are always available",
-          },
-        ],
-      },
-    })),
-  );
+  return groups
+    .filter(({ group }) => group !== metricsGroup)
+    .flatMap(({ group, versions }, at) =>
+      versions.map((version, index) => ({
+        apiVersion: "apiregistration.k8s.io/v1",
+        kind: "APIService",
+        metadata: { name: `${version}.${group}`, labels: { [automanaged]: "onstart" } },
+        spec: {
+          ...(group === "" ? {} : { group }),
+          version,
+          groupPriorityMinimum: Math.max(100, 18_000 - at * 100),
+          versionPriority: 100 - index,
+        },
+        status: {
+          conditions: [
+            {
+              type: "Available",
+              status: "True",
+              lastTransitionTime: now,
+              reason: "Local",
+              message: "Local APIServices are always available",
+            },
+          ],
+        },
+      })),
+    );
 }

@@ -1,8 +1,10 @@
 // The kinds of the Metrics API, which are computed on request and never stored.
 import type { Kind } from "@keelson/api";
 
+export const metricsGroup = "metrics.k8s.io";
+
 const shared = {
-  group: "metrics.k8s.io",
+  group: metricsGroup,
   version: "v1beta1",
   shortNames: [],
   categories: [],
@@ -17,7 +19,3 @@ export const metricsKinds: readonly Kind[] = [
   { ...shared, resource: "nodes", kind: "NodeMetrics", listKind: "NodeMetricsList", namespaced: false },
   { ...shared, resource: "pods", kind: "PodMetrics", listKind: "PodMetricsList", namespaced: true },
 ];
-
-export function isMetrics(kind: Kind): boolean {
-  return kind.group === shared.group;
-}

@@ -5,8 +5,11 @@ import type { mvccpb, RevisionEvent, RevisionRecord } from "@keelson/wire";
 import type { Decrypted } from "./provider.ts";
 import type { Transformer } from "./transformer.ts";
 
-export type EncryptedStore = {
-  readonly store: EtcdClient;
+export type EncryptedStore = Staleness & { readonly store: EtcdClient };
+
+export type Staleness = {
+  /** Called before reading a value whose staleness matters. */
+  readonly confirmKey: (key: string) => Promise<void>;
   /** True if the value would now be stored differently: with another key, or unencrypted. */
   readonly isStale: (entry: StoreEntry) => boolean;
 };
@@ -29,6 +32,7 @@ export function createEncryptedStore(store: EtcdClient, transformer: Transformer
     return { ...how, guard: { ...guard, holds } };
   };
   return {
+    confirmKey: (key) => transformer.confirmKey(utf8(key)),
     isStale: (entry) => stale.has(entry),
     store: {
       ...store,

@@ -13,7 +13,7 @@ import {
 } from "@keelson/ports";
 import { kmsv2, WireError } from "@keelson/wire";
 import { uuid } from "../ids.ts";
-import { kmsSeedsMax, kmsSeedValidMs, kmsStatusIntervalMs } from "../limits.ts";
+import { kmsSeedsMax, kmsSeedValidMs, kmsStatusFreshMs } from "../limits.ts";
 import type { KmsProvider } from "./config.ts";
 import { decryptWithNonce, encryptWithNonce, type Provider } from "./provider.ts";
 
@@ -47,6 +47,8 @@ export class KmsV2 implements Provider {
   /** When the plugin last confirmed that the seed's key is current. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
   #refreshing: Promise<Seed> | undefined;
+  /** The end of the last status call, and its error. */
+  #checked: { readonly atMs: number; readonly problem: string | undefined } | undefined;
 
   constructor(config: KmsProvider, tools: KmsTools) {
     this.#config = config;
@@ -94,17 +96,32 @@ export class KmsV2 implements Provider {
     return this.#tools.ciphers.hmacSha256(seed, concatBytes([info, new Uint8Array([1])]));
   }
 
-  /** The seed for encryption. Its key is confirmed periodically, and the seed expires if that keeps failing. */
+  /**
+   * Asks for the plugin's status unless that was done just now, and switches to its current key. Returns what is wrong
+   * with the plugin, if anything.
+   */
+  async check(): Promise<string | undefined> {
+    const { clock } = this.#tools;
+    if (this.#checked === undefined || clock.monoMs() - this.#checked.atMs >= kmsStatusFreshMs) {
+      const problem = await this.#refreshOnce().then(() => undefined, messageOf);
+      this.#checked = { atMs: clock.monoMs(), problem };
+    }
+    return this.#checked.problem;
+  }
+
+  /** Whether the last check failed. */
+  get isFailing(): boolean {
+    return this.#checked?.problem !== undefined;
+  }
+
+  /** The seed for encryption. `check` confirms its key periodically, and the seed expires if that keeps failing. */
   async #currentSeed(): Promise<Seed> {
     const age = this.#tools.clock.monoMs() - this.#confirmedMs;
-    if (this.#seed !== undefined && age < kmsStatusIntervalMs) return this.#seed;
-    this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = undefined));
-    try {
-      return await this.#refreshing;
-    } catch (error) {
-      if (this.#seed !== undefined && age < kmsSeedValidMs) return this.#seed;
-      throw error;
-    }
+    return this.#seed !== undefined && age < kmsSeedValidMs ? this.#seed : this.#refreshOnce();
+  }
+
+  #refreshOnce(): Promise<Seed> {
+    return (this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = undefined)));
   }
 
   async #refresh(): Promise<Seed> {
@@ -118,6 +135,12 @@ export class KmsV2 implements Provider {
     if (this.#seed?.keyId !== status.keyId) {
       const bytes = this.#tools.entropy.bytes(seedBytes);
       const answer = await this.#call(KeyManagementService.Encrypt, { plaintext: bytes, uid: this.#uid() });
+      if (answer.keyId !== status.keyId) {
+        const why = `it reports the key ${JSON.stringify(status.keyId)} and encrypts with ${JSON.stringify(answer.keyId)}`;
+        throw new AppError("kms.unhealthy", `kmsv2 Provider ${this.#config.name} is not healthy: ${why}`, {
+          retryable: true,
+        });
+      }
       const seed = { bytes, keyId: answer.keyId, sealed: answer.ciphertext, annotations: answer.annotations };
       this.#remember(idOf({ ...seed, encryptedDekSource: seed.sealed }), bytes);
       this.#seed = seed;

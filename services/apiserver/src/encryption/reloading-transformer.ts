@@ -1,8 +1,8 @@
 // Creates the transformer for --encryption-provider-config and reloads it, so that keys can be rotated by editing the
-// file.
+// file. Polls the status of its KMS plugins.
 import { AppError, messageOf } from "@keelson/base";
-import type { Scope } from "@keelson/ports";
-import { encryptionReloadMs } from "../limits.ts";
+import type { Logger, Scope } from "@keelson/ports";
+import { encryptionReloadMs, kmsStatusIntervalMs } from "../limits.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { type EncryptedResources, readEncryptionConfig } from "./config.ts";
 import { Transformer } from "./transformer.ts";
@@ -52,5 +52,13 @@ export function createTransformer(
     }
   };
   if (reload) scope.run("encryption configuration", follow);
+  scope.run("KMS status", (own) => pollPlugins(transformer, telemetry.logger, own));
   return transformer;
+}
+
+async function pollPlugins(transformer: Transformer, logger: Logger, scope: Scope): Promise<void> {
+  while (!scope.stopped) {
+    for (const cause of await transformer.checkPlugins()) logger.log("warn", "a KMS plugin is not healthy", { cause });
+    await scope.sleep(kmsStatusIntervalMs);
+  }
 }

@@ -1,12 +1,11 @@
 // The transformer: selects the providers for each key from the EncryptionConfiguration, and encrypts and decrypts
 // values. The configuration can be replaced at any time.
-import { AppError, startsWithBytes, text } from "@keelson/base";
+import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
 import { builtinKinds, storagePrefix } from "@keelson/api";
 import { resourceOfKey } from "@keelson/wire";
-import { utf8 } from "@keelson/base";
 import type { EncryptedResources } from "./config.ts";
-import { KmsV2, type KmsTools } from "./kms-provider.ts";
-import { identityProvider, keyedProvider, type Decrypted, type Provider, encryptedPrefix } from "./provider.ts";
+import { type KmsTools, KmsV2 } from "./kms-provider.ts";
+import { type Decrypted, encryptedPrefix, identityProvider, keyedProvider, type Provider } from "./provider.ts";
 
 type Rule = { readonly resources: readonly string[]; readonly providers: readonly Provider[] };
 
@@ -33,13 +32,29 @@ export class Transformer {
         if (provider.kind !== "kms") return keyedProvider(provider, this.#tools);
         // An unchanged plugin keeps its cache of decrypted seeds.
         const id = JSON.stringify(provider);
-        const plugin = before.get(id) ?? new KmsV2(provider, this.#tools);
+        const plugin = this.#plugins.get(id) ?? before.get(id) ?? new KmsV2(provider, this.#tools);
         this.#plugins.set(id, plugin);
         return plugin;
       }),
     }));
     this.#chosen = new Map();
     for (const [id, plugin] of before) if (!this.#plugins.has(id)) plugin.close();
+  }
+
+  get usesKms(): boolean {
+    return this.#plugins.size > 0;
+  }
+
+  /** Checks every KMS plugin, and returns the problems of those that are not healthy. */
+  async checkPlugins(): Promise<readonly string[]> {
+    const problems = await Promise.all([...this.#plugins.values()].map((plugin) => plugin.check()));
+    return problems.filter((problem) => problem !== undefined);
+  }
+
+  /** Makes the next `decrypt` of this key's value judge staleness by the key that a KMS plugin has now. */
+  async confirmKey(key: Uint8Array): Promise<void> {
+    const [first] = this.#providersOf(key);
+    if (first instanceof KmsV2 && !first.isFailing) await first.check();
   }
 
   encrypt(key: Uint8Array, value: Uint8Array): Uint8Array | Promise<Uint8Array> {

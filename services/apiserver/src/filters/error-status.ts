@@ -34,8 +34,13 @@ export function statusOf(error: unknown, { info }: RequestContext): FailureStatu
       return tooManyRequests("the store has too many requests, please try again later", 1);
     case "store.unavailable":
       return serviceUnavailable(`the store is not available: ${error.message}`);
-    case "store.too-large":
-      return requestEntityTooLarge(bodyBytesMax);
+    case "store.too-large": {
+      const limit = "the store's limit for one object (--max-request-bytes, by default 1572864)";
+      return {
+        ...requestEntityTooLarge(0),
+        message: `Request entity too large: it exceeds ${limit}: ${error.message}`,
+      };
+    }
     default:
       return internalError(messageOf(error));
   }

@@ -46,7 +46,10 @@ async function serveProxy(
     serverHost: backend.value.url.replace(/^.*\/\//, ""),
     clientHost: request.headers["host"] ?? "",
   };
-  const headers = headersFor(context);
+  const { host: _, ...withoutHost } = headersFor(context);
+  // The Host header is also the name that the backend's certificate must have, where that is verified.
+  const { tls } = backend.value;
+  const headers = tls === undefined || tls.isUnverified === true ? headersFor(context) : withoutHost;
   const target = `${path || "/"}${query}`;
   const origin = parts.world.httpClient.origin(backend.value.url, backend.value.tls);
   try {

@@ -3,6 +3,7 @@
 import {
   aggregatedDiscoveryDocument,
   encodeOpenApiV2,
+  encodeProtobufObject,
   type Kind,
   type KindTable,
   openApiHash,
@@ -11,12 +12,12 @@ import {
   openApiV3Index,
   openApiV3Path,
 } from "@keelson/api";
-import { utf8 } from "@keelson/base";
-import { versionDocument } from "../version.ts";
+import { must, utf8 } from "@keelson/base";
+import { kubernetesVersion } from "../version.ts";
 
 export type Encoded = { readonly bytes: Uint8Array; readonly hash: string };
 
-const options = { serverVersion: versionDocument.gitVersion };
+const options = { serverVersion: kubernetesVersion.gitVersion };
 
 /** Documents per kind table, by name. */
 const documents = new WeakMap<KindTable, Map<string, Encoded>>();
@@ -40,8 +41,21 @@ function json(document: unknown): Uint8Array {
   return utf8(JSON.stringify(document));
 }
 
-export function aggregatedDiscovery(kinds: KindTable, path: "/api" | "/apis", version: "v2" | "v2beta1"): Encoded {
-  return once(kinds, `${path} ${version}`, () => json(aggregatedDiscoveryDocument(kinds, path, version)));
+export type DiscoveryForm = { readonly version: "v2" | "v2beta1"; readonly isProtobuf: boolean };
+
+export function aggregatedDiscovery(
+  kinds: KindTable,
+  path: "/api" | "/apis",
+  { version, isProtobuf }: DiscoveryForm,
+): Encoded {
+  return once(kinds, `${path} ${version} ${isProtobuf}`, () => {
+    const document = aggregatedDiscoveryDocument(kinds, path, version);
+    if (!isProtobuf) return json(document);
+    return must(
+      encodeProtobufObject("apidiscovery.v2.APIGroupDiscoveryList", { ...document }),
+      "discovery has a protobuf form",
+    );
+  });
 }
 
 export function openApiV2(kinds: KindTable, form: "json" | "protobuf"): Encoded {

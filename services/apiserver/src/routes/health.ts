@@ -3,6 +3,7 @@ import { utf8 } from "@keelson/base";
 import { pathNotFound } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
 import type { WatchCache } from "../cache/watch-cache.ts";
+import type { Transformer } from "../encryption/transformer.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { isStoreResponding } from "../storage/store-health.ts";
@@ -13,6 +14,7 @@ export type HealthParts = {
   readonly cache: WatchCache;
   readonly draining: () => boolean;
   readonly store: EtcdClient;
+  readonly transformer: Transformer | undefined;
   readonly world: Pick<ApiserverWorld, "clock">;
 };
 
@@ -22,6 +24,7 @@ const checks: readonly Check[] = [
   { name: "ping", run: async () => true },
   { name: "log", run: async () => true },
   { name: "etcd", run: (parts) => isStoreResponding(parts.store, parts.world.clock) },
+  { name: "kms-providers", run: async ({ transformer }) => (await transformer?.checkPlugins())?.length === 0 },
   { name: "informer-sync", run: async (parts) => parts.cache.ready },
   { name: "poststarthook/start-apiserver-admission-initializer", run: async () => true },
   { name: "poststarthook/rbac/bootstrap-roles", run: async (parts) => parts.bootstrapped() },
@@ -37,7 +40,11 @@ export function isHealthPath(path: string): boolean {
 export async function health(parts: HealthParts, context: RequestContext, path: string): Promise<Answer> {
   const [, endpoint = "", ...rest] = path.split("/");
   const one = rest.join("/");
-  const known = checks.filter((check) => endpoint === "readyz" || !onlyReady.has(check.name));
+  // Restarting the server does not repair a KMS plugin, so /livez leaves it out.
+  const hasKms = parts.transformer?.usesKms === true && endpoint !== "livez";
+  const known = checks.filter(({ name }) =>
+    name === "kms-providers" ? hasKms : endpoint === "readyz" || !onlyReady.has(name),
+  );
   const excluded = new Set(context.query.get("exclude") ?? []);
   const wanted =
     one === "" ? known.filter((check) => !excluded.has(check.name)) : known.filter((check) => check.name === one);

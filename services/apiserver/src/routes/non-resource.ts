@@ -12,14 +12,21 @@ import {
   pathNotFound,
   verbNotAllowed,
 } from "@keelson/api";
-import { acceptsKind, first, negotiate } from "@keelson/rest";
+import { acceptsKind, first, negotiate, protobufMedia } from "@keelson/rest";
 import type { Aggregation } from "../aggregation/aggregation.ts";
 import { type AggregatedProxyParts, proxyToAggregated } from "../aggregation/proxy-handler.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import { versionDocument } from "../version.ts";
 import type { ApiserverWorld } from "../world.ts";
-import { aggregatedDiscovery, type Encoded, openApiIndex, openApiV2, openApiV3 } from "./api-documents.ts";
+import {
+  aggregatedDiscovery,
+  type DiscoveryForm,
+  type Encoded,
+  openApiIndex,
+  openApiV2,
+  openApiV3,
+} from "./api-documents.ts";
 import { health, type HealthParts, isHealthPath } from "./health.ts";
 
 export type NonResourceParts = AggregatedProxyParts &
@@ -31,7 +38,7 @@ export type NonResourceParts = AggregatedProxyParts &
       readonly jwksUri: string | undefined;
     };
     readonly kinds: () => KindTable;
-    readonly world: Pick<ApiserverWorld, "telemetry" | "tokenKeys">;
+    readonly world: Pick<ApiserverWorld, "build" | "telemetry" | "tokenKeys">;
   };
 
 export async function servePath(parts: NonResourceParts, context: RequestContext): Promise<Answer> {
@@ -45,7 +52,7 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
     case "/":
       return answerObject({ paths: rootPaths(parts.kinds()) });
     case "/version":
-      return answerObject(versionDocument);
+      return answerObject(versionDocument(await parts.world.build));
     case "/metrics":
       return {
         kind: "bytes",
@@ -72,13 +79,12 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
 function discovery(parts: NonResourceParts, context: RequestContext, path: string): Answer {
   const kinds = parts.kinds();
   if (path === "/api" || path === "/apis") {
-    const version = aggregatedVersion(context.request.headers["accept"] ?? "");
-    if (version !== undefined)
-      return cacheable(
-        context,
-        aggregatedDiscovery(kinds, path, version),
-        `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`,
-      );
+    const form = aggregatedForm(context.request.headers["accept"] ?? "");
+    if (form !== undefined) {
+      const type = form.isProtobuf ? protobufMedia : "application/json";
+      const contentType = `${type};g=apidiscovery.k8s.io;v=${form.version};as=APIGroupDiscoveryList`;
+      return cacheable(context, aggregatedDiscovery(kinds, path, form), contentType);
+    }
     return answerObject(
       path === "/api" ? apiVersionsDocument(parts.config.advertiseAddress) : apiGroupListDocument(kinds),
     );
@@ -92,10 +98,12 @@ function discovery(parts: NonResourceParts, context: RequestContext, path: strin
   return document === undefined ? answerFailure(pathNotFound()) : answerObject(document);
 }
 
-/** The first aggregated discovery version that the client accepts, preferring v2 over v2beta1. */
-function aggregatedVersion(accept: string): "v2" | "v2beta1" | undefined {
+/** The form of aggregated discovery that the client accepts, preferring v2 over v2beta1 and JSON over protobuf. */
+function aggregatedForm(accept: string): DiscoveryForm | undefined {
   for (const version of ["v2", "v2beta1"] as const) {
-    if (acceptsKind(accept, { group: "apidiscovery.k8s.io", version, as: "APIGroupDiscoveryList" })) return version;
+    const kind = { group: "apidiscovery.k8s.io", version, as: "APIGroupDiscoveryList" };
+    if (acceptsKind(accept, kind)) return { version, isProtobuf: false };
+    if (acceptsKind(accept, kind, "protobuf")) return { version, isProtobuf: true };
   }
   return undefined;
 }

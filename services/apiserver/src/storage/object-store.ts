@@ -7,6 +7,7 @@ import { resourceOfKey } from "@keelson/wire";
 import { withMeta } from "@keelson/rest";
 import { type CachedObject, parseStored } from "../cache/cached-object.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
+import type { Staleness } from "../encryption/encrypted-store.ts";
 import { cacheLagMs, eventTtlSeconds, updateAttemptsMax } from "../limits.ts";
 
 export type Stored = {
@@ -46,15 +47,10 @@ export class ObjectStore {
   #confirming: Promise<number> | undefined;
   #eventLease: { readonly id: bigint; readonly untilMs: number; uses: number } | undefined;
   readonly #monoMs: () => number;
-  readonly #isStale: (entry: StoreEntry) => boolean;
+  readonly #staleness: Staleness | undefined;
 
-  constructor(
-    store: EtcdClient,
-    cache: WatchCache,
-    monoMs: () => number,
-    isStale: (entry: StoreEntry) => boolean = () => false,
-  ) {
-    this.#isStale = isStale;
+  constructor(store: EtcdClient, cache: WatchCache, monoMs: () => number, staleness?: Staleness) {
+    this.#staleness = staleness;
     this.#store = store;
     this.#cache = cache;
     this.#monoMs = monoMs;
@@ -137,6 +133,7 @@ export class ObjectStore {
       if (stored === undefined) return { ok: false, status: options.missing() };
       let wanted: Modification = await change(stored);
       if (!confirmed && (wanted.kind === "fail" || wanted.kind === "keep" || options.dryRun)) {
+        if (wanted.kind === "keep") await this.#staleness?.confirmKey(key);
         const now = await this.fresh(key);
         confirmed = true;
         if (now?.revision !== stored.revision) {
@@ -174,7 +171,7 @@ export class ObjectStore {
 
   #storedOf(entry: StoreEntry): Stored {
     const object = parseStored(entry.value, entry.modRevision);
-    return { object, revision: entry.modRevision, isStale: this.#isStale(entry) };
+    return { object, revision: entry.modRevision, isStale: this.#staleness?.isStale(entry) === true };
   }
 
   async #updateOptions(key: string, { cause, guard }: ModifyOptions): Promise<StoreWriteOptions> {

@@ -1,0 +1,52 @@
+// Proves the effect of --allow-privileged, --runtime-config and --feature-gates.
+import { createVirtualClock } from "@keelson/sim";
+import { expect, it } from "vitest";
+import { parseApiserverConfig } from "./config.ts";
+import { createTestServer, type TestServer } from "./testing/test-server.ts";
+
+const start = (...flags: string[]): Promise<TestServer> =>
+  createTestServer(
+    createVirtualClock(async () => undefined),
+    flags,
+  );
+
+it("--allow-privileged=false rejects privileged containers, also in templates", async () => {
+  const test = await start("--allow-privileged=false");
+  const create = async (privileged: boolean): Promise<unknown> => {
+    const spec = { containers: [{ name: "c", image: "i", securityContext: { privileged } }] };
+    const body = { metadata: { name: "a" }, template: { spec } };
+    return (await test.send({ method: "POST", path: "/api/v1/namespaces/default/podtemplates", body })).json();
+  };
+  const field = "template.spec.containers[0].securityContext.privileged";
+  expect(await create(true)).toMatchObject({
+    code: 422,
+    details: { causes: [{ field, reason: "FieldValueForbidden" }] },
+  });
+  expect(await create(false)).toMatchObject({ kind: "PodTemplate" });
+});
+
+it("--runtime-config turns APIs off, and the most specific entry decides", async () => {
+  const test = await start(
+    "--runtime-config=batch/v1=false,batch/v1/jobs=true,apps/v1/daemonsets=false,api/beta=false",
+  );
+  const paths = [
+    "batch/v1/cronjobs",
+    "batch/v1/jobs",
+    "apps/v1/daemonsets",
+    "apps/v1/deployments",
+    "metrics.k8s.io/v1beta1",
+  ];
+  const answers = await Promise.all(paths.map((path) => test.send({ path: `/apis/${path}` })));
+  expect(answers.map(({ code }) => code)).toEqual([404, 200, 404, 200, 404]);
+  expect((await test.send({ path: "/apis/apps/v1" })).text()).not.toContain("daemonsets");
+});
+
+it("a gate or an API that cannot be changed is named in a warning", () => {
+  const needed = ["--etcd-servers=a", "--tls-cert-file=c", "--tls-private-key-file=k"];
+  expect(
+    parseApiserverConfig([...needed, "--feature-gates=A=true", "--runtime-config=apps/v9=true"], {}),
+  ).toMatchObject({
+    warnings: [expect.stringContaining("apps/v9 has no effect"), expect.stringContaining("A=true has no effect")],
+  });
+  expect(parseApiserverConfig([...needed, "--runtime-config=batch/v1=no"], {}).ok).toBe(false);
+});
