@@ -74,7 +74,7 @@ async function prepare({ kubectl }: LocalCluster, api: ApiClient, member: RpcCha
     if (code !== 0) throw new Error(err);
   }
   const renewal = (namespace: string, name: string, headers: Readonly<Record<string, string>>) => async () => {
-    const spec = { holderIdentity: name, renewTime: new Date().toISOString() };
+    const spec = { holderIdentity: name, renewTime: new Date().toISOString().replace("Z", "000Z") };
     const { status, body } = await api.ask(
       "PUT",
       `${leases(namespace)}/${name}`,

@@ -1,5 +1,5 @@
 // Proves the controllers of namespaces, nodes and services through the real control loop, in virtual time.
-import { resources, type Namespace, type Node, type Pod, type Service } from "@keelson/api";
+import { type Namespace, type Node, type Pod, resources, type Service } from "@keelson/api";
 import {
   endpointsController,
   endpointSliceController,
@@ -41,7 +41,7 @@ async function renew(world: World, node: string): Promise<void> {
   await world.api.patch(
     resources.leases,
     `kube-node-lease/${node}`,
-    { spec: { renewTime: new Date(world.clock.wallMs()).toISOString() } },
+    { spec: { renewTime: new Date(world.clock.wallMs()).toISOString().replace("Z", "000Z") } },
     { type: "merge" },
   );
 }

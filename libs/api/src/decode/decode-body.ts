@@ -3,12 +3,12 @@
 import { documentText, strictText, toHex } from "@keelson/base";
 import type { CustomKind } from "../kinds/custom-kind.ts";
 import { emptyObject, isJsonObject, type JsonObject } from "../object/json.ts";
-import { formatApiVersion, parseApiVersion, type GroupVersionKind, type KubeObject } from "../object/kube-object.ts";
+import { formatApiVersion, type GroupVersionKind, type KubeObject, parseApiVersion } from "../object/kube-object.ts";
 import { decodeProtobuf, openProtobuf } from "../protobuf/decode-protobuf.ts";
-import { badRequest, type FailureStatus, unsupportedMediaType } from "../status/status.ts";
 import { definitionOfKind } from "../schema/schema.ts";
+import { badRequest, type FailureStatus, unsupportedMediaType } from "../status/status.ts";
 import { conform } from "./conform.ts";
-import { parseJson, type ParsedJson } from "./json-parser.ts";
+import { type ParsedJson, parseJson } from "./json-parser.ts";
 import { parseYaml } from "./yaml-parser.ts";
 
 export type FieldValidation = "Ignore" | "Warn" | "Strict";
@@ -32,7 +32,8 @@ export type Decoded =
       readonly object: KubeObject;
       /** Texts for `Warning: 299` headers. */ readonly warnings: readonly string[];
     }
-  | { readonly ok: false; readonly status: FailureStatus };
+  /** `mismatch` says why the fields do not fit the kind, if that is the reason. */
+  | { readonly ok: false; readonly status: FailureStatus; readonly mismatch?: string };
 
 /** Media types a body may have. */
 export const bodyMediaTypes: readonly string[] = [
@@ -163,6 +164,7 @@ function unconvertible(apiVersion: string, kind: string, expected: ExpectedKind)
 function cannotHandle(kind: string, { expected }: DecodeOptions, why: string): Decoded {
   return {
     ok: false,
+    mismatch: why,
     status: badRequest(
       `${kind} in version ${JSON.stringify(expected.version)} cannot be handled as a ${expected.kind}: ${why}`,
     ),

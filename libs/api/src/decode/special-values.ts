@@ -20,7 +20,11 @@ export function readSpecial(raw: unknown, name: string, place: FieldLocation): u
     case "meta.v1.Time":
       return readTime(raw, canonicalTime, "2006-01-02T15:04:05Z07:00");
     case "meta.v1.MicroTime":
-      return readTime(raw, canonicalMicroTime, "2006-01-02T15:04:05.000000Z07:00");
+      return readTime(
+        raw,
+        (text) => (/[.,]\d{6}[Z+-]/.test(text) ? canonicalMicroTime(text) : undefined),
+        "2006-01-02T15:04:05.000000Z07:00",
+      );
     case "meta.v1.Duration":
       return readDuration(raw);
     case "bytes":

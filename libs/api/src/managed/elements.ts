@@ -2,7 +2,7 @@
 // or set. Scalars and atomic values have no parts. Shared by tracking, merging and pruning.
 import type { Kind } from "../kinds/kind.ts";
 import { isJsonObject } from "../object/json.ts";
-import { type Definition, findDefinition, type FieldSchema, type ValueType } from "../schema/schema.ts";
+import { type Definition, type FieldSchema, findDefinition, type ValueType } from "../schema/schema.ts";
 import { keyElement, type Part, type PartKind, type Parts, type SchemaPosition, unknownPosition } from "./position.ts";
 import { partsOfList, partsOfObject, positionOfCustom } from "./schema-parts.ts";
 
@@ -94,10 +94,13 @@ export function elementOf(item: unknown, kind: PartKind, position: SchemaPositio
   return keyElement(item, position.schema?.["x-kubernetes-list-map-keys"] ?? position.field?.listMapKeys ?? []);
 }
 
-/** Finds duplicate items in the keyed lists and sets of a configuration, which would be ambiguous. */
+/** Finds items in the keyed lists and sets of a configuration that are ambiguous: duplicates, and those without a key. */
 export function repeatedIn(value: unknown, position: SchemaPosition, path = ""): string | undefined {
   const parts = partsOf(value, position);
   if (parts === undefined) return undefined;
+  const keyless = parts.kind === "list" ? parts.items.get(elementOf({}, "list", position)) : undefined;
+  if (keyless !== undefined && !hasDefaultKey(keyless.position, position))
+    return `${path}: associative list with keys has an element that omits all key fields`;
   if (Array.isArray(value) && parts.items.size < value.length) {
     const seen = new Set<string>();
     const names = value.map((item) => elementOf(item, parts.kind, position));
@@ -110,4 +113,13 @@ export function repeatedIn(value: unknown, position: SchemaPosition, path = ""):
     if (found !== undefined) return found;
   }
   return undefined;
+}
+
+/** In upstream's schemas a field that is always written, and the name of a local reference, default to their zero value. */
+function hasDefaultKey(item: SchemaPosition, list: SchemaPosition): boolean {
+  const keys = list.schema?.["x-kubernetes-list-map-keys"];
+  if (keys !== undefined) return keys.some((key) => item.schema?.properties?.[key]?.default !== undefined);
+  const schema = item.type?.of === "definition" ? findDefinition(item.type.name) : undefined;
+  if (schema === undefined || schema.name === "core.v1.LocalObjectReference") return true;
+  return (list.field?.listMapKeys ?? []).some((key) => schema.fields?.get(key)?.always === true);
 }

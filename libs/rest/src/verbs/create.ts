@@ -59,7 +59,7 @@ export function finishCreate(
     deletionGracePeriodSeconds: undefined,
     resourceVersion: undefined,
     selfLink: undefined,
-    generation: strategy.hasGeneration ? 1 : undefined,
+    generation: strategy.hasGeneration ? 1 : object.metadata.generation,
   });
   // The strategy may use the system fields: a Job's selector contains its UID.
   const created = strategy.prepareForCreate(identified);

@@ -22,13 +22,17 @@ export type UpdateResult =
     }
   | { readonly ok: false; readonly status: FailureStatus };
 
-/** The object's name and namespace must be those of the path; absent ones are filled in. */
+/** The object's name and namespace must be those of the path; an absent namespace is filled in. */
 export function checkIdentity(
   object: KubeObject,
   target: VerbTarget,
 ): { readonly ok: true; readonly object: KubeObject } | { readonly ok: false; readonly status: FailureStatus } {
   const { name = "", namespace = "" } = object.metadata;
-  if (name !== "" && name !== target.name) {
+  if (name === "") {
+    const message = `the name of the object (${target.name} based on URL) was undeterminable: name must be provided`;
+    return { ok: false, status: badRequest(message) };
+  }
+  if (name !== target.name) {
     return {
       ok: false,
       status: badRequest(`the name of the object (${name}) does not match the name on the URL (${target.name})`),
@@ -67,7 +71,7 @@ export function checkPreconditions(
     const problem: FieldProblem = {
       type: "FieldValueInvalid",
       field: "metadata.resourceVersion",
-      message: "Invalid value: 0x0: must be specified for an update",
+      message: "Invalid value: 0: must be specified for an update",
     };
     return invalid(resource, target.name, [problem]);
   }
@@ -99,7 +103,11 @@ export function finishUpdate(
     (specChanged(next, stored) || (!hasOwnStatus && !jsonEqual(next["status"], stored["status"])))
   )
     next = withMeta(next, { generation: (old.generation ?? 0) + 1 });
-  const problems = [...finalizerProblems(next, stored), ...strategy.validateUpdate(next, stored, target.subresource)];
+  const problems = [
+    ...(target.subresource === "" ? deletionProblems(wanted, stored) : []),
+    ...finalizerProblems(next, stored),
+    ...strategy.validateUpdate(next, stored, target.subresource),
+  ];
   if (problems.length > 0) return { ok: false, status: invalid(target.kind, target.name, problems) };
   const finished =
     old.deletionTimestamp !== undefined &&
@@ -125,6 +133,22 @@ function specChanged(next: KubeObject, stored: KubeObject): boolean {
     if (!jsonEqual(next[name], stored[name])) return true;
   }
   return false;
+}
+
+/** Only DELETE starts a deletion or changes its grace period. */
+function deletionProblems({ metadata: wanted }: KubeObject, { metadata: old }: KubeObject): FieldProblem[] {
+  const immutable = (field: string, value: unknown): FieldProblem => ({
+    type: "FieldValueInvalid",
+    field: `metadata.${field}`,
+    message: `Invalid value: ${JSON.stringify(value)}: field is immutable`,
+  });
+  const { deletionTimestamp: time, deletionGracePeriodSeconds: seconds = old.deletionGracePeriodSeconds } = wanted;
+  return [
+    ...(typeof time === "string" && typeof old.deletionTimestamp !== "string"
+      ? [immutable("deletionTimestamp", time)]
+      : []),
+    ...(seconds === old.deletionGracePeriodSeconds ? [] : [immutable("deletionGracePeriodSeconds", seconds)]),
+  ];
 }
 
 /** While an object is being deleted, finalizers may only be removed. */

@@ -37,6 +37,7 @@ import type { ObjectStore } from "../storage/object-store.ts";
 import type { ApiserverWorld } from "../world.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { type Track, trackFor, writerOf } from "./managers.ts";
+import { withoutRepeatedOwners } from "./owner-references.ts";
 import { present, type PresentParts } from "./present.ts";
 import { generateFields, targetOf } from "./target.ts";
 
@@ -133,7 +134,7 @@ async function prepare(
   const allocated = (await hooks.allocate?.(admitted.value, undefined, options.dryRun)) ?? admitted;
   if (!allocated.ok) return allocated;
   const target = { kind, namespace: request.namespace, name: request.name };
-  const finished = finishCreate(allocated.value, target, strategyOf(kind), fields);
+  const finished = finishCreate(withoutRepeatedOwners(allocated.value, context), target, strategyOf(kind), fields);
   const refused = finished.ok
     ? await parts.admission.validate({ ...request, object: finished.object })
     : finished.status;

@@ -2,6 +2,7 @@
 // to the newer object, unless it specifies a resource version.
 import {
   applyPatch,
+  invalid,
   isJsonObject,
   type Kind,
   type KubeObject,
@@ -112,5 +113,13 @@ function shaped(
   { fieldValidation }: WriteOptions,
 ): Outcome<Patched> {
   const decoded = shape(value, duplicates, { expected: expectedOf(kind), fieldValidation });
-  return decoded.ok ? { ok: true, value: decoded } : decoded;
+  if (decoded.ok) return { ok: true, value: decoded };
+  if (decoded.mismatch === undefined) return decoded;
+  // Upstream quotes the whole patched object here, which may be a Secret.
+  const problem = {
+    type: "FieldValueInvalid",
+    field: "patch",
+    message: `Invalid value: "": ${decoded.mismatch}`,
+  } as const;
+  return { ok: false, status: invalid({ group: "", kind: "" }, "", [problem]) };
 }

@@ -21,6 +21,7 @@ import type { Modification, ObjectStore, Stored } from "../storage/object-store.
 import { authorizeCreate, createObject, type CreateParts } from "./create.ts";
 import type { HooksOf } from "./kind-hooks.ts";
 import { type Track, trackFor, writerOf } from "./managers.ts";
+import { withoutRepeatedOwners } from "./owner-references.ts";
 import { present } from "./present.ts";
 import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
@@ -153,7 +154,7 @@ async function admitUpdate(
   const allocated = (await allocate?.(admitted.value, old, options.dryRun)) ?? admitted;
   if (!allocated.ok) return { kind: "fail", status: allocated.status };
   const prepared = hooks.beforeUpdate?.(allocated.value, old, context) ?? allocated.value;
-  const finished = finishUpdate(prepared, old, target, strategyOf(kind));
+  const finished = finishUpdate(withoutRepeatedOwners(prepared, context), old, target, strategyOf(kind));
   const refused = finished.ok
     ? await parts.admission.validate({ ...request, object: finished.object })
     : finished.status;

@@ -54,7 +54,7 @@ export async function bind(parts: BindingParts, context: RequestContext, pods: K
       return { kind: "write", object: boundPod(stored.object, binding, node, parts.world.clock.wallMs()) };
     },
   );
-  return bound.ok ? answerObject(successStatus(), 201) : answerFailure(bound.status);
+  return bound.ok ? answerObject({ ...successStatus(), code: 201 }, 201) : answerFailure(bound.status);
 }
 
 function refusal(pod: KubeObject, binding: KubeObject, name: string): FailureStatus | undefined {

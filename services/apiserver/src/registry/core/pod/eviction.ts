@@ -73,7 +73,7 @@ export async function evict(parts: EvictionParts, context: RequestContext, pods:
   const { preconditions } = deletion.value;
   const removal = { ...deletion.value, dryRun, preconditions: marked?.value ?? preconditions };
   const removed = await removeObject(parts, context, target, removal);
-  return removed.ok ? answerObject(successStatus(), 201) : answerFailure(removed.status);
+  return removed.ok ? answerObject({ ...successStatus(), code: 201 }, 201) : answerFailure(removed.status);
 }
 
 /**

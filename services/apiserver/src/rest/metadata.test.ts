@@ -1,0 +1,34 @@
+// Proves how the generic verbs treat the metadata that clients may not set freely.
+import { createVirtualClock } from "@keelson/sim";
+import { beforeEach, expect, it } from "vitest";
+import { createTestServer, type TestAnswer, type TestServer } from "../testing/test-server.ts";
+
+const maps = "/api/v1/namespaces/default/configmaps";
+let test: TestServer;
+
+beforeEach(async () => {
+  test = await createTestServer(createVirtualClock(async () => undefined));
+  await test.send({ method: "POST", path: maps, body: { metadata: { name: "a" } } });
+});
+
+const patch = (body: object): Promise<TestAnswer> =>
+  test.send({ method: "PATCH", path: `${maps}/a`, headers: { "content-type": "application/merge-patch+json" }, body });
+
+it.each([
+  [{ metadata: { deletionTimestamp: "2020-02-02T02:02:02Z" } }, "metadata.deletionTimestamp"],
+  [{ metadata: { deletionGracePeriodSeconds: 1 } }, "metadata.deletionGracePeriodSeconds"],
+  [{ data: { size: 1 } }, "patch"],
+])("the patch %j is invalid", async (body, field) => {
+  expect((await patch(body)).json()).toMatchObject({ code: 422, details: { causes: [{ field }] } });
+});
+
+it("an update names its object", async () => {
+  expect((await test.send({ method: "PUT", path: `${maps}/a`, body: { metadata: {} } })).code).toBe(400);
+});
+
+it("a repeated owner is dropped with a warning", async () => {
+  const owner = { apiVersion: "v1", kind: "Pod", name: "p", uid: "u" };
+  const answer = await patch({ metadata: { ownerReferences: [owner, owner] } });
+  expect(answer.json()).toMatchObject({ metadata: { ownerReferences: [owner] } });
+  expect(answer.headers["warning"]).toContain("duplicate UID(s) observed: u");
+});
