@@ -59,6 +59,7 @@ function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
     allowUnconditionalUpdate: spec.allowUnconditionalUpdate ?? true,
     allowCreateOnUpdate: spec.allowCreateOnUpdate ?? false,
     hasGeneration: spec.hasGeneration ?? false,
+    deletion: spec.deletion ?? {},
     hasStatusApart: spec.hasStatusApart ?? false,
   };
 }

@@ -1,9 +1,9 @@
 // A strategy holds a kind's defaults, the fields the server sets on create and update, its validation, warnings and
 // columns. A spec is data plus small functions over the kind's own type; `strategyOf` turns it into the functions that
 // the verbs call. The strategies of the built-in kinds are in `../groups/`.
-import type { FieldProblem } from "../status/status.ts";
 import type { Draft } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
+import type { FieldProblem } from "../status/status.ts";
 import type { AnyPrinter } from "../tables/printer.ts";
 import type { Problems } from "../validation/problems.ts";
 
@@ -21,6 +21,7 @@ export type StrategySpec<T extends KubeObject> = {
   readonly onStatusUpdate?: ((object: T, old: T) => T) | undefined;
   /** Marks an object that cannot be deleted immediately; `now` is RFC 3339. */
   readonly onDelete?: ((object: T, now: string) => KubeObject) | undefined;
+  readonly deletion?: DeletionRules<T> | undefined;
   /** Validates on create and update. An update is not rejected for problems that the stored object already has. */
   readonly validate?: ((object: T, problems: Problems) => void) | undefined;
   /** Validation that applies to new objects only; runs after `validate`. */
@@ -49,6 +50,18 @@ export type StrategySpec<T extends KubeObject> = {
   readonly hasStatusApart?: boolean | undefined;
   /** The status subresource may also change labels. */
   readonly statusMayChangeLabels?: boolean | undefined;
+};
+
+/** Where the deletion of a kind differs from the usual. */
+export type DeletionRules<T extends KubeObject = KubeObject> = {
+  /** How long the object stays after a request that asks for `asked` seconds; default 0. */
+  readonly graceSeconds?: (object: T, asked: number | undefined) => number;
+  /** Dependents stay unless the request says otherwise. */
+  readonly orphansByDefault?: boolean;
+  /** Finalizers outside the metadata. */
+  readonly finalizers?: (object: T) => readonly string[];
+  /** Adjusts an object that has just been given its deletionTimestamp. */
+  readonly onTerminating?: (object: T) => T;
 };
 
 /** A subresource that updates a part of its object, such as `pods/resize`. */
@@ -83,4 +96,5 @@ export type KindStrategy = {
   readonly allowCreateOnUpdate: boolean;
   readonly hasGeneration: boolean;
   readonly hasStatusApart: boolean;
+  readonly deletion: DeletionRules;
 };

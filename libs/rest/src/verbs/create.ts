@@ -47,7 +47,8 @@ export function finishCreate(
   strategy: Strategy,
   generated: GeneratedFields,
 ): VerbResult {
-  if ((object.metadata.resourceVersion ?? "") !== "") {
+  // As upstream, a resourceVersion of 0 or one that is no number is dropped.
+  if (/^0*[1-9]\d*$/.test(object.metadata.resourceVersion ?? "")) {
     return { ok: false, status: badRequest("resourceVersion should not be set on objects to be created") };
   }
   const name = nameForCreate(object, generated.suffix);

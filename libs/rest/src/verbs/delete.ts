@@ -1,10 +1,10 @@
 // Decides a DELETE: remove the object now, mark it as terminating (grace period, finalizers), or reject the request.
 // Follows rest.BeforeDelete and the store's finalizer handling.
-import { formatTime, conflict, type FailureStatus, type Kind, type KubeObject } from "@keelson/api";
-import { child, numberAt, textAt, withField, withMeta } from "../object.ts";
+import { conflict, type FailureStatus, formatTime, type Kind, type KubeObject, strategyOf } from "@keelson/api";
+import { withMeta } from "../object.ts";
 import type { DeleteOptions } from "../write-options.ts";
-import { hasFinalizers } from "./update.ts";
 import type { VerbTarget } from "./strategy.ts";
+import { hasFinalizers } from "./update.ts";
 
 export type DeleteDecision =
   /** Remove the key. */
@@ -14,6 +14,9 @@ export type DeleteDecision =
   /** The object is already terminating; nothing to store. */
   | { readonly kind: "pending"; readonly object: KubeObject }
   | { readonly kind: "refuse"; readonly status: FailureStatus };
+
+/** About 68 years. A longer period would end beyond the range of timestamps. */
+const graceSecondsMax = 2 ** 31 - 1;
 
 const orphanFinalizer = "orphan";
 const foregroundFinalizer = "foregroundDeletion";
@@ -31,8 +34,9 @@ export function decideDelete(
   const waits = (stored.metadata.deletionTimestamp ?? null) !== null;
   if (waits && (stored.metadata.deletionGracePeriodSeconds ?? 0) > 0 && options.gracePeriodSeconds === undefined)
     return { kind: "pending", object: stored };
-  const graceSeconds = graceOf(stored, target.kind, options);
-  const marked = markForDeletion(stored, target.kind, graceSeconds, nowMs);
+  const { deletion } = strategyOf(target.kind);
+  const graceSeconds = Math.min(deletion.graceSeconds?.(stored, options.gracePeriodSeconds) ?? 0, graceSecondsMax);
+  const marked = markForDeletion(stored, graceSeconds, nowMs);
   const withPolicy = withMeta(marked ?? stored, { finalizers: finalizersFor(stored, target.kind, options) });
   const finalizersChanged = !sameNames(withPolicy.metadata.finalizers, stored.metadata.finalizers);
   if (graceSeconds > 0) {
@@ -41,7 +45,7 @@ export function decideDelete(
     return { kind: "mark", object: withPolicy };
   }
   if (!hasFinalizers(withPolicy)) return { kind: "remove", object: withPolicy };
-  const waiting = marked === undefined ? withPolicy : terminating(withPolicy);
+  const waiting = marked === undefined ? withPolicy : (deletion.onTerminating?.(withPolicy) ?? withPolicy);
   if (marked === undefined && !finalizersChanged) return { kind: "pending", object: stored };
   return { kind: "mark", object: waiting };
 }
@@ -67,18 +71,8 @@ function checkDeletePreconditions(
   return undefined;
 }
 
-/** Only pods are deleted gracefully; one that never ran or has finished is removed immediately. */
-function graceOf(stored: KubeObject, kind: Kind, options: DeleteOptions): number {
-  if (kind.group !== "" || kind.resource !== "pods") return 0;
-  const spec = child(stored, "spec");
-  const phase = textAt(child(stored, "status"), "phase");
-  if (textAt(spec, "nodeName") === "" || phase === "Failed" || phase === "Succeeded") return 0;
-  const asked = options.gracePeriodSeconds ?? numberAt(spec, "terminationGracePeriodSeconds") ?? 30;
-  return asked < 0 ? 1 : asked;
-}
-
 /** Sets the deletionTimestamp; undefined if the object is already terminating and this delete does not shorten that. */
-function markForDeletion(stored: KubeObject, kind: Kind, graceSeconds: number, nowMs: number): KubeObject | undefined {
+function markForDeletion(stored: KubeObject, graceSeconds: number, nowMs: number): KubeObject | undefined {
   const { deletionTimestamp, deletionGracePeriodSeconds } = stored.metadata;
   const generation = stored.metadata.generation;
   if (deletionTimestamp !== undefined && deletionTimestamp !== null) {
@@ -90,10 +84,10 @@ function markForDeletion(stored: KubeObject, kind: Kind, graceSeconds: number, n
       deletionGracePeriodSeconds: graceSeconds,
     });
   }
-  const bumps = generation !== undefined && generation > 0 && kind.kind !== "Namespace";
+  const bumps = generation !== undefined && generation > 0 && Number.isSafeInteger(generation);
   return withMeta(stored, {
     deletionTimestamp: formatTime(nowMs + graceSeconds * 1000),
-    deletionGracePeriodSeconds: kind.kind === "Namespace" ? undefined : graceSeconds,
+    deletionGracePeriodSeconds: graceSeconds,
     ...(bumps ? { generation: generation + 1 } : {}),
   });
 }
@@ -108,19 +102,11 @@ function finalizersFor(stored: KubeObject, kind: Kind, options: DeleteOptions): 
   return kept.length === 0 ? undefined : kept;
 }
 
-/** Without a policy in the request, finalizers on the object decide; jobs and replication controllers orphan. */
+/** Without a policy in the request, finalizers on the object decide, and then the kind. */
 function defaultPolicy(kind: Kind, before: readonly string[]): DeleteOptions["propagationPolicy"] {
   if (before.includes(orphanFinalizer)) return "Orphan";
   if (before.includes(foregroundFinalizer)) return "Foreground";
-  const orphans =
-    (kind.group === "batch" && kind.resource === "jobs") ||
-    (kind.group === "" && kind.resource === "replicationcontrollers");
-  return orphans ? "Orphan" : "Background";
-}
-
-function terminating(object: KubeObject): KubeObject {
-  if (object.kind !== "Namespace") return object;
-  return withField(object, "status", { ...child(object, "status"), phase: "Terminating" });
+  return strategyOf(kind).deletion.orphansByDefault === true ? "Orphan" : "Background";
 }
 
 function sameNames(a: readonly string[] | undefined, b: readonly string[] | undefined): boolean {

@@ -2,6 +2,7 @@
 // Follows rest.BeforeUpdate and the store's GuaranteedUpdate.
 import {
   badRequest,
+  builtinKinds,
   conflict,
   type FailureStatus,
   type FieldProblem,
@@ -9,6 +10,8 @@ import {
   jsonEqual,
   type KubeObject,
   modifiedConflict,
+  parseApiVersion,
+  strategyOf,
   subresourceOf,
 } from "@keelson/api";
 import { withMeta } from "../object.ts";
@@ -117,12 +120,12 @@ export function finishUpdate(
   return { ok: true, object: next, finished };
 }
 
-/** True when metadata.finalizers, or a namespace's spec.finalizers, still hold the object. */
+/** True when finalizers still hold the object: those in its metadata, or those that its kind keeps elsewhere. */
 export function hasFinalizers(object: KubeObject): boolean {
   if ((object.metadata.finalizers ?? []).length > 0) return true;
-  if (object.kind !== "Namespace") return false;
-  const spec = object["spec"] as { readonly finalizers?: readonly string[] } | undefined;
-  return (spec?.finalizers ?? []).length > 0;
+  const { group = "", version = "" } = parseApiVersion(object.apiVersion ?? "") ?? {};
+  const kind = builtinKinds.byKind(group, version, object.kind ?? "");
+  return kind !== undefined && (strategyOf(kind).deletion.finalizers?.(object) ?? []).length > 0;
 }
 
 /** Everything except metadata and status counts as spec; so does status if the kind has no status subresource. */

@@ -101,7 +101,6 @@ describe("update", () => {
         name: "web",
         uid: "other",
         creationTimestamp: "1999-01-01T00:00:00Z",
-        deletionTimestamp: generated.now,
       },
     };
     const result = finishUpdate(forged, stored, target, strategy);
@@ -109,7 +108,8 @@ describe("update", () => {
       ok: true,
       object: { metadata: { uid: "u-1", creationTimestamp: "2026-01-01T00:00:00Z" } },
     });
-    expect(result.ok && result.object.metadata.deletionTimestamp).toBeUndefined();
+    const deleting = { ...stored, metadata: { ...stored.metadata, deletionTimestamp: generated.now } };
+    expect(finishUpdate(deleting, stored, target, strategy)).toMatchObject({ ok: false, status: { code: 422 } });
   });
 
   it("refuses another version, another uid, and no version where one is needed", () => {
@@ -189,6 +189,7 @@ describe("delete", () => {
 
   it("lets a namespace wait for its contents", () => {
     const namespace: KubeObject = {
+      apiVersion: "v1",
       kind: "Namespace",
       metadata: { name: "a", uid: "u" },
       spec: { finalizers: ["kubernetes"] },

@@ -32,3 +32,18 @@ it("a repeated owner is dropped with a warning", async () => {
   expect(answer.json()).toMatchObject({ metadata: { ownerReferences: [owner] } });
   expect(answer.headers["warning"]).toContain("duplicate UID(s) observed: u");
 });
+
+it("a pod with the longest grace period can be deleted", async () => {
+  const pods = "/api/v1/namespaces/default/pods";
+  await test.send({
+    method: "POST",
+    path: "/api/v1/namespaces/default/serviceaccounts",
+    body: { metadata: { name: "default" } },
+  });
+  const spec =
+    '{"nodeName":"n","terminationGracePeriodSeconds":9223372036854775807,"containers":[{"name":"c","image":"i"}]}';
+  await test.send({ method: "POST", path: pods, body: `{"metadata":{"name":"a"},"spec":${spec}}` });
+  expect((await test.send({ method: "DELETE", path: `${pods}/a` })).code).toBe(200);
+  await test.send({ method: "DELETE", path: `${pods}/a?gracePeriodSeconds=0` });
+  expect((await test.send({ path: `${pods}/a` })).code).toBe(404);
+});

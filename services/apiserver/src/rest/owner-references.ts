@@ -3,7 +3,7 @@ import { jsonEqual, type KubeObject } from "@keelson/api";
 import { withMeta } from "@keelson/rest";
 import type { RequestContext } from "../request/request-context.ts";
 
-export function withoutRepeatedOwners(object: KubeObject, { warnings }: RequestContext): KubeObject {
+export function withoutRepeatedOwners(object: KubeObject, { info, warnings }: RequestContext): KubeObject {
   const all = object.metadata.ownerReferences ?? [];
   if (all.length < 2) return object;
   const firstByUid = new Map(all.toReversed().map((owner) => [owner.uid, owner]));
@@ -11,8 +11,9 @@ export function withoutRepeatedOwners(object: KubeObject, { warnings }: RequestC
     all.filter((owner) => owner !== firstByUid.get(owner.uid) && jsonEqual(owner, firstByUid.get(owner.uid))),
   );
   if (repeated.size === 0) return object;
+  const when = info.verb === "patch" ? " after mutating admission happens" : "";
   warnings.push(
-    ".metadata.ownerReferences contains duplicate entries; API server dedups owner references in 1.20+, and may reject such " +
+    `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, and may reject such ` +
       `requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${[...repeated].map(({ uid }) => uid).join(", ")}`,
   );
   return withMeta(object, { ownerReferences: all.filter((owner) => !repeated.has(owner)) });

@@ -27,6 +27,12 @@ export const namespaceStrategy = defineStrategy<Namespace>({
     namespace.spec = { ...namespace.spec, finalizers: [...(old.spec?.finalizers ?? [])] };
   },
   subresources: { finalize: { prepare: ({ spec }, old) => ({ ...old, spec }) } },
+  deletion: {
+    finalizers: ({ spec }) => spec?.finalizers ?? [],
+    onTerminating({ metadata: { deletionGracePeriodSeconds: _, ...metadata }, ...namespace }) {
+      return { ...namespace, metadata, status: { ...namespace.status, phase: "Terminating" } };
+    },
+  },
   nameProblems: dnsLabelProblems,
   printer: namespacePrinter,
 });

@@ -26,6 +26,7 @@ const replicationControllerPrinter = printer<ReplicationController>(
 
 export const replicationControllerStrategy = defineStrategy<ReplicationController>({
   hasGeneration: true,
+  deletion: { orphansByDefault: true },
   defaults(controller) {
     const { spec } = controller;
     if (spec === undefined) return;

@@ -28,6 +28,7 @@ const jobPrinter = printer<Job>(
 
 export const jobStrategy = defineStrategy<Job>({
   hasGeneration: true,
+  deletion: { orphansByDefault: true },
   defaults(job) {
     const { spec } = job;
     if (spec === undefined) return;

@@ -25,6 +25,14 @@ export const podStrategy = defineStrategy<Pod>({
   },
   warnings: (pod, old) => (old === undefined ? podWarnings(pod) : []),
   hasStatusApart: true,
+  deletion: {
+    // A pod that never ran or has finished is removed immediately.
+    graceSeconds({ spec, status }, asked) {
+      if ((spec?.nodeName ?? "") === "" || status?.phase === "Failed" || status?.phase === "Succeeded") return 0;
+      const seconds = asked ?? Number(spec?.terminationGracePeriodSeconds ?? 30);
+      return seconds < 0 ? 1 : seconds;
+    },
+  },
   statusMayChangeLabels: true,
   printer: podPrinter,
 });
