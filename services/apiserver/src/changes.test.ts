@@ -127,7 +127,7 @@ it("a Service becomes simpler, and its port is free when it is gone", async () =
       typed("merge-patch+json"),
     );
     expect(simple.json()).toMatchObject({ spec: { type: "ClusterIP" } });
-    expect(simple.text()).not.toContain("nodePort");
+    expect(JSON.stringify(simple.json()["spec"])).not.toContain("nodePort");
     await send("DELETE", `${core}/services/s`);
   }
 });

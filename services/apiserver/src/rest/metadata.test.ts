@@ -47,3 +47,21 @@ it("a pod with the longest grace period can be deleted", async () => {
   await test.send({ method: "DELETE", path: `${pods}/a?gracePeriodSeconds=0` });
   expect((await test.send({ path: `${pods}/a` })).code).toBe(404);
 });
+
+it("the writer of an update does not own what the server allocates", async () => {
+  const services = "/api/v1/namespaces/default/services";
+  await test.send({
+    method: "POST",
+    path: services,
+    body: { metadata: { name: "a" }, spec: { ports: [{ port: 80 }] } },
+  });
+  const headers = { "content-type": "application/merge-patch+json" };
+  const answer = await test.send({
+    method: "PATCH",
+    path: `${services}/a`,
+    headers,
+    body: { spec: { type: "NodePort" } },
+  });
+  expect(answer.text()).toContain('"nodePort":');
+  expect(answer.text()).not.toContain('"f:nodePort"');
+});

@@ -110,9 +110,12 @@ export async function changeObject(
     before = old;
     const wanted = change.make(old);
     if (!wanted.ok) return { kind: "fail", status: wanted.status };
-    const admitted = await admitUpdate(parts, context, target, options, { wanted: wanted.value, old });
+    // As on create, the writer does not own what admission and allocation add. A subresource first selects its part.
+    const isWhole = target.subresource === "";
+    const submitted = isWhole ? track(target.kind, wanted.value, old) : wanted.value;
+    const admitted = await admitUpdate(parts, context, target, options, { wanted: submitted, old });
     if (admitted.kind !== "write") return admitted;
-    const object = track(target.kind, admitted.object, old);
+    const object = isWhole ? admitted.object : track(target.kind, admitted.object, old);
     // A no-op update of a custom resource still rewrites it if its storage version is outdated.
     const { custom } = target.kind;
     const isCurrent = custom === undefined || stored.object.apiVersion === custom.storedAs;
