@@ -29,7 +29,8 @@ export const namespaceStrategy = defineStrategy<Namespace>({
   subresources: { finalize: { prepare: ({ spec }, old) => ({ ...old, spec }) } },
   deletion: {
     finalizers: ({ spec }) => spec?.finalizers ?? [],
-    onTerminating({ metadata: { deletionGracePeriodSeconds: _, ...metadata }, ...namespace }) {
+    onTerminating(namespace) {
+      const { deletionGracePeriodSeconds: _, ...metadata } = namespace.metadata;
       return { ...namespace, metadata, status: { ...namespace.status, phase: "Terminating" } };
     },
   },
