@@ -19,7 +19,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { addPod, cniFolder, type PortMapping } from "../packets/cni.ts";
 import { obstacle, Place } from "../packets/place.ts";
 
-const reason = obstacle(["ip", "nft", "nsenter", "sysctl", `${cniFolder}/ptp`, `${cniFolder}/portmap`]);
+const reason = obstacle(["ip", "nft", "conntrack", "nsenter", "sysctl", `${cniFolder}/ptp`, `${cniFolder}/portmap`]);
 const clock = createNodeClock();
 const internet = "198.51.100.7";
 
@@ -137,7 +137,11 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
       { status: { podIP: free.address } },
       { type: "merge", subresource: "status" },
     );
+    const flows = async (): Promise<boolean> =>
+      (await n1.place.programs.run("conntrack", ["-L"])).stdout.includes(`src=${free.address} `);
+    expect(await flows()).toBe(true);
     rmSync(join(folder, "n1-data", "results", "keelson-free-eth0"));
+    await eventually(flows, false);
     await eventually(() => reach(free), ["silence", "silence"]);
   });
 

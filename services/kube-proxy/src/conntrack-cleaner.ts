@@ -11,7 +11,11 @@ type Change = { readonly before: readonly Forward[]; readonly now: readonly Forw
 
 const kinds = [
   { protocol: "UDP", words: ["-p", "udp"], concerns: () => true },
-  { protocol: "TCP", words: ["-p", "tcp", "--state", "SYN_SENT"], concerns: losesEndpoints },
+  {
+    protocol: "TCP",
+    words: ["-p", "tcp", "--state", "SYN_SENT"],
+    concerns: (change: Change) => losesEndpoints(change) || gainsAddresses(change),
+  },
 ] as const;
 
 export class ConntrackCleaner {
@@ -80,6 +84,16 @@ function only({ before, now }: Change, protocol: Forward["protocol"]): Change {
 function losesEndpoints({ before, now }: Change): boolean {
   const left = new Set(now.flatMap(endpointsOf));
   return before.flatMap(endpointsOf).some((endpoint) => !left.has(endpoint));
+}
+
+/** Attempts that began before the rule existed have an entry without DNAT, which their retransmissions keep alive. */
+function gainsAddresses({ before, now }: Change): boolean {
+  const known = new Set(before.flatMap(servedAddressesOf));
+  return now.flatMap(servedAddressesOf).some((address) => !known.has(address));
+}
+
+function servedAddressesOf({ clusterIp, externalIps, everywhere, port }: Forward): readonly string[] {
+  return everywhere.length === 0 ? [] : [clusterIp, ...externalIps].map((ip) => `${ip} ${port}`);
 }
 
 function endpointsOf({ everywhere, here }: Forward): readonly string[] {

@@ -11,6 +11,7 @@ import { cniConfig } from "./cni-config.ts";
 import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
 import { sandboxPollMs } from "./limits.ts";
+import { PodFlows } from "./machine/flows.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
 import { setRoutes, wantedRoutes } from "./machine/routes.ts";
 import { run } from "./machine/run.ts";
@@ -49,6 +50,7 @@ class PodNetwork implements Service {
   readonly #nodes: Informer<Node>;
   readonly #policies: PolicyView;
   readonly #sandboxes: Sandboxes;
+  readonly #flows: PodFlows;
   readonly #filter: PacketFilter;
   readonly #cniFile: CniFile;
   readonly #routes: Reconciler;
@@ -62,6 +64,7 @@ class PodNetwork implements Service {
     this.#config = config;
     this.#nodeName = config.nodeName ?? world.hostname.toLowerCase();
     this.#informers = createInformers({ client, clock, prng: createPrng(toHex(entropy.bytes(8))), logger });
+    this.#flows = new PodFlows(programs);
     this.#filter = new PacketFilter(programs, clock);
     this.#cniFile = new CniFile(world, config.cniConfDir, config.runDir);
     this.#sandboxes = new Sandboxes(world.disk, config.cniDataDir);
@@ -165,11 +168,13 @@ class PodNetwork implements Service {
   async #keepFilter(): Promise<void> {
     const { programs } = this.#world;
     const podCidr = this.#podCidr();
-    const known = this.#policies.get(this.#nodeName, this.#sandboxes.list());
+    const sandboxes = this.#sandboxes.list();
+    const known = this.#policies.get(this.#nodeName, sandboxes);
     if (known === undefined)
       throw new AppError("cluster.unknown", "the pods that NetworkPolicies select have not been synced yet");
     const { clusterCidrs } = this.#config;
     await this.#filter.write(podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, ...known }));
+    await this.#flows.keepOnly(sandboxes.map(({ address }) => address));
     await run(programs, "sysctl", ["-q", "-w", "net.ipv4.ip_forward=1"]);
   }
 

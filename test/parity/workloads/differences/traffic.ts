@@ -59,7 +59,7 @@ export const differences: readonly Difference[] = [
   },
   {
     reason:
-      "A UDP flow ends when its Service loses the last endpoint. kube-proxy 1.34 keeps sending it to the removed endpoint.",
+      "A UDP flow ends when its Service loses the last endpoint. kube-proxy 1.34 keeps sending it to the removed endpoint, a bug that upstream has since fixed.",
     observed: {
       "service UDP to the cluster IP: a flow moves when its endpoint is replaced": { "none left": "no answer" },
       "service UDP to the node port: a flow moves when its endpoint is replaced": { "none left": "no answer" },
