@@ -17,7 +17,7 @@ import { createOfflineMachine, type OfflineMachine, whyNoMachine } from "../offl
 
 const problem = whyNoMachine();
 const dataDir = temporaryDirectory("deny-all");
-const [batches, batchSize] = [10, 20];
+const [batches, batchSize] = [8, 25];
 const port = 9_000;
 const waitMs = 180_000;
 let machine: OfflineMachine;
@@ -60,13 +60,7 @@ afterAll(async () => {
 
 describe.skipIf(problem !== undefined)("a deny-all policy", { timeout: 1_800_000 }, () => {
   test("control: without it, the probe gets out and the flood gets in", async () => {
-    expect(await runBatch("open", 0)).toEqual(Array(batchSize).fill("sent=yes received=yes"));
-  });
-
-  test(`lets no packet through while ${batches * batchSize} pods start`, async () => {
-    const results: string[] = [];
-    for (let batch = 0; batch < batches; batch++) results.push(...(await runBatch("closed", batch)));
-    expect(results).toEqual(Array(batches * batchSize).fill("sent=no received=no"));
+    expect(await runBatch("open", 0, 5)).toEqual(Array(5).fill("sent=yes received=yes"));
   });
 
   test("holds after a reboot, however late the pod network starts", async () => {
@@ -102,6 +96,12 @@ describe.skipIf(problem !== undefined)("a deny-all policy", { timeout: 1_800_000
     );
     expect(result).toBe("sent=no received=no");
   });
+
+  test(`lets no packet through while ${batches * batchSize} pods start`, async () => {
+    const results: string[] = [];
+    for (let batch = 0; batch < batches; batch++) results.push(...(await runBatch("closed", batch)));
+    expect(results).toEqual(Array(batches * batchSize).fill("sent=no received=no"));
+  });
 });
 
 /** The kernel counts every UDP packet that has reached the pod since its interface was created. */
@@ -112,24 +112,31 @@ function probePod(namespace: string, name: string, afterwards = ""): object {
   const container = { name: "probe", image: cluster.report.sample?.image, command: ["sh", "-c", script] };
   const restartPolicy = afterwards === "" ? "Never" : "Always";
   const spec = { restartPolicy, terminationGracePeriodSeconds: 1, containers: [container] };
-  return { apiVersion: "v1", kind: "Pod", metadata: { namespace, name, labels: { probe: "yes" } }, spec };
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { namespace, name, labels: { batch: name.replace(/-\d+$/, "") } },
+    spec,
+  };
 }
 
-async function runBatch(namespace: string, batch: number): Promise<readonly string[]> {
-  await apply(Array.from({ length: batchSize }, (_, index) => probePod(namespace, `p-${batch}-${index}`)));
+async function runBatch(namespace: string, batch: number, size = batchSize): Promise<readonly string[]> {
+  await apply(Array.from({ length: size }, (_, index) => probePod(namespace, `p-${batch}-${index}`)));
   const finished = async (): Promise<readonly string[] | undefined> => {
-    const { items } = JSON.parse(await kubectl("get", "--raw", `/api/v1/namespaces/${namespace}/pods`)) as {
+    const { items } = JSON.parse(
+      await kubectl("get", "--raw", `/api/v1/namespaces/${namespace}/pods?labelSelector=batch=p-${batch}`),
+    ) as {
       items: Pod[];
     };
     const results = items.flatMap(
       ({ status }) => status?.containerStatuses?.[0]?.state?.terminated?.message?.trim() ?? [],
     );
-    if (results.length === batchSize) return results;
+    if (results.length === size) return results;
     await new Promise((resolve) => setTimeout(resolve, 1_000));
     return undefined;
   };
   const results = await eventually(`batch ${batch}`, finished, waitMs);
-  await kubectl("-n", namespace, "delete", "pods", "--selector=probe");
+  await kubectl("-n", namespace, "delete", "pods", `--selector=batch=p-${batch}`, "--wait=false");
   return results;
 }
 

@@ -278,14 +278,14 @@ export const scenarios: readonly Scenario[] = [
       const wait = t.side === "upstream" ? "while [ ! -e /tmp/known ]; do sleep 0.2; done; sleep 2;" : "";
       await t.pod("p", {
         nodeName: "node-1",
-        initContainers: [shell("first", `${wait} timeout 2 wget -qO- ${url} || echo closed`)],
+        initContainers: [shell("first", `${wait} timeout 2 wget -qO- ${url} 2>/dev/null || echo closed`)],
       });
       if (t.side === "upstream") {
         await t.until("Pod", "p", ({ status }) => status?.podIP);
         await t.eventually("exec", () => t.exec("p", "touch /tmp/known", "first"));
       }
       await t.ready("p");
-      t.observe("init container", (await t.logs("p", { container: "first" })).trim().split("\n").at(-1));
+      t.observe("init container", (await t.logs("p", { container: "first" })).match(/closed|outside/)?.[0]);
     },
   },
   {

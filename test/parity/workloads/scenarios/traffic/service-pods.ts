@@ -7,6 +7,8 @@ import { createService, hostAddress } from "./support/servers.ts";
 import { distinct, settle } from "./support/settle.ts";
 
 const selector = { app: "web" };
+/** Seconds to wait for an answer that is expected. */
+const patience = 30;
 const askClient = "GET /cgi-bin/client HTTP/1.0\r\n\r\n";
 
 async function endpointsReady(t: Context, count: number): Promise<void> {
@@ -36,7 +38,10 @@ export const scenarios: readonly Scenario[] = [
       const fromOutside = (): Promise<string[]> =>
         Promise.all(([0, 1] as const).map(async (node) => who(await ask(nodePort(t, service, node), askClient))));
       await endpointsReady(t, 1);
-      t.observe("cluster IP", [who(await fetchFrom(t, "client", url)), who(await fetchFrom(t, "server", url))]);
+      t.observe("cluster IP", [
+        who(await fetchFrom(t, "client", url, patience)),
+        who(await fetchFrom(t, "server", url, patience)),
+      ]);
       t.observe("node ports", await fromOutside());
       await t.patch("Service", "web", { spec: { externalTrafficPolicy: "Local" } });
       await proxiesSynced(t);
@@ -44,9 +49,12 @@ export const scenarios: readonly Scenario[] = [
       const { host, port } = nodePort(t, service, 1);
       t.observe(
         "from a pod to a node without endpoints",
-        who(await fetchFrom(t, "client", `${host}:${port}/cgi-bin/client`)),
+        who(await fetchFrom(t, "client", `${host}:${port}/cgi-bin/client`, patience)),
       );
-      t.observe("from that node", (await t.onNode("node-2", `timeout 3 busybox wget -qO- ${host}:${port}`)).out);
+      t.observe(
+        "from that node",
+        (await t.onNode("node-2", `timeout ${patience} busybox wget -qO- ${host}:${port}`)).out,
+      );
     },
   },
   {

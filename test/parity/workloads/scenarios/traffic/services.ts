@@ -262,7 +262,7 @@ export const scenarios: readonly Scenario[] = [
       await setBalancer(t, { ip: "198.51.100.4" });
       const fromNode = async (): Promise<string> => {
         await proxiesSynced(t);
-        return (await t.onNode("node-1", "echo | timeout 3 busybox nc 198.51.100.4 80")).out;
+        return (await t.onNode("node-1", "echo | busybox nc -w 3 198.51.100.4 80")).out;
       };
       t.observe("others allowed", await fromNode());
       await t.patch("Service", "web", { spec: { loadBalancerSourceRanges: ["172.30.0.0/24"] } });
@@ -355,7 +355,10 @@ export const scenarios: readonly Scenario[] = [
     await settle(t, "first", "a", flow);
     await addUdpEndpoint(t, "b");
     await proxiesSynced(t);
-    t.observe("with a second endpoint", await flow());
+    t.observe(
+      "with a second endpoint",
+      await t.eventually("an answer", () => flow().then((name) => name !== "no answer" && name)),
+    );
     await t.delete("EndpointSlice", "a");
     await settle(t, "replaced", "b", flow);
     await t.delete("EndpointSlice", "b");

@@ -32,8 +32,8 @@ export function addressOf({ status }: Pod): string {
 }
 
 /** The body of a GET from inside a pod, or `refused`, `timeout` or `no such host`. */
-export async function fetchFrom(t: Context, pod: string, url: string): Promise<string> {
-  const { code, out, err } = await t.exec(pod, `timeout 3 wget -qO- http://${url}`);
+export async function fetchFrom(t: Context, pod: string, url: string, seconds = 3): Promise<string> {
+  const { code, out, err } = await t.exec(pod, `timeout ${seconds} wget -qO- http://${url}`);
   if (code === 0) return out.trim();
   return /refused/.test(err) ? "refused" : /bad address/.test(err) ? "no such host" : "timeout";
 }

@@ -61,8 +61,8 @@ export function askOn(socket: Socket, text = request): Promise<string> {
       const body = received.startsWith("HTTP/") ? /\r?\n\r?\n(.+)\n/.exec(received)?.[1] : received;
       if (body !== undefined) done(body);
     };
-    // Once connected, only a starved server can be late.
-    const timer = setTimeout(() => socket.connecting && done("timeout"), answerMs);
+    // The kernel connects at once, but a starved process runs its timers before it learns of that.
+    const timer = setTimeout(() => setImmediate(() => socket.connecting && done("timeout")), answerMs);
     socket.setTimeout(10 * answerMs, () => done("timeout"));
     socket
       .on("data", onData)
