@@ -248,6 +248,9 @@ export { validateObjectMeta } from "./validation/object-meta-validation.ts";
 export { validateClientConfig } from "./groups/admissionregistration/webhooks.ts";
 export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
 export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-schedule.ts";
+export { prepareServiceAllocation } from "./groups/core/service/cluster-ips.ts";
+export { hasHealthCheck } from "./groups/core/service/service-types.ts";
+export { validateAccessReview } from "./groups/authorization/access-review.ts";
 export { validateEndpointAddresses } from "./validation/special-address-validation.ts";
 export { isCidr, isSameAddress, isStrictlyWithin, specialRangeOf } from "./values/ip-address.ts";
 

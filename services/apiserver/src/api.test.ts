@@ -318,15 +318,22 @@ describe("a leader's fence", () => {
     metadata: { name: "l" },
     spec: { holderIdentity, ...(leaseTransitions === undefined ? {} : { leaseTransitions }) },
   });
+  const rewrite = (body: object) =>
+    test.send({
+      method: "PATCH",
+      path: `${leases}/l`,
+      headers: { "content-type": "application/merge-patch+json" },
+      body,
+    });
   const fenced = (method: string, path: string, body?: unknown, fence = "kube-system/l/0/a_1") =>
     test.send({ method, path, headers: { "keelson-fence": fence }, ...(body === undefined ? {} : { body }) });
 
   it("lets it write while the Lease is its own, renewed or not, and never after", async () => {
     await post(leases, lease("a_1"));
     expect((await fenced("POST", maps, configMap("a"))).code).toBe(201);
-    await test.send({ method: "PUT", path: `${leases}/l`, body: lease("a_1") });
+    await rewrite(lease("a_1"));
     expect((await fenced("PUT", `${maps}/a`, configMap("a", { x: "1" }))).code).toBe(200);
-    await test.send({ method: "PUT", path: `${leases}/l`, body: lease("b_1", 1) });
+    await rewrite(lease("b_1", 1));
     for (const late of [
       await fenced("POST", maps, configMap("b")),
       await fenced("PUT", `${maps}/a`, configMap("a", { x: "2" })),
@@ -341,7 +348,7 @@ describe("a leader's fence", () => {
   it("keeps out what its holder sent in an earlier term", async () => {
     await post(leases, lease("a_1", 4));
     expect((await fenced("POST", maps, configMap("a"), "kube-system/l/4/a_1")).code).toBe(201);
-    await test.send({ method: "PUT", path: `${leases}/l`, body: lease("a_1", 5) });
+    await rewrite(lease("a_1", 5));
     expect((await fenced("POST", maps, configMap("b"), "kube-system/l/4/a_1")).code).toBe(409);
     expect((await fenced("POST", maps, configMap("b"), "kube-system/l/5/a_1")).code).toBe(201);
   });

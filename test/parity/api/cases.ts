@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { definition, isJsonObject, isStored, type JsonObject, type JsonValue, type ValueType } from "@keelson/api";
 import { type Edit, formatEdit, formatPath, parsePath, type Path } from "./edits.ts";
 import type { Base, Fixture } from "./fixtures.ts";
-import { hasFields, keysToTry, valuesToTry, wrongType } from "./values.ts";
+import { hasFields, isTextOnly, keysToTry, valuesToTry, wrongType } from "./values.ts";
 
 export type Case = {
   /** Unique within its base. */
@@ -12,7 +12,7 @@ export type Case = {
   /** `create`, `update`, or the name of a subresource. */
   readonly operation: string;
   readonly edits: readonly Edit[];
-  /** Set if a value has the wrong type, which protobuf cannot express. */
+  /** Set if a value has the wrong type or syntax, which protobuf cannot express. */
   readonly isMistyped?: boolean;
 };
 
@@ -128,7 +128,10 @@ function variationsOf(
   } else values.push(...tried(type, current));
   const others = values.filter((value) => JSON.stringify(value) !== JSON.stringify(current));
   // An update needs fewer values than a create: one that is probably valid, and the removal.
-  const variations = others.map((value, index) => set(value, index === 0));
+  const variations = others.map<Variation>((value, index) => ({
+    ...set(value, index === 0),
+    isMistyped: isTextOnly(value),
+  }));
   if (current === undefined) return variations;
   variations.push(set(undefined, true));
   if (hashOf(formatPath(path)) % 8 === 0) variations.push({ ...set(wrongType(type), false), isMistyped: true });
@@ -159,7 +162,11 @@ function commonCases(object: JsonObject, hasStatus: boolean): Case[] {
     ...metadata("create"),
     ...metadata("update"),
     set("update", "metadata.resourceVersion", undefined),
-    set("update", "metadata.name", "missing"),
+    named("update", [
+      { path: ["metadata", "name"], value: "missing" },
+      { path: ["metadata", "resourceVersion"], value: undefined },
+      { path: ["metadata", "uid"], value: undefined },
+    ]),
     ...(hasStatus ? [...metadata("status"), set("status", "spec", undefined), set("update", "status", {})] : []),
     ...(object["status"] === undefined ? [] : [set("create", "status", object["status"])]),
   ];

@@ -34,6 +34,7 @@ const featureGates = [
   "ClusterTrustBundleProjection",
   "ContainerRestartRules",
   "CoordinatedLeaderElection",
+  "CrossNamespaceVolumeDataSource",
   "DeploymentReplicaSetTerminatingReplicas",
   "DRAConsumableCapacity",
   "DRADeviceBindingConditions",

@@ -50,6 +50,11 @@ function stringsLike(current: string, name: string): readonly string[] {
   return ["other", ...names];
 }
 
+/** Malformed times and bytes exist only in JSON and YAML. */
+export function isTextOnly(value: JsonValue): boolean {
+  return value === "2020-02-02" || value === "2020-02-02T02:02:02Z" || value === "not base64";
+}
+
 /** A value of the wrong JSON type. */
 export function wrongType(type: ValueType): JsonValue {
   if (type.of === "scalar") return type.scalar === "string" ? 1 : "1";

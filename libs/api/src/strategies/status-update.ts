@@ -1,19 +1,18 @@
 // What an update of the status subresource takes from the request.
 import type { KubeObject } from "../object/kube-object.ts";
 
-/** `old` with the status and annotations of `object`, and its labels where upstream allows that. */
-export function withStatusOf<T extends KubeObject>(object: T, old: T, { mayChangeLabels = false } = {}): T {
-  const { annotations, managedFields, resourceVersion, uid } = object.metadata;
-  const { labels } = mayChangeLabels ? object.metadata : old.metadata;
-  const { annotations: _a, labels: _l, managedFields: _m, ...kept } = old.metadata;
-  const metadata = {
-    ...kept,
-    ...(labels === undefined ? {} : { labels }),
-    ...(annotations === undefined ? {} : { annotations }),
-    ...(managedFields === undefined ? {} : { managedFields }),
-    ...(resourceVersion === undefined ? {} : { resourceVersion }),
-    ...(uid === undefined ? {} : { uid }),
-  };
+/** The metadata that clients may change. */
+export const clientMetadata = ["annotations", "finalizers", "labels", "ownerReferences"] as const;
+
+export type ClientMetadata = (typeof clientMetadata)[number];
+
+/** `old` with the status and metadata of `object`, except for the metadata in `kept`. */
+export function withStatusOf<T extends KubeObject>(object: T, old: T, kept: readonly ClientMetadata[] = []): T {
+  const metadata: Record<string, unknown> = { ...object.metadata };
+  for (const field of kept) {
+    if (old.metadata[field] === undefined) delete metadata[field];
+    else metadata[field] = old.metadata[field];
+  }
   const { status: _old, ...rest } = old;
   const { status } = object;
   return { ...rest, metadata, ...(status === undefined ? {} : { status }) } as T;

@@ -374,7 +374,7 @@ describe("rules", () => {
         "spec.resources[storage]: Required value",
       ],
     ],
-    ["Ingress", { spec: {} }, ["spec: Invalid value: []: either `defaultBackend` or `rules` must be specified"]],
+    ["Ingress", { spec: {} }, ["spec: Invalid value: null: either `defaultBackend` or `rules` must be specified"]],
     [
       "ConfigMap",
       { metadata: { name: "Bad_Name" } },

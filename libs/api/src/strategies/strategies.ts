@@ -5,9 +5,14 @@ import type { Kind } from "../kinds/kind.ts";
 import { draftOf } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import type { FieldProblem } from "../status/status.ts";
-import { defaultNameRule, validateObjectMeta } from "../validation/object-meta-validation.ts";
+import {
+  defaultNameRule,
+  validateClientMetadata,
+  validateFinalizerDomains,
+  validateObjectMeta,
+} from "../validation/object-meta-validation.ts";
 import { Problems } from "../validation/problems.ts";
-import { withStatusOf } from "./status-update.ts";
+import { clientMetadata, withStatusOf } from "./status-update.ts";
 import type { AnyStrategy, KindStrategy } from "./strategy.ts";
 
 const plainStrategy: AnyStrategy = {};
@@ -26,6 +31,7 @@ export function strategyOf(kind: Kind): KindStrategy {
 
 function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
   const hasStatus = kind.subresources.some((subresource) => subresource.name === "status");
+  const statusKeeps = spec.statusKeeps ?? (kind.definition === undefined ? clientMetadata : []);
   return {
     defaults: (object) => changed(object, spec.defaults),
     prepareForCreate: (object) => {
@@ -37,7 +43,7 @@ function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
       const own = spec.subresources?.[subresource];
       if (own !== undefined) return own.prepare(object, old);
       if (subresource === "status") {
-        const updated = withStatusOf(object, old, { mayChangeLabels: spec.statusMayChangeLabels === true });
+        const updated = withStatusOf(object, old, statusKeeps);
         return spec.onStatusUpdate?.(updated, old) ?? updated;
       }
       const kept = hasStatus ? withStatus(object, old["status"]) : object;
@@ -87,6 +93,10 @@ function ratchetedProblems(object: KubeObject, stored: KubeObject, rules: Update
 function validateUpdate(object: KubeObject, old: KubeObject, rules: UpdateRules, problems: Problems): void {
   const { spec, subresource } = rules;
   const own = spec.subresources?.[subresource];
+  if (own !== undefined || subresource === "status") {
+    validateClientMetadata(object.metadata, problems.at("metadata"));
+    validateFinalizerDomains(object, rules.kind, problems.at("metadata"));
+  }
   if (own !== undefined) own.validate?.(object, old, problems);
   else if (subresource === "status") spec.validateStatus?.(object, old, problems);
   else {
@@ -97,6 +107,7 @@ function validateUpdate(object: KubeObject, old: KubeObject, rules: UpdateRules,
 
 function validateObject(object: KubeObject, { kind, spec }: Rules, problems: Problems): void {
   validateObjectMeta(object, kind, spec.nameProblems ?? defaultNameRule, problems.at("metadata"));
+  validateFinalizerDomains(object, kind, problems.at("metadata"));
   spec.validate?.(object, problems);
 }
 

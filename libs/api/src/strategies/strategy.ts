@@ -6,6 +6,7 @@ import type { KubeObject } from "../object/kube-object.ts";
 import type { FieldProblem } from "../status/status.ts";
 import type { AnyPrinter } from "../tables/printer.ts";
 import type { Problems } from "../validation/problems.ts";
+import type { ClientMetadata } from "./status-update.ts";
 
 /** The declaration of a strategy. Every field is optional. */
 export type StrategySpec<T extends KubeObject> = {
@@ -48,7 +49,9 @@ export type StrategySpec<T extends KubeObject> = {
   readonly allowCreateOnUpdate?: boolean | undefined;
   /** Status defaulting and validation do not read the spec, so a status patch can skip it. */
   readonly hasStatusApart?: boolean | undefined;
-  /** The status subresource may also change labels. */
+  /** The metadata that the status subresource cannot change. Default: none; for custom resources, all of it. */
+  readonly statusKeeps?: readonly ClientMetadata[] | undefined;
+  /** @deprecated The status subresource changes labels unless `statusKeeps` lists them. */
   readonly statusMayChangeLabels?: boolean | undefined;
 };
 

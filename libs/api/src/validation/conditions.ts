@@ -11,14 +11,13 @@ const [reasonBytesMax, messageBytesMax] = [1024, 32 * 1024];
 export function validateStatusConditions(conditions: readonly Condition[] | undefined, problems: Problems): void {
   const types = new Set<string>();
   problems.each(conditions, ({ type, status, observedGeneration, lastTransitionTime, reason, message }, at) => {
-    if (types.has(type)) at.at("type").duplicate(type);
-    types.add(type);
+    at.at("type").unique(type, types);
     at.at("type").invalidAll(type, labelKeyProblems(type));
     at.at("status").optionalOneOf(status, ["False", "True", "Unknown"]);
     if ((observedGeneration ?? 0) < 0)
       at.at("observedGeneration").invalid(observedGeneration, "must be greater than or equal to zero");
-    if ((lastTransitionTime ?? "") === "") at.at("lastTransitionTime").required("must be set");
-    if (reason === "") at.at("reason").required("must be set");
+    if ((lastTransitionTime ?? "") === "") at.at("lastTransitionTime").required();
+    if (reason === "") at.at("reason").required();
     else if (!reasonPattern.test(reason)) at.at("reason").invalid(reason, reasonRule);
     if (reason.length > reasonBytesMax) at.at("reason").tooLong(reasonBytesMax);
     if (message.length > messageBytesMax) at.at("message").tooLong(messageBytesMax);

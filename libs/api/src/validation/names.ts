@@ -16,8 +16,9 @@ const portName = /^[a-z0-9-]+$/;
 const maxDnsLabel = 63;
 const maxDnsSubdomain = 253;
 
-function tooLong(limit: number): string {
-  return `must be no more than ${limit} bytes`;
+/** Upstream says "bytes" of labels, and "characters" of other names. */
+function tooLong(limit: number, unit = "characters"): string {
+  return `must be no more than ${limit} ${unit}`;
 }
 
 function mustMatch(text: string, pattern: string, ...examples: readonly string[]): string {
@@ -29,6 +30,7 @@ function mustMatch(text: string, pattern: string, ...examples: readonly string[]
 export function dnsLabelProblems(value: string): string[] {
   const problems = value.length > maxDnsLabel ? [tooLong(maxDnsLabel)] : [];
   if (dnsLabel.test(value)) return problems;
+  if (dnsSubdomain.test(value)) return [...problems, "must not contain dots"];
   const text =
     "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character";
   return [...problems, mustMatch(text, labelRule, "my-name", "123-abc")];
@@ -52,6 +54,27 @@ export function dnsSubdomainProblems(value: string): string[] {
   return [...problems, `${text} (e.g. 'example.com', regex used for validation is '${subdomainRule}')`];
 }
 
+/** A subdomain, or `*.` and a subdomain: hosts of an Ingress. */
+export function wildcardSubdomainProblems(value: string): string[] {
+  if (!value.includes("*")) return dnsSubdomainProblems(value);
+  const problems = value.length > maxDnsSubdomain ? [tooLong(maxDnsSubdomain)] : [];
+  if (value.startsWith("*.") && dnsSubdomain.test(value.slice(2))) return problems;
+  const text =
+    "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character";
+  return [...problems, mustMatch(text, `\\*\\.${subdomainRule}`, "*.example.com")];
+}
+
+const httpPathRule = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
+const httpPath = new RegExp(`^${httpPathRule}$`);
+
+/** `example.com/path`: names of controllers. */
+export function domainPrefixedPathProblems(value: string): string[] {
+  const [, host, path] = /^([^/]+)\/(.+)$/s.exec(value) ?? [];
+  if (host === undefined || path === undefined) return ['must be a domain-prefixed path (such as "acme.io/foo")'];
+  const invalidPath = `Invalid path (regex used for validation is '${httpPathRule}')`;
+  return [...dnsSubdomainProblems(host), ...(httpPath.test(path) ? [] : [invalidPath])];
+}
+
 /** Names that are only a segment of a path: RBAC objects. */
 export function pathSegmentProblems(value: string): string[] {
   if (value === "." || value === "..") return [`may not be '${value}'`];
@@ -65,10 +88,9 @@ const nameText =
 export function labelKeyProblems(key: string): string[] {
   const parts = key.split("/");
   const name = parts.at(-1) as string;
-  const examples = mustMatch(nameText, qualifiedRule, "MyName", "my.name", "123-abc");
   if (parts.length > 2) {
     const text =
-      "a qualified name must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character";
+      "a valid label key must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character";
     return [
       `${mustMatch(text, qualifiedRule, "MyName", "my.name", "123-abc")} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
     ];
@@ -79,14 +101,14 @@ export function labelKeyProblems(key: string): string[] {
     else problems.push(...dnsSubdomainProblems(parts[0] as string).map((problem) => `prefix part ${problem}`));
   }
   if (name === "") problems.push("name part must be non-empty");
-  else if (name.length > maxDnsLabel) problems.push(`name part ${tooLong(maxDnsLabel)}`);
-  if (!qualifiedName.test(name)) problems.push(examples);
+  else if (name.length > maxDnsLabel) problems.push(`name part ${tooLong(maxDnsLabel, "bytes")}`);
+  if (!qualifiedName.test(name)) problems.push(mustMatch(nameText, qualifiedRule, "MyName", "my.name", "123-abc"));
   return problems;
 }
 
 /** Label values: empty, or up to 63 letters, digits, `-`, `_`, `.`. */
 export function labelValueProblems(value: string): string[] {
-  const problems = value.length > maxDnsLabel ? [tooLong(maxDnsLabel)] : [];
+  const problems = value.length > maxDnsLabel ? [tooLong(maxDnsLabel, "bytes")] : [];
   if (value === "" || qualifiedName.test(value)) return problems;
   const text =
     "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character";
@@ -123,6 +145,11 @@ export function portNameProblems(name: string): string[] {
   if (name.includes("--")) problems.push("must not contain consecutive hyphens");
   if (name.startsWith("-") || name.endsWith("-")) problems.push("must not begin or end with a hyphen");
   return problems;
+}
+
+/** A port given by its number or its name. */
+export function portProblems(port: number | string): string[] {
+  return typeof port === "number" ? portNumberProblems(port) : portNameProblems(port);
 }
 
 /** Port numbers. */

@@ -2,16 +2,29 @@
 import type { NodeSelectorTerm } from "../gen/core-v1.ts";
 import { labelValueProblems } from "./names.ts";
 
-const replaced = (version: string, label: string): string => `deprecated since ${version}; use "${label}" instead`;
-
-const deprecatedLabels: ReadonlyMap<string, string> = new Map([
-  ["beta.kubernetes.io/arch", replaced("v1.14", "kubernetes.io/arch")],
-  ["beta.kubernetes.io/os", replaced("v1.14", "kubernetes.io/os")],
-  ["beta.kubernetes.io/instance-type", replaced("v1.17", "node.kubernetes.io/instance-type")],
-  ["failure-domain.beta.kubernetes.io/region", replaced("v1.17", "topology.kubernetes.io/region")],
-  ["failure-domain.beta.kubernetes.io/zone", replaced("v1.17", "topology.kubernetes.io/zone")],
-  ["node-role.kubernetes.io/master", 'use "node-role.kubernetes.io/control-plane" instead'],
+/** Each deprecated label, its successor, and the release that deprecated a beta label. */
+const successors: ReadonlyMap<string, { readonly label: string; readonly since?: string }> = new Map([
+  ["beta.kubernetes.io/arch", { label: "kubernetes.io/arch", since: "v1.14" }],
+  ["beta.kubernetes.io/os", { label: "kubernetes.io/os", since: "v1.14" }],
+  ["beta.kubernetes.io/instance-type", { label: "node.kubernetes.io/instance-type", since: "v1.17" }],
+  ["failure-domain.beta.kubernetes.io/region", { label: "topology.kubernetes.io/region", since: "v1.17" }],
+  ["failure-domain.beta.kubernetes.io/zone", { label: "topology.kubernetes.io/zone", since: "v1.17" }],
+  ["node-role.kubernetes.io/master", { label: "node-role.kubernetes.io/control-plane" }],
 ]);
+
+/** What to say of each deprecated label. */
+export const deprecatedLabels: ReadonlyMap<string, string> = new Map(
+  [...successors].map(([key, { label, since }]) => [
+    key,
+    `${since === undefined ? "" : `deprecated since ${since}; `}use "${label}" instead`,
+  ]),
+);
+
+/** The stable label that replaces a beta label. */
+export function stableNodeLabel(key: string): string | undefined {
+  const successor = successors.get(key);
+  return successor?.since === undefined ? undefined : successor.label;
+}
 
 /** For the keys of a `nodeSelector` map. */
 export function nodeSelectorWarnings(selector: Readonly<Record<string, string>> = {}, path: string): string[] {

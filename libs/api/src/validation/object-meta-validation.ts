@@ -1,11 +1,16 @@
 // Rules for the metadata of every object.
 import type { Kind } from "../kinds/kind.ts";
 import type { KubeObject } from "../object/kube-object.ts";
+import { mapBytes } from "../values/byte-length.ts";
 import { dnsLabelProblems, dnsSubdomainProblems, labelKeyProblems, labelValueProblems } from "./names.ts";
 import type { Problems } from "./problems.ts";
 
 const annotationBytesMax = 256 * 1024;
-const generatedNameSuffix = "xxxxx";
+const standardFinalizers: ReadonlySet<string> = new Set(["kubernetes", "foregroundDeletion", "orphan"]);
+
+/** The groups that, like custom resources, allow finalizers without a domain. */
+const groupsWithAnyFinalizer =
+  /^(admissionregistration|apiextensions|apiregistration|coordination|node)\.k8s\.io$|^policy$/;
 
 /** Checks name, namespace, labels, annotations, owners and finalizers. */
 export function validateObjectMeta(
@@ -16,7 +21,8 @@ export function validateObjectMeta(
 ): void {
   const { metadata } = object;
   if (metadata.generateName !== undefined && metadata.generateName !== "") {
-    const sampleName = metadata.generateName.replace(/-$/, "") + generatedNameSuffix;
+    // A prefix may end with a dash.
+    const sampleName = metadata.generateName.replace(/(?<=.)-$/, "a");
     problems.at("generateName").invalidAll(metadata.generateName, nameRule(sampleName));
   }
   if (metadata.name !== undefined && metadata.name !== "")
@@ -25,17 +31,32 @@ export function validateObjectMeta(
     if ((metadata.namespace ?? "") === "") problems.at("namespace").required();
     else problems.at("namespace").invalidAll(metadata.namespace, dnsLabelProblems(metadata.namespace as string));
   } else if ((metadata.namespace ?? "") !== "") problems.at("namespace").forbidden("not allowed on this type");
-  if ((metadata.generation ?? 0) < 0) problems.at("generation").nonNegative(metadata.generation);
+  problems.at("generation").nonNegative(metadata.generation);
+  validateClientMetadata(metadata, problems);
+}
+
+/** Checks the metadata that an update may change. */
+export function validateClientMetadata(metadata: KubeObject["metadata"], problems: Problems): void {
   validateLabels(metadata.labels, problems.at("labels"));
   validateAnnotations(metadata.annotations, problems.at("annotations"));
   validateOwners(metadata.ownerReferences ?? [], problems.at("ownerReferences"));
-  for (const [index, finalizer] of (metadata.finalizers ?? []).entries()) {
-    const at = problems.at("finalizers").index(index);
-    at.invalidAll(finalizer, labelKeyProblems(finalizer));
-    const standard = ["kubernetes", "foregroundDeletion", "orphan"].includes(finalizer);
-    if (!finalizer.includes("/") && !standard)
-      at.invalid(finalizer, "name is neither a standard finalizer name nor is it fully qualified");
-  }
+  const { finalizers = [] } = metadata;
+  for (const finalizer of finalizers) problems.at("finalizers").optionalText(finalizer, labelKeyProblems);
+  if (finalizers.includes("orphan") && finalizers.includes("foregroundDeletion"))
+    problems.at("finalizers").invalid(finalizers, "finalizer orphan and foregroundDeletion cannot be both set");
+}
+
+/** Most built-in kinds require that a finalizer has a domain. */
+export function validateFinalizerDomains({ metadata }: KubeObject, kind: Kind, problems: Problems): void {
+  if (metadata.finalizers === undefined || kind.definition === undefined) return;
+  if (kind.definition === "core.v1.Event" || groupsWithAnyFinalizer.test(kind.group)) return;
+  problems.at("finalizers").each(metadata.finalizers, (name, at) => at.optionalText(name, finalizerDomainProblems));
+}
+
+export function finalizerDomainProblems(name: string): string[] {
+  return name.includes("/") || standardFinalizers.has(name)
+    ? []
+    : ["name is neither a standard finalizer name nor is it fully qualified"];
 }
 
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, problems: Problems): void {
@@ -54,28 +75,24 @@ export function validateAnnotations(
 }
 
 export function annotationsFit(annotations: Readonly<Record<string, string>> = {}): boolean {
-  return (
-    Object.entries(annotations).reduce((sum, [key, value]) => sum + key.length + value.length, 0) <= annotationBytesMax
-  );
+  return mapBytes(annotations) <= annotationBytesMax;
 }
 
 function validateOwners(owners: NonNullable<KubeObject["metadata"]["ownerReferences"]>, problems: Problems): void {
-  let controller: string | undefined;
-  for (const [index, owner] of owners.entries()) {
-    const at = problems.index(index);
-    if (owner.apiVersion === "") at.at("apiVersion").invalid(owner.apiVersion, "version must not be empty");
-    if (owner.kind === "") at.at("kind").invalid(owner.kind, "kind must not be empty");
-    if (owner.name === "") at.at("name").invalid(owner.name, "name must not be empty");
-    if (owner.uid === "") at.at("uid").invalid(owner.uid, "uid must not be empty");
-    if (owner.kind === "Event" && (owner.apiVersion === "v1" || owner.apiVersion.startsWith("events.k8s.io/")))
-      at.invalid(owner, `${owner.apiVersion}, Kind=Event is disallowed from being an owner`);
-    if (owner.controller !== true) continue;
-    if (controller !== undefined) {
-      const text = `Only one reference can have Controller set to true. Found "true" in references for ${controller}/${owners.find((other) => other.controller === true)?.name ?? ""} and ${owner.kind}/${owner.name}`;
-      problems.invalid(owners, text);
-    }
-    controller ??= owner.kind;
-  }
+  problems.each(owners, (owner, at) => {
+    for (const field of ["apiVersion", "kind", "name", "uid"] as const)
+      if (owner[field] === "") at.at(field).required("must not be empty");
+    if (!/^$|^([^/]*\/)?[^/]+$/.test(owner.apiVersion))
+      at.at("apiVersion").invalid(owner.apiVersion, "must be <group>/<version> or <version>");
+    if (owner.kind === "Event" && owner.apiVersion === "v1")
+      at.invalid(owner, "/v1, Kind=Event is disallowed from being an owner");
+  });
+  const [first, ...others] = owners.filter(({ controller }) => controller).map(({ kind, name }) => `${kind}/${name}`);
+  for (const other of others)
+    problems.invalid(
+      owners,
+      `Only one reference can have Controller set to true. Found "true" in references for ${first} and ${other}`,
+    );
 }
 
 /** The rule for names where a kind has none of its own. */

@@ -3,6 +3,7 @@
 import { validationProblemsMax } from "../limits.ts";
 import { jsonEqual } from "../object/json.ts";
 import type { FieldProblem } from "../status/status.ts";
+import { byteLength } from "../values/byte-length.ts";
 
 /** Returns what is wrong with a text; see `names.ts`. */
 export type TextRule = (value: string) => readonly string[];
@@ -134,8 +135,19 @@ export class Problems {
     this.#add("FieldValueForbidden", `Forbidden: ${detail}`);
   }
 
-  duplicate(value: unknown): void {
-    this.#add("FieldValueDuplicate", `Duplicate value: ${show(value)}`);
+  duplicate(value: unknown, detail = ""): void {
+    this.#add("FieldValueDuplicate", `Duplicate value: ${show(value)}${detail === "" ? "" : `: ${detail}`}`);
+  }
+
+  /** The value must not be in `seen`, to which it is added. */
+  unique<T>(value: T, seen: Set<T>): void {
+    if (seen.has(value)) this.duplicate(value);
+    seen.add(value);
+  }
+
+  /** The text, if there is one, must fit in that many bytes. */
+  atMostBytes(value: string | undefined, limitBytes: number): void {
+    if (byteLength(value ?? "") > limitBytes) this.tooLong(limitBytes);
   }
 
   notFound(value: unknown): void {

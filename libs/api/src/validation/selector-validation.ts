@@ -1,7 +1,7 @@
 // Rules for label selectors inside objects, and for the agreement of selector and template labels.
 import type { LabelSelector } from "../gen/meta-v1.ts";
 import { selectorMatches, selectorOf } from "../selectors/label-selector.ts";
-import { labelKeyProblems } from "./names.ts";
+import { labelKeyProblems, labelValueProblems } from "./names.ts";
 import { validateLabels } from "./object-meta-validation.ts";
 import type { Problems } from "./problems.ts";
 
@@ -24,6 +24,7 @@ export function validateLabelSelector(selector: LabelSelector | undefined, probl
         at.at("operator").invalid(expression.operator, "not a valid selector operator");
     }
     at.at("key").invalidAll(expression.key, labelKeyProblems(expression.key));
+    at.at("values").each(expression.values, (value, valueAt) => valueAt.optionalText(value, labelValueProblems));
   }
 }
 

@@ -1,6 +1,6 @@
 // Special addresses that Services and endpoints may not use (upstream's ValidateNonSpecialIP). On an update only new
 // addresses are checked, so an object that an earlier release stored can still be changed and deleted.
-import type { Endpoints, Service } from "../gen/core-v1.ts";
+import type { Endpoints } from "../gen/core-v1.ts";
 import type { EndpointSlice } from "../gen/discovery-v1.ts";
 import { type SpecialRange, specialRangeOf } from "../values/ip-address.ts";
 import type { Problems } from "./problems.ts";
@@ -15,14 +15,9 @@ const reasons: Readonly<Record<SpecialRange, (address: string) => string>> = {
   "link-local multicast": () => "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)",
 };
 
-/** `old` is undefined on create. */
-export function validateExternalIps(service: Service, old: Service | undefined, problems: Problems): void {
-  const stored = new Set(old?.spec?.externalIPs);
-  for (const [index, address] of (service.spec?.externalIPs ?? []).entries()) {
-    const range = stored.has(address) ? undefined : specialRangeOf(address);
-    if (range !== undefined)
-      problems.at("spec").at("externalIPs").index(index).invalid(address, reasons[range](address));
-  }
+export function specialAddressProblems(address: string): string[] {
+  const range = specialRangeOf(address);
+  return range === undefined ? [] : [reasons[range](address)];
 }
 
 export type EndpointAddressOptions = {

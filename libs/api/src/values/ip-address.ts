@@ -30,6 +30,28 @@ export function isSameAddress(a: string, b: string): boolean {
   return family !== undefined && family === ipFamily(b) && bitsOf(a) === bitsOf(b);
 }
 
+export function isIpv4Mapped(address: string): boolean {
+  return address.includes(":") && /^0{80}1{16}/.test(bitsOf(address));
+}
+
+/** True for a valid CIDR such as `10.0.0.1/8`, whose address is not the first of its range. */
+export function hasHostBits(cidr: string): boolean {
+  const [address = "", length] = cidr.split("/");
+  return bitsOf(address).includes("1", Number(length));
+}
+
+/** A valid address in the form of RFC 5952. IPv4-mapped counts as IPv4. */
+export function canonicalAddress(address: string): string {
+  if (!address.includes(":")) return address;
+  const bits = bitsOf(address).replace(/^0{80}1{16}/, "");
+  const numbers = (bits.match(bits.length === 32 ? /.{8}/g : /.{16}/g) ?? []).map((part) => Number.parseInt(part, 2));
+  if (bits.length === 32) return numbers.join(".");
+  const text = `:${numbers.map((group) => group.toString(16)).join(":")}:`;
+  const [longest] = (text.match(/(?::0){2,}(?=:)/g) ?? []).toSorted((a, b) => b.length - a.length);
+  const short = longest === undefined ? text : text.replace(`${longest}:`, "::");
+  return short.replaceAll(/^:(?!:)|(?<!:):$/g, "");
+}
+
 export type SpecialRange = "link-local multicast" | "link-local" | "loopback" | "unspecified";
 
 /** Patterns over the binary digits of an address. */

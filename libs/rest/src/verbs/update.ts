@@ -89,7 +89,12 @@ export function finishUpdate(
   strategy: Strategy,
 ): UpdateResult {
   const old = stored.metadata;
-  const prepared = strategy.prepareForUpdate(wanted, stored, target.subresource);
+  // The client cannot set the generation, but a strategy may raise it.
+  const prepared = strategy.prepareForUpdate(
+    withMeta(wanted, { generation: old.generation }),
+    stored,
+    target.subresource,
+  );
   let next = withMeta(prepared, {
     uid: old.uid,
     resourceVersion: old.resourceVersion,
@@ -97,7 +102,6 @@ export function finishUpdate(
     deletionTimestamp: old.deletionTimestamp,
     deletionGracePeriodSeconds: old.deletionGracePeriodSeconds,
     generateName: prepared.metadata.generateName ?? old.generateName,
-    generation: old.generation,
     selfLink: undefined,
   });
   const hasOwnStatus = target.kind.custom === undefined || subresourceOf(target.kind, "status") !== undefined;

@@ -5,10 +5,14 @@ import { equalBytes, toHex, utf8 } from "@keelson/base";
 import {
   type FailureStatus,
   type FieldProblem,
+  hasHealthCheck,
   internalError,
   invalid,
   type JsonObject,
   type KubeObject,
+  prepareServiceAllocation,
+  Problems,
+  type Service,
 } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
 import type { Entropy, Telemetry } from "@keelson/ports";
@@ -44,8 +48,11 @@ export class ServiceAllocator {
   }
 
   /** `old` is undefined on create. */
-  allocate(object: KubeObject, old: KubeObject | undefined, dryRun: boolean): Promise<Outcome<KubeObject>> {
-    return this.#allocate(old === undefined ? object : carryOver(object, old), old, dryRun);
+  async allocate(object: KubeObject, old: KubeObject | undefined, dryRun: boolean): Promise<Outcome<KubeObject>> {
+    const problems = new Problems();
+    const prepared = prepareServiceAllocation(object as Service, old as Service | undefined, problems);
+    if (problems.found.length === 0) return this.#allocate(prepared, old, dryRun);
+    return { ok: false, status: invalid({ group: "", kind: "Service" }, object.metadata.name ?? "", problems.found) };
   }
 
   /** Releases what `object` uses and `kept` does not. Never fails the request. */
@@ -121,19 +128,12 @@ export class ServiceAllocator {
     const type = textAt(spec, "type") || "ClusterIP";
     const name = object.metadata.name ?? "";
     if (type !== "ExternalName") {
-      const family = familyProblem(spec);
-      if (family !== undefined) return { ok: false, status: refusal(name, family) };
       const wanted = textAt(spec, "clusterIP") || strings(spec, "clusterIPs")[0] || "";
       // A Service keeps its address even if no range contains it any more.
       const isSettled = wanted === "None" || mine.has(ipPrefix + wanted);
       const ip = isSettled ? wanted : wanted === "" ? await this.#anyIp(reserve) : await this.#givenIp(wanted, reserve);
       if (typeof ip !== "string") return { ok: false, status: refusal(name, ip) };
-      Object.assign(spec, {
-        clusterIP: ip,
-        clusterIPs: [ip],
-        ipFamilies: spec["ipFamilies"] ?? ["IPv4"],
-        ipFamilyPolicy: spec["ipFamilyPolicy"] ?? "SingleStack",
-      });
+      Object.assign(spec, { clusterIP: ip, clusterIPs: [ip] });
     }
     if (type === "NodePort" || type === "LoadBalancer") {
       const ports: JsonObject[] = [];
@@ -152,7 +152,7 @@ export class ServiceAllocator {
       }
       spec["ports"] = ports;
     }
-    if (wantsHealthCheck(spec)) {
+    if (hasHealthCheck(spec)) {
       const wanted = numberAt(spec, "healthCheckNodePort") ?? 0;
       const port =
         wanted === 0
@@ -246,51 +246,6 @@ export class ServiceAllocator {
     const [a = 0, b = 0, c = 0, d = 0] = this.#options.entropy.bytes(4);
     return (((a << 24) | (b << 16) | (c << 8) | d) >>> 0) % Math.max(1, below);
   }
-}
-
-/** There is one IPv4 range, so a request for IPv6 or dual-stack can never be satisfied. */
-function familyProblem(spec: JsonObject): FieldProblem | undefined {
-  const refused = (field: string, value: string, why: string): FieldProblem => ({
-    type: "FieldValueInvalid",
-    field,
-    message: `Invalid value: "${value}": ${why}`,
-  });
-  if (textAt(spec, "ipFamilyPolicy") === "RequireDualStack")
-    return refused("spec.ipFamilyPolicy", "RequireDualStack", "this cluster is not configured for dual-stack services");
-  const other = strings(spec, "ipFamilies").findIndex((family) => family !== "IPv4");
-  return other < 0
-    ? undefined
-    : refused(`spec.ipFamilies[${other}]`, strings(spec, "ipFamilies")[other] ?? "", "not configured on this cluster");
-}
-
-/** Load balancers use the health check port to find the nodes with endpoints. */
-function wantsHealthCheck(spec: JsonObject): boolean {
-  return textAt(spec, "type") === "LoadBalancer" && textAt(spec, "externalTrafficPolicy") === "Local";
-}
-
-/** Keeps the existing addresses if an update omits them. */
-function carryOver(object: KubeObject, old: KubeObject): KubeObject {
-  const spec: Record<string, JsonObject[keyof JsonObject]> = { ...child(object, "spec") };
-  const before = child(old, "spec");
-  if (textAt(spec, "type") === "ExternalName") return object;
-  for (const name of ["clusterIP", "clusterIPs"])
-    if (spec[name] === undefined && before?.[name] !== undefined) spec[name] = before[name];
-  const type = textAt(spec, "type");
-  if (wantsHealthCheck(spec) && (numberAt(spec, "healthCheckNodePort") ?? 0) === 0)
-    spec["healthCheckNodePort"] = numberAt(before, "healthCheckNodePort") ?? 0;
-  if (type === "NodePort" || (type === "LoadBalancer" && spec["allocateLoadBalancerNodePorts"] !== false)) {
-    const known = items(before, "ports");
-    spec["ports"] = items(spec, "ports").map((port) => {
-      const same = known.find(
-        (other) =>
-          textAt(other, "protocol") === textAt(port, "protocol") && numberAt(other, "port") === numberAt(port, "port"),
-      );
-      return numberAt(port, "nodePort") === undefined && numberAt(same, "nodePort") !== undefined
-        ? { ...port, nodePort: numberAt(same, "nodePort") }
-        : port;
-    });
-  }
-  return withField(object, "spec", spec);
 }
 
 /** Store keys of a Service's reservations. */

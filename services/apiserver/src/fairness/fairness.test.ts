@@ -23,7 +23,7 @@ beforeEach(async () => {
 
 it("a flood of one client delays neither heartbeats nor elections, and is refused once its queues are full", async () => {
   const lease = { metadata: { name: "n1" }, spec: { holderIdentity: "n1" } };
-  await test.send({ method: "POST", path: leases, body: lease, user: node });
+  const created = await test.send({ method: "POST", path: leases, body: lease, user: node });
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
   const binding = { metadata: { name: "eve" }, roleRef, subjects: [{ kind: "User", name: "eve" }] };
   await test.send({ method: "POST", path: "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", body: binding });
@@ -36,7 +36,7 @@ it("a flood of one client delays neither heartbeats nor elections, and is refuse
   const refused = answers.filter(({ code }) => code === 429);
   expect(refused.length).toBeGreaterThan(50);
   expect(refused[0]?.headers["retry-after"]).toBe("1");
-  const beat = await test.send({ method: "PUT", path: `${leases}/n1`, body: lease, user: node });
+  const beat = await test.send({ method: "PUT", path: `${leases}/n1`, body: created.json(), user: node });
   expect(beat.code).toBe(200);
   const elect = { metadata: { name: "kube-scheduler" }, spec: { holderIdentity: "s" } };
   const path = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";

@@ -3,6 +3,7 @@ import { qualifiedResource } from "@keelson/api";
 import type { ServiceAllocator } from "../allocation/service-allocator.ts";
 import type { HooksOf, KindHooks } from "../rest/kind-hooks.ts";
 import { certificateSigningRequestHooks } from "./certificates/certificate-signing-request.ts";
+import { persistentVolumeHooks } from "./core/persistent-volume.ts";
 import { podHooks } from "./core/pod.ts";
 import { secretHooks, type SecretParts } from "./core/secret.ts";
 import { serviceHooks } from "./core/service.ts";
@@ -17,7 +18,7 @@ export function createHooks(parts: HooksParts): HooksOf {
     ["certificatesigningrequests.certificates.k8s.io", certificateSigningRequestHooks],
     ["csinodes.storage.k8s.io", returnsDeleted],
     ["persistentvolumeclaims", returnsDeleted],
-    ["persistentvolumes", returnsDeleted],
+    ["persistentvolumes", persistentVolumeHooks],
     ["pods", podHooks],
     ["podtemplates", returnsDeleted],
     ["resourcequotas", returnsDeleted],

@@ -63,7 +63,12 @@ export class LeaseKeeper {
     const created = await client.create<Lease>(resources.leases, lease);
     if (created.ok) return created.object;
     if (created.status.reason !== "AlreadyExists") throw refused(created.status);
-    const updated = await client.update<Lease>(resources.leases, lease);
+    const found = await client.get<Lease>(resources.leases, `${namespace}/${name}`);
+    if (!found.ok) throw refused(found.status);
+    const updated = await client.update<Lease>(resources.leases, {
+      ...lease,
+      metadata: { ...found.object.metadata, ownerReferences },
+    });
     if (!updated.ok) throw refused(updated.status);
     return updated.object;
   }

@@ -72,12 +72,13 @@ it("policies say what they are about, bindings what they do", () => {
   expect(problemsOf("validatingadmissionpolicies", { spec: { matchConstraints, validations } })).toEqual([]);
   expect(problemsOf("validatingadmissionpolicies", { spec: {} })).toEqual([
     "spec.matchConstraints: Required value",
-    "spec.validations: Required value: validations or auditAnnotations must be non-empty",
+    "spec.validations: Required value: validations or auditAnnotations must contain at least one item",
+    "spec.auditAnnotations: Required value: validations or auditAnnotations must contain at least one item",
   ]);
   const binding = (spec: object): readonly string[] => problemsOf("validatingadmissionpolicybindings", { spec });
   expect(binding({ policyName: "p", validationActions: ["Deny"] })).toEqual([]);
   expect(binding({ policyName: "p", paramRef: {}, validationActions: ["Deny", "Warn"] })).toEqual([
-    "spec.paramRef.name: Required value: one of name or selector must be specified",
+    "spec.paramRef: Required value: one of name or selector must be specified",
     "spec.paramRef.parameterNotFoundAction: Required value",
     expect.stringContaining("must not contain both Deny and Warn"),
   ]);

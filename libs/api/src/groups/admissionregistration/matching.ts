@@ -1,7 +1,7 @@
 // The rules and conditions by which webhooks and policies match requests.
 import type { MatchResources, NamedRuleWithOperations } from "../../gen/admissionregistration-v1.ts";
 import type { Draft } from "../../object/json.ts";
-import { dnsSubdomainProblems, labelKeyProblems } from "../../validation/names.ts";
+import { dnsSubdomainProblems, labelKeyProblems, pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateLabelSelector } from "../../validation/selector-validation.ts";
 
@@ -29,17 +29,36 @@ export function validateRule(rule: NamedRuleWithOperations, at: Problems): void 
   if (operations.length === 0) at.at("operations").required();
   validateWildcard(operations, at.at("operations"), "operations");
   for (const [index, operation] of operations.entries())
-    at.at("operations").index(index).oneOf(operation, ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"]);
+    at.at("operations").index(index).optionalOneOf(operation, ["*", "CONNECT", "CREATE", "DELETE", "UPDATE"]);
   if (apiGroups.length === 0) at.at("apiGroups").required();
   validateWildcard(apiGroups, at.at("apiGroups"), "API groups");
   if (apiVersions.length === 0) at.at("apiVersions").required();
   validateWildcard(apiVersions, at.at("apiVersions"), "API versions");
-  if (resources.length === 0) at.at("resources").required();
-  if (resources.length > 1 && resources.includes("*/*"))
-    at.at("resources").invalid(resources, "if '*/*' is present, must not specify other resources");
-  if (resources.includes("*") && resources.some((resource) => resource !== "*" && !resource.includes("/")))
-    at.at("resources").invalid(resources, "if '*' is present, must not specify other resources without subresources");
-  at.at("scope").oneOf(scope, ["*", "Cluster", "Namespaced"]);
+  at.at("apiVersions").each(apiVersions, (version, versionAt) => versionAt.requiredText(version));
+  validateResources(resources, at.at("resources"));
+  const names = new Set<string>();
+  at.at("resourceNames").each(rule.resourceNames, (name, nameAt) => {
+    nameAt.optionalText(name, pathSegmentProblems);
+    nameAt.unique(name, names);
+  });
+  at.at("scope").optionalOneOf(scope, ["*", "Cluster", "Namespaced"]);
+}
+
+function validateResources(resources: readonly string[], at: Problems): void {
+  if (resources.length === 0) at.required();
+  const earlier = new Set<string>();
+  at.each(resources, (resource, resourceAt) => {
+    resourceAt.requiredText(resource);
+    const [, parent, subresource] = /^([^/]*)\/(.*)$/s.exec(resource) ?? [];
+    for (const wildcard of parent === undefined ? [] : [`${parent}/*`, `*/${subresource}`])
+      if (earlier.has(wildcard))
+        resourceAt.invalid(resource, `if '${wildcard}' is present, must not specify ${resource}`);
+    earlier.add(resource);
+  });
+  if (resources.length > 1 && earlier.has("*/*"))
+    at.invalid(resources, "if '*/*' is present, must not specify other resources");
+  if (earlier.has("*") && resources.some((resource) => resource !== "*" && !resource.includes("/")))
+    at.invalid(resources, "if '*' is present, must not specify other resources without subresources");
 }
 
 function validateWildcard(values: readonly string[], at: Problems, what: string): void {
@@ -67,7 +86,7 @@ export function validateMatch(match: MatchResources | undefined, at: Problems): 
   if (match === undefined) return;
   validateLabelSelector(match.namespaceSelector, at.at("namespaceSelector"));
   validateLabelSelector(match.objectSelector, at.at("objectSelector"));
-  at.at("matchPolicy").oneOf(match.matchPolicy, ["Equivalent", "Exact"]);
+  at.at("matchPolicy").optionalOneOf(match.matchPolicy, ["Equivalent", "Exact"]);
   for (const name of ["resourceRules", "excludeResourceRules"] as const)
     for (const [index, rule] of (match[name] ?? []).entries()) validateRule(rule, at.at(name).index(index));
 }
@@ -76,5 +95,5 @@ export function validateMatch(match: MatchResources | undefined, at: Problems): 
 export function validateMutatedOperations(match: MatchResources | undefined, at: Problems): void {
   for (const { operations } of match?.resourceRules ?? [])
     for (const operation of operations ?? [])
-      at.at("resourceRules").at("operations").oneOf(operation, ["*", "CONNECT", "CREATE", "UPDATE"]);
+      at.at("resourceRules").at("operations").optionalOneOf(operation, ["*", "CONNECT", "CREATE", "UPDATE"]);
 }

@@ -7,6 +7,7 @@ import { admissionPolicyBindingPrinter, validateBinding } from "./policies.ts";
 
 export const mutatingPolicyBindingStrategy = defineStrategy<MutatingAdmissionPolicyBinding>({
   hasGeneration: true,
+  allowUnconditionalUpdate: false,
   validate: validateMutatingPolicyBinding,
   defaults: ({ spec }) => defaultMatch(spec?.matchResources),
   printer: admissionPolicyBindingPrinter,

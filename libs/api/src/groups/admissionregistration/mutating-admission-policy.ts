@@ -23,6 +23,7 @@ const mutatingPolicyPrinter = printer<MutatingAdmissionPolicy>(
 
 export const mutatingPolicyStrategy = defineStrategy<MutatingAdmissionPolicy>({
   hasGeneration: true,
+  allowUnconditionalUpdate: false,
   validate: validateMutatingPolicy,
   defaults({ spec }) {
     if (spec === undefined) return;

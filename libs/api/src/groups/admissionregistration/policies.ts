@@ -7,8 +7,9 @@ import type {
   ValidatingAdmissionPolicyBinding,
 } from "../../gen/admissionregistration-v1.ts";
 import { ageOf, nameOf, printer, unset } from "../../tables/printer.ts";
-import { dnsSubdomainProblems } from "../../validation/names.ts";
+import { dns1035LabelProblems, dnsSubdomainProblems, pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
+import { validateLabelSelector } from "../../validation/selector-validation.ts";
 import { validateConditions, validateMatch } from "./matching.ts";
 
 type AnyPolicySpec = NonNullable<ValidatingAdmissionPolicy["spec"] | MutatingAdmissionPolicy["spec"]>;
@@ -25,24 +26,33 @@ export const admissionPolicyBindingPrinter = printer<ValidatingAdmissionPolicyBi
 
 /** Validates the fields common to validating and mutating policies. */
 export function validatePolicy(spec: AnyPolicySpec, at: Problems): void {
-  at.at("failurePolicy").oneOf(spec.failurePolicy, ["Fail", "Ignore"]);
+  at.at("failurePolicy").optionalOneOf(spec.failurePolicy, ["Fail", "Ignore"]);
   if (spec.matchConstraints === undefined) at.at("matchConstraints").required();
   else if ((spec.matchConstraints.resourceRules ?? []).length === 0)
     at.at("matchConstraints").at("resourceRules").required();
   validateMatch(spec.matchConstraints, at.at("matchConstraints"));
-  if (spec.paramKind !== undefined) {
-    if ((spec.paramKind.apiVersion ?? "") === "") at.at("paramKind").at("apiVersion").required();
-    if ((spec.paramKind.kind ?? "") === "") at.at("paramKind").at("kind").required();
-  }
+  if (spec.paramKind !== undefined) validateParamKind(spec.paramKind, at.at("paramKind"));
   validateConditions(spec.matchConditions ?? [], at.at("matchConditions"));
-  const names = new Set<string>();
-  for (const [index, { name }] of (spec.variables ?? []).entries()) {
-    const where = at.at("variables").index(index).at("name");
-    if (name === "") where.required("name is not specified");
-    else if (!/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) where.invalid(name, "name is not a valid CEL identifier");
-    if (names.has(name)) where.duplicate(name);
-    names.add(name);
-  }
+  at.at("variables").each(spec.variables, ({ name, expression }, variableAt) => {
+    if (name.trim() === "") variableAt.at("name").required("name is not specified");
+    else if (!/^[A-Za-z_]\w*$/.test(name)) variableAt.at("name").invalid(name, "must be a valid CEL identifier");
+    if (expression.trim() === "") variableAt.at("expression").required("expression is not specified");
+  });
+}
+
+function validateParamKind({ apiVersion = "", kind }: ParamKind, at: Problems): void {
+  at.at("kind").requiredText(kind, (name) =>
+    dns1035LabelProblems(name.toLowerCase()).map(
+      (problem) => `may have mixed case, but should otherwise match: ${problem}`,
+    ),
+  );
+  const versionAt = at.at("apiVersion");
+  const [version = "", group, ...more] = apiVersion.split("/").reverse();
+  if (apiVersion === "") return versionAt.required();
+  if (more.length > 0) return versionAt.invalid(apiVersion, `unexpected GroupVersion string: ${apiVersion}`);
+  versionAt.optionalText(group || undefined, dnsSubdomainProblems);
+  if (version === "") versionAt.invalid(apiVersion, "version must be specified");
+  else versionAt.optionalText(version, dns1035LabelProblems);
 }
 
 /** Validates the fields common to both kinds of policy binding. */
@@ -54,11 +64,16 @@ export function validateBinding(
   else at.at("policyName").invalidAll(policyName, dnsSubdomainProblems(policyName));
   validateMatch(matchResources, at.at("matchResources"));
   if (paramRef === undefined) return;
-  const isNamed = (paramRef.name ?? "") !== "";
-  if (isNamed === (paramRef.selector !== undefined))
-    at.at("paramRef").at("name").required("one of name or selector must be specified");
+  const { name, selector } = paramRef;
+  at.at("paramRef.name").optionalText(name, pathSegmentProblems);
+  validateLabelSelector(selector, at.at("paramRef.selector"));
+  if (name === undefined && selector === undefined)
+    at.at("paramRef").required("one of name or selector must be specified");
+  if (name !== undefined && selector !== undefined)
+    for (const field of ["name", "selector"])
+      at.at("paramRef").at(field).forbidden("name and selector are mutually exclusive");
   if ((paramRef.parameterNotFoundAction ?? "") === "") at.at("paramRef").at("parameterNotFoundAction").required();
-  else at.at("paramRef").at("parameterNotFoundAction").oneOf(paramRef.parameterNotFoundAction, ["Allow", "Deny"]);
+  else at.at("paramRef").at("parameterNotFoundAction").oneInOrder(paramRef.parameterNotFoundAction, ["Deny", "Allow"]);
 }
 
 export function paramKindText(kind: ParamKind | undefined): string {

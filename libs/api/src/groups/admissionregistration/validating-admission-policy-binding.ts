@@ -7,6 +7,7 @@ import { admissionPolicyBindingPrinter, validateBinding } from "./policies.ts";
 
 export const admissionPolicyBindingStrategy = defineStrategy<ValidatingAdmissionPolicyBinding>({
   hasGeneration: true,
+  allowUnconditionalUpdate: false,
   validate: validateAdmissionPolicyBinding,
   defaults: ({ spec }) => defaultMatch(spec?.matchResources),
   printer: admissionPolicyBindingPrinter,
@@ -20,7 +21,7 @@ function validateAdmissionPolicyBinding({ spec }: ValidatingAdmissionPolicyBindi
   for (const [index, action] of actions.entries()) {
     const where = at.at("validationActions").index(index);
     if (actions.indexOf(action) < index) where.duplicate(action);
-    else where.oneOf(action, ["Audit", "Deny", "Warn"]);
+    else where.optionalOneOf(action, ["Audit", "Deny", "Warn"]);
   }
   if (actions.includes("Deny") && actions.includes("Warn"))
     at.at("validationActions").invalid(

@@ -5,6 +5,7 @@ import { defaultWebhook, validateWebhooks, webhookConfigurationPrinter } from ".
 
 export const validatingWebhookStrategy = defineStrategy<ValidatingWebhookConfiguration>({
   hasGeneration: true,
+  allowUnconditionalUpdate: false,
   validate: validateWebhooks,
   defaults({ webhooks }) {
     for (const webhook of webhooks ?? []) defaultWebhook(webhook);

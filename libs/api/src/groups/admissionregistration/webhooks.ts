@@ -8,7 +8,7 @@ import type {
 } from "../../gen/admissionregistration-v1.ts";
 import type { Draft } from "../../object/json.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
-import { dns1035LabelProblems } from "../../validation/names.ts";
+import { dns1035LabelProblems, dnsSubdomainProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateLabelSelector } from "../../validation/selector-validation.ts";
 import { listOf, validateConditions, validateQualifiedName, validateRule } from "./matching.ts";
@@ -41,7 +41,8 @@ export function validateWebhooks(
     const at = problems.at("webhooks").index(index);
     validateWebhook(webhook, at);
     const { reinvocationPolicy } = webhook as MutatingWebhook;
-    if (reinvocationPolicy !== undefined) at.at("reinvocationPolicy").oneOf(reinvocationPolicy, ["IfNeeded", "Never"]);
+    if (reinvocationPolicy !== undefined)
+      at.at("reinvocationPolicy").optionalOneOf(reinvocationPolicy, ["IfNeeded", "Never"]);
     if (names.has(webhook.name)) at.at("name").duplicate(webhook.name);
     names.add(webhook.name);
   }
@@ -52,10 +53,10 @@ function validateWebhook(webhook: ValidatingWebhook, at: Problems): void {
   const versions = listOf(webhook.admissionReviewVersions);
   validateQualifiedName(name, at.at("name"));
   for (const [index, rule] of rules.entries()) validateRule(rule, at.at("rules").index(index));
-  at.at("failurePolicy").oneOf(webhook.failurePolicy, ["Fail", "Ignore"]);
-  at.at("matchPolicy").oneOf(webhook.matchPolicy, ["Equivalent", "Exact"]);
-  if ((webhook.sideEffects ?? "") === "") at.at("sideEffects").required("must specify one of None, NoneOnDryRun");
-  else at.at("sideEffects").oneOf(webhook.sideEffects, ["None", "NoneOnDryRun"]);
+  at.at("failurePolicy").optionalOneOf(webhook.failurePolicy, ["Fail", "Ignore"]);
+  at.at("matchPolicy").optionalOneOf(webhook.matchPolicy, ["Equivalent", "Exact"]);
+  if (webhook.sideEffects === undefined) at.at("sideEffects").required("must specify one of None, NoneOnDryRun");
+  else at.at("sideEffects").optionalOneOf(webhook.sideEffects, ["None", "NoneOnDryRun"]);
   if (timeoutSeconds < 1 || timeoutSeconds > 30)
     at.at("timeoutSeconds").invalid(timeoutSeconds, "the timeout value must be between 1 and 30 seconds");
   validateLabelSelector(webhook.namespaceSelector, at.at("namespaceSelector"));
@@ -82,12 +83,29 @@ export function validateClientConfig({ url, service }: WebhookClientConfig, at: 
   const { port = 443, path = "/" } = service ?? {};
   if (port < 1 || port > 65_535)
     where.at("port").invalid(port, "port is not valid: must be between 1 and 65535, inclusive");
-  if (!path.startsWith("/")) where.at("path").invalid(path, "must start with a '/'");
+  where.at("path").optionalText(path, pathProblems);
+}
+
+function pathProblems(path: string): string[] {
+  if (path === "" || path === "/") return [];
+  const segments = path.slice(1).replace(/\/$/, "").split("/");
+  return [
+    ...(path.startsWith("/") ? [] : ["must start with a '/'"]),
+    ...segments.flatMap((segment, index) =>
+      segment === ""
+        ? [`segment[${index}] may not be empty`]
+        : dnsSubdomainProblems(segment).map((problem) => `segment[${index}]: ${problem}`),
+    ),
+  ];
 }
 
 function validateUrl(url: string, at: Problems): void {
   const form = "; desired format: https://host[/path]";
   const [, scheme = "", rest = ""] = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(.*)$/s.exec(url) ?? [];
+  if (scheme === "" && /^[^/?#]*:/.test(rest))
+    return at.required(
+      `url must be a valid URL: parse ${JSON.stringify(url)}: first path segment in URL cannot contain colon${form}`,
+    );
   const [, authority = ""] = /^\/\/([^/?#]*)/.exec(rest) ?? [];
   if (scheme.toLowerCase() !== "https") at.invalid(scheme, `'https' is the only allowed URL scheme${form}`);
   if (authority.replace(/^.*@/, "") === "") at.invalid("", `host must be specified${form}`);

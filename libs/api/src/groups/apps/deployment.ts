@@ -29,6 +29,7 @@ const deploymentPrinter = printer<Deployment>(
 
 export const deploymentStrategy = defineStrategy<Deployment>({
   hasGeneration: true,
+  statusKeeps: ["labels"],
   defaults({ spec }) {
     if (spec === undefined) return;
     defaultTemplate(spec.template);

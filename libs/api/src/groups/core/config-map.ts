@@ -4,6 +4,7 @@ import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { configKeyProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
+import { byteLength } from "../../values/byte-length.ts";
 import { base64Length, dataBytesMax, validateImmutable } from "./immutable-data.ts";
 
 const configMapPrinter = printer<ConfigMap>(["Name", "#Data", "Age"], (map, nowMs) => [
@@ -24,13 +25,13 @@ function validateConfigMap(map: ConfigMap, problems: Problems): void {
     problems.at("data").key(key).invalidAll(key, configKeyProblems(key));
     if (Object.hasOwn(map.binaryData ?? {}, key))
       problems.at("data").key(key).invalid(key, "duplicate of key present in binaryData");
-    bytes += value.length;
+    bytes += byteLength(value);
   }
   for (const [key, value] of Object.entries(map.binaryData ?? {})) {
     problems.at("binaryData").key(key).invalidAll(key, configKeyProblems(key));
     bytes += base64Length(value);
   }
-  if (bytes > dataBytesMax) problems.at("").tooLong(dataBytesMax);
+  if (bytes > dataBytesMax) problems.key("").tooLong(dataBytesMax);
 }
 
 function validateConfigMapUpdate(map: ConfigMap, old: ConfigMap, problems: Problems): void {

@@ -1,10 +1,17 @@
 // The strategy of Endpoints.
-import { ipFamily } from "@keelson/base";
-import type { Endpoints } from "../../gen/core-v1.ts";
+import type { EndpointAddress, Endpoints } from "../../gen/core-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, joinedUpTo, nameOf, none, printer } from "../../tables/printer.ts";
-import { portNumberProblems } from "../../validation/names.ts";
+import { ipProblems, ipWarnings } from "../../validation/addresses.ts";
+import {
+  dnsLabelProblems,
+  dnsSubdomainProblems,
+  labelKeyProblems,
+  portNumberProblems,
+} from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
+
+const addressLists = ["addresses", "notReadyAddresses"] as const;
 
 const endpointsPrinter = printer<Endpoints>(["Name", "Endpoints", "Age"], (endpoints, nowMs) => {
   const all = (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
@@ -25,26 +32,35 @@ export const endpointsStrategy = defineStrategy<Endpoints>({
     for (const subset of subsets ?? []) for (const port of subset.ports ?? []) port.protocol ||= "TCP";
   },
   validate: validateEndpoints,
+  warnings: addressWarnings,
   printer: endpointsPrinter,
 });
 
-function validateEndpoints(endpoints: Endpoints, problems: Problems): void {
-  for (const [index, subset] of (endpoints.subsets ?? []).entries()) {
-    const at = problems.at("subsets").index(index);
-    if ((subset.addresses ?? []).length === 0 && (subset.notReadyAddresses ?? []).length === 0)
+function validateEndpoints({ subsets }: Endpoints, problems: Problems): void {
+  problems.at("subsets").each(subsets, (subset, at) => {
+    if (addressLists.every((list) => subset[list] === undefined))
       at.required("must specify `addresses` or `notReadyAddresses`");
-    for (const field of ["addresses", "notReadyAddresses"] as const)
-      for (const [item, address] of (subset[field] ?? []).entries())
-        if (ipFamily(address.ip) === undefined)
-          at.at(field)
-            .index(item)
-            .at("ip")
-            .invalid(address.ip, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)");
-    for (const [item, port] of (subset.ports ?? []).entries()) {
-      const inside = at.at("ports").index(item);
-      if ((port.name ?? "") === "" && (subset.ports ?? []).length > 1) inside.at("name").required();
-      inside.at("port").invalidAll(port.port, portNumberProblems(port.port));
-      inside.at("protocol").oneOf(port.protocol, ["SCTP", "TCP", "UDP"]);
-    }
-  }
+    for (const list of addressLists) at.at(list).each(subset[list], validateAddress);
+    at.at("ports").each(subset.ports, ({ name, port, protocol, appProtocol }, portAt) => {
+      if (name !== undefined || subset.ports?.length !== 1) portAt.at("name").requiredText(name, dnsLabelProblems);
+      portAt.at("port").invalidAll(port, portNumberProblems(port));
+      portAt.at("protocol").oneOf(protocol, ["SCTP", "TCP", "UDP"]);
+      portAt.at("appProtocol").optionalText(appProtocol, labelKeyProblems);
+    });
+  });
+}
+
+/** Which special addresses are allowed depends on the server: see `validateEndpointAddresses`. */
+function validateAddress({ ip, hostname, nodeName }: EndpointAddress, at: Problems): void {
+  at.at("ip").optionalText(ip, ipProblems);
+  at.at("hostname").optionalText(hostname, dnsLabelProblems);
+  at.at("nodeName").optionalText(nodeName, dnsSubdomainProblems);
+}
+
+function addressWarnings({ subsets = [] }: Endpoints): string[] {
+  return subsets.flatMap((subset, index) =>
+    addressLists.flatMap((list) =>
+      (subset[list] ?? []).flatMap(({ ip }, item) => ipWarnings(ip, `subsets[${index}].${list}[${item}].ip`)),
+    ),
+  );
 }

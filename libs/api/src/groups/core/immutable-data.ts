@@ -5,7 +5,7 @@ import type { Problems } from "../../validation/problems.ts";
 export const dataBytesMax = 1024 * 1024;
 
 export function base64Length(text: string): number {
-  return Math.floor((text.length * 3) / 4);
+  return Math.floor((text.length * 3) / 4) - (text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0);
 }
 
 export function validateImmutable<T extends { readonly immutable?: boolean | undefined }>(

@@ -2,7 +2,9 @@
 import type { Namespace } from "../../gen/core-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
-import { dnsLabelProblems } from "../../validation/names.ts";
+import { dnsLabelProblems, labelKeyProblems } from "../../validation/names.ts";
+import { finalizerDomainProblems } from "../../validation/object-meta-validation.ts";
+import type { Problems } from "../../validation/problems.ts";
 
 const namespacePrinter = printer<Namespace>(["Name", "Status", "Age"], (namespace, nowMs) => [
   nameOf(namespace),
@@ -26,7 +28,6 @@ export const namespaceStrategy = defineStrategy<Namespace>({
     // Only the finalize subresource changes these.
     namespace.spec = { ...namespace.spec, finalizers: [...(old.spec?.finalizers ?? [])] };
   },
-  subresources: { finalize: { prepare: ({ spec }, old) => ({ ...old, spec }) } },
   deletion: {
     finalizers: ({ spec }) => spec?.finalizers ?? [],
     onTerminating(namespace) {
@@ -34,6 +35,31 @@ export const namespaceStrategy = defineStrategy<Namespace>({
       return { ...namespace, metadata, status: { ...namespace.status, phase: "Terminating" } };
     },
   },
+  onStatusUpdate: (namespace) => ({
+    ...namespace,
+    status: { ...namespace.status, phase: namespace.status?.phase ?? "Active" },
+  }),
+  validateCreate({ spec }, problems) {
+    for (const name of spec?.finalizers ?? []) problems.at("spec.finalizers").optionalText(name, finalizerProblems);
+  },
+  validateStatus: validatePhase,
+  subresources: {
+    finalize: {
+      prepare: ({ spec }, old) => ({ ...old, spec }),
+      validate: ({ spec }, _old, problems) =>
+        problems.at("spec.finalizers").each(spec?.finalizers, (name, at) => at.optionalText(name, finalizerProblems)),
+    },
+  },
   nameProblems: dnsLabelProblems,
   printer: namespacePrinter,
 });
+
+function finalizerProblems(name: string): string[] {
+  return [...labelKeyProblems(name), ...finalizerDomainProblems(name)];
+}
+
+function validatePhase({ status }: Namespace, { metadata }: Namespace, problems: Problems): void {
+  const [phase, state] = metadata.deletionTimestamp === undefined ? ["Active", "empty"] : ["Terminating", "not empty"];
+  if (status?.phase !== phase)
+    problems.at("status.Phase").invalid(status?.phase, `may only be '${phase}' if \`deletionTimestamp\` is ${state}`);
+}

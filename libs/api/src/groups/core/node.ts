@@ -1,11 +1,31 @@
 // The strategy of Node.
-import type { Node } from "../../gen/core-v1.ts";
-import { jsonEqual } from "../../object/json.ts";
+import { parseJson } from "../../decode/json-parser.ts";
+import type { Node, NodeStatus, Taint } from "../../gen/core-v1.ts";
+import { type Draft, isJsonObject, jsonEqual } from "../../object/json.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, joined, nameOf, none, printer, unknown } from "../../tables/printer.ts";
+import { cidrProblems, cidrWarnings } from "../../validation/addresses.ts";
 import { labelKeyProblems, labelValueProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
-import { isCidr } from "../../values/ip-address.ts";
+import { validateResourceAmount } from "../../validation/resources.ts";
+import { roundToMilli } from "./resource-list.ts";
+
+/** What Go clients read, and upstream writes, where a kubelet has not reported yet. */
+const unreported = {
+  daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
+  nodeInfo: {
+    architecture: "",
+    bootID: "",
+    containerRuntimeVersion: "",
+    kernelVersion: "",
+    kubeProxyVersion: "",
+    kubeletVersion: "",
+    machineID: "",
+    operatingSystem: "",
+    osImage: "",
+    systemUUID: "",
+  },
+} as const satisfies NodeStatus;
 
 const effects = ["NoSchedule", "PreferNoSchedule", "NoExecute"];
 
@@ -43,44 +63,91 @@ const nodePrinter = printer<Node>(
 );
 
 export const nodeStrategy = defineStrategy<Node>({
-  defaults({ status }) {
-    if (status?.capacity !== undefined) status.allocatable ??= { ...status.capacity };
+  defaults: defaultNode,
+  initialStatus: ({ status }) => storedStatus(status, undefined),
+  onCreate: ({ spec }) => void delete spec?.configSource,
+  onUpdate({ spec }, old) {
+    if (old.spec?.configSource === undefined) delete spec?.configSource;
   },
-  initialStatus: (node) => node.status ?? {},
+  onStatusUpdate: (node, old) => ({ ...node, status: storedStatus(node.status, old.status) }),
   validate: validateNode,
   validateUpdate: validateNodeUpdate,
+  validateStatus: ({ status }, _old, problems) => validateResources(status, problems),
+  warnings: ({ spec }) => [
+    ...(spec?.externalID === undefined
+      ? []
+      : ["spec.externalID: this field is deprecated, and is unused by Kubernetes"]),
+    ...(spec?.podCIDRs ?? []).flatMap((cidr, index) => cidrWarnings(cidr, `spec.podCIDRs[${index}]`)),
+  ],
   hasStatusApart: true,
-  statusMayChangeLabels: true,
   printer: nodePrinter,
 });
 
-function validateNode({ spec }: Node, problems: Problems): void {
-  const seen = new Set<string>();
-  for (const [index, taint] of (spec?.taints ?? []).entries()) {
-    const at = problems.at("spec").at("taints").index(index);
-    at.at("key").invalidAll(taint.key, labelKeyProblems(taint.key));
-    at.at("value").invalidAll(taint.value ?? "", labelValueProblems(taint.value ?? ""));
-    at.at("effect").oneOf(taint.effect, effects);
-    const pair = `${taint.key}:${taint.effect}`;
-    if (seen.has(pair)) at.duplicate(taint);
-    seen.add(pair);
-  }
-  for (const [index, cidr] of (spec?.podCIDRs ?? []).entries())
-    if (!isCidr(cidr))
-      problems
-        .at("spec")
-        .at("podCIDRs")
-        .index(index)
-        .invalid(cidr, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
+function defaultNode({ spec, status }: Draft<Node>): void {
+  // `podCIDR` is the first of `podCIDRs`. If they disagree, the client knew only the older field.
+  if (spec?.podCIDR !== undefined && spec.podCIDR !== spec.podCIDRs?.[0]) spec.podCIDRs = [spec.podCIDR];
+  else if (spec?.podCIDRs?.[0]) spec.podCIDR = spec.podCIDRs[0];
+  if (status?.capacity !== undefined) status.allocatable ??= { ...status.capacity };
+  roundToMilli(status?.capacity, status?.allocatable);
 }
 
-function validateNodeUpdate(node: Node, old: Node, problems: Problems): void {
-  const was = old.spec?.podCIDRs ?? [];
-  if (was.length > 0 && !jsonEqual(was, node.spec?.podCIDRs ?? []))
-    problems.at("spec").at("podCIDRs").forbidden('node updates may not change podCIDR except from "" to valid');
-  const provider = old.spec?.providerID ?? "";
-  if (provider !== "" && provider !== (node.spec?.providerID ?? ""))
-    problems.at("spec").at("providerID").forbidden('node updates may not change providerID except from "" to valid');
+/** Dynamic kubelet configuration was removed, so `config` is dropped unless the stored status has it. */
+function storedStatus({ config, ...status }: NodeStatus = {}, old: NodeStatus | undefined): NodeStatus {
+  return {
+    ...unreported,
+    ...status,
+    ...(status.daemonEndpoints?.kubeletEndpoint === undefined ? { daemonEndpoints: unreported.daemonEndpoints } : {}),
+    ...(config === undefined || old?.config === undefined ? {} : { config }),
+  };
+}
+
+function validateNode({ metadata, spec, status }: Node, problems: Problems): void {
+  // Upstream reports taints below `metadata`.
+  validateTaints(spec?.taints, problems.at("metadata.taints"));
+  validateSchedulerAnnotations(metadata.annotations ?? {}, problems.at("metadata.annotations"));
+  validateResources(status, problems);
+  const cidrs = spec?.podCIDRs ?? [];
+  const at = problems.at("spec.podCIDRs");
+  at.each(cidrs, (cidr, cidrAt) => cidrAt.optionalText(cidr, cidrProblems));
+  if (new Set(cidrs.map((cidr) => cidr.includes(":"))).size < cidrs.length)
+    at.invalid(cidrs, "may specify no more than one CIDR for each IP family");
+}
+
+function validateTaints(taints: readonly Taint[] | undefined, problems: Problems): void {
+  const seen = new Set<string>();
+  problems.each(taints, (taint, at) => {
+    at.at("key").optionalText(taint.key, labelKeyProblems);
+    at.at("value").optionalText(taint.value, labelValueProblems);
+    at.at("effect").oneInOrder(taint.effect, effects);
+    const pair = `${taint.key}:${taint.effect}`;
+    if (seen.has(pair)) at.duplicate(taint, "taints must be unique by key and effect pair");
+    seen.add(pair);
+  });
+}
+
+/** Two annotations from before the scheduler had fields hold JSON. Nothing reads them any longer. */
+function validateSchedulerAnnotations(annotations: Readonly<Record<string, string>>, problems: Problems): void {
+  const check = (key: string, at: Problems, form: string, hasForm: (value: unknown) => boolean): void => {
+    const text = annotations[key] ?? "";
+    const parsed = text === "" ? undefined : parseJson(text);
+    if (parsed !== undefined && !(parsed.ok && hasForm(parsed.value))) at.invalid(key, `must be a JSON ${form}`);
+  };
+  check("scheduler.alpha.kubernetes.io/taints", problems, "array", Array.isArray);
+  check("scheduler.alpha.kubernetes.io/preferAvoidPods", problems.at("AvoidPods"), "object", isJsonObject);
+}
+
+function validateResources(status: NodeStatus | undefined, problems: Problems): void {
+  for (const list of ["capacity", "allocatable"] as const)
+    for (const [name, amount] of Object.entries(status?.[list] ?? {}))
+      validateResourceAmount(name, amount, problems.at("status").at(list).at(name));
+}
+
+function validateNodeUpdate({ spec: now = {} }: Node, { spec: was = {} }: Node, problems: Problems): void {
+  if (was.podCIDRs !== undefined && !jsonEqual(was.podCIDRs, now.podCIDRs))
+    problems.at("spec.podCIDRs").forbidden('node updates may not change podCIDR except from "" to valid');
+  if (was.providerID !== undefined && was.providerID !== now.providerID)
+    problems.at("spec.providerID").forbidden('node updates may not change providerID except from "" to valid');
+  if (was.externalID !== now.externalID) problems.at("spec.externalID").forbidden("may not be updated");
 }
 
 function nodeStatus(node: Node): string {

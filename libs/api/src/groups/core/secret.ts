@@ -1,7 +1,8 @@
 // The strategy of Secret.
-import { encodeBase64, utf8 } from "@keelson/base";
+import { decodeBase64, encodeBase64, text as decodeUtf8, utf8 } from "@keelson/base";
 import type { Secret } from "../../gen/core-v1.ts";
-import type { Draft } from "../../object/json.ts";
+import { parseJson } from "../../decode/json-parser.ts";
+import { type Draft, isJsonObject } from "../../object/json.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { configKeyProblems } from "../../validation/names.ts";
@@ -9,12 +10,12 @@ import type { Problems } from "../../validation/problems.ts";
 import { base64Length, dataBytesMax, validateImmutable } from "./immutable-data.ts";
 
 /** Keys that typed Secrets must hold. */
-const secretKeys: Readonly<Record<string, readonly string[]>> = {
-  "kubernetes.io/dockercfg": [".dockercfg"],
-  "kubernetes.io/dockerconfigjson": [".dockerconfigjson"],
-  "kubernetes.io/ssh-auth": ["ssh-privatekey"],
-  "kubernetes.io/tls": ["tls.crt", "tls.key"],
-};
+const secretKeys: ReadonlyMap<string, readonly string[]> = new Map([
+  ["kubernetes.io/dockercfg", [".dockercfg"]],
+  ["kubernetes.io/dockerconfigjson", [".dockerconfigjson"]],
+  ["kubernetes.io/ssh-auth", ["ssh-privatekey"]],
+  ["kubernetes.io/tls", ["tls.crt", "tls.key"]],
+]);
 
 const secretPrinter = printer<Secret>(["Name", "Type", "#Data", "Age"], (secret, nowMs) => [
   nameOf(secret),
@@ -30,6 +31,7 @@ export const secretStrategy = defineStrategy<Secret>({
   },
   validate: validateSecret,
   validateUpdate: validateSecretUpdate,
+  warnings: tlsWarnings,
   printer: secretPrinter,
 });
 
@@ -49,8 +51,12 @@ function validateSecret(secret: Secret, problems: Problems): void {
     bytes += base64Length(value);
   }
   if (bytes > dataBytesMax) problems.at("data").tooLong(dataBytesMax);
-  for (const key of secretKeys[secret.type ?? ""] ?? [])
-    if (secret.data?.[key] === undefined) problems.at("data").key(key).required();
+  for (const key of secretKeys.get(secret.type ?? "") ?? []) {
+    const [value, at] = [secret.data?.[key], problems.at("data").key(key)];
+    if (value === undefined || (value === "" && key === "ssh-privatekey")) at.required();
+    else if (key.startsWith(".docker") && !holdsJsonObject(value))
+      at.invalid("<secret contents redacted>", "must be a JSON object");
+  }
   if (
     secret.type === "kubernetes.io/basic-auth" &&
     secret.data?.["username"] === undefined &&
@@ -65,6 +71,24 @@ function validateSecret(secret: Secret, problems: Problems): void {
     (secret.metadata.annotations?.[accountName] ?? "") === ""
   )
     problems.at("metadata").at("annotations").key(accountName).required();
+}
+
+function textOf(base64: string): string {
+  const decoded = decodeBase64(base64);
+  return decoded.ok ? decodeUtf8(decoded.bytes) : "";
+}
+
+function holdsJsonObject(base64: string): boolean {
+  const parsed = parseJson(textOf(base64));
+  return parsed.ok && (parsed.value === null || isJsonObject(parsed.value));
+}
+
+/** Upstream also warns when the key does not belong to the certificate, which needs cryptography. */
+function tlsWarnings({ type, data = {} }: Secret): string[] {
+  if (type !== "kubernetes.io/tls") return [];
+  const lacksPem = (key: string): boolean => !textOf(data[key] ?? "").includes("-----BEGIN ");
+  if (lacksPem("tls.crt")) return ["tls: failed to find any PEM data in certificate input"];
+  return lacksPem("tls.key") ? ["tls: failed to find any PEM data in key input"] : [];
 }
 
 function validateSecretUpdate(secret: Secret, old: Secret, problems: Problems): void {

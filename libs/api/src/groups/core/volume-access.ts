@@ -1,4 +1,5 @@
-// Access modes and sizes of PersistentVolumes and their claims.
+// Access modes, sizes and classes of PersistentVolumes and their claims.
+import type { KubeObject } from "../../object/kube-object.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { compareQuantity, quantityOf, zeroQuantity } from "../../values/quantity.ts";
 
@@ -12,7 +13,6 @@ const abbreviations: Readonly<Record<string, string>> = {
 const accessModes = ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
 
 export function validateAccessModes(modes: readonly string[], problems: Problems): void {
-  if (modes.length === 0) problems.required("at least 1 access mode is required");
   for (const mode of modes) if (!accessModes.includes(mode)) problems.notSupported(mode, accessModes);
   if (modes.includes("ReadWriteOncePod") && modes.length > 1)
     problems.forbidden("may not use ReadWriteOncePod with other access modes");
@@ -20,6 +20,22 @@ export function validateAccessModes(modes: readonly string[], problems: Problems
 
 export function validatePositive(amount: string, problems: Problems): void {
   if (compareQuantity(quantityOf(amount), zeroQuantity) <= 0) problems.invalid(amount, "must be greater than zero");
+}
+
+export function validateVolumeMode(mode: string | undefined, problems: Problems): void {
+  problems.optionalOneOf(mode, ["Block", "Filesystem"]);
+}
+
+export function validateVolumeAmount(amount: string, problems: Problems): void {
+  if (amount.startsWith("-")) problems.invalid(amount, "must be a valid resource quantity");
+}
+
+export const betaClassAnnotation = "volume.beta.kubernetes.io/storage-class";
+
+export function betaClassWarnings({ metadata }: KubeObject): string[] {
+  return metadata.annotations?.[betaClassAnnotation] === undefined
+    ? []
+    : [`metadata.annotations[${betaClassAnnotation}]: deprecated since v1.8; use "storageClassName" attribute instead`];
 }
 
 export function shortModes(modes: readonly string[] | undefined): string {

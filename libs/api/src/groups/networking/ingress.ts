@@ -1,11 +1,27 @@
 // The strategy of Ingress.
-import { ipFamily } from "@keelson/base";
-import type { Ingress, IngressBackend } from "../../gen/networking-v1.ts";
+import type { HTTPIngressPath, Ingress, IngressBackend, IngressServiceBackend } from "../../gen/networking-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, joinedUpTo, nameOf, none, printer } from "../../tables/printer.ts";
-import { dnsSubdomainProblems } from "../../validation/names.ts";
+import {
+  dnsLabelProblems,
+  dnsSubdomainProblems,
+  portNameProblems,
+  portNumberProblems,
+  wildcardSubdomainProblems,
+} from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
-import { validatePort } from "../core/pod/containers.ts";
+import {
+  loadBalancerWarnings,
+  notAnAddressProblems,
+  validateLoadBalancerStatus,
+} from "../core/load-balancer-status.ts";
+import { validateResourceReference } from "./resource-reference.ts";
+
+const classAnnotation = "kubernetes.io/ingress.class";
+
+/** What a proxy would normalize away, so that an exact or prefix path could never match. */
+const forbiddenInPath = ["//", "/./", "/../", "%2f", "%2F"];
+const forbiddenPathEnds = ["/..", "/."];
 
 const ingressPrinter = printer<Ingress>(["Name", "Class", "Hosts", "Address", "Ports", "Age"], (ingress, nowMs) => {
   const hosts = (ingress.spec?.rules ?? []).map((rule) => rule.host ?? "").filter((host) => host !== "");
@@ -27,45 +43,66 @@ export const ingressStrategy = defineStrategy<Ingress>({
   hasGeneration: true,
   initialStatus: () => ({ loadBalancer: {} }),
   validate: validateIngress,
+  validateCreate({ metadata, spec }, problems) {
+    const annotated = metadata.annotations?.[classAnnotation];
+    if (annotated !== undefined && annotated !== (spec?.ingressClassName ?? annotated))
+      problems
+        .at("annotations")
+        .at(classAnnotation)
+        .invalid(annotated, "must match `ingressClassName` when both are specified");
+  },
+  validateStatus: ({ status }, _old, problems) => validateLoadBalancerStatus(status, problems),
+  warnings: ({ metadata, spec }, old) =>
+    old === undefined && metadata.annotations?.[classAnnotation] !== undefined && spec?.ingressClassName === undefined
+      ? [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`]
+      : [],
+  statusWarnings: loadBalancerWarnings,
   printer: ingressPrinter,
 });
 
-function validateIngress({ spec }: Ingress, problems: Problems): void {
+function validateIngress({ spec = {} }: Ingress, problems: Problems): void {
   const at = problems.at("spec");
-  const rules = spec?.rules ?? [];
-  if (rules.length === 0 && spec?.defaultBackend === undefined)
-    at.invalid(rules, "either `defaultBackend` or `rules` must be specified");
-  if (spec?.defaultBackend !== undefined) validateBackend(spec.defaultBackend, at.at("defaultBackend"));
-  for (const [index, rule] of rules.entries()) {
-    const inside = at.at("rules").index(index);
-    const host = (rule.host ?? "").replace(/^\*\./, "");
-    if (host !== "") {
-      if (ipFamily(host) !== undefined) inside.at("host").invalid(rule.host, "must be a DNS name, not an IP address");
-      else inside.at("host").invalidAll(rule.host, dnsSubdomainProblems(host));
-    }
-    if (rule.http === undefined) continue;
-    if (rule.http.paths.length === 0) inside.at("http").at("paths").required();
-    for (const [item, path] of rule.http.paths.entries()) {
-      const place = inside.at("http").at("paths").index(item);
-      if ((path.pathType ?? "") === "") place.at("pathType").required("pathType must be specified");
-      else place.at("pathType").oneOf(path.pathType, ["Exact", "ImplementationSpecific", "Prefix"]);
-      if (path.pathType !== "ImplementationSpecific" && !(path.path ?? "").startsWith("/"))
-        place.at("path").invalid(path.path ?? "", "must be an absolute path");
-      validateBackend(path.backend, place.at("backend"));
-    }
-  }
+  if (spec.defaultBackend !== undefined) validateBackend(spec.defaultBackend, at.at("defaultBackend"));
+  else if (spec.rules === undefined) at.invalid(null, "either `defaultBackend` or `rules` must be specified");
+  at.at("ingressClassName").optionalText(spec.ingressClassName, dnsSubdomainProblems);
+  at.at("rules").each(spec.rules, ({ host, http }, ruleAt) => {
+    ruleAt.at("host").optionalText(host, (name) => [...notAnAddressProblems(name), ...wildcardSubdomainProblems(name)]);
+    if (http !== undefined && (http.paths ?? []).length === 0) ruleAt.at("http.paths").required();
+    ruleAt.at("http.paths").each(http?.paths, validatePath);
+  });
+  at.at("tls").each(spec.tls, ({ hosts, secretName }, tlsAt) => {
+    tlsAt.at("hosts").each(hosts, (host, hostAt) => hostAt.optionalText(host, wildcardSubdomainProblems));
+    tlsAt.at("secretName").optionalText(secretName, dnsSubdomainProblems);
+  });
 }
 
-function validateBackend(backend: IngressBackend, problems: Problems): void {
-  if (backend.service !== undefined && backend.resource !== undefined)
-    problems.invalid("", "cannot set both resource and service backends");
-  if (backend.service === undefined) {
-    if (backend.resource === undefined) problems.required("resource or service backend is required");
-    return;
-  }
-  const at = problems.at("service");
-  if (backend.service.name === "") at.at("name").required();
-  const { port } = backend.service;
-  if (port?.name === undefined && port?.number === undefined) at.at("port").required("port name or number is required");
-  else validatePort(port.number ?? port.name, at.at("port").at(port.number === undefined ? "name" : "number"));
+function validatePath({ path = "", pathType, backend }: HTTPIngressPath, at: Problems): void {
+  if (pathType === undefined) return at.at("pathType").required("pathType must be specified");
+  const isLiteral = pathType === "Exact" || pathType === "Prefix";
+  at.at("pathType").optionalOneOf(pathType, ["Exact", "ImplementationSpecific", "Prefix"]);
+  if (!path.startsWith("/") && (isLiteral || (pathType === "ImplementationSpecific" && path !== "")))
+    at.at("path").invalid(path, "must be an absolute path");
+  if (isLiteral)
+    at.at("path").invalidAll(path, [
+      ...forbiddenInPath.filter((part) => path.includes(part)).map((part) => `must not contain '${part}'`),
+      ...forbiddenPathEnds.filter((end) => path.endsWith(end)).map((end) => `cannot end with '${end}'`),
+    ]);
+  validateBackend(backend, at.at("backend"));
+}
+
+function validateBackend({ resource, service }: IngressBackend, at: Problems): void {
+  if (resource !== undefined && service !== undefined) at.invalid("", "cannot set both resource and service backends");
+  else if (resource !== undefined) validateResourceReference(resource, at.at("resource"));
+  else if (service !== undefined) validateServiceBackend(service, at);
+  else at.invalid("", "resource or service backend is required");
+}
+
+/** `at` is the backend. */
+function validateServiceBackend({ name, port = {} }: IngressServiceBackend, at: Problems): void {
+  at.at("service.name").requiredText(name, dnsLabelProblems);
+  if (port.name !== undefined && port.number !== undefined) at.invalid("", "cannot set both port name & port number");
+  else if (port.name !== undefined) at.at("service.port.name").optionalText(port.name, portNameProblems);
+  else if (port.number !== undefined)
+    at.at("service.port.number").invalidAll(port.number, portNumberProblems(port.number));
+  else at.required("port name or number is required");
 }

@@ -29,12 +29,12 @@ it("names the place of everything that is wrong", () => {
     { endPort: 80 },
   ];
   expect(problemsOf({ podSelector: {}, ingress: [{ ports }], policyTypes: ["Both"] })).toEqual([
-    'spec.ingress[0].ports[0].protocol: Unsupported value: "ICMP": supported values: "SCTP", "TCP", "UDP"',
+    'spec.ingress[0].ports[0].protocol: Unsupported value: "ICMP": supported values: "TCP", "UDP", "SCTP"',
     "spec.ingress[0].ports[1].port: Invalid value: 0: must be between 1 and 65535, inclusive",
-    "spec.ingress[0].ports[2].endPort: Invalid value: 80: must be greater than or equal to `port`",
+    "spec.ingress[0].ports[2].endPort: Invalid value: 90: must be greater than or equal to `port`",
     "spec.ingress[0].ports[3].endPort: Invalid value: 80: may not be specified when `port` is non-numeric",
     "spec.ingress[0].ports[4].endPort: Invalid value: 80: may not be specified when `port` is not specified",
-    'spec.policyTypes[0]: Unsupported value: "Both": supported values: "Egress", "Ingress"',
+    'spec.policyTypes[0]: Unsupported value: "Both": supported values: "Ingress", "Egress"',
   ]);
   const from = [
     {},

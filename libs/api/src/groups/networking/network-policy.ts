@@ -3,12 +3,13 @@ import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } fro
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { formatLabelSelector } from "../../tables/template-cells.ts";
+import { cidrProblems, withoutLeadingZeros } from "../../validation/addresses.ts";
+import { portProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateLabelSelector } from "../../validation/selector-validation.ts";
 import { isCidr, isStrictlyWithin } from "../../values/ip-address.ts";
-import { validatePort } from "../core/pod/containers.ts";
 
-const directions = ["Egress", "Ingress"];
+const directions = ["Ingress", "Egress"];
 
 type Rule = {
   readonly peers: readonly NetworkPolicyPeer[] | undefined;
@@ -23,8 +24,8 @@ const networkPolicyPrinter = printer<NetworkPolicy>(["Name", "Pod-Selector", "Ag
 
 export const networkPolicyStrategy = defineStrategy<NetworkPolicy>({
   hasGeneration: true,
-  defaults({ spec }) {
-    if (spec === undefined) return;
+  defaults(policy) {
+    const spec = (policy.spec ??= { podSelector: {} });
     spec.policyTypes ??= (spec.egress ?? []).length > 0 ? ["Ingress", "Egress"] : ["Ingress"];
     for (const rule of [...(spec.ingress ?? []), ...(spec.egress ?? [])])
       for (const port of rule.ports ?? []) port.protocol ??= "TCP";
@@ -43,9 +44,7 @@ export function validateNetworkPolicy({ spec }: NetworkPolicy, problems: Problem
   const types = spec?.policyTypes ?? [];
   if (types.length > directions.length)
     at.at("policyTypes").invalid(types, "may not specify more than two policyTypes");
-  else
-    for (const [index, type] of types.entries())
-      if (!directions.includes(type)) at.at("policyTypes").index(index).notSupported(type, directions);
+  else at.at("policyTypes").each(types, (type, typeAt) => typeAt.optionalOneOf(type, directions));
 }
 
 function validateRule({ peers, ports }: Rule, at: Problems, peersField: "from" | "to"): void {
@@ -54,16 +53,15 @@ function validateRule({ peers, ports }: Rule, at: Problems, peersField: "from" |
 }
 
 function validatePolicyPort({ protocol, port, endPort }: NetworkPolicyPort, at: Problems): void {
-  if (protocol !== undefined && !["TCP", "UDP", "SCTP"].includes(protocol))
-    at.at("protocol").notSupported(protocol, ["TCP", "UDP", "SCTP"]);
-  if (port !== undefined) validatePort(port, at.at("port"));
+  at.at("protocol").optionalOneOf(protocol, ["TCP", "UDP", "SCTP"]);
+  if (port !== undefined) at.at("port").invalidAll(port, portProblems(port));
   if (endPort === undefined) return;
   const end = at.at("endPort");
   if (port === undefined) end.invalid(endPort, "may not be specified when `port` is not specified");
   else if (typeof port === "string") end.invalid(endPort, "may not be specified when `port` is non-numeric");
   else {
-    if (endPort < port) end.invalid(endPort, "must be greater than or equal to `port`");
-    validatePort(endPort, end);
+    if (endPort < port) end.invalid(port, "must be greater than or equal to `port`");
+    end.invalidAll(endPort, portProblems(endPort));
   }
 }
 
@@ -77,12 +75,12 @@ function validatePeer({ ipBlock, podSelector, namespaceSelector }: NetworkPolicy
 }
 
 function validateBlock({ cidr, except }: IPBlock, at: Problems): void {
-  const form = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
-  if (cidr === "") return at.at("cidr").required();
-  if (!isCidr(cidr)) return at.at("cidr").invalid(cidr, form);
-  for (const [index, hole] of (except ?? []).entries()) {
-    const place = at.at("except").index(index);
-    if (!isCidr(hole)) place.invalid(hole, form);
-    else if (!isStrictlyWithin(hole, cidr)) place.invalid(hole, "must be a strict subset of `cidr`");
-  }
+  at.at("cidr").requiredText(cidr, cidrProblems);
+  const block = withoutLeadingZeros(cidr);
+  if (!isCidr(block)) return;
+  at.at("except").each(except, (text, holeAt) => {
+    holeAt.optionalText(text, cidrProblems);
+    const hole = withoutLeadingZeros(text);
+    if (isCidr(hole) && !isStrictlyWithin(hole, block)) holeAt.invalid(text, "must be a strict subset of `cidr`");
+  });
 }

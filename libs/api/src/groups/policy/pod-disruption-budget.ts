@@ -2,9 +2,13 @@
 import type { PodDisruptionBudget } from "../../gen/policy-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
+import { validateStatusConditions } from "../../validation/conditions.ts";
 import { validateAtMostAll, validateCountOrPercent } from "../../validation/count-or-percent.ts";
+import { pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 import { validateLabelSelector } from "../../validation/selector-validation.ts";
+
+const zeroCounts = { currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 };
 
 const podDisruptionBudgetPrinter = printer<PodDisruptionBudget>(
   ["Name", "Min Available", "Max Unavailable", "#Allowed Disruptions", "Age"],
@@ -19,8 +23,16 @@ const podDisruptionBudgetPrinter = printer<PodDisruptionBudget>(
 
 export const podDisruptionBudgetStrategy = defineStrategy<PodDisruptionBudget>({
   hasGeneration: true,
-  initialStatus: () => ({ currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 }),
+  allowUnconditionalUpdate: false,
+  nameProblems: pathSegmentProblems,
+  initialStatus: () => zeroCounts,
+  onStatusUpdate: (budget) => ({ ...budget, status: budget.status ?? zeroCounts }),
   validate: validatePodDisruptionBudget,
+  validateStatus({ status }, _old, problems) {
+    validateStatusConditions(status?.conditions, problems.at("status.conditions"));
+    for (const field of ["currentHealthy", "desiredHealthy", "disruptionsAllowed", "expectedPods"] as const)
+      problems.at("status").at(field).nonNegative(status?.[field]);
+  },
   printer: podDisruptionBudgetPrinter,
 });
 
@@ -33,4 +45,8 @@ function validatePodDisruptionBudget({ spec }: PodDisruptionBudget, problems: Pr
   validateCountOrPercent(spec?.maxUnavailable, at.at("maxUnavailable"));
   validateAtMostAll(spec?.maxUnavailable, at.at("maxUnavailable"));
   validateLabelSelector(spec?.selector, at.at("selector"));
+  at.at("unhealthyPodEvictionPolicy").optionalOneOf(spec?.unhealthyPodEvictionPolicy, [
+    "AlwaysAllow",
+    "IfHealthyBudget",
+  ]);
 }

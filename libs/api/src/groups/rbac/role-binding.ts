@@ -3,10 +3,11 @@ import type { ClusterRoleBinding, RoleBinding, Subject } from "../../gen/rbac-v1
 import { type Draft, jsonEqual } from "../../object/json.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
-import { pathSegmentProblems } from "../../validation/names.ts";
+import { dnsSubdomainProblems, pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
 
 const rbacGroup = "rbac.authorization.k8s.io";
+const subjectKinds = ["ServiceAccount", "User", "Group"];
 
 const roleBindingPrinter = printer<RoleBinding>(
   ["Name", "Role", "Age", "Users+", "Groups+", "ServiceAccounts+"],
@@ -44,23 +45,19 @@ export const roleBindingStrategy = defineStrategy<ClusterRoleBinding>({
   printer: roleBindingPrinter,
 });
 
-function validateRoleBinding(binding: ClusterRoleBinding, problems: Problems): void {
-  const { roleRef } = binding;
-  const at = problems.at("roleRef");
-  if (roleRef?.apiGroup !== rbacGroup) at.at("apiGroup").notSupported(roleRef?.apiGroup ?? "", [rbacGroup]);
-  const kinds = binding.kind === "ClusterRoleBinding" ? ["ClusterRole"] : ["ClusterRole", "Role"];
-  if (!kinds.includes(roleRef?.kind ?? "")) at.at("kind").notSupported(roleRef?.kind ?? "", kinds);
-  if ((roleRef?.name ?? "") === "") at.at("name").required();
-  for (const [index, subject] of (binding.subjects ?? []).entries()) {
-    const place = problems.at("subjects").index(index);
-    if (subject.name === "") place.at("name").required();
-    if (!["Group", "ServiceAccount", "User"].includes(subject.kind))
-      place.at("kind").notSupported(subject.kind, ["ServiceAccount", "User", "Group"]);
-    const group = subject.kind === "ServiceAccount" ? "" : rbacGroup;
-    if ((subject.apiGroup ?? "") !== group) place.at("apiGroup").notSupported(subject.apiGroup ?? "", [group]);
-    if (subject.kind === "ServiceAccount" && binding.kind === "ClusterRoleBinding" && (subject.namespace ?? "") === "")
-      place.at("namespace").required();
-  }
+function validateRoleBinding({ kind, roleRef, subjects }: ClusterRoleBinding, problems: Problems): void {
+  const isClusterWide = kind === "ClusterRoleBinding";
+  problems.at("roleRef.apiGroup").optionalOneOf(roleRef.apiGroup ?? "", [rbacGroup]);
+  problems.at("roleRef.kind").optionalOneOf(roleRef.kind, isClusterWide ? ["ClusterRole"] : ["Role", "ClusterRole"]);
+  problems.at("roleRef.name").requiredText(roleRef.name, pathSegmentProblems);
+  problems.at("subjects").each(subjects, (subject, at) => {
+    const isAccount = subject.kind === "ServiceAccount";
+    at.at("name").requiredText(subject.name, isAccount ? dnsSubdomainProblems : undefined);
+    at.at("kind").optionalOneOf(subject.kind, subjectKinds);
+    if (subjectKinds.includes(subject.kind))
+      at.at("apiGroup").optionalOneOf(subject.apiGroup ?? "", [isAccount ? "" : rbacGroup]);
+    if (isAccount && isClusterWide) at.at("namespace").requiredText(subject.namespace);
+  });
 }
 
 function validateRoleBindingUpdate(binding: ClusterRoleBinding, old: ClusterRoleBinding, problems: Problems): void {

@@ -4,7 +4,8 @@ import type { KubeObject } from "../../object/kube-object.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, printer, unknown } from "../../tables/printer.ts";
 import { pathSegmentProblems } from "../../validation/names.ts";
-import type { Problems } from "../../validation/problems.ts";
+import { Problems } from "../../validation/problems.ts";
+import { validateLabelSelector } from "../../validation/selector-validation.ts";
 
 const rolePrinter = printer<ClusterRole>(["Name", "Created At"], (role) => [
   nameOf(role),
@@ -18,7 +19,21 @@ export const roleStrategy = defineStrategy<KubeObject>({
   printer: rolePrinter,
 });
 
+function validateAggregation({ aggregationRule }: ClusterRole, problems: Problems): void {
+  if (aggregationRule === undefined) return;
+  const selectors = aggregationRule.clusterRoleSelectors;
+  if (selectors === undefined)
+    problems.required("at least one clusterRoleSelector required if aggregationRule is non-nil");
+  problems.each(selectors, (selector, at) => {
+    const own = new Problems(at.path);
+    validateLabelSelector(selector, own);
+    at.add(own.found);
+    if (own.found.length > 0) at.invalid(selector, "invalid label selector.");
+  });
+}
+
 function validateRole(object: KubeObject, problems: Problems): void {
+  validateAggregation(object as ClusterRole, problems.at("aggregationRule.clusterRoleSelectors"));
   for (const [index, rule] of ((object as ClusterRole).rules ?? []).entries()) {
     const at = problems.at("rules").index(index);
     if ((rule.verbs ?? []).length === 0) at.at("verbs").required("verbs must contain at least one value");

@@ -26,28 +26,30 @@ export const priorityClassStrategy = defineStrategy<PriorityClass>({
   defaults(entry) {
     entry.preemptionPolicy ??= "PreemptLowerPriority";
   },
+  onCreate: ({ metadata }) => void (metadata.generation = 1),
   validate: validatePriorityClass,
   validateUpdate: validatePriorityClassUpdate,
   printer: priorityClassPrinter,
 });
 
-function validatePriorityClass(entry: PriorityClass, problems: Problems): void {
-  const name = entry.metadata.name ?? "";
+function validatePriorityClass({ metadata, value, preemptionPolicy }: PriorityClass, problems: Problems): void {
+  const { name = "" } = metadata;
   if (name.startsWith("system-")) {
-    if (systemPriorities[name] !== entry.value)
+    const fixed = systemPriorities[name];
+    const error =
+      fixed === undefined
+        ? `${name} is not a known system priority class`
+        : `value of ${name} PriorityClass must be ${fixed}`;
+    if (fixed !== value)
       problems
-        .at("metadata")
-        .at("name")
-        .forbidden(
-          "priority class names with 'system-' prefix are reserved for system use only. error: not a known system priority class",
-        );
-  } else if (entry.value > userPriorityMax)
+        .at("metadata.name")
+        .forbidden(`priority class names with 'system-' prefix are reserved for system use only. error: ${error}`);
+  } else if (value > userPriorityMax)
     problems.at("value").forbidden(`maximum allowed value of a user defined priority is ${userPriorityMax}`);
-  problems.at("preemptionPolicy").oneOf(entry.preemptionPolicy, ["Never", "PreemptLowerPriority"]);
+  problems.at("preemptionPolicy").oneInOrder(preemptionPolicy, ["PreemptLowerPriority", "Never"]);
 }
 
 function validatePriorityClassUpdate(entry: PriorityClass, old: PriorityClass, problems: Problems): void {
   if (entry.value !== old.value) problems.at("value").forbidden("may not be changed in an update.");
-  if (entry.preemptionPolicy !== old.preemptionPolicy)
-    problems.at("preemptionPolicy").forbidden("may not be changed in an update.");
+  problems.at("preemptionPolicy").immutable(entry.preemptionPolicy, old.preemptionPolicy);
 }

@@ -2,6 +2,7 @@
 import type { VolumeAttributesClass } from "../../gen/storage-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
+import { forbidUpdates, validateParameters, validateProvisioner } from "./provisioning.ts";
 
 const volumeAttributesClassPrinter = printer<VolumeAttributesClass>(["Name", "DriverName", "Age"], (entry, nowMs) => [
   nameOf(entry),
@@ -10,13 +11,11 @@ const volumeAttributesClassPrinter = printer<VolumeAttributesClass>(["Name", "Dr
 ]);
 
 export const volumeAttributesClassStrategy = defineStrategy<VolumeAttributesClass>({
-  validate({ driverName }, problems) {
-    if (driverName === "") problems.at("driverName").required();
+  validate({ driverName, parameters }, problems) {
+    validateProvisioner(driverName, problems.at("driverName"));
+    if (parameters === undefined) problems.at("parameters").required("must contain at least one key/value pair");
+    validateParameters(parameters, problems.at("parameters"));
   },
-  validateUpdate(entry, old, problems) {
-    for (const field of ["driverName", "parameters"] as const)
-      if (JSON.stringify(entry[field]) !== JSON.stringify(old[field]))
-        problems.at(field).forbidden(`updates to ${field} are forbidden.`);
-  },
+  validateUpdate: (entry, old, problems) => forbidUpdates(entry, old, ["driverName", "parameters"], problems),
   printer: volumeAttributesClassPrinter,
 });

@@ -19,9 +19,9 @@ export function checkNode(request: AdmissionRequest, { node, who }: CheckContext
     .sort()
     .join(", ");
   if (old === undefined) {
-    if (configSource !== undefined) return `${who} is not allowed to create pods with a non-nil configSource`;
     return reserved === "" ? undefined : `${who} is not allowed to set the following labels: ${reserved}`;
   }
+  // The strategy drops `configSource` unless the stored node has one.
   if (configSource !== undefined && !jsonEqual(configSource, child(oldSpec, "configSource")))
     return `${who} is not allowed to update configSource to a new non-nil configSource`;
   if (!jsonEqual(items(spec, "taints"), items(oldSpec, "taints"))) return `${who} is not allowed to modify taints`;

@@ -121,7 +121,6 @@ const [ownPod, otherPod, claim] = ["pods/on-n1", "pods/on-n2", "persistentvolume
 ) as [string, string, string];
 const ownNode = "/api/v1/nodes/n1";
 const labelled = (key: string): object => ({ metadata: { labels: { [key]: "x" } } });
-const configSource = { configMap: { name: "c", namespace: "default", kubeletConfigKey: "k" } };
 
 it.each<[string, string, string, object?]>([
   ["delete its pod", "DELETE", ownPod],
@@ -163,7 +162,6 @@ it.each<[string, string, string, object | undefined, string]>([
   ["set a role", "PATCH", ownNode, labelled("node-role.kubernetes.io/control-plane"), "modify labels"],
   ["set a restricted label", "PATCH", `${ownNode}/status`, labelled("a.node-restriction.kubernetes.io/b"), "labels"],
   ["change its taints", "PATCH", ownNode, { spec: { taints: [{ key: "k", effect: "NoSchedule" }] } }, "taints"],
-  ["set a config source", "PATCH", ownNode, { spec: { configSource } }, "configSource"],
   [
     "change its owners",
     "PATCH",
@@ -183,7 +181,6 @@ it.each<[string, string, string, object | undefined, string]>([
 
 it.each<[string, object, string]>([
   ["a reserved label", { metadata: { name: "n3", labels: { "k8s.io/a": "b" } } }, "following labels: k8s.io/a"],
-  ["a config source", { metadata: { name: "n3" }, spec: { configSource } }, "configSource"],
 ])("a node does not register with %s", async (_what, body, reason) => {
   const user = { ...node, commonName: "system:node:n3" };
   expect(await attempt("POST", "/api/v1/nodes", body, user)).toEqual(forbiddenFor(reason));

@@ -1,6 +1,6 @@
 // SubjectAccessReview, and its variants for one namespace and for the client itself.
-import { badRequest, type Kind, type KubeObject } from "@keelson/api";
-import { type Attributes, child, strings, textAt, type UserInfo, withField } from "@keelson/rest";
+import { invalid, type Kind, type KubeObject, Problems, validateAccessReview } from "@keelson/api";
+import { type Attributes, bindToPath, child, strings, textAt, type UserInfo, withField } from "@keelson/rest";
 import type { Authorizer } from "../../auth/authorizer.ts";
 import { type Answer, answerFailure, answerObject } from "../../request/answer.ts";
 import type { RequestContext } from "../../request/request-context.ts";
@@ -8,24 +8,26 @@ import { reviewHandlers } from "../../rest/review.ts";
 
 export type SubjectAccessReviewParts = { readonly authorizer: Authorizer };
 
-export const subjectAccessReviewHandlers = reviewHandlers(subjectAnswer);
+export const subjectAccessReviewHandlers = reviewHandlers(reviewAnswer);
 
-export const selfSubjectAccessReviewHandlers = reviewHandlers((parts: SubjectAccessReviewParts, { user }, asked) =>
-  accessAnswer(parts, asked, user),
-);
+export const selfSubjectAccessReviewHandlers = subjectAccessReviewHandlers;
 
-async function subjectAnswer(
+async function reviewAnswer(
   parts: SubjectAccessReviewParts,
-  { info }: RequestContext,
-  asked: KubeObject,
+  { info, user }: RequestContext,
+  body: KubeObject,
   kind: Kind,
 ): Promise<Answer> {
-  const spec = child(asked, "spec");
-  if (kind.namespaced && textAt(child(spec, "resourceAttributes"), "namespace") !== info.namespace)
-    return answerFailure(badRequest(`spec.resourceAttributes.namespace must be ${JSON.stringify(info.namespace)}`));
-  if (textAt(spec, "user") === "" && strings(spec, "groups").length === 0)
-    return answerFailure(badRequest("at least one of user or group must be specified"));
-  return accessAnswer(parts, asked, userOf(spec));
+  const bound = bindToPath(body, { kind, namespace: info.namespace, name: "" });
+  if (!bound.ok) return answerFailure(bound.status);
+  const problems = new Problems();
+  validateAccessReview(bound.object, problems);
+  if (problems.found.length > 0) return answerFailure(invalid(kind, "", problems.found));
+  return accessAnswer(
+    parts,
+    bound.object,
+    kind.kind === "SelfSubjectAccessReview" ? user : userOf(child(body, "spec")),
+  );
 }
 
 async function accessAnswer(parts: SubjectAccessReviewParts, asked: KubeObject, user: UserInfo): Promise<Answer> {

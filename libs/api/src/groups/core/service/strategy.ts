@@ -5,13 +5,9 @@ import { defineStrategy } from "../../../strategies/strategy.ts";
 import { ageOf, joined, nameOf, none, printer, unknown } from "../../../tables/printer.ts";
 import { formatLabels } from "../../../tables/template-cells.ts";
 import { dnsLabelProblems } from "../../../validation/names.ts";
-import {
-  hasHealthCheck,
-  isExternallyAccessible,
-  validateService,
-  validateServiceCreate,
-  validateServiceUpdate,
-} from "./validation.ts";
+import { loadBalancerWarnings } from "../load-balancer-status.ts";
+import { hasHealthCheck, isExternallyAccessible } from "./service-types.ts";
+import { serviceWarnings, validateService, validateServiceStatus, validateServiceUpdate } from "./validation.ts";
 
 const servicePrinter = printer<Service>(
   ["Name", "Type", "Cluster-IP", "External-IP", "Port(s)", "Age", "Selector+"],
@@ -35,14 +31,17 @@ export const serviceStrategy = defineStrategy<Service>({
   initialStatus: () => ({ loadBalancer: {} }),
   onUpdate: dropWithType,
   validate: validateService,
-  validateCreate: validateServiceCreate,
   validateUpdate: validateServiceUpdate,
+  validateStatus: validateServiceStatus,
+  warnings: serviceWarnings,
+  statusWarnings: loadBalancerWarnings,
   nameProblems: dnsLabelProblems,
   printer: servicePrinter,
 });
 
 /** Clears fields that only the old Service type needed, unless the update also changed them. */
-function dropWithType({ spec: now }: Draft<Service>, { spec: was }: Service): void {
+function dropWithType(service: Draft<Service>, { spec: was }: Service): void {
+  const now = service.spec;
   if (now === undefined || was === undefined) return;
   const drop = (...fields: readonly (keyof typeof now)[]): void => {
     for (const field of fields) if (jsonEqual(now[field], was[field])) delete now[field];
@@ -50,6 +49,7 @@ function dropWithType({ spec: now }: Draft<Service>, { spec: was }: Service): vo
   if (!hasHealthCheck(now)) drop("healthCheckNodePort");
   if (!isExternallyAccessible(now)) drop("externalTrafficPolicy");
   if (now.type === was.type) return;
+  if (was.type === "LoadBalancer") service.status = { ...service.status, loadBalancer: {} };
   if (now.type !== "LoadBalancer") drop("allocateLoadBalancerNodePorts", "loadBalancerClass");
   if (now.type === "NodePort" || now.type === "LoadBalancer") return;
   const held = new Set((was.ports ?? []).map(({ nodePort }) => nodePort));
@@ -57,11 +57,11 @@ function dropWithType({ spec: now }: Draft<Service>, { spec: was }: Service): vo
   if (now.type === "ExternalName") drop("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy");
 }
 
-function defaultService({ spec }: Draft<Service>): void {
-  if (spec === undefined) return;
+function defaultService(service: Draft<Service>): void {
+  const spec = (service.spec ??= {});
   spec.sessionAffinity ||= "None";
   if (spec.sessionAffinity === "None") delete spec.sessionAffinityConfig;
-  else {
+  else if (spec.sessionAffinity === "ClientIP") {
     const config = (spec.sessionAffinityConfig ??= {});
     config.clientIP ??= {};
     config.clientIP.timeoutSeconds ??= 10_800;
@@ -72,8 +72,11 @@ function defaultService({ spec }: Draft<Service>): void {
     if (port.targetPort === undefined || port.targetPort === 0 || port.targetPort === "") port.targetPort = port.port;
   }
   if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= "Cluster";
-  if (spec.type !== "ExternalName") spec.internalTrafficPolicy ??= "Cluster";
-  if (spec.type === "LoadBalancer") spec.allocateLoadBalancerNodePorts ??= true;
+  if (spec.type === "ExternalName") delete spec.internalTrafficPolicy;
+  else spec.internalTrafficPolicy ??= "Cluster";
+  if (spec.type !== "LoadBalancer") return;
+  spec.allocateLoadBalancerNodePorts ??= true;
+  for (const entry of service.status?.loadBalancer?.ingress ?? []) if (entry.ip !== undefined) entry.ipMode ??= "VIP";
 }
 
 function externalAddress({ spec, status }: Service): string {
