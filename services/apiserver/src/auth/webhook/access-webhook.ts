@@ -31,8 +31,8 @@ export type Opinion = { readonly verdict: "allow" | "deny" | "nothing"; readonly
 
 const nothing: Opinion = { verdict: "nothing", reason: "" };
 const string: CelType = { kind: "string" };
-/** A map rather than an object type, because CEL would escape an object field named `namespace`. */
-const attributes: CelType = { kind: "map", of: string };
+/** Dynamic, so that conditions on `fieldSelector` and `labelSelector` compile. */
+const attributes: CelType = { kind: "map", of: { kind: "dyn" } };
 
 /** Expressions over `request`, the spec of the review. */
 export function matchConditionsCel(): Cel {
