@@ -38,7 +38,7 @@ function validateDefault(schema: Schema, { surround, rules, isRoot }: Context, p
   const stages = [
     () =>
       surround === undefined
-        ? validateEmbeddedResources(value, undefined, schema, problems)
+        ? validateEmbeddedResources(value, undefined, isRoot ? { ...schema, ...embedded } : schema, problems)
         : validateInResource(value, surround, problems),
     () => validateValue(value, undefined, schema, problems),
     () => rules.visit({ value, old: value, schema, isRoot, ratchets: false }, problems),

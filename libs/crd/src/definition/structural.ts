@@ -1,7 +1,7 @@
 // Validates that a schema is structural: every field has one declared type, and allOf, anyOf, oneOf and not only
 // constrain values. Pruning, defaulting and CEL rely on this.
 import { jsonEqual, type Problems } from "@keelson/api";
-import { childrenOf, itemsOf, junctorsOf, propertyOf, type Schema, valuesOf } from "../schema/schema.ts";
+import { childrenOf, itemsOf, junctorsOf, propertyOf, type Schema } from "../schema/schema.ts";
 import { patternProblem } from "../validation/patterns.ts";
 
 const missingType = {
@@ -138,7 +138,7 @@ const declarations: ReadonlyMap<string, string> = new Map([
 function validateNested(schema: Schema, problems: Problems, exempt: readonly Schema[]): void {
   validateConstraints(schema, problems, exempt);
   for (const keyword of keywordsOf(schema))
-    if (declarations.has(keyword) && (keyword !== "additionalProperties" || valuesOf(schema) !== undefined))
+    if (declarations.has(keyword) && (keyword !== "additionalProperties" || schema.additionalProperties !== false))
       problems.at(keyword).forbidden(`must be ${declarations.get(keyword)} to be structural`);
   if (propertyOf(schema, "metadata") !== undefined)
     problems.at("properties[metadata]").forbidden("must not be specified in a nested context");
