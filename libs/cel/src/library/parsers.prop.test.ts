@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { Cel } from "../mod.ts";
+import { Duration, parseGoDuration, parseTimestamp, Timestamp } from "../runtime/time.ts";
 import { formatAddress, parseAddress } from "./address-bits.ts";
 
 const settings = { seed: 14, numRuns: 300 };
@@ -19,6 +20,17 @@ it("addresses are read as they were printed", () => {
   fc.assert(
     fc.property(addresses, (address) => {
       expect(parseAddress(formatAddress(address))).toEqual(address);
+    }),
+    settings,
+  );
+});
+
+it("durations and timestamps are read as they were printed", () => {
+  const nanos = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n });
+  fc.assert(
+    fc.property(nanos, fc.integer({ min: -1_439, max: 1_439 }), (value, offsetMinutes) => {
+      expect(parseGoDuration(new Duration(value).toString())?.nanos).toBe(value);
+      expect(parseTimestamp(new Timestamp(value, offsetMinutes).toString())?.nanos).toBe(value);
     }),
     settings,
   );
