@@ -28,7 +28,7 @@ beforeEach(async () => {
     }),
   };
   const clock = createVirtualClock(() => new Promise<void>((resolve) => setImmediate(resolve)));
-  test = await createTestServer(clock, [], http);
+  test = await createTestServer(clock, [], http, { kubeletTls: { ca: "the kubelets' CA" } });
   await node("n1", "containerd://1.6", "10.0.0.1");
   await pod("web", "n1", "10.1.0.7");
 });
@@ -126,4 +126,11 @@ it("a command needs an upgrade, a container and a word", async () => {
   expect(await code("stdout=true")).toContain("you must specify a command");
   expect(await code("command=ls")).toContain("at least 1 of stdin, stdout, stderr");
   expect(await code("command=ls&stdout=true&container=x")).toContain("container x is not valid for pod web");
+});
+
+it("a kubelet is not sent the client's Host, against which its certificate would be checked", async () => {
+  const headers = { host: "kubernetes.default.svc" };
+  await test.send({ path: "/api/v1/nodes/n1/proxy/metrics", headers });
+  await test.send({ path: `${core}/pods/web/proxy/`, headers });
+  expect(asked.map(({ request }) => request.headers?.["host"])).toEqual([undefined, headers.host]);
 });
