@@ -2,6 +2,9 @@
 import { shortName, unstable } from "./short-names.ts";
 import type { Messages } from "./message-facts.ts";
 
+/** Lists that get a default when they are absent, and are rejected when they are empty. */
+const emptyIsNotAbsent: ReadonlySet<string> = new Set(["autoscaling.v2.HPAScalingRules.policies"]);
+
 /** The subset of an OpenAPI v2 schema that is imported. */
 type Schema = {
   readonly $ref?: string;
@@ -62,7 +65,8 @@ function definition(name: string, schema: Schema, messages: Messages, gateOf: Ga
     const struct = isStruct(fieldType(value));
     const kept = struct && (json === "spec" || (json === "metadata" && out["gvk"] !== undefined));
     const required = schema.required?.includes(json) === true;
-    fields[json] = marked(field(value, gateOf(name, json)), markOf(flags?.get(json), { struct, kept, required }));
+    const mark = emptyIsNotAbsent.has(`${name}.${json}`) ? "" : markOf(flags?.get(json), { struct, kept, required });
+    fields[json] = marked(field(value, gateOf(name, json)), mark);
   }
   out["fields"] = fields;
   return out;

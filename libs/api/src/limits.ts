@@ -19,3 +19,5 @@ export const jsonPatchOperationsMax = 10_000;
 export const jsonPatchCopyBytesMax = 3 * 1024 * 1024;
 /** Problems listed in one Invalid response; validation stops collecting after that. */
 export const validationProblemsMax = 200;
+/** Warnings about one pod or template; the rest are omitted. */
+export const warningsMax = 100;

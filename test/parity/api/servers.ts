@@ -30,6 +30,7 @@ const commonFlags = {
 
 /** Off by default in Kubernetes 1.34, while Keelson serves their fields and rules. */
 const featureGates = [
+  "ClearingNominatedNodeNameAfterBinding",
   "ClusterTrustBundle",
   "ClusterTrustBundleProjection",
   "ContainerRestartRules",
@@ -44,6 +45,7 @@ const featureGates = [
   "EnvFiles",
   "HostnameOverride",
   "HPAConfigurableTolerance",
+  "HPAScaleToZero",
   "ImageVolume",
   "MaxUnavailableStatefulSet",
   "MutableCSINodeAllocatableCount",
@@ -51,6 +53,7 @@ const featureGates = [
   "PodCertificateRequest",
   "RelaxedServiceNameValidation",
   "ResourceHealthStatus",
+  "SELinuxMount",
   "StrictIPCIDRValidation",
 ];
 

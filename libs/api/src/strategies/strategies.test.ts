@@ -47,8 +47,8 @@ const updateProblems = (kindName: string, body: object, old: object): string[] =
 };
 const template = { metadata: { labels: { app: "w" } }, spec: { containers: [{ name: "c", image: "nginx" }] } };
 const workload = { spec: { selector: { matchLabels: { app: "w" } }, template } };
-const external = { "autoscaling.alpha.kubernetes.io/metrics": '[{"type":"External"}]' };
-const scaled = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { kind: "Deployment", name: "w" } };
+const external = { "autoscaling.alpha.kubernetes.io/metrics": '[{"type":"External","external":{"metricName":"q","targetValue":"1"}}]' };
+const scaled = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "w" } };
 
 describe("a resize", () => {
   const pod = (resources: object, more: object = {}): KubeObject =>
@@ -71,12 +71,12 @@ describe("a resize", () => {
   it("keeps the QoS class and resources other than CPU and memory", () => {
     const [, found] = resize(pod({ requests: { cpu: "200m", memory: "1Gi", "ephemeral-storage": "1Gi" }, limits: {} }));
     expect(found).toEqual([
-      "spec.containers[0].resources.limits[cpu]: Forbidden: resource limits cannot be removed",
-      "spec.containers[0].resources.requests[ephemeral-storage]: Forbidden: only cpu and memory resources are mutable",
+      "spec.containers[0].resources.limits: Forbidden: resource limits cannot be removed",
+      "spec: Forbidden: only cpu and memory resources are mutable",
     ]);
     const guaranteed = { requests: { cpu: "1", memory: "1Gi" }, limits: { cpu: "1", memory: "1Gi" } };
     expect(resize(pod(guaranteed))[1]).toEqual([
-      'spec: Invalid value: "Guaranteed": Pod QOS Class may not change as a result of resizing',
+      'spec: Invalid value: "Burstable": Pod QOS Class may not change as a result of resizing',
     ]);
   });
 });
@@ -324,7 +324,7 @@ describe("rules", () => {
       "Pod",
       { spec: { ...template.spec, securityContext: { sysctls: [{ name: "net.core somaxconn", value: "1" }] } } },
       [
-        'spec.securityContext.sysctls[0].name: Invalid value: "net.core somaxconn": must have at most 253 characters and match regex ^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$',
+        'spec.securityContext.sysctls[0].name: Invalid value: "net.core somaxconn": must have at most 253 characters and match regex ^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$',
       ],
     ],
     ["Service", { spec: {} }, ["spec.ports: Required value"]],

@@ -66,6 +66,7 @@ function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
     allowCreateOnUpdate: spec.allowCreateOnUpdate ?? false,
     hasGeneration: spec.hasGeneration ?? false,
     deletion: spec.deletion ?? {},
+    generationCountsAnnotations: spec.generationCountsAnnotations ?? false,
     hasStatusApart: spec.hasStatusApart ?? false,
   };
 }
@@ -80,13 +81,14 @@ type UpdateRules = Rules & { readonly subresource: string };
 function ratchetedProblems(object: KubeObject, stored: KubeObject, rules: UpdateRules): readonly FieldProblem[] {
   const { kind, spec, subresource } = rules;
   let problems = new Problems();
+  spec.subresources?.[subresource]?.validateTarget?.(stored, problems);
+  if (problems.found.length > 0) return problems.found;
   validateUpdate(object, stored, rules, problems);
   if (problems.found.length > 0 && kind.definition !== undefined) {
     const old = changed(stored, spec.defaults);
     problems = Problems.tolerating((known) => validateUpdate(old, old, rules, known));
     validateUpdate(object, old, rules, problems);
   }
-  spec.subresources?.[subresource]?.validateTarget?.(stored, problems.strict());
   return problems.found;
 }
 

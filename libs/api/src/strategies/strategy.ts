@@ -43,6 +43,8 @@ export type StrategySpec<T extends KubeObject> = {
   readonly nameProblems?: ((name: string) => readonly string[]) | undefined;
   /** `metadata.generation` counts changes of everything but metadata and status. */
   readonly hasGeneration?: boolean | undefined;
+  /** It also counts changes of the annotations, except those made through a subresource. */
+  readonly generationCountsAnnotations?: boolean | undefined;
   /** False if a PUT must specify a resourceVersion; default true. */
   readonly allowUnconditionalUpdate?: boolean | undefined;
   /** True if a PUT to a missing object creates it. */
@@ -98,6 +100,7 @@ export type KindStrategy = {
   readonly allowUnconditionalUpdate: boolean;
   readonly allowCreateOnUpdate: boolean;
   readonly hasGeneration: boolean;
+  readonly generationCountsAnnotations: boolean;
   readonly hasStatusApart: boolean;
   readonly deletion: DeletionRules;
 };

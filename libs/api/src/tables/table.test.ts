@@ -228,7 +228,7 @@ describe("conversion", () => {
       kind: "HorizontalPodAutoscaler",
       metadata,
       spec: { maxReplicas: 3, metrics },
-      status: { currentReplicas: 1 },
+      status: { currentMetrics: null, currentReplicas: 1 },
     };
     const v1 = convertTo(v2, { group: "autoscaling", version: "v1" });
     expect(v1["spec"]).toEqual({ maxReplicas: 3, targetCPUUtilizationPercentage: 50 });

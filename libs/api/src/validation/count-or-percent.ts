@@ -8,10 +8,15 @@ export function validateCountOrPercent(value: IntOrString | undefined, problems:
   else if (value !== undefined && percentOf(value) === undefined)
     problems.invalid(
       value,
-      "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%', or '93%', regex used for validation is '[0-9]+%')",
+      "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')",
     );
 }
 
 export function validateAtMostAll(value: IntOrString | undefined, problems: Problems): void {
   if (value !== undefined && (percentOf(value) ?? 0) > 100) problems.invalid(value, "must not be greater than 100%");
+}
+
+/** True also for a malformed percentage, as upstream reads one. */
+export function isZero(value: IntOrString | undefined): boolean {
+  return (typeof value === "string" ? (percentOf(value) ?? Number.parseInt(/^[-+]?\d+$/.test(value) ? value : "0")) : value) === 0;
 }

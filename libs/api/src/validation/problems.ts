@@ -18,6 +18,7 @@ type Collector = {
   readonly tolerated?: Counts;
   /** If set, problems are counted here instead of listed. */
   readonly counted?: Counts;
+  count?: number;
 };
 
 export class Problems {
@@ -42,15 +43,15 @@ export class Problems {
     return this.#collector.found;
   }
 
+  /** How many problems were reported, including those that are not listed. */
+  get count(): number {
+    return this.#collector.count ?? 0;
+  }
+
   get path(): string {
     const above = this.#parent?.path ?? "";
     if (typeof this.#step === "number") return `${above}[${this.#step}]`;
     return above === "" ? this.#step : `${above}.${this.#step}`;
-  }
-
-  /** The same list and path, but nothing is tolerated. */
-  strict(): Problems {
-    return new Problems(this.path, this.#collector.found);
   }
 
   /** Descends to a field. */
@@ -150,8 +151,8 @@ export class Problems {
     if (byteLength(value ?? "") > limitBytes) this.tooLong(limitBytes);
   }
 
-  notFound(value: unknown): void {
-    this.#add("FieldValueNotFound", `Not found: ${show(value)}`);
+  notFound(value: unknown, detail = ""): void {
+    this.#add("FieldValueNotFound", `Not found: ${show(value)}${detail === "" ? "" : `: ${detail}`}`);
   }
 
   tooLong(limitBytes: number): void {
@@ -206,6 +207,7 @@ export class Problems {
 
   #collect(problem: FieldProblem, essence: string): void {
     const { counted, found, tolerated } = this.#collector;
+    this.#collector.count = this.count + 1;
     const counts = counted ?? tolerated;
     if (counts !== undefined) {
       const identity = identityOf(problem.field, essence);

@@ -1,6 +1,5 @@
 // Rules for label selectors inside objects, and for the agreement of selector and template labels.
 import type { LabelSelector } from "../gen/meta-v1.ts";
-import { selectorMatches, selectorOf } from "../selectors/label-selector.ts";
 import { labelKeyProblems, labelValueProblems } from "./names.ts";
 import { validateLabels } from "./object-meta-validation.ts";
 import type { Problems } from "./problems.ts";
@@ -26,28 +25,4 @@ export function validateLabelSelector(selector: LabelSelector | undefined, probl
     at.at("key").invalidAll(expression.key, labelKeyProblems(expression.key));
     at.at("values").each(expression.values, (value, valueAt) => valueAt.optionalText(value, labelValueProblems));
   }
-}
-
-/** The selector of a workload: present, not empty, and satisfied by the labels of its own template. */
-export function validateWorkloadSelector(
-  selector: LabelSelector | undefined,
-  labels: Readonly<Record<string, string>> | undefined,
-  what: string,
-  problems: Problems,
-): void {
-  const at = problems.at("selector");
-  const mismatch = (): void =>
-    problems
-      .at("template")
-      .at("metadata")
-      .at("labels")
-      .invalid(labels ?? null, "`selector` does not match template `labels`");
-  if (selector === undefined) {
-    at.required();
-    return mismatch();
-  }
-  validateLabelSelector(selector, at);
-  const empty = Object.keys(selector.matchLabels ?? {}).length + (selector.matchExpressions ?? []).length === 0;
-  if (empty) at.invalid(selector, `empty selector is invalid for ${what}`);
-  else if (!selectorMatches(selectorOf(selector), labels)) mismatch();
 }

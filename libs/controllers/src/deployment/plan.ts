@@ -219,7 +219,7 @@ function keepAnnotations(family: Family): readonly Action[] {
     const patch = {
       metadata: { uid: deployment.metadata.uid, annotations: { [revisionAnnotation]: String(revision) } },
     };
-    actions.push({ verb: "patch", type, key: keyOf(deployment), patchType: "merge", patch });
+    actions.push({ verb: "patch", type, key: keyOf(deployment), patchType: "merge", patch, subresource: "status" });
   }
   return actions;
 }

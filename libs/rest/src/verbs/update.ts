@@ -105,9 +105,10 @@ export function finishUpdate(
     selfLink: undefined,
   });
   const hasOwnStatus = target.kind.custom === undefined || subresourceOf(target.kind, "status") !== undefined;
+  const countsAnnotations = strategy.generationCountsAnnotations === true && target.subresource === "";
   if (
     strategy.hasGeneration &&
-    (specChanged(next, stored) || (!hasOwnStatus && !jsonEqual(next["status"], stored["status"])))
+    (specChanged(next, stored) || (countsAnnotations && !jsonEqual(next.metadata.annotations, old.annotations)) || (!hasOwnStatus && !jsonEqual(next["status"], stored["status"])))
   )
     next = withMeta(next, { generation: (old.generation ?? 0) + 1 });
   const problems = [

@@ -35,7 +35,7 @@ export function priority(lookup: Lookup): AdmissionPlugin {
       const spec = child(request.object, "spec") ?? {};
       if (request.operation === "UPDATE") {
         const old = child(request.old, "spec");
-        const kept: JsonObject = { ...spec, ...pick(old, ["priority", "preemptionPolicy"]) };
+        const kept: JsonObject = { ...pick(old, ["priority", "preemptionPolicy"]), ...spec };
         return { ok: true, value: withField(request.object, "spec", kept) };
       }
       const name = textAt(spec, "priorityClassName");
@@ -53,11 +53,15 @@ export function priority(lookup: Lookup): AdmissionPlugin {
         return { ok: false, status: forbidden(request.kind, request.name, why) };
       }
       const policy = textAt(found, "preemptionPolicy") || "PreemptLowerPriority";
+      if (spec["preemptionPolicy"] !== undefined && spec["preemptionPolicy"] !== policy) {
+        const why = `the string value of PreemptionPolicy (${textAt(spec, "preemptionPolicy")}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`;
+        return { ok: false, status: forbidden(request.kind, request.name, why) };
+      }
       const next: JsonObject = {
         ...spec,
         ...(found === undefined ? {} : { priorityClassName: textAt(child(found, "metadata"), "name") }),
         priority: value,
-        preemptionPolicy: spec["preemptionPolicy"] ?? policy,
+        preemptionPolicy: policy,
       };
       return { ok: true, value: withField(request.object, "spec", next) };
     },

@@ -1,6 +1,7 @@
 // The strategy of ControllerRevision.
 import type { ControllerRevision } from "../../gen/apps-v1.ts";
 import { controllerOf, parseApiVersion, qualifiedResource } from "../../object/kube-object.ts";
+import { isJsonObject } from "../../object/json.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
 import type { Problems } from "../../validation/problems.ts";
@@ -18,13 +19,16 @@ const controllerRevisionPrinter = printer<ControllerRevision>(
 
 export const controllerRevisionStrategy = defineStrategy<ControllerRevision>({
   validate: validateControllerRevision,
+  validateCreate({ data }, problems) {
+    if (data === undefined) problems.at("data").required("data is mandatory");
+    else if (!isJsonObject(data)) problems.at("data").required("data must be a valid JSON object");
+  },
   validateUpdate: validateControllerRevisionUpdate,
   printer: controllerRevisionPrinter,
 });
 
 function validateControllerRevision(revision: ControllerRevision, problems: Problems): void {
   problems.at("revision").nonNegative(revision.revision);
-  if (revision.data === undefined) problems.at("data").required("data is mandatory");
 }
 
 function validateControllerRevisionUpdate(

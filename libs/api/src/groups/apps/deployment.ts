@@ -1,14 +1,13 @@
 // The strategy of Deployment.
-import type { Deployment } from "../../gen/apps-v1.ts";
+import type { Deployment, DeploymentStrategy } from "../../gen/apps-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { formatLabelSelector, templateCells } from "../../tables/template-cells.ts";
-import { validateAtMostAll, validateCountOrPercent } from "../../validation/count-or-percent.ts";
+import { isZero, validateAtMostAll, validateCountOrPercent } from "../../validation/count-or-percent.ts";
 import type { Problems } from "../../validation/problems.ts";
-import { validateWorkloadSelector } from "../../validation/selector-validation.ts";
 import { defaultTemplate } from "../core/pod/defaults.ts";
-import { podWarnings } from "../core/pod/warnings.ts";
-import { isNothing, validateRunningTemplate, validateSelectorUnchanged } from "./workload.ts";
+import { workloadWarnings } from "../core/pod/warnings.ts";
+import { validateCollisionCount, validateReplicaCounts, validateRunningTemplate, validateSelectorUnchanged, validateWorkloadSelector } from "./workload.ts";
 
 const deploymentPrinter = printer<Deployment>(
   ["Name", "Ready", "#Up-to-date", "#Available", "Age", "Containers+", "Images+", "Selector+"],
@@ -29,6 +28,8 @@ const deploymentPrinter = printer<Deployment>(
 
 export const deploymentStrategy = defineStrategy<Deployment>({
   hasGeneration: true,
+  // The controller copies the annotations to the ReplicaSet.
+  generationCountsAnnotations: true,
   statusKeeps: ["labels"],
   defaults({ spec }) {
     if (spec === undefined) return;
@@ -46,20 +47,23 @@ export const deploymentStrategy = defineStrategy<Deployment>({
   },
   validate: validateDeployment,
   validateUpdate: validateSelectorUnchanged,
-  warnings: (object, old) => (old === undefined ? podWarnings(object) : []),
+  validateStatus({ status = {} }, old, problems) {
+    const at = problems.at("status");
+    validateReplicaCounts(status, ["updatedReplicas"], at);
+    at.at("unavailableReplicas").nonNegative(status.unavailableReplicas);
+    at.at("terminatingReplicas").nonNegative(status.terminatingReplicas);
+    validateCollisionCount(status, old.status, at);
+  },
+  warnings: workloadWarnings,
   printer: deploymentPrinter,
 });
 
 function validateDeployment({ spec }: Deployment, problems: Problems): void {
   const at = problems.at("spec");
-  if (spec === undefined) {
-    at.required();
-    return;
-  }
+  if (spec === undefined) return at.required();
   at.at("replicas").nonNegative(spec.replicas);
-  validateWorkloadSelector(spec.selector, spec.template?.metadata?.labels, "deployment", at);
-  validateRunningTemplate(spec.template, "ReplicaSet", at.at("template"));
-  validateStrategy(spec, at.at("strategy"));
+  if (validateWorkloadSelector(spec, "deployment", at)) validateRunningTemplate(spec.template, "ReplicaSet", at.at("template"));
+  validateStrategy(spec.strategy ?? {}, at.at("strategy"));
   at.at("minReadySeconds").nonNegative(spec.minReadySeconds);
   at.at("revisionHistoryLimit").nonNegative(spec.revisionHistoryLimit);
   const deadline = spec.progressDeadlineSeconds;
@@ -68,20 +72,15 @@ function validateDeployment({ spec }: Deployment, problems: Problems): void {
     at.at("progressDeadlineSeconds").invalid(deadline, "must be greater than minReadySeconds");
 }
 
-function validateStrategy({ strategy }: NonNullable<Deployment["spec"]>, problems: Problems): void {
-  const rolling = strategy?.rollingUpdate;
-  problems.at("type").oneOf(strategy?.type, ["Recreate", "RollingUpdate"]);
-  if (strategy?.type === "Recreate" && rolling !== undefined)
-    problems.at("rollingUpdate").forbidden("may not be specified when strategy `type` is 'Recreate'");
-  if (strategy?.type !== "RollingUpdate") return;
+function validateStrategy(strategy: DeploymentStrategy, problems: Problems): void {
   const at = problems.at("rollingUpdate");
-  if (rolling === undefined) {
-    at.required("this should be defaulted and never be nil");
-    return;
-  }
-  validateCountOrPercent(rolling.maxUnavailable, at.at("maxUnavailable"));
-  validateCountOrPercent(rolling.maxSurge, at.at("maxSurge"));
-  validateAtMostAll(rolling.maxUnavailable, at.at("maxUnavailable"));
-  if (isNothing(rolling.maxUnavailable) && isNothing(rolling.maxSurge))
-    at.at("maxUnavailable").invalid(rolling.maxUnavailable, "may not be 0 when `maxSurge` is 0");
+  if (strategy.type === "RollingUpdate") {
+    const { maxSurge, maxUnavailable } = strategy.rollingUpdate ?? {};
+    validateCountOrPercent(maxUnavailable, at.at("maxUnavailable"));
+    validateCountOrPercent(maxSurge, at.at("maxSurge"));
+    if (isZero(maxUnavailable) && isZero(maxSurge))
+      at.at("maxUnavailable").invalid(maxUnavailable, "may not be 0 when `maxSurge` is 0");
+    validateAtMostAll(maxUnavailable, at.at("maxUnavailable"));
+  } else if (strategy.type !== "Recreate") problems.notSupported(strategy, ["Recreate", "RollingUpdate"]);
+  else if (strategy.rollingUpdate !== undefined) at.forbidden("may not be specified when strategy `type` is 'Recreate'");
 }

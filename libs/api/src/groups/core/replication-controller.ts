@@ -5,9 +5,9 @@ import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { formatLabels, templateCells } from "../../tables/template-cells.ts";
 import type { Problems } from "../../validation/problems.ts";
-import { validateRunningTemplate } from "../apps/workload.ts";
+import { validateReplicaCounts, validateRunningTemplate } from "../apps/workload.ts";
 import { defaultTemplate } from "./pod/defaults.ts";
-import { podWarnings } from "./pod/warnings.ts";
+import { workloadWarnings } from "./pod/warnings.ts";
 
 const replicationControllerPrinter = printer<ReplicationController>(
   ["Name", "#Desired", "#Current", "#Ready", "Age", "Containers+", "Images+", "Selector+"],
@@ -40,7 +40,9 @@ export const replicationControllerStrategy = defineStrategy<ReplicationControlle
   },
   initialStatus: () => ({ replicas: 0 }),
   validate: validateReplicationController,
-  warnings: (object, old) => (old === undefined ? podWarnings(object) : []),
+  validateStatus: ({ status }, _old, problems) =>
+    validateReplicaCounts(status ?? {}, ["fullyLabeledReplicas"], problems.at("status")),
+  warnings: workloadWarnings,
   printer: replicationControllerPrinter,
 });
 

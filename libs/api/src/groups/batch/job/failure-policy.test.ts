@@ -1,14 +1,16 @@
 // Tests that validation of a Job's pod failure policy matches upstream's, including the messages.
 import { expect, it } from "vitest";
 import type { JobSpec, PodFailurePolicyRule } from "../../../gen/batch-v1.ts";
-import { validateFailurePolicy } from "./failure-policy.ts";
+import { validateJobSpec } from "./validation.ts";
+import { defaultTemplate } from "../../core/pod/defaults.ts";
 import { Problems } from "../../../validation/problems.ts";
 
 /** What is wrong with a job that has this one rule. */
 function problemsOf(rule: PodFailurePolicyRule, more: Partial<JobSpec> = {}): readonly string[] {
   const problems = new Problems("spec");
-  const template = { spec: { restartPolicy: "Never", containers: [{ name: "main" }] } };
-  validateFailurePolicy({ template, podFailurePolicy: { rules: [rule] }, ...more } as JobSpec, problems);
+  const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", image: "main:1" }] } };
+  defaultTemplate(template);
+  validateJobSpec({ template, podFailurePolicy: { rules: [rule] }, ...more } as JobSpec, problems);
   return problems.found.map(
     ({ field, message }) => `${field.replace("spec.podFailurePolicy.rules[0].", "")}: ${message}`,
   );
@@ -26,8 +28,8 @@ it("refuses rules that fit nothing or say two things", () => {
   expect(problemsOf({ action: "Count" })).toEqual([expect.stringContaining("one of OnExitCodes and OnPodConditions")]);
   const onPodConditions = [{ type: "Ready", status: "Maybe" }];
   expect(problemsOf({ action: "Count", onExitCodes, onPodConditions })).toEqual([
-    expect.stringContaining("both OnExitCodes and OnPodConditions"),
     expect.stringContaining("onPodConditions[0].status: Unsupported value"),
+    expect.stringContaining("both OnExitCodes and OnPodConditions"),
   ]);
 });
 
@@ -45,7 +47,7 @@ it("gives up an index only where indexes fail by themselves, and replaces no pod
   expect(problemsOf({ action: "FailIndex", onExitCodes })).toEqual([
     'action: Invalid value: "FailIndex": requires the backoffLimitPerIndex to be set',
   ]);
-  expect(problemsOf({ action: "FailIndex", onExitCodes }, { backoffLimitPerIndex: 1 })).toEqual([]);
+  expect(problemsOf({ action: "FailIndex", onExitCodes }, { backoffLimitPerIndex: 1, completionMode: "Indexed", completions: 1 })).toEqual([]);
   expect(problemsOf({ action: "Count", onExitCodes }, { podReplacementPolicy: "TerminatingOrFailed" })).toEqual([
     'spec.podReplacementPolicy: Unsupported value: "TerminatingOrFailed": supported values: "Failed"',
   ]);

@@ -1,14 +1,16 @@
 // The strategy of Job.
 import type { Job } from "../../../gen/batch-v1.ts";
-import type { Draft } from "../../../object/json.ts";
+import { jsonEqual } from "../../../object/json.ts";
 import { defineStrategy } from "../../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../../tables/printer.ts";
 import { formatLabelSelector, templateCells } from "../../../tables/template-cells.ts";
 import { humanAge } from "../../../values/duration.ts";
 import { parseTime } from "../../../values/time.ts";
 import { defaultTemplate } from "../../core/pod/defaults.ts";
-import { podWarnings } from "../../core/pod/warnings.ts";
-import { validateJob, validateJobUpdate } from "./validation.ts";
+import { workloadWarnings } from "../../core/pod/warnings.ts";
+import { generateSelector } from "./selector.ts";
+import { validateJobStatus } from "./status.ts";
+import { indexWarnings, validateJob, validateJobUpdate } from "./validation.ts";
 
 const jobPrinter = printer<Job>(
   ["Name", "Status", "Completions", "Duration", "Age", "Containers+", "Images+", "Selector+"],
@@ -46,34 +48,16 @@ export const jobStrategy = defineStrategy<Job>({
     for (const rule of spec.podFailurePolicy?.rules ?? [])
       for (const pattern of rule.onPodConditions ?? []) pattern.status ||= "True";
     const labels = spec.template.metadata?.labels;
-    if (labels !== undefined && Object.keys(job.metadata.labels ?? {}).length === 0)
-      job.metadata.labels = { ...labels };
+    // A new Job gets them in `generateSelector`, with the generated ones.
+    if (labels !== undefined && (spec.manualSelector || job.metadata.uid !== undefined)) job.metadata.labels ??= { ...labels };
   },
-  onCreate: generateJobSelector,
+  onCreate: generateSelector,
   validate: validateJob,
   validateUpdate: validateJobUpdate,
-  warnings: (object, old) => (old === undefined ? podWarnings(object) : []),
+  validateStatus: validateJobStatus,
+  warnings: (job, old) => [...workloadWarnings(job, old), ...(jsonEqual(job.spec, old?.spec) ? [] : indexWarnings(job.spec, "spec"))],
   printer: jobPrinter,
 });
-
-/** Generates a unique selector and pod labels for a Job, unless it sets manualSelector. */
-function generateJobSelector(job: Draft<Job>): void {
-  const { spec } = job;
-  if (spec === undefined || spec.manualSelector === true) return;
-  const uid = job.metadata.uid ?? "";
-  const name = job.metadata.name ?? "";
-  const template = (spec.template.metadata ??= {});
-  template.labels = {
-    ...template.labels,
-    "controller-uid": uid,
-    "job-name": name,
-    "batch.kubernetes.io/controller-uid": uid,
-    "batch.kubernetes.io/job-name": name,
-  };
-  const selector = (spec.selector ??= {});
-  selector.matchLabels = { ...selector.matchLabels, "batch.kubernetes.io/controller-uid": uid };
-  if (Object.keys(job.metadata.labels ?? {}).length === 0) job.metadata.labels = { ...template.labels };
-}
 
 function jobStatus(job: Job): string {
   const has = (type: string): boolean =>

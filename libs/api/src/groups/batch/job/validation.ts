@@ -1,58 +1,69 @@
 // Validation of Jobs and Job templates.
 import type { Job, JobSpec } from "../../../gen/batch-v1.ts";
+import type { Container, PodSpec } from "../../../gen/core-v1.ts";
 import { jsonEqual } from "../../../object/json.ts";
-import { selectorMatches, selectorOf } from "../../../selectors/label-selector.ts";
+import { dnsLabelProblems, domainPrefixedPathProblems } from "../../../validation/names.ts";
 import type { Problems } from "../../../validation/problems.ts";
-import { validateTemplate } from "../../core/pod/spec.ts";
+import { validateTemplateSelected } from "../../apps/workload.ts";
+import { emptyPodSpec, validateTemplate } from "../../core/pod/spec.ts";
+import { withoutNodeConstraints } from "../../core/pod/update.ts";
 import { validateFailurePolicy } from "./failure-policy.ts";
+import { validateGeneratedSelector } from "./selector.ts";
+import { hasCondition } from "./status.ts";
 import { validateSuccessPolicy } from "./success-policy.ts";
 
 /** Maximum parallelism and maxFailedIndexes of an Indexed Job. */
 const indexesMax = 100_000;
-
 /** The same for a Job with more completions than that and a per-index backoff limit. */
 const indexesOfLargeJobMax = 10_000;
+const managedByLengthMax = 63;
+
+const counts = [
+  "parallelism",
+  "completions",
+  "activeDeadlineSeconds",
+  "backoffLimit",
+  "ttlSecondsAfterFinished",
+  "backoffLimitPerIndex",
+  "maxFailedIndexes",
+] as const;
+
+const immutableFields = ["selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "managedBy", "successPolicy"] as const;
 
 export function validateJob(job: Job, problems: Problems): void {
   const at = problems.at("spec");
-  const { spec } = job;
-  if (spec === undefined) {
-    at.required();
-    return;
-  }
-  if (spec.selector === undefined) at.at("selector").required();
-  else if (!selectorMatches(selectorOf(spec.selector), spec.template.metadata?.labels))
-    at.at("template")
-      .at("metadata")
-      .at("labels")
-      .invalid(spec.template.metadata?.labels ?? null, "`selector` does not match template `labels`");
+  const { metadata: { name = "" }, spec } = job;
+  if (spec === undefined) return at.required();
+  validateGeneratedSelector(job, at);
   validateJobSpec(spec, at);
+  if (spec.selector === undefined) at.at("selector").required();
+  validateTemplateSelected(spec, at);
+  const lastHostname = `${name}-${(spec.completions ?? 0) - 1}`;
+  if (spec.completionMode === "Indexed" && (spec.completions ?? 0) > 0 && dnsLabelProblems(lastHostname).length > 0)
+    problems.at("metadata.name").invalid(name, `will not able to create pod with invalid DNS label: ${lastHostname}`);
 }
 
-export function validateJobSpec(spec: JobSpec, problems: Problems): void {
-  for (const field of [
-    "parallelism",
-    "completions",
-    "activeDeadlineSeconds",
-    "backoffLimit",
-    "ttlSecondsAfterFinished",
-    "backoffLimitPerIndex",
-    "maxFailedIndexes",
-  ] as const)
-    problems.at(field).nonNegative(spec[field]);
-  if (spec.completionMode !== undefined)
-    problems.at("completionMode").oneOf(spec.completionMode, ["Indexed", "NonIndexed"]);
-  if (spec.completionMode === "Indexed" && spec.completions === undefined)
-    problems.at("completions").required("when completion mode is Indexed");
-  validateIndexLimits(spec, problems);
-  validateTemplate(spec.template, problems.at("template"));
-  const policy = spec.template?.spec?.restartPolicy;
-  if (policy !== "OnFailure" && policy !== "Never")
-    problems.at("template").at("spec").at("restartPolicy").required('valid values: "OnFailure", "Never"');
-  if (spec.podReplacementPolicy !== undefined)
-    problems.at("podReplacementPolicy").oneOf(spec.podReplacementPolicy, ["Failed", "TerminatingOrFailed"]);
-  validateFailurePolicy(spec, problems);
-  validateSuccessPolicy(spec, problems);
+export function validateJobSpec(spec: JobSpec, at: Problems): void {
+  const { completionMode, managedBy, podFailurePolicy } = spec;
+  for (const field of counts) at.at(field).nonNegative(spec[field]);
+  if (managedBy !== undefined) at.at("managedBy").requiredText(managedBy, domainPrefixedPathProblems);
+  if ((managedBy?.length ?? 0) > managedByLengthMax) at.at("managedBy").tooLong(managedByLengthMax);
+  at.at("completionMode").optionalOneOf(completionMode, ["NonIndexed", "Indexed"]);
+  if (completionMode === "Indexed" && spec.completions === undefined)
+    at.at("completions").required("when completion mode is Indexed");
+  validateIndexLimits(spec, at);
+  validateFailurePolicy(spec, at);
+  validateSuccessPolicy(spec, at);
+  const replacements = podFailurePolicy === undefined ? ["Failed", "TerminatingOrFailed"] : ["Failed"];
+  at.at("podReplacementPolicy").optionalOneOf(spec.podReplacementPolicy, replacements);
+  validateTemplate(spec.template, at.at("template"));
+
+  const { restartPolicy = "Always" } = spec.template.spec ?? {};
+  const policyAt = at.at("template.spec.restartPolicy");
+  if (restartPolicy === "Always") policyAt.required('valid values: "OnFailure", "Never"');
+  else if (restartPolicy === "OnFailure" && podFailurePolicy !== undefined)
+    policyAt.invalid(restartPolicy, 'only "Never" is supported when podFailurePolicy is specified');
+  else policyAt.optionalOneOf(restartPolicy, ["OnFailure", "Never"]);
 }
 
 /** Limits failed indexes and parallelism, which bounds the size of the status. */
@@ -63,7 +74,7 @@ function validateIndexLimits(spec: JobSpec, problems: Problems): void {
     problems.at("backoffLimitPerIndex").required("when maxFailedIndexes is specified");
   if (spec.completionMode !== "Indexed") {
     for (const field of ["backoffLimitPerIndex", "maxFailedIndexes"] as const)
-      if (spec[field] !== undefined) problems.at(field).invalid(spec[field], "requires indexed completion mode");
+      if (spec[field] !== undefined && (spec.completionMode ?? "NonIndexed") === "NonIndexed") problems.at(field).invalid(spec[field], "requires indexed completion mode");
     return;
   }
   const atMost = (field: keyof typeof at, most: number, when = ""): void => {
@@ -82,37 +93,42 @@ function validateIndexLimits(spec: JobSpec, problems: Problems): void {
   atMost("maxFailedIndexes", indexesOfLargeJobMax, when);
 }
 
-export function validateJobUpdate(job: Job, old: Job, problems: Problems): void {
+export function validateJobUpdate({ spec: now }: Job, old: Job, problems: Problems): void {
   const at = problems.at("spec");
-  const [now, was] = [job.spec, old.spec];
-  if (now === undefined || was === undefined) return;
-  for (const field of [
-    "selector",
-    "completionMode",
-    "podFailurePolicy",
-    "backoffLimitPerIndex",
-    "managedBy",
-    "successPolicy",
-  ] as const)
-    at.at(field).immutable(now[field], was[field]);
-  const elastic = now.completionMode === "Indexed" && now.completions === now.parallelism;
-  if (now.completions !== was.completions && !elastic)
-    at.at("completions").invalid(now.completions, "field is immutable");
-  const started = old.status?.startTime !== undefined;
-  const suspended = was.suspend === true && !started;
-  const template = (spec: JobSpec): unknown => (suspended ? schedulingFree(spec) : spec.template);
-  if (!jsonEqual(template(now), template(was))) at.at("template").invalid(now.template, "field is immutable");
+  const { spec: before, status } = old;
+  if (now === undefined || before === undefined) return;
+  if (now.completionMode !== "Indexed") at.at("completions").immutable(now.completions, before.completions);
+  else if (now.completions !== undefined && now.completions !== before.completions && now.completions !== now.parallelism)
+    at.at("completions").invalid(now.completions, "can only be modified in tandem with spec.parallelism");
+  for (const field of immutableFields) at.at(field).immutable(now[field], before[field]);
+
+  const isStopped = status?.active === undefined && (status?.startTime === undefined || hasCondition(old, "Suspended"));
+  if (before.suspend !== true || !isStopped) at.at("template").immutable(now.template, before.template);
+  else if (!jsonEqual(fixedMetadata(now), fixedMetadata(before))) at.at("template").invalid(now.template, "field is immutable");
+  else if (!jsonEqual(fixedWhileSuspended(now.template.spec), fixedWhileSuspended(before.template.spec)))
+    at.at("template.spec").invalid(now.template.spec, "field is immutable");
 }
 
-/** The template without the scheduling fields that may change while a suspended Job has not started. */
-function schedulingFree({ template }: JobSpec): unknown {
-  const {
-    nodeSelector: _n,
-    tolerations: _t,
-    schedulingGates: _g,
-    affinity: _a,
-    ...spec
-  } = template.spec ?? { containers: [] };
-  const { labels: _l, annotations: _x, ...metadata } = template.metadata ?? {};
-  return { spec, metadata };
+function fixedMetadata({ template }: JobSpec): unknown {
+  return { ...template.metadata, annotations: undefined, labels: undefined };
+}
+
+/** A queueing controller may decide where the pods of a suspended Job run, and how large they are. */
+function fixedWhileSuspended(spec: PodSpec = emptyPodSpec): unknown {
+  const withoutResources = (container: Container): Container => ({ ...container, resources: undefined });
+  return {
+    ...withoutNodeConstraints(spec),
+    containers: spec.containers?.map(withoutResources),
+    initContainers: spec.initContainers?.map(withoutResources),
+    schedulingGates: undefined,
+    tolerations: undefined,
+  };
+}
+
+export function indexWarnings(spec: JobSpec | undefined, path: string): string[] {
+  const { completionMode, completions = 0, parallelism = 0 } = spec ?? {};
+  if (completionMode !== "Indexed" || completions <= indexesMax || parallelism <= indexesOfLargeJobMax) return [];
+  return [
+    `${path}: In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail`,
+  ];
 }

@@ -1,33 +1,32 @@
-// The quality-of-service class of a pod, computed once from its requests and limits for CPU and memory.
-import type { Container, Pod } from "../../../gen/core-v1.ts";
-import { compareQuantity, quantityOf } from "../../../values/quantity.ts";
+// The quality-of-service class of a pod, which follows from its requests and limits for CPU and memory.
+import type { Pod, ResourceRequirements } from "../../../gen/core-v1.ts";
+import { quantityOf } from "../../../values/quantity.ts";
 
 const counted = ["cpu", "memory"] as const;
 
-/** `Guaranteed`, `Burstable` or `BestEffort`. */
+/** `Guaranteed`, `Burstable` or `BestEffort`. A pod keeps the class that it got when it was created. */
 export function qosClassOf(pod: Pod): string {
-  const containers: readonly Container[] = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const some = containers.some((container) =>
-    counted.some(
-      (resource) => amount(container, "requests", resource) > 0n || amount(container, "limits", resource) > 0n,
-    ),
-  );
-  if (!some) return "BestEffort";
-  return containers.every(isGuaranteed) ? "Guaranteed" : "Burstable";
+  return pod.status?.qosClass ?? computeQosClass(pod);
 }
 
-function isGuaranteed(container: Container): boolean {
-  return counted.every((resource) => {
-    const limit = container.resources?.limits?.[resource];
-    const request = container.resources?.requests?.[resource] ?? limit;
-    return (
-      limit !== undefined &&
-      quantityOf(limit).nanos > 0n &&
-      compareQuantity(quantityOf(limit), quantityOf(request)) === 0
-    );
+/** The class of the spec. Pod-level resources take precedence over those of the containers. */
+export function computeQosClass({ spec }: Pod): string {
+  const { limits, requests } = spec?.resources ?? {};
+  const all =
+    limits !== undefined || requests !== undefined
+      ? [{ limits, requests }]
+      : [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map(({ resources = {} }) => resources);
+  if (all.every(isBestEffort)) return "BestEffort";
+  return all.every(isGuaranteed) ? "Guaranteed" : "Burstable";
+}
+
+function isBestEffort({ limits, requests }: ResourceRequirements): boolean {
+  return counted.every((name) => quantityOf(requests?.[name]).nanos <= 0n && quantityOf(limits?.[name]).nanos <= 0n);
+}
+
+function isGuaranteed({ limits, requests }: ResourceRequirements): boolean {
+  return counted.every((name) => {
+    const limit = quantityOf(limits?.[name]).nanos;
+    return limit > 0n && limit === quantityOf(requests?.[name] ?? limits?.[name]).nanos;
   });
-}
-
-function amount(container: Container, kind: "requests" | "limits", resource: string): bigint {
-  return quantityOf(container.resources?.[kind]?.[resource]).nanos;
 }

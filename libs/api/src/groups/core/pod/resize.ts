@@ -1,53 +1,70 @@
-// Validation of `pods/resize`: which resource changes are allowed for a running pod.
-import type { Container, Pod } from "../../../gen/core-v1.ts";
+// The `pods/resize` subresource, which changes the CPU and memory of containers and sidecars.
+import type { Container, Pod, ResourceRequirements } from "../../../gen/core-v1.ts";
+import type { SubresourceSpec } from "../../../strategies/strategy.ts";
 import { jsonEqual } from "../../../object/json.ts";
-import { qosClassOf } from "./qos.ts";
-import { compareQuantity, quantityOf } from "../../../values/quantity.ts";
 import type { Problems } from "../../../validation/problems.ts";
-import { validatePod } from "./spec.ts";
+import { computeQosClass, qosClassOf } from "./qos.ts";
+import { emptyPodSpec, validatePod } from "./spec.ts";
+import { isMirrorPod, isSidecar } from "./well-known.ts";
 
-const resizable: ReadonlySet<string> = new Set(["cpu", "memory"]);
-const mirrorAnnotation = "kubernetes.io/config.mirror";
+const lists = ["containers", "initContainers"] as const;
 
-/** The resize subresource changes only container resources and resize policies. */
-export function resized(pod: Pod, old: Pod): Pod {
-  const wanted = new Map(pod.spec?.containers.map((container) => [container.name, container]));
-  const containers = (old.spec?.containers ?? []).map((container) => {
-    const { resizePolicy, resources } = wanted.get(container.name) ?? container;
-    return { ...container, resources, ...(resizePolicy === undefined ? {} : { resizePolicy }) };
-  });
-  return {
-    ...old,
-    metadata: { ...old.metadata, managedFields: pod.metadata?.managedFields },
-    spec: { ...old.spec, containers },
-  };
-}
+export const resizeSubresource: SubresourceSpec<Pod> = {
+  prepare: resized,
+  validate: validateResize,
+  validateTarget(pod, problems) {
+    const at = problems.elsewhere("[]");
+    if (isMirrorPod(pod)) at.forbidden("static pods cannot be resized");
+    else if (pod.spec?.os?.name === "windows") at.forbidden("windows pods cannot be resized");
+  },
+};
 
-export function validateResizable(pod: Pod, problems: Problems): void {
-  if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined) problems.forbidden("static pods cannot be resized");
-}
-
-export function validatePodResize(pod: Pod, old: Pod, problems: Problems): void {
-  validatePod(pod, problems);
-  const spec = problems.at("spec");
-  if (qosClassOf(pod) !== qosClassOf(old))
-    spec.invalid(qosClassOf(pod), "Pod QOS Class may not change as a result of resizing");
-  for (const [index, container] of (pod.spec?.containers ?? []).entries()) {
-    const before = old.spec?.containers[index];
-    if (before !== undefined) validateContainer(container, before, spec.at("containers").index(index));
+function resized(pod: Pod, old: Pod): Pod {
+  const spec = { ...(old.spec ?? emptyPodSpec) };
+  // What may not change is taken over as well, for validation to reject it.
+  if (pod.spec?.resources !== undefined) spec.resources = pod.spec.resources;
+  for (const list of lists) {
+    const [wanted, before] = [pod.spec?.[list] ?? [], spec[list] ?? []];
+    if (wanted.length + before.length === 0) continue;
+    spec[list] = wanted.map(({ name, resizePolicy, resources }, index): Container => {
+      const { resizePolicy: _policy, ...kept } = before[index] ?? wanted[index] ?? { name };
+      return { ...kept, name, resources, ...(resizePolicy === undefined ? {} : { resizePolicy }) };
+    });
   }
+  return { ...old, metadata: { ...old.metadata, managedFields: pod.metadata.managedFields }, spec };
 }
 
-function validateContainer(container: Container, old: Container, problems: Problems): void {
-  const at = problems.at("resources");
-  for (const list of ["limits", "requests"] as const) {
-    const [now, before] = [container.resources?.[list] ?? {}, old.resources?.[list] ?? {}];
-    for (const name of new Set([...Object.keys(now), ...Object.keys(before)])) {
-      if (compareQuantity(quantityOf(now[name]), quantityOf(before[name])) === 0) continue;
-      if (!resizable.has(name)) at.at(list).key(name).forbidden("only cpu and memory resources are mutable");
-      else if (now[name] === undefined) at.at(list).key(name).forbidden(`resource ${list} cannot be removed`);
+function validateResize(pod: Pod, old: Pod, problems: Problems): void {
+  validatePod(pod, problems);
+  const at = problems.at("spec");
+  if (computeQosClass(pod) !== qosClassOf(old))
+    at.invalid(qosClassOf(old), "Pod QOS Class may not change as a result of resizing");
+  if (!jsonEqual(pod.spec?.resources, old.spec?.resources)) at.at("resources").forbidden("pod-level resources cannot be resized");
+  for (const list of lists) {
+    const [now, before] = [pod.spec?.[list] ?? [], old.spec?.[list] ?? []];
+    if (now.length !== before.length) return at.at(list).forbidden(`${list} may not be added or removed on resize`);
+    for (const [index, container] of now.entries()) {
+      const earlier = before[index] ?? container;
+      const containerAt = at.at(list).index(index);
+      if (container.name !== earlier.name)
+        containerAt.at("name").forbidden(`${list} may not be renamed or reordered on resize`);
+      else if (list === "initContainers" && !isSidecar(container)) {
+        if (!jsonEqual(container, earlier)) at.forbidden("resources for non-sidecar init containers are immutable");
+      } else {
+        validateNothingRemoved(container.resources ?? {}, earlier.resources ?? {}, containerAt.at("resources"));
+        if (!jsonEqual(fixedPart(container), fixedPart(earlier))) at.forbidden("only cpu and memory resources are mutable");
+      }
     }
   }
-  if (!jsonEqual(container.resources?.claims, old.resources?.claims))
-    at.at("claims").forbidden("only cpu and memory resources are mutable");
+}
+
+function validateNothingRemoved(now: ResourceRequirements, before: ResourceRequirements, problems: Problems): void {
+  for (const list of ["requests", "limits"] as const)
+    if (Object.keys(before[list] ?? {}).some((name) => now[list]?.[name] === undefined))
+      problems.at(list).forbidden(`resource ${list} cannot be removed`);
+}
+
+function fixedPart({ resizePolicy, resources: { claims, limits, requests } = {} }: Container): unknown {
+  const resizable = { cpu: undefined, memory: undefined };
+  return { resizePolicy, claims, limits: { ...limits, ...resizable }, requests: { ...requests, ...resizable } };
 }

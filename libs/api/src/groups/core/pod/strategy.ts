@@ -2,29 +2,31 @@
 import type { Pod } from "../../../gen/core-v1.ts";
 import { defineStrategy } from "../../../strategies/strategy.ts";
 import { defaultPod } from "./defaults.ts";
+import { ephemeralContainersSubresource } from "./ephemeral-containers.ts";
 import { podPrinter } from "./printer.ts";
-import { qosClassOf } from "./qos.ts";
-import { resized, validatePodResize, validateResizable } from "./resize.ts";
-import { validatePod, validatePodUpdate } from "./spec.ts";
-import { validatePodStatusUpdate } from "./status.ts";
-import { podWarnings } from "./warnings.ts";
+import { resizeSubresource } from "./resize.ts";
+import { mergeLabelKeys } from "./scheduling.ts";
+import { copyAppArmorAnnotations } from "./security-profiles.ts";
+import { validatePod, validatePodCreate } from "./spec.ts";
+import { initialPodStatus, keepUnsentStatus, podStatusWarnings, validatePodStatusUpdate } from "./status.ts";
+import { validatePodUpdate } from "./update.ts";
+import { nameWarnings, templateWarnings } from "./warnings.ts";
 
 export const podStrategy = defineStrategy<Pod>({
   hasGeneration: true,
+  hasStatusApart: true,
+  statusKeeps: ["ownerReferences"],
   defaults: defaultPod,
-  initialStatus: (pod) => ({ phase: "Pending", qosClass: qosClassOf(pod) }),
+  initialStatus: initialPodStatus,
+  onCreate(pod) {
+    mergeLabelKeys(pod);
+    copyAppArmorAnnotations(pod);
+  },
+  onStatusUpdate: keepUnsentStatus,
   validate: validatePod,
+  validateCreate: validatePodCreate,
   validateUpdate: validatePodUpdate,
   validateStatus: validatePodStatusUpdate,
-  subresources: {
-    ephemeralcontainers: {
-      prepare: withEphemeralContainers,
-      validate: (pod, _old, problems) => validatePod(pod, problems),
-    },
-    resize: { prepare: resized, validate: validatePodResize, validateTarget: validateResizable },
-  },
-  warnings: (pod, old) => (old === undefined ? podWarnings(pod) : []),
-  hasStatusApart: true,
   deletion: {
     // A pod that never ran or has finished is removed immediately.
     graceSeconds({ spec, status }, asked) {
@@ -33,14 +35,9 @@ export const podStrategy = defineStrategy<Pod>({
       return seconds < 0 ? 1 : seconds;
     },
   },
-  statusMayChangeLabels: true,
+  subresources: { ephemeralcontainers: ephemeralContainersSubresource, resize: resizeSubresource },
+  // Most of the spec is immutable, so a warning on update could not be acted on.
+  warnings: (pod, old) => (old === undefined ? [...nameWarnings(pod), ...templateWarnings(pod, "")] : []),
+  statusWarnings: podStatusWarnings,
   printer: podPrinter,
 });
-
-function withEphemeralContainers({ metadata, spec }: Pod, old: Pod): Pod {
-  return {
-    ...old,
-    metadata: { ...old.metadata, managedFields: metadata.managedFields },
-    spec: { containers: [], ...old.spec, ephemeralContainers: spec?.ephemeralContainers },
-  };
-}

@@ -8,7 +8,7 @@ it("annotations and volumes of earlier releases are told, wherever the pod stand
   const spec = { containers: [], volumes: [{ name: "v", gitRepo: { repository: "r" } }] };
   const found = [
     'metadata.annotations[scheduler.alpha.kubernetes.io/critical-pod]: non-functional in v1.16+; use the "priorityClassName" field instead',
-    "spec.volumes[0].gitRepo: deprecated in v1.11",
+    "spec.volumes[0].gitRepo: deprecated in v1.11, and disabled by default in v1.33+",
   ];
   expect(podWarnings({ kind: "Pod", metadata, spec } as unknown as KubeObject)).toEqual(found);
   const job = { kind: "CronJob", spec: { jobTemplate: { spec: { template: { metadata, spec } } } } };
