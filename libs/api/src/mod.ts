@@ -237,6 +237,7 @@ export type { VolumeSearch } from "./volumes/volume-matching.ts";
 export { classOfClaim, classOfVolume, findVolume, isClaimedBy, unsuitability } from "./volumes/volume-matching.ts";
 
 // strategies: per-kind defaulting, preparation and validation
+export { scaleProblems } from "./groups/autoscaling/scale.ts";
 export { qosClassOf } from "./groups/core/pod/qos.ts";
 export { pullPolicyOf } from "./groups/core/pod/defaults.ts";
 export type { AnyStrategy, KindStrategy, StrategySpec, SubresourceSpec } from "./strategies/strategy.ts";

@@ -47,8 +47,14 @@ const updateProblems = (kindName: string, body: object, old: object): string[] =
 };
 const template = { metadata: { labels: { app: "w" } }, spec: { containers: [{ name: "c", image: "nginx" }] } };
 const workload = { spec: { selector: { matchLabels: { app: "w" } }, template } };
-const external = { "autoscaling.alpha.kubernetes.io/metrics": '[{"type":"External","external":{"metricName":"q","targetValue":"1"}}]' };
-const scaled = { minReplicas: 0, maxReplicas: 2, scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "w" } };
+const external = {
+  "autoscaling.alpha.kubernetes.io/metrics": '[{"type":"External","external":{"metricName":"q","targetValue":"1"}}]',
+};
+const scaled = {
+  minReplicas: 0,
+  maxReplicas: 2,
+  scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "w" },
+};
 
 describe("a resize", () => {
   const pod = (resources: object, more: object = {}): KubeObject =>

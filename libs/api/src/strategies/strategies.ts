@@ -60,7 +60,7 @@ function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
     warningsOnCreate: (object) => spec.warnings?.(object, undefined) ?? [],
     warningsOnUpdate: (object, old, subresource) => {
       if (subresource === "status") return spec.statusWarnings?.(object, old) ?? [];
-      return subresource === "" ? (spec.warnings?.(object, old) ?? []) : [];
+      return subresource === "" || subresource === "scale" ? (spec.warnings?.(object, old) ?? []) : [];
     },
     allowUnconditionalUpdate: spec.allowUnconditionalUpdate ?? true,
     allowCreateOnUpdate: spec.allowCreateOnUpdate ?? false,

@@ -18,5 +18,9 @@ export function validateAtMostAll(value: IntOrString | undefined, problems: Prob
 
 /** True also for a malformed percentage, as upstream reads one. */
 export function isZero(value: IntOrString | undefined): boolean {
-  return (typeof value === "string" ? (percentOf(value) ?? Number.parseInt(/^[-+]?\d+$/.test(value) ? value : "0")) : value) === 0;
+  return (
+    (typeof value === "string"
+      ? (percentOf(value) ?? Number.parseInt(/^[-+]?\d+$/.test(value) ? value : "0"))
+      : value) === 0
+  );
 }

@@ -15,7 +15,8 @@ export function validateSignerName(name: string, problems: Problems): void {
     return problems.invalid(name, "must be a fully qualified domain and path of the form 'example.com/signer-name'");
   if (domain.length > domainLengthMax) problems.tooLong(domainLengthMax);
   problems.invalidAll(domain, firstLabelProblems(domain, dnsLabelProblems));
-  if (!domain.includes(".")) problems.invalid(domain, "should be a domain with at least two segments separated by dots");
+  if (!domain.includes("."))
+    problems.invalid(domain, "should be a domain with at least two segments separated by dots");
   problems.invalidAll(path, firstLabelProblems(path, dnsSubdomainProblems));
   if (name.length > signerNameLengthMax) problems.tooLong(signerNameLengthMax);
 }
@@ -28,17 +29,23 @@ function firstLabelProblems(text: string, rule: TextRule): string[] {
 /** The name of a ClusterTrustBundle starts with that of its signer, if it has one. */
 export function trustBundleNameProblems(name: string, signerName: string): string[] {
   if (signerName === "")
-    return name.includes(":") ? ['ClusterTrustBundle without signer name must not have ":" in its name'] : dnsSubdomainProblems(name);
+    return name.includes(":")
+      ? ['ClusterTrustBundle without signer name must not have ":" in its name']
+      : dnsSubdomainProblems(name);
   const prefix = `${signerName.replaceAll("/", ":")}:`;
   if (name.startsWith(prefix)) return dnsSubdomainProblems(name.slice(prefix.length));
   return [`ClusterTrustBundle for signerName ${signerName} must be named with prefix ${prefix}`];
 }
 
 /** The annotations that a pod passes to the signer of its certificate. */
-export function validateUserAnnotations(annotations: Readonly<Record<string, string>> | undefined, problems: Problems): void {
+export function validateUserAnnotations(
+  annotations: Readonly<Record<string, string>> | undefined,
+  problems: Problems,
+): void {
   for (const key of Object.keys(annotations ?? {})) {
     const details = labelKeyProblems(key.toLowerCase());
-    if (details.length === 0 && !key.includes("/")) details.push('must be a domain-prefixed key (such as "acme.io/foo")');
+    if (details.length === 0 && !key.includes("/"))
+      details.push('must be a domain-prefixed key (such as "acme.io/foo")');
     problems.invalidAll(key, details);
   }
   if (!annotationsFit(annotations)) problems.tooLong(annotationBytesMax);

@@ -108,7 +108,9 @@ export function finishUpdate(
   const countsAnnotations = strategy.generationCountsAnnotations === true && target.subresource === "";
   if (
     strategy.hasGeneration &&
-    (specChanged(next, stored) || (countsAnnotations && !jsonEqual(next.metadata.annotations, old.annotations)) || (!hasOwnStatus && !jsonEqual(next["status"], stored["status"])))
+    (specChanged(next, stored) ||
+      (countsAnnotations && !jsonEqual(next.metadata.annotations, old.annotations)) ||
+      (!hasOwnStatus && !jsonEqual(next["status"], stored["status"])))
   )
     next = withMeta(next, { generation: (old.generation ?? 0) + 1 });
   const problems = [

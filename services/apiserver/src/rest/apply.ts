@@ -61,7 +61,8 @@ export async function apply(
 
 type Sources = { readonly live: KubeObject | undefined; readonly bytes: Uint8Array };
 
-function merged(
+/** The live object with the configuration merged in, and its new field owners. */
+export function merged(
   context: RequestContext,
   target: ChangeTarget,
   options: WriteOptions,

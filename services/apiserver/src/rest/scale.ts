@@ -1,18 +1,32 @@
 // The scale subresource: a view of a workload that shows and sets only its replicas.
 import {
   applyPatch,
-  type FieldProblem,
+  conflict,
+  decodeBody,
+  formatApiVersion,
   invalid,
+  isJsonObject,
   type Kind,
   type KubeObject,
   modifiedConflict,
+  parseYaml,
   patchMediaTypes,
   patchTypeOf,
+  scaleProblems,
   shape,
   type Subresource,
   unsupportedMediaType,
 } from "@keelson/api";
-import { checkIdentity, child, numberAt, parseWriteOptions, withField, type WriteOptions } from "@keelson/rest";
+import { text, utf8 } from "@keelson/base";
+import {
+  checkIdentity,
+  child,
+  numberAt,
+  parseWriteOptions,
+  type VerbTarget,
+  withField,
+  type WriteOptions,
+} from "@keelson/rest";
 import { scaleOf } from "../catalog/scale-of.ts";
 import { atVersion } from "../extensions/at-version.ts";
 import { patchAttemptsMax } from "../limits.ts";
@@ -20,7 +34,9 @@ import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import { expectedOf, mediaTypeOf, readObject, readPatch } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import { merged } from "./apply.ts";
 import { type GetParts, readObjectOf } from "./get.ts";
+import { alreadyTracked } from "./managers.ts";
 import { present } from "./present.ts";
 import { targetOf } from "./target.ts";
 import { changeObject, type UpdateParts } from "./update.ts";
@@ -56,11 +72,11 @@ export async function patchScale(
 ): Promise<Answer> {
   const mediaType = mediaTypeOf(context);
   const type = patchTypeOf(mediaType);
-  if (type === undefined || type === "apply")
-    return answerFailure(unsupportedMediaType(Object.values(patchMediaTypes)));
-  const options = parseWriteOptions(context.query, "PatchOptions", false);
+  if (type === undefined) return answerFailure(unsupportedMediaType(Object.values(patchMediaTypes)));
+  const options = parseWriteOptions(context.query, "PatchOptions", type === "apply");
   if (!options.ok) return answerFailure(options.status);
   const bytes = await readPatch(context);
+  if (type === "apply") return applyScale(parts, context, kind, { subresource, options: options.value, bytes });
   return setScale(parts, context, kind, options.value, (scale) => {
     const outcome = applyPatch(scale, bytes, mediaType, subresource.definition);
     if (!outcome.ok) return outcome;
@@ -70,6 +86,43 @@ export async function patchScale(
     });
     return shaped.ok ? { ok: true, value: shaped.object } : shaped;
   });
+}
+
+/** Applies the replicas to the workload, so that they have one set of owners however they are written. */
+async function applyScale(
+  parts: ScaleParts,
+  context: RequestContext,
+  kind: Kind,
+  {
+    subresource,
+    options,
+    bytes,
+  }: { readonly subresource: Subresource; readonly options: WriteOptions; readonly bytes: Uint8Array },
+): Promise<Answer> {
+  const { fieldValidation } = options;
+  const body = decodeBody(bytes, "application/yaml", { expected: expectedOf(kind, subresource), fieldValidation });
+  if (!body.ok) return answerFailure(body.status);
+  const target = { ...targetOf(context, kind), subresource: "scale" };
+  const head = { apiVersion: formatApiVersion(kind), kind: kind.kind, metadata: { name: target.name } };
+  const make = (live: KubeObject): Outcome<KubeObject> => {
+    const replicas = replicasOf(body.object, live, target);
+    if (!replicas.ok) return replicas;
+    // The decoder omits a zero, which here must be told from no opinion.
+    const isSet = replicas.value > 0 || hasReplicas(bytes);
+    const configuration = isSet ? withReplicas(head, kind, replicas.value) : head;
+    return merged(context, target, options, { live, bytes: utf8(JSON.stringify(configuration)) });
+  };
+  const changed = await changeObject(parts, context, target, options, {
+    make,
+    attempts: patchAttemptsMax,
+    track: alreadyTracked,
+  });
+  return changed.ok ? answerObject(scaleOf(atVersion(changed.value, kind), kind)) : answerFailure(changed.status);
+}
+
+function hasReplicas(yaml: Uint8Array): boolean {
+  const parsed = parseYaml(text(yaml));
+  return parsed.ok && isJsonObject(parsed.value) && numberAt(child(parsed.value, "spec"), "replicas") !== undefined;
 }
 
 async function setScale(
@@ -82,28 +135,33 @@ async function setScale(
   const target = { ...targetOf(context, kind), subresource: "scale" };
   const make = (old: KubeObject): Outcome<KubeObject> => {
     const wanted = change(scaleOf(old, kind));
-    if (!wanted.ok) return wanted;
-    const identified = checkIdentity(wanted.value, target);
-    if (!identified.ok) return { ok: false, status: identified.status };
-    const { resourceVersion = "" } = wanted.value.metadata;
-    if (resourceVersion !== "" && resourceVersion !== old.metadata.resourceVersion) {
-      return { ok: false, status: modifiedConflict(kind, target.name) };
-    }
-    const replicas = numberAt(child(wanted.value, "spec"), "replicas") ?? 0;
-    if (replicas < 0) {
-      return { ok: false, status: invalid({ group: "autoscaling", kind: "Scale" }, target.name, [negative(replicas)]) };
-    }
-    if (kind.custom?.scale !== undefined) return { ok: true, value: kind.custom.scale.withReplicas(old, replicas) };
-    return { ok: true, value: withField(old, "spec", { ...child(old, "spec"), replicas }) };
+    const replicas = wanted.ok ? replicasOf(wanted.value, old, target) : wanted;
+    return replicas.ok ? { ok: true, value: withReplicas(old, kind, replicas.value) } : replicas;
   };
   const changed = await changeObject(parts, context, target, options, { make, attempts: patchAttemptsMax });
   return changed.ok ? answerObject(scaleOf(atVersion(changed.value, kind), kind)) : answerFailure(changed.status);
 }
 
-function negative(replicas: number): FieldProblem {
-  return {
-    type: "FieldValueInvalid",
-    field: "spec.replicas",
-    message: `Invalid value: ${replicas}: must be greater than or equal to 0`,
-  };
+/** The replicas that a Scale asks for, if it is valid and its preconditions hold for the workload. */
+function replicasOf(scale: KubeObject, workload: KubeObject, target: VerbTarget): Outcome<number> {
+  const identified = checkIdentity(scale, target);
+  if (!identified.ok) return identified;
+  const { resourceVersion, uid } = scale.metadata;
+  if ((uid ?? workload.metadata.uid) !== workload.metadata.uid) {
+    const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${workload.metadata.uid}`;
+    return { ok: false, status: conflict(target.kind, target.name, why) };
+  }
+  if ((resourceVersion ?? workload.metadata.resourceVersion) !== workload.metadata.resourceVersion)
+    return { ok: false, status: modifiedConflict(target.kind, target.name) };
+  const problems = scaleProblems(identified.object);
+  if (problems.length > 0)
+    return { ok: false, status: invalid({ group: "autoscaling", kind: "Scale" }, target.name, problems) };
+  return { ok: true, value: numberAt(child(scale, "spec"), "replicas") ?? 0 };
+}
+
+function withReplicas(workload: KubeObject, { custom }: Kind, replicas: number): KubeObject {
+  return (
+    custom?.scale?.withReplicas(workload, replicas) ??
+    withField(workload, "spec", { ...child(workload, "spec"), replicas })
+  );
 }

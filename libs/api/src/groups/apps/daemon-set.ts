@@ -8,7 +8,12 @@ import { isZero, validateAtMostAll, validateCountOrPercent } from "../../validat
 import type { Problems } from "../../validation/problems.ts";
 import { defaultTemplate } from "../core/pod/defaults.ts";
 import { podWarnings, workloadWarnings } from "../core/pod/warnings.ts";
-import { validateCollisionCount, validateRunningTemplate, validateSelectorUnchanged, validateWorkloadSelector } from "./workload.ts";
+import {
+  validateCollisionCount,
+  validateRunningTemplate,
+  validateSelectorUnchanged,
+  validateWorkloadSelector,
+} from "./workload.ts";
 
 /** Counts the changes of the template. */
 const templateGenerationAnnotation = "deprecated.daemonset.template.generation";
@@ -111,7 +116,8 @@ function validateDaemonSet({ spec }: DaemonSet, problems: Problems): void {
   at.at("minReadySeconds").nonNegative(spec.minReadySeconds);
   const { type, rollingUpdate = {} } = spec.updateStrategy ?? {};
   if (type === "RollingUpdate") validateRollingUpdate(rollingUpdate, at.at("updateStrategy.rollingUpdate"));
-  else if (type !== "OnDelete") at.at("updateStrategy").notSupported(spec.updateStrategy, ["RollingUpdate", "OnDelete"]);
+  else if (type !== "OnDelete")
+    at.at("updateStrategy").notSupported(spec.updateStrategy, ["RollingUpdate", "OnDelete"]);
   at.at("revisionHistoryLimit").nonNegative(spec.revisionHistoryLimit);
 }
 

@@ -7,7 +7,13 @@ import { isZero, validateAtMostAll, validateCountOrPercent } from "../../validat
 import type { Problems } from "../../validation/problems.ts";
 import { defaultTemplate } from "../core/pod/defaults.ts";
 import { workloadWarnings } from "../core/pod/warnings.ts";
-import { validateCollisionCount, validateReplicaCounts, validateRunningTemplate, validateSelectorUnchanged, validateWorkloadSelector } from "./workload.ts";
+import {
+  validateCollisionCount,
+  validateReplicaCounts,
+  validateRunningTemplate,
+  validateSelectorUnchanged,
+  validateWorkloadSelector,
+} from "./workload.ts";
 
 const deploymentPrinter = printer<Deployment>(
   ["Name", "Ready", "#Up-to-date", "#Available", "Age", "Containers+", "Images+", "Selector+"],
@@ -62,7 +68,8 @@ function validateDeployment({ spec }: Deployment, problems: Problems): void {
   const at = problems.at("spec");
   if (spec === undefined) return at.required();
   at.at("replicas").nonNegative(spec.replicas);
-  if (validateWorkloadSelector(spec, "deployment", at)) validateRunningTemplate(spec.template, "ReplicaSet", at.at("template"));
+  if (validateWorkloadSelector(spec, "deployment", at))
+    validateRunningTemplate(spec.template, "ReplicaSet", at.at("template"));
   validateStrategy(spec.strategy ?? {}, at.at("strategy"));
   at.at("minReadySeconds").nonNegative(spec.minReadySeconds);
   at.at("revisionHistoryLimit").nonNegative(spec.revisionHistoryLimit);
@@ -82,5 +89,6 @@ function validateStrategy(strategy: DeploymentStrategy, problems: Problems): voi
       at.at("maxUnavailable").invalid(maxUnavailable, "may not be 0 when `maxSurge` is 0");
     validateAtMostAll(maxUnavailable, at.at("maxUnavailable"));
   } else if (strategy.type !== "Recreate") problems.notSupported(strategy, ["Recreate", "RollingUpdate"]);
-  else if (strategy.rollingUpdate !== undefined) at.forbidden("may not be specified when strategy `type` is 'Recreate'");
+  else if (strategy.rollingUpdate !== undefined)
+    at.forbidden("may not be specified when strategy `type` is 'Recreate'");
 }

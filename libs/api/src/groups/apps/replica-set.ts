@@ -5,7 +5,12 @@ import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { formatLabelSelector, templateCells } from "../../tables/template-cells.ts";
 import { defaultTemplate } from "../core/pod/defaults.ts";
 import { workloadWarnings } from "../core/pod/warnings.ts";
-import { validateReplicaCounts, validateRunningTemplate, validateSelectorUnchanged, validateWorkloadSelector } from "./workload.ts";
+import {
+  validateReplicaCounts,
+  validateRunningTemplate,
+  validateSelectorUnchanged,
+  validateWorkloadSelector,
+} from "./workload.ts";
 
 const replicaSetPrinter = printer<ReplicaSet>(
   ["Name", "#Desired", "#Current", "#Ready", "Age", "Containers+", "Images+", "Selector+"],
@@ -35,7 +40,8 @@ export const replicaSetStrategy = defineStrategy<ReplicaSet>({
     if (spec === undefined) return at.required();
     at.at("replicas").nonNegative(spec.replicas);
     at.at("minReadySeconds").nonNegative(spec.minReadySeconds);
-    if (validateWorkloadSelector(spec, "deployment", at)) validateRunningTemplate(spec.template, "ReplicaSet", at.at("template"));
+    if (validateWorkloadSelector(spec, "deployment", at))
+      validateRunningTemplate(spec.template, "ReplicaSet", at.at("template"));
   },
   validateUpdate: validateSelectorUnchanged,
   validateStatus({ status }, _old, problems) {

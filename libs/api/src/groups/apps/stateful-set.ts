@@ -11,7 +11,12 @@ import type { Problems } from "../../validation/problems.ts";
 import { claimSpecWarnings, defaultClaimSpec, validateClaimSpec } from "../core/persistent-volume-claim/spec.ts";
 import { defaultTemplate } from "../core/pod/defaults.ts";
 import { workloadWarnings } from "../core/pod/warnings.ts";
-import { validateCollisionCount, validateReplicaCounts, validateRunningTemplate, validateWorkloadSelector } from "./workload.ts";
+import {
+  validateCollisionCount,
+  validateReplicaCounts,
+  validateRunningTemplate,
+  validateWorkloadSelector,
+} from "./workload.ts";
 
 const immutableFields = ["podManagementPolicy", "selector", "serviceName", "volumeClaimTemplates"] as const;
 const immutableDetail =
@@ -81,7 +86,9 @@ function validateStatefulSet({ spec }: StatefulSet, problems: Problems): void {
     at.at("podManagementPolicy").invalid(spec.podManagementPolicy, "must be 'OrderedReady' or 'Parallel'");
   validateUpdateStrategy(spec.updateStrategy ?? {}, at.at("updateStrategy"));
   for (const field of ["whenDeleted", "whenScaled"] as const)
-    at.at("persistentVolumeClaimRetentionPolicy").at(field).optionalOneOf(spec.persistentVolumeClaimRetentionPolicy?.[field], ["Retain", "Delete"]);
+    at.at("persistentVolumeClaimRetentionPolicy")
+      .at(field)
+      .optionalOneOf(spec.persistentVolumeClaimRetentionPolicy?.[field], ["Retain", "Delete"]);
   at.at("replicas").nonNegative(spec.replicas);
   at.at("minReadySeconds").nonNegative(spec.minReadySeconds);
   at.at("ordinals.start").nonNegative(spec.ordinals?.start);
@@ -93,7 +100,8 @@ function validateStatefulSet({ spec }: StatefulSet, problems: Problems): void {
 function validateUpdateStrategy(strategy: StatefulSetUpdateStrategy, problems: Problems): void {
   const { rollingUpdate, type } = strategy;
   const at = problems.at("rollingUpdate");
-  if (type !== "RollingUpdate" && type !== "OnDelete") return problems.invalid(strategy, "must be 'RollingUpdate' or 'OnDelete'");
+  if (type !== "RollingUpdate" && type !== "OnDelete")
+    return problems.invalid(strategy, "must be 'RollingUpdate' or 'OnDelete'");
   if (rollingUpdate === undefined) return;
   if (type === "OnDelete") return at.invalid(rollingUpdate, "only allowed for updateStrategy 'RollingUpdate'");
   const { maxUnavailable, partition } = rollingUpdate;

@@ -24,7 +24,8 @@ export function validateWorkloadSelector(spec: WorkloadSpec, kind: string, probl
   const { selector } = spec;
   const at = problems.at("selector");
   if (selector === undefined && kind !== "daemonset") at.required();
-  if (selector !== undefined && Object.keys(selector).length === 0) at.invalid(selector, `empty selector is invalid for ${kind}`);
+  if (selector !== undefined && Object.keys(selector).length === 0)
+    at.invalid(selector, `empty selector is invalid for ${kind}`);
   if (validateTemplateSelected(spec, problems)) return true;
   if (kind !== "daemonset") at.invalid(selector, kind === "statefulset" ? "" : "invalid label selector");
   return false;
@@ -61,7 +62,10 @@ export function validateReplicaCounts<Subset extends string>(
     if (count > replicas) at.at(field).invalid(count, "cannot be greater than status.replicas");
   }
   if (availableReplicas > readyReplicas)
-    at.at("availableReplicas").invalid(availableReplicas, `cannot be greater than ${subsets.length > 1 ? "status." : ""}readyReplicas`);
+    at.at("availableReplicas").invalid(
+      availableReplicas,
+      `cannot be greater than ${subsets.length > 1 ? "status." : ""}readyReplicas`,
+    );
 }
 
 export function validateCollisionCount(

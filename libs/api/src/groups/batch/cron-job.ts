@@ -71,7 +71,8 @@ function validateCronJob(job: CronJob, problems: Problems): void {
     if (spec.schedule.includes("TZ"))
       at.at("schedule").invalid(spec.schedule, "cannot use TZ or CRON_TZ in schedule, use timeZone field instead");
   }
-  const zoneProblem = spec.timeZone === undefined ? undefined : (timeZoneProblem(spec.timeZone) ?? spellingProblem(spec.timeZone));
+  const zoneProblem =
+    spec.timeZone === undefined ? undefined : (timeZoneProblem(spec.timeZone) ?? spellingProblem(spec.timeZone));
   if (zoneProblem !== undefined) at.at("timeZone").invalid(spec.timeZone, zoneProblem);
   at.at("startingDeadlineSeconds").nonNegative(spec.startingDeadlineSeconds);
   at.at("concurrencyPolicy").oneInOrder(spec.concurrencyPolicy, ["Allow", "Forbid", "Replace"]);
@@ -81,7 +82,8 @@ function validateCronJob(job: CronJob, problems: Problems): void {
   const templateAt = at.at("jobTemplate.spec");
   if (template === undefined) return templateAt.required();
   validateJobSpec(template, templateAt);
-  if (template.selector !== undefined) templateAt.at("selector").invalid(template.selector, "`selector` will be auto-generated");
+  if (template.selector !== undefined)
+    templateAt.at("selector").invalid(template.selector, "`selector` will be auto-generated");
   if (template.manualSelector === true) templateAt.at("manualSelector").notSupported(true, ["nil", "false"]);
 }
 

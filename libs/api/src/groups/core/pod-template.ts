@@ -18,6 +18,7 @@ export const podTemplateStrategy = defineStrategy<PodTemplate>({
   hasGeneration: true,
   defaults: (object) => defaultTemplate((object.template ??= { spec: { containers: [] } })),
   validate: (object, problems) => validateTemplate(object.template, problems.at("template")),
-  warnings: ({ template = {} }, old) => (jsonEqual(template, old?.template) ? [] : templateWarnings(template, "template.")),
+  warnings: ({ template = {} }, old) =>
+    jsonEqual(template, old?.template) ? [] : templateWarnings(template, "template."),
   printer: podTemplatePrinter,
 });

@@ -42,7 +42,10 @@ beforeAll(async () => {
   ];
   for (const name of ["n1", "n2"]) {
     await create("/api/v1/nodes", name);
-    await create(`${core}/pods`, `on-${name}`, { spec: { nodeName: name, containers, volumes } });
+    const resourceClaims = [{ name: "r", resourceClaimTemplateName: "r" }];
+    const initContainers = [{ name: "gpu", image: "gpu", resources: { limits: { "example.com/gpu": "1" } } }];
+    const spec = { nodeName: name, containers, initContainers, resourceClaims, volumes };
+    await create(`${core}/pods`, `on-${name}`, { spec });
   }
   const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
   await create(`${core}/persistentvolumeclaims`, "claim", { spec });
@@ -99,7 +102,6 @@ describe("a mirror pod", () => {
     ["secrets", volume({ cephfs: { monitors: ["m"], secretRef: { name: "s" } } })],
     ["configmaps", volume({ configMap: { name: "c" } })],
     ["persistentvolumeclaims", volume({ persistentVolumeClaim: { claimName: "claim" } })],
-    ["resourceclaims", { resourceClaims: [{ name: "r", resourceClaimName: "r" }] }],
     ["csidrivers", volume({ csi: { driver: "disk" } })],
     ["endpoints", volume({ glusterfs: { endpoints: "e", path: "p" } })],
     ["clustertrustbundles", projected({ clusterTrustBundle: { name: "b", path: "p" } })],
@@ -153,7 +155,14 @@ it.each<[string, string, string, object | undefined, string]>([
     "change a pod's extended resource claim",
     "PATCH",
     `${ownPod}/status`,
-    { status: { extendedResourceClaimStatus: { resourceClaimName: "r", requestMappings: [] } } },
+    {
+      status: {
+        extendedResourceClaimStatus: {
+          resourceClaimName: "r",
+          requestMappings: [{ containerName: "gpu", resourceName: "example.com/gpu", requestName: "r" }],
+        },
+      },
+    },
     "extended resource claim",
   ],
   ["create another Node", "POST", "/api/v1/nodes", { metadata: { name: "n3" } }, "modify node"],

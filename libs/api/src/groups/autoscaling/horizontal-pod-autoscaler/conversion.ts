@@ -8,7 +8,10 @@ import { isJsonObject, type JsonObject, type JsonValue } from "../../../object/j
 
 const prefix = "autoscaling.alpha.kubernetes.io/";
 export const specAnnotations = { metrics: `${prefix}metrics`, behavior: `${prefix}behavior` } as const;
-export const statusAnnotations = { currentMetrics: `${prefix}current-metrics`, conditions: `${prefix}conditions` } as const;
+export const statusAnnotations = {
+  currentMetrics: `${prefix}current-metrics`,
+  conditions: `${prefix}conditions`,
+} as const;
 
 /** The field of a metric's source that holds its amounts: `target` in the spec, `current` in the status. */
 type Side = "current" | "target";
@@ -52,16 +55,23 @@ export function hpaToV1(hpa: HorizontalPodAutoscaler): HpaV1 {
   const others = metrics.filter((metric) => cpuTargetOf(metric) === undefined);
   const kept = {
     [specAnnotations.metrics]: others.length === 0 ? undefined : others.map((metric) => metricToV1(metric, "target")),
-    [specAnnotations.behavior]: behavior && { ScaleUp: rulesToV1(behavior.scaleUp), ScaleDown: rulesToV1(behavior.scaleDown) },
+    [specAnnotations.behavior]: behavior && {
+      ScaleUp: rulesToV1(behavior.scaleUp),
+      ScaleDown: rulesToV1(behavior.scaleDown),
+    },
     [statusAnnotations.conditions]: conditions,
-    [statusAnnotations.currentMetrics]: current.length === 0 ? undefined : current.map((metric) => metricToV1(metric, "current")),
+    [statusAnnotations.currentMetrics]:
+      current.length === 0 ? undefined : current.map((metric) => metricToV1(metric, "current")),
   };
   const texts = Object.entries(kept).map(([key, value]) => [key, value && JSON.stringify(value)] as const);
   const cpu = current.findLast(({ resource }) => resource?.name === "cpu")?.resource?.current.averageUtilization;
   return present({
     ...hpa,
     metadata: withAnnotations(hpa.metadata, Object.fromEntries(texts)),
-    spec: present({ ...spec, targetCPUUtilizationPercentage: metrics.map(cpuTargetOf).find((value) => value !== undefined) }),
+    spec: present({
+      ...spec,
+      targetCPUUtilizationPercentage: metrics.map(cpuTargetOf).find((value) => value !== undefined),
+    }),
     status: hpa.status && present({ currentReplicas: 0, ...status, currentCPUUtilizationPercentage: cpu }),
   }) as HpaV1;
 }
@@ -69,15 +79,26 @@ export function hpaToV1(hpa: HorizontalPodAutoscaler): HpaV1 {
 export function hpaToV2(hpa: HpaV1): HorizontalPodAutoscaler {
   const { targetCPUUtilizationPercentage: wanted, ...spec } = hpa.spec ?? {};
   const { currentCPUUtilizationPercentage: cpu, currentReplicas, ...status } = hpa.status ?? {};
-  const read = (part: "Spec" | "Status", field: string, key: string, toV2: (value: JsonValue) => unknown): JsonValue | undefined => {
+  const read = (
+    part: "Spec" | "Status",
+    field: string,
+    key: string,
+    toV2: (value: JsonValue) => unknown,
+  ): JsonValue | undefined => {
     const parsed = parseJson(hpa.metadata.annotations?.[key] ?? "");
-    const decoded = parsed.ok ? conform({ [field]: toV2(parsed.value as JsonValue) }, `autoscaling.v2.HorizontalPodAutoscaler${part}`) : parsed;
+    const decoded = parsed.ok
+      ? conform({ [field]: toV2(parsed.value as JsonValue) }, `autoscaling.v2.HorizontalPodAutoscaler${part}`)
+      : parsed;
     return (decoded.ok ? (decoded.value as JsonObject)[field] : undefined) ?? undefined;
   };
-  const metricsToV2 = (side: Side) => (list: JsonValue) => (Array.isArray(list) ? list.map((metric) => metricToV2(metric, side)) : list);
-  const metrics = [...((read("Spec", "metrics", specAnnotations.metrics, metricsToV2("target")) ?? []) as readonly MetricSpec[])];
+  const metricsToV2 = (side: Side) => (list: JsonValue) =>
+    Array.isArray(list) ? list.map((metric) => metricToV2(metric, side)) : list;
+  const metrics = [
+    ...((read("Spec", "metrics", specAnnotations.metrics, metricsToV2("target")) ?? []) as readonly MetricSpec[]),
+  ];
   if (wanted !== undefined || metrics.length === 0) metrics.push(cpuMetric(wanted));
-  const cpuStatus = cpu === undefined ? null : [{ type: "Resource", resource: { name: "cpu", current: { averageUtilization: cpu } } }];
+  const cpuStatus =
+    cpu === undefined ? null : [{ type: "Resource", resource: { name: "cpu", current: { averageUtilization: cpu } } }];
   const keys = [...Object.values(specAnnotations), ...Object.values(statusAnnotations)];
   return present({
     ...hpa,
@@ -89,7 +110,8 @@ export function hpaToV2(hpa: HpaV1): HorizontalPodAutoscaler {
         ...status,
         currentReplicas: currentReplicas || undefined,
         conditions: read("Status", "conditions", statusAnnotations.conditions, (list) => list),
-        currentMetrics: read("Status", "currentMetrics", statusAnnotations.currentMetrics, metricsToV2("current")) ?? cpuStatus,
+        currentMetrics:
+          read("Status", "currentMetrics", statusAnnotations.currentMetrics, metricsToV2("current")) ?? cpuStatus,
       }),
   }) as HorizontalPodAutoscaler;
 }
@@ -107,7 +129,10 @@ function metricToV1(metric: object, side: Side): JsonObject {
   return mapSources(metric as JsonObject, (source, fields) => {
     const entries = fields.map(([name, path, absent]) => {
       const steps = path.replace("*", side).split(".");
-      const value = steps.reduce<JsonValue | undefined>((at, step) => (isJsonObject(at) ? at[step] : undefined), source);
+      const value = steps.reduce<JsonValue | undefined>(
+        (at, step) => (isJsonObject(at) ? at[step] : undefined),
+        source,
+      );
       const isAlwaysWritten = name === "*AverageValue" && side === "current" && fields !== sourceFields["external"];
       return [name.replace("*", side), value ?? (isAlwaysWritten ? "0" : absent)] as const;
     });
@@ -119,7 +144,8 @@ function metricToV2(metric: JsonValue, side: Side): JsonValue {
   if (!isJsonObject(metric)) return metric;
   return mapSources(metric, (source, fields) => {
     // Earlier releases wrote the v2 form into the annotations.
-    if (isJsonObject(source["metric"]) || (isJsonObject(source[side]) && source["metricName"] === undefined)) return source;
+    if (isJsonObject(source["metric"]) || (isJsonObject(source[side]) && source["metricName"] === undefined))
+      return source;
     const out: Record<string, JsonValue | undefined> = {};
     for (const [name, path] of fields) {
       const [field = "", inner] = path.replace("*", side).split(".");
@@ -130,7 +156,10 @@ function metricToV2(metric: JsonValue, side: Side): JsonValue {
     const { averageUtilization, averageValue, value } = out["target"] as JsonObject;
     const isAverage = value === undefined || (averageValue !== undefined && fields === sourceFields["object"]);
     const type = averageUtilization !== undefined ? "Utilization" : isAverage ? "AverageValue" : "Value";
-    return { ...out, target: { type, averageUtilization, averageValue, value: isAverage && value === "0" ? undefined : value } };
+    return {
+      ...out,
+      target: { type, averageUtilization, averageValue, value: isAverage && value === "0" ? undefined : value },
+    };
   });
 }
 
@@ -151,7 +180,12 @@ function rulesToV1(rules: HPAScalingRules | undefined): unknown {
   return {
     StabilizationWindowSeconds: rules.stabilizationWindowSeconds ?? null,
     SelectPolicy: rules.selectPolicy ?? null,
-    Policies: rules.policies?.map(({ periodSeconds, type, value }) => ({ Type: type, Value: value, PeriodSeconds: periodSeconds })) ?? null,
+    Policies:
+      rules.policies?.map(({ periodSeconds, type, value }) => ({
+        Type: type,
+        Value: value,
+        PeriodSeconds: periodSeconds,
+      })) ?? null,
     Tolerance: rules.tolerance ?? null,
   };
 }
@@ -159,7 +193,10 @@ function rulesToV1(rules: HPAScalingRules | undefined): unknown {
 function uncapitalized(value: JsonValue | undefined): JsonValue | undefined {
   if (Array.isArray(value)) return value.map(uncapitalized) as JsonValue;
   if (!isJsonObject(value)) return value;
-  const entries = Object.entries(value).map(([key, inner]) => [key.charAt(0).toLowerCase() + key.slice(1), uncapitalized(inner)]);
+  const entries = Object.entries(value).map(([key, inner]) => [
+    key.charAt(0).toLowerCase() + key.slice(1),
+    uncapitalized(inner),
+  ]);
   return Object.fromEntries(entries) as JsonObject;
 }
 

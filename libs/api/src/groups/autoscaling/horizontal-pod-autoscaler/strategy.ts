@@ -41,19 +41,19 @@ function keeping(annotations: Readonly<Record<string, string>>, hpa: HpaV1, old:
 }
 
 function defaultHpa({ spec }: Draft<HorizontalPodAutoscaler>): void {
-    if (spec === undefined) return;
-    spec.minReplicas ??= 1;
-    spec.metrics ??= [draftOf(cpuMetric())];
-    if (spec.behavior === undefined) return;
-    const { behavior } = spec;
-    const up = (behavior.scaleUp ??= {});
-    up.stabilizationWindowSeconds ??= 0;
-    up.selectPolicy ??= "Max";
-    up.policies ??= [
-      { type: "Pods", value: 4, periodSeconds: 15 },
-      { type: "Percent", value: 100, periodSeconds: 15 },
-    ];
-    const down = (behavior.scaleDown ??= {});
-    down.selectPolicy ??= "Max";
-    down.policies ??= [{ type: "Percent", value: 100, periodSeconds: 15 }];
+  if (spec === undefined) return;
+  spec.minReplicas ??= 1;
+  spec.metrics ??= [draftOf(cpuMetric())];
+  if (spec.behavior === undefined) return;
+  const { behavior } = spec;
+  const up = (behavior.scaleUp ??= {});
+  up.stabilizationWindowSeconds ??= 0;
+  up.selectPolicy ??= "Max";
+  up.policies ??= [
+    { type: "Pods", value: 4, periodSeconds: 15 },
+    { type: "Percent", value: 100, periodSeconds: 15 },
+  ];
+  const down = (behavior.scaleDown ??= {});
+  down.selectPolicy ??= "Max";
+  down.policies ??= [{ type: "Percent", value: 100, periodSeconds: 15 }];
 }

@@ -31,7 +31,8 @@ export function validateHpa({ spec }: HorizontalPodAutoscaler, problems: Problem
   at.at("minReplicas").nonNegative(minReplicas);
   if (maxReplicas === 0) at.at("maxReplicas").required("must be set and greater than 0");
   if (maxReplicas < 0) at.at("maxReplicas").invalid(maxReplicas, "must be greater than or equal to 1");
-  if (maxReplicas < minReplicas) at.at("maxReplicas").invalid(maxReplicas, "must be greater than or equal to `minReplicas`");
+  if (maxReplicas < minReplicas)
+    at.at("maxReplicas").invalid(maxReplicas, "must be greater than or equal to `minReplicas`");
   validateReference(scaleTargetRef, at.at("scaleTargetRef"));
   const { apiVersion = "", kind } = scaleTargetRef;
   if (kind !== "ReplicationController" && /^(\/?[^/]*)$/.test(apiVersion))
@@ -39,19 +40,23 @@ export function validateHpa({ spec }: HorizontalPodAutoscaler, problems: Problem
   at.at("metrics").each(metrics, validateMetric);
   // Without pods, no other type of metric can trigger a scale-up.
   if (minReplicas === 0 && !metrics.some(({ type }) => type === "Object" || type === "External"))
-    at.at("metrics").forbidden("must specify at least one Object or External metric to support scaling to zero replicas");
+    at.at("metrics").forbidden(
+      "must specify at least one Object or External metric to support scaling to zero replicas",
+    );
   for (const direction of ["scaleUp", "scaleDown"] as const)
     if (behavior[direction] !== undefined) validateScalingRules(behavior[direction], at.at("behavior").at(direction));
 }
 
 export function validateHpaStatus({ status }: Pick<HorizontalPodAutoscaler, "status">, problems: Problems): void {
-  for (const field of ["currentReplicas", "desiredReplicas"] as const) problems.at("status").at(field).nonNegative(status?.[field]);
+  for (const field of ["currentReplicas", "desiredReplicas"] as const)
+    problems.at("status").at(field).nonNegative(status?.[field]);
 }
 
 function validateReference({ apiVersion = "", kind, name }: CrossVersionObjectReference, at: Problems): void {
   at.at("kind").requiredText(kind, pathSegmentProblems);
   at.at("name").requiredText(name, pathSegmentProblems);
-  if (apiVersion.split("/").length > 2) at.at("apiVersion").invalid(apiVersion, `unexpected GroupVersion string: ${apiVersion}`);
+  if (apiVersion.split("/").length > 2)
+    at.at("apiVersion").invalid(apiVersion, `unexpected GroupVersion string: ${apiVersion}`);
 }
 
 function validateMetric(metric: MetricSpec, at: Problems): void {
@@ -63,7 +68,8 @@ function validateMetric(metric: MetricSpec, at: Problems): void {
   if (expected !== undefined && metric[expected] === undefined)
     at.at(expected).required("must populate information for the given metric source");
   if (present.length > 1)
-    for (const field of present) if (field !== expected) at.at(field).forbidden("must populate the given metric source only");
+    for (const field of present)
+      if (field !== expected) at.at(field).forbidden("must populate the given metric source only");
 }
 
 /** Validates the first of the metric's sources. */
@@ -84,7 +90,8 @@ function validateSource({ containerResource, external, object, pods, resource }:
   const { averageUtilization, averageValue, value } = source.target;
   const averageAt = targetAt.at("averageValue");
   if (source === object || source === external) {
-    const wanted = source === object ? "a target value or averageValue" : "a target value for metric or a per-pod target";
+    const wanted =
+      source === object ? "a target value or averageValue" : "a target value for metric or a per-pod target";
     if (value === undefined && averageValue === undefined) averageAt.required(`must set either ${wanted}`);
     if (value !== undefined && averageValue !== undefined && source === external)
       targetAt.at("value").forbidden("may not set both a target value for metric and a per-pod target");
@@ -107,7 +114,8 @@ function validateTarget(target: MetricTarget, at: Problems): void {
   if (!["Utilization", "Value", "AverageValue"].includes(type))
     at.at("type").invalid(type, "must be either Utilization, Value, or AverageValue");
   for (const field of ["value", "averageValue"] as const)
-    if (target[field] !== undefined && quantityOf(target[field]).nanos <= 0n) at.at(field).invalid(target[field], "must be positive");
+    if (target[field] !== undefined && quantityOf(target[field]).nanos <= 0n)
+      at.at(field).invalid(target[field], "must be positive");
   if (averageUtilization !== undefined && averageUtilization < 1)
     at.at("averageUtilization").invalid(averageUtilization, "must be greater than 0");
 }

@@ -47,7 +47,12 @@ it("gives up an index only where indexes fail by themselves, and replaces no pod
   expect(problemsOf({ action: "FailIndex", onExitCodes })).toEqual([
     'action: Invalid value: "FailIndex": requires the backoffLimitPerIndex to be set',
   ]);
-  expect(problemsOf({ action: "FailIndex", onExitCodes }, { backoffLimitPerIndex: 1, completionMode: "Indexed", completions: 1 })).toEqual([]);
+  expect(
+    problemsOf(
+      { action: "FailIndex", onExitCodes },
+      { backoffLimitPerIndex: 1, completionMode: "Indexed", completions: 1 },
+    ),
+  ).toEqual([]);
   expect(problemsOf({ action: "Count", onExitCodes }, { podReplacementPolicy: "TerminatingOrFailed" })).toEqual([
     'spec.podReplacementPolicy: Unsupported value: "TerminatingOrFailed": supported values: "Failed"',
   ]);

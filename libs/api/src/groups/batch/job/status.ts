@@ -24,8 +24,10 @@ export function hasCondition({ status }: Job, type: string, value = "True"): boo
 export function validateJobStatus(job: Job, old: Job, problems: Problems): void {
   const at = problems.at("status");
   const { status = {} } = job;
-  for (const field of ["active", "succeeded", "failed", "ready", "terminating"] as const) at.at(field).nonNegative(status[field]);
-  if ((status.ready ?? -Infinity) > (status.active ?? 0)) at.at("ready").invalid(status.ready, "cannot set more ready pods than active");
+  for (const field of ["active", "succeeded", "failed", "ready", "terminating"] as const)
+    at.at(field).nonNegative(status[field]);
+  if ((status.ready ?? -Infinity) > (status.active ?? 0))
+    at.at("ready").invalid(status.ready, "cannot set more ready pods than active");
   validateUncounted(status, at.at("uncountedTerminatedPods"));
   validateConditions(job, old, at.at("conditions"));
   validateTimes(job, old, at);
@@ -55,7 +57,8 @@ function validateConditions(job: Job, old: Job, at: Problems): void {
     if (hasCondition(job, final) && !hasCondition(job, interim))
       at.invalidUnquoted(`cannot set ${final}=True condition without the ${interim}=true condition`);
   for (const type of ["Failed", "Complete", "FailureTarget"])
-    if (hasCondition(old, type) && !hasCondition(job, type)) at.invalidUnquoted(`cannot disable the terminal ${type}=True condition`);
+    if (hasCondition(old, type) && !hasCondition(job, type))
+      at.invalidUnquoted(`cannot disable the terminal ${type}=True condition`);
   const [isMet, wasMet] = [hasCondition(job, "SuccessCriteriaMet"), hasCondition(old, "SuccessCriteriaMet")];
   if (wasMet && !isMet) at.invalidUnquoted("cannot disable the SuccessCriteriaMet=True condition");
   if (isMet && !wasMet && hasCondition(old, "Complete"))
@@ -71,7 +74,8 @@ function validateTimes(job: Job, old: Job, problems: Problems): void {
   } else {
     if (!hasCondition(job, "Complete"))
       at.invalid(completionTime, "cannot set completionTime when there is no Complete=True condition");
-    if (startTime !== undefined && completionTime < startTime) at.invalid(completionTime, "must be equal to or after `startTime`");
+    if (startTime !== undefined && completionTime < startTime)
+      at.invalid(completionTime, "must be equal to or after `startTime`");
     if (before.completionTime !== undefined) at.immutable(completionTime, before.completionTime);
   }
   const isResuming = hasCondition(old, "Suspended") && hasCondition(job, "Suspended", "False");
@@ -87,12 +91,18 @@ function validateIndexes({ spec, status = {} }: Job, problems: Problems): void {
   if (failedIndexes !== undefined && spec?.backoffLimitPerIndex === undefined)
     at.failed.invalid(failedIndexes, "cannot set non-null failedIndexes when backoffLimitPerIndex is null");
   if (spec?.completions === undefined) return;
-  const [completed, failed] = [parseIndexes(completedIndexes, spec.completions), parseIndexes(failedIndexes ?? "", spec.completions)];
-  if (typeof completed === "string") at.completed.invalid(completedIndexes, `error parsing completedIndexes: ${completed}`);
+  const [completed, failed] = [
+    parseIndexes(completedIndexes, spec.completions),
+    parseIndexes(failedIndexes ?? "", spec.completions),
+  ];
+  if (typeof completed === "string")
+    at.completed.invalid(completedIndexes, `error parsing completedIndexes: ${completed}`);
   if (typeof failed === "string" && spec.backoffLimitPerIndex !== undefined)
     at.failed.invalid(failedIndexes, `error parsing failedIndexes: ${failed}`);
-  const common = typeof completed === "string" || typeof failed === "string" ? undefined : firstCommonIndex(completed, failed);
-  if (common !== undefined) at.failed.invalid(failedIndexes, `failedIndexes and completedIndexes overlap at index: ${common}`);
+  const common =
+    typeof completed === "string" || typeof failed === "string" ? undefined : firstCommonIndex(completed, failed);
+  if (common !== undefined)
+    at.failed.invalid(failedIndexes, `failedIndexes and completedIndexes overlap at index: ${common}`);
 }
 
 function validateFinished({ spec, status = {} }: Job, at: Problems): void {

@@ -49,13 +49,17 @@ export const jobStrategy = defineStrategy<Job>({
       for (const pattern of rule.onPodConditions ?? []) pattern.status ||= "True";
     const labels = spec.template.metadata?.labels;
     // A new Job gets them in `generateSelector`, with the generated ones.
-    if (labels !== undefined && (spec.manualSelector || job.metadata.uid !== undefined)) job.metadata.labels ??= { ...labels };
+    if (labels !== undefined && (spec.manualSelector || job.metadata.uid !== undefined))
+      job.metadata.labels ??= { ...labels };
   },
   onCreate: generateSelector,
   validate: validateJob,
   validateUpdate: validateJobUpdate,
   validateStatus: validateJobStatus,
-  warnings: (job, old) => [...workloadWarnings(job, old), ...(jsonEqual(job.spec, old?.spec) ? [] : indexWarnings(job.spec, "spec"))],
+  warnings: (job, old) => [
+    ...workloadWarnings(job, old),
+    ...(jsonEqual(job.spec, old?.spec) ? [] : indexWarnings(job.spec, "spec")),
+  ],
   printer: jobPrinter,
 });
 

@@ -13,8 +13,7 @@ export function validateSuccessPolicy(spec: JobSpec, problems: Problems): void {
   if (spec.completionMode !== "Indexed") return at.invalid(policy, "requires indexed completion mode");
   const rules = at.at("rules");
   const count = (policy.rules ?? []).length;
-  if (count === 0)
-    rules.required("at least one rules must be specified when the successPolicy is specified");
+  if (count === 0) rules.required("at least one rules must be specified when the successPolicy is specified");
   if (count > rulesMax) rules.tooMany(count, rulesMax);
   rules.each(policy.rules, (rule, ruleAt) => validateRule(rule, spec.completions ?? 0, ruleAt));
 }

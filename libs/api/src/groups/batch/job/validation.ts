@@ -28,11 +28,21 @@ const counts = [
   "maxFailedIndexes",
 ] as const;
 
-const immutableFields = ["selector", "completionMode", "podFailurePolicy", "backoffLimitPerIndex", "managedBy", "successPolicy"] as const;
+const immutableFields = [
+  "selector",
+  "completionMode",
+  "podFailurePolicy",
+  "backoffLimitPerIndex",
+  "managedBy",
+  "successPolicy",
+] as const;
 
 export function validateJob(job: Job, problems: Problems): void {
   const at = problems.at("spec");
-  const { metadata: { name = "" }, spec } = job;
+  const {
+    metadata: { name = "" },
+    spec,
+  } = job;
   if (spec === undefined) return at.required();
   validateGeneratedSelector(job, at);
   validateJobSpec(spec, at);
@@ -74,7 +84,8 @@ function validateIndexLimits(spec: JobSpec, problems: Problems): void {
     problems.at("backoffLimitPerIndex").required("when maxFailedIndexes is specified");
   if (spec.completionMode !== "Indexed") {
     for (const field of ["backoffLimitPerIndex", "maxFailedIndexes"] as const)
-      if (spec[field] !== undefined && (spec.completionMode ?? "NonIndexed") === "NonIndexed") problems.at(field).invalid(spec[field], "requires indexed completion mode");
+      if (spec[field] !== undefined && (spec.completionMode ?? "NonIndexed") === "NonIndexed")
+        problems.at(field).invalid(spec[field], "requires indexed completion mode");
     return;
   }
   const atMost = (field: keyof typeof at, most: number, when = ""): void => {
@@ -98,13 +109,18 @@ export function validateJobUpdate({ spec: now }: Job, old: Job, problems: Proble
   const { spec: before, status } = old;
   if (now === undefined || before === undefined) return;
   if (now.completionMode !== "Indexed") at.at("completions").immutable(now.completions, before.completions);
-  else if (now.completions !== undefined && now.completions !== before.completions && now.completions !== now.parallelism)
+  else if (
+    now.completions !== undefined &&
+    now.completions !== before.completions &&
+    now.completions !== now.parallelism
+  )
     at.at("completions").invalid(now.completions, "can only be modified in tandem with spec.parallelism");
   for (const field of immutableFields) at.at(field).immutable(now[field], before[field]);
 
   const isStopped = status?.active === undefined && (status?.startTime === undefined || hasCondition(old, "Suspended"));
   if (before.suspend !== true || !isStopped) at.at("template").immutable(now.template, before.template);
-  else if (!jsonEqual(fixedMetadata(now), fixedMetadata(before))) at.at("template").invalid(now.template, "field is immutable");
+  else if (!jsonEqual(fixedMetadata(now), fixedMetadata(before)))
+    at.at("template").invalid(now.template, "field is immutable");
   else if (!jsonEqual(fixedWhileSuspended(now.template.spec), fixedWhileSuspended(before.template.spec)))
     at.at("template.spec").invalid(now.template.spec, "field is immutable");
 }

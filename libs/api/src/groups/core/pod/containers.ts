@@ -105,7 +105,10 @@ function validateRunsToCompletion(container: Container, problems: Problems): voi
       problems.at(field).forbidden("may not be set for init containers without restartPolicy=Always");
   problems.at("resizePolicy").each(container.resizePolicy, ({ restartPolicy }, at) => {
     if (restartPolicy === "RestartContainer")
-      at.at("restartPolicy").invalid(restartPolicy, "must not be set to 'RestartContainer' for non-sidecar initContainers");
+      at.at("restartPolicy").invalid(
+        restartPolicy,
+        "must not be set to 'RestartContainer' for non-sidecar initContainers",
+      );
   });
 }
 
@@ -114,10 +117,12 @@ function validateEphemeral(container: EphemeralContainer, targets: ReadonlySet<s
   const target = container.targetContainerName;
   if (target !== undefined && !targets.has(target)) problems.at("targetContainerName").notFound(target);
   for (const field of notForEphemeral) {
-    const isSet = field === "resources" ? Object.keys(container.resources ?? {}).length > 0 : container[field] !== undefined;
+    const isSet =
+      field === "resources" ? Object.keys(container.resources ?? {}).length > 0 : container[field] !== undefined;
     if (isSet) problems.at(field).forbidden(detail);
   }
   problems.at("volumeMounts").each(container.volumeMounts, (mount, at) => {
-    for (const field of ["subPath", "subPathExpr"] as const) if (mount[field] !== undefined) at.at(field).forbidden(detail);
+    for (const field of ["subPath", "subPathExpr"] as const)
+      if (mount[field] !== undefined) at.at(field).forbidden(detail);
   });
 }

@@ -74,7 +74,8 @@ function defaultPodResources(spec: Draft<PodSpec>): void {
   const { resources } = spec;
   if (resources?.limits === undefined && resources?.requests === undefined) return;
   for (const [name, total] of containerTotals(spec, "limits"))
-    if (isHugePages(name) && resources.requests?.[name] === undefined) (resources.limits ??= {})[name] ??= formatQuantity(total);
+    if (isHugePages(name) && resources.requests?.[name] === undefined)
+      (resources.limits ??= {})[name] ??= formatQuantity(total);
   if (resources.limits === undefined) return;
   for (const [name, total] of containerTotals(spec, "requests"))
     if (name === "cpu" || name === "memory") (resources.requests ??= {})[name] ??= formatQuantity(total);

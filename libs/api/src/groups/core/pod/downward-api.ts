@@ -26,10 +26,16 @@ const knownPaths: ReadonlySet<string> = new Set([
   "status.phase",
 ]);
 
-const resources = ["limits", "requests"].flatMap((list) => ["cpu", "ephemeral-storage", "memory"].map((name) => `${list}.${name}`));
+const resources = ["limits", "requests"].flatMap((list) =>
+  ["cpu", "ephemeral-storage", "memory"].map((name) => `${list}.${name}`),
+);
 const byteDivisors = ["1", "1k", "1M", "1G", "1T", "1P", "1E", "1Ki", "1Mi", "1Gi", "1Ti", "1Pi", "1Ei"];
 
-export function validateFieldRef(reference: ObjectFieldSelector, supported: readonly string[], problems: Problems): void {
+export function validateFieldRef(
+  reference: ObjectFieldSelector,
+  supported: readonly string[],
+  problems: Problems,
+): void {
   const { apiVersion, fieldPath } = reference;
   const at = problems.at("fieldPath");
   const unknown = (detail: string): void => at.invalid(fieldPath, `error converting fieldPath: ${detail}`);

@@ -20,7 +20,10 @@ export function validateEnv({ name, value, valueFrom }: EnvVar, problems: Proble
   validateSources(valueFrom, at);
   const sources = Object.keys(valueFrom).length;
   if (sources === 0)
-    at.invalid("", "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`");
+    at.invalid(
+      "",
+      "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`",
+    );
   else if (value !== undefined) at.invalid("", "may not be specified when `value` is not empty");
   else if (sources > 1) at.invalid("", tooManySources);
 }
@@ -32,7 +35,9 @@ function validateSources(source: EnvVarSource, at: Problems): void {
   for (const field of ["configMapKeyRef", "secretKeyRef"] as const) {
     const reference = source[field];
     if (reference === undefined) continue;
-    at.at(field).at("name").optionalText(reference.name ?? "", dnsSubdomainProblems);
+    at.at(field)
+      .at("name")
+      .optionalText(reference.name ?? "", dnsSubdomainProblems);
     at.at(field).at("key").requiredText(reference.key, configKeyProblems);
   }
   if (fileKeyRef === undefined) return;
@@ -47,7 +52,9 @@ export function validateEnvFrom(sources: readonly EnvFromSource[] | undefined, p
     const fields = (["configMapRef", "secretRef"] as const).filter((field) => source[field] !== undefined);
     // Upstream checks these names as prefixes, which may end with a dash.
     for (const field of fields)
-      at.at(field).at("name").requiredText(source[field]?.name, (name) => dnsSubdomainProblems(name.replace(/.-$/, "a")));
+      at.at(field)
+        .at("name")
+        .requiredText(source[field]?.name, (name) => dnsSubdomainProblems(name.replace(/.-$/, "a")));
     if (fields.length === 0) problems.invalid("", "must specify one of: `configMapRef` or `secretRef`");
     if (fields.length > 1) problems.invalid("", tooManySources);
   });

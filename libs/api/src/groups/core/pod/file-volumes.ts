@@ -55,7 +55,8 @@ function validateDownwardFile({ fieldRef, mode, path, resourceFieldRef }: Downwa
     validateFieldRef(fieldRef, volumeFieldPaths, at.at("fieldRef"));
     if (resourceFieldRef !== undefined)
       at.invalid("resource", "fieldRef and resourceFieldRef can not be specified simultaneously");
-  } else if (resourceFieldRef !== undefined) validateResourceFieldRef(resourceFieldRef, "volume", at.at("resourceFieldRef"));
+  } else if (resourceFieldRef !== undefined)
+    validateResourceFieldRef(resourceFieldRef, "volume", at.at("resourceFieldRef"));
   else at.required("one of fieldRef and resourceFieldRef is required");
   validateMode(mode, at.at("mode"));
 }
@@ -122,9 +123,14 @@ function validatePodCertificate(source: PodCertificateProjection, at: Problems):
   validateUserAnnotations(source.userAnnotations, at.at("userAnnotations"));
   at.at("keyType").optionalOneOf(keyType, keyTypes);
   const { min } = certificateSeconds;
-  const max = /^([^/]*\.)?kubernetes\.io(\/|$)/.test(signerName) ? certificateSeconds.maxOfKubernetes : certificateSeconds.max;
+  const max = /^([^/]*\.)?kubernetes\.io(\/|$)/.test(signerName)
+    ? certificateSeconds.maxOfKubernetes
+    : certificateSeconds.max;
   if (seconds !== undefined && (seconds < min || seconds > max))
-    at.at("maxExpirationSeconds").invalid(seconds, `if provided, maxExpirationSeconds must be ${seconds < min ? `>= ${min}` : `<= ${max}`}`);
+    at.at("maxExpirationSeconds").invalid(
+      seconds,
+      `if provided, maxExpirationSeconds must be ${seconds < min ? `>= ${min}` : `<= ${max}`}`,
+    );
   for (const field of certificatePathFields) at.at(field).optionalText(source[field], volumeFileProblems);
   if (certificatePathFields.every((field) => source[field] === undefined))
     at.required("specify at least one of credentialBundlePath, keyPath, and certificateChainPath");

@@ -65,9 +65,13 @@ export function validateDnsConfig({ dnsConfig, dnsPolicy }: PodSpec, problems: P
   if (nameservers.length > nameserversMax)
     at.nameservers.invalid(nameservers, `must not have more than ${nameserversMax} nameservers`);
   at.nameservers.each(nameservers, (address, addressAt) => addressAt.optionalText(address, ipProblems));
-  if (searches.length > searchesMax) at.searches.invalid(searches, `must not have more than ${searchesMax} search paths`);
+  if (searches.length > searchesMax)
+    at.searches.invalid(searches, `must not have more than ${searchesMax} search paths`);
   if (searches.join(" ").length > searchListLengthMax)
-    at.searches.invalid(searches, `must not have more than ${searchListLengthMax} characters (including spaces) in the search list`);
+    at.searches.invalid(
+      searches,
+      `must not have more than ${searchListLengthMax} characters (including spaces) in the search list`,
+    );
   at.searches.each(searches, (search, searchAt) => {
     if (search !== ".") searchAt.optionalText(search.replace(/\.$/, ""), searchDomainProblems);
   });

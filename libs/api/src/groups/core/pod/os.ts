@@ -7,7 +7,14 @@ import { eachContainer } from "./well-known.ts";
 const linuxOnly = {
   spec: ["hostUsers", "hostPID", "hostIPC", "shareProcessNamespace"],
   bothContexts: ["appArmorProfile", "seLinuxOptions", "seccompProfile", "runAsUser", "runAsGroup"],
-  podContext: ["fsGroup", "fsGroupChangePolicy", "sysctls", "supplementalGroups", "supplementalGroupsPolicy", "seLinuxChangePolicy"],
+  podContext: [
+    "fsGroup",
+    "fsGroupChangePolicy",
+    "sysctls",
+    "supplementalGroups",
+    "supplementalGroupsPolicy",
+    "seLinuxChangePolicy",
+  ],
   containerContext: ["capabilities", "readOnlyRootFilesystem", "privileged", "allowPrivilegeEscalation", "procMount"],
 } as const;
 
@@ -50,7 +57,9 @@ export function validateWindowsOptions(options: WindowsSecurityContextOptions | 
 
 function credentialSpecProblems(text: string): string[] {
   if (text === "") return ["gmsaCredentialSpec cannot be an empty string"];
-  return text.length > credentialSpecKibMax * 1024 ? [`gmsaCredentialSpec size must be under ${credentialSpecKibMax} KiB`] : [];
+  return text.length > credentialSpecKibMax * 1024
+    ? [`gmsaCredentialSpec size must be under ${credentialSpecKibMax} KiB`]
+    : [];
 }
 
 /** `USER` or `DOMAIN\USER`. */
@@ -91,7 +100,10 @@ export function validateWindowsHostProcess(spec: PodSpec, problems: Problems): v
   });
   if (hostProcesses === 0) return;
   if (hostProcesses < containers)
-    problems.invalid("", "If pod contains any hostProcess containers then all containers must be HostProcess containers");
+    problems.invalid(
+      "",
+      "If pod contains any hostProcess containers then all containers must be HostProcess containers",
+    );
   if (spec.hostNetwork !== true)
     problems.at("hostNetwork").invalid(false, "hostNetwork must be true if pod contains any hostProcess containers");
 }

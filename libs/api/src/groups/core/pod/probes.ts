@@ -9,7 +9,13 @@ const probeFields = ["livenessProbe", "readinessProbe", "startupProbe"] as const
 export const handlerFields = ["lifecycle", ...probeFields] as const;
 
 const actions = ["exec", "httpGet", "tcpSocket", "grpc", "sleep"] as const;
-const probeCounts = ["initialDelaySeconds", "timeoutSeconds", "periodSeconds", "successThreshold", "failureThreshold"] as const;
+const probeCounts = [
+  "initialDelaySeconds",
+  "timeoutSeconds",
+  "periodSeconds",
+  "successThreshold",
+  "failureThreshold",
+] as const;
 
 export function validateHandlers(container: Container, spec: PodSpec, problems: Problems): void {
   const { lifecycle } = container;
@@ -29,7 +35,8 @@ export function validateHandlers(container: Container, spec: PodSpec, problems: 
 function validateProbe(probe: Probe, isReadiness: boolean, at: Problems): void {
   const { successThreshold, terminationGracePeriodSeconds: grace } = probe;
   for (const field of probeCounts) at.at(field).nonNegative(probe[field]);
-  if (grace !== undefined && grace <= 0) at.at("terminationGracePeriodSeconds").invalid(grace, "must be greater than 0");
+  if (grace !== undefined && grace <= 0)
+    at.at("terminationGracePeriodSeconds").invalid(grace, "must be greater than 0");
   if (grace !== undefined && isReadiness)
     at.at("terminationGracePeriodSeconds").invalid(grace, "must not be set for readinessProbes");
   if (!isReadiness && successThreshold !== 1) at.at("successThreshold").invalid(successThreshold, "must be 1");
@@ -64,4 +71,3 @@ function validateHttpGet({ httpHeaders = [], port, scheme }: HTTPGetAction, at: 
         "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. 'X-Header-Name', regex used for validation is '[-A-Za-z0-9]+')",
       );
 }
-

@@ -39,7 +39,8 @@ function validateResize(pod: Pod, old: Pod, problems: Problems): void {
   const at = problems.at("spec");
   if (computeQosClass(pod) !== qosClassOf(old))
     at.invalid(qosClassOf(old), "Pod QOS Class may not change as a result of resizing");
-  if (!jsonEqual(pod.spec?.resources, old.spec?.resources)) at.at("resources").forbidden("pod-level resources cannot be resized");
+  if (!jsonEqual(pod.spec?.resources, old.spec?.resources))
+    at.at("resources").forbidden("pod-level resources cannot be resized");
   for (const list of lists) {
     const [now, before] = [pod.spec?.[list] ?? [], old.spec?.[list] ?? []];
     if (now.length !== before.length) return at.at(list).forbidden(`${list} may not be added or removed on resize`);
@@ -52,7 +53,8 @@ function validateResize(pod: Pod, old: Pod, problems: Problems): void {
         if (!jsonEqual(container, earlier)) at.forbidden("resources for non-sidecar init containers are immutable");
       } else {
         validateNothingRemoved(container.resources ?? {}, earlier.resources ?? {}, containerAt.at("resources"));
-        if (!jsonEqual(fixedPart(container), fixedPart(earlier))) at.forbidden("only cpu and memory resources are mutable");
+        if (!jsonEqual(fixedPart(container), fixedPart(earlier)))
+          at.forbidden("only cpu and memory resources are mutable");
       }
     }
   }

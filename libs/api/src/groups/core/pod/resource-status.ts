@@ -18,7 +18,11 @@ export function validateClaimStatuses(status: PodStatus, spec: PodSpec, problems
   validateExtendedClaim(status, spec, problems.at("extendedResourceClaimStatus"));
 }
 
-function validateExtendedClaim({ extendedResourceClaimStatus: claim }: PodStatus, spec: PodSpec, problems: Problems): void {
+function validateExtendedClaim(
+  { extendedResourceClaimStatus: claim }: PodStatus,
+  spec: PodSpec,
+  problems: Problems,
+): void {
   if (claim === undefined) return;
   const containers = new Map([...(spec.initContainers ?? []), ...spec.containers].map((each) => [each.name, each]));
   const seen = new Set<string>();
@@ -28,7 +32,10 @@ function validateExtendedClaim({ extendedResourceClaimStatus: claim }: PodStatus
     const { containerName, requestName, resourceName } = mapping;
     const container = containers.get(containerName);
     if (container === undefined)
-      at.at("containerName").invalid(containerName, "must match the name of an entry in spec.initContainers.name or spec.containers.name");
+      at.at("containerName").invalid(
+        containerName,
+        "must match the name of an entry in spec.initContainers.name or spec.containers.name",
+      );
     else if (container.resources?.requests?.[resourceName] === undefined)
       at.at("resourceName").invalid(
         resourceName,
@@ -37,7 +44,8 @@ function validateExtendedClaim({ extendedResourceClaimStatus: claim }: PodStatus
     problems.at("requestName").optionalText(requestName, dnsLabelProblems);
     const key = JSON.stringify([containerName, resourceName, requestName]);
     if (seen.has(key))
-      for (const field of ["containerName", "resourceName", "requestName"] as const) at.at(field).duplicate(mapping[field]);
+      for (const field of ["containerName", "resourceName", "requestName"] as const)
+        at.at(field).duplicate(mapping[field]);
     seen.add(key);
   });
   problems.at("resourceClaimName").requiredText(claim.resourceClaimName, dnsSubdomainProblems);
@@ -65,7 +73,11 @@ export function validateResourceHealth(
 function allocatedNameProblems(name: string, { resources = {} }: Container): string[] {
   if (!name.startsWith("claim:"))
     return resources.requests?.[name] === undefined ? ["must match one of the container's resource requests"] : [];
-  const claims = resources.claims?.map((claim) => `claim:${claim.name}${claim.request === undefined ? "" : `/${claim.request}`}`);
+  const claims = resources.claims?.map(
+    (claim) => `claim:${claim.name}${claim.request === undefined ? "" : `/${claim.request}`}`,
+  );
   if (claims?.includes(name) === true) return [];
-  return ["must match one of the container's resource claims in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty"];
+  return [
+    "must match one of the container's resource claims in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty",
+  ];
 }

@@ -45,14 +45,20 @@ function validateRequest(name: string, request: string, limit: string | undefine
     return;
   }
   const order = request === limit ? 0 : compareQuantity(quantityOf(request), quantityOf(limit));
-  if (order !== 0 && !mayOvercommit) problems.at("requests").invalid(request, `must be equal to ${name} limit of ${limit}`);
-  else if (order > 0) problems.at("requests").invalid(request, `must be less than or equal to ${name} limit of ${limit}`);
+  if (order !== 0 && !mayOvercommit)
+    problems.at("requests").invalid(request, `must be equal to ${name} limit of ${limit}`);
+  else if (order > 0)
+    problems.at("requests").invalid(request, `must be less than or equal to ${name} limit of ${limit}`);
 }
 
 function isWholePages(name: string, amount: string): boolean {
   const size = parseQuantity(name.slice("hugepages-".length))?.nanos ?? 0n;
   const bytes = (quantityOf(amount).nanos + billion - 1n) / billion;
-  return size > 0n && size % billion === 0n && (amount.startsWith("-") ? quantityOf(amount).nanos : bytes * billion) % size === 0n;
+  return (
+    size > 0n &&
+    size % billion === 0n &&
+    (amount.startsWith("-") ? quantityOf(amount).nanos : bytes * billion) % size === 0n
+  );
 }
 
 function validateClaims({ claims }: ResourceRequirements, declared: ReadonlySet<string>, problems: Problems): void {
@@ -91,7 +97,8 @@ export function validatePodResources(spec: PodSpec, claims: ReadonlySet<string>,
   const { resources } = spec;
   if (resources === undefined) return;
   if (spec.os?.name === "windows") return problems.forbidden("may not be set for a windows pod");
-  if (resources.claims !== undefined) problems.at("claims").forbidden("claims may not be set for Resources at pod-level");
+  if (resources.claims !== undefined)
+    problems.at("claims").forbidden("claims may not be set for Resources at pod-level");
   validateResourceRequirements(resources, { claims, nameProblems: resourceNameProblems }, problems);
   for (const list of ["limits", "requests"] as const) {
     const totals = containerTotals(spec, list);

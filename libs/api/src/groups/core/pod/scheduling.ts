@@ -53,7 +53,8 @@ function validateLabelKeys(selection: PodSelection, problems: Problems): void {
   const { labelSelector, matchLabelKeys, mismatchLabelKeys } = selection;
   for (const [field] of labelKeyOperators) {
     if (selection[field] === undefined) continue;
-    if (labelSelector === undefined) problems.at(field).forbidden("must not be specified when labelSelector is not set");
+    if (labelSelector === undefined)
+      problems.at(field).forbidden("must not be specified when labelSelector is not set");
     else problems.at(field).each(selection[field], (key, at) => at.optionalText(key, labelKeyProblems));
   }
   if (matchLabelKeys === undefined) return;
@@ -101,9 +102,13 @@ export function validateTopologySpread({ topologySpreadConstraints: constraints 
     if (topologyKey === "") at.at("topologyKey").required("can not be empty");
     at.at("whenUnsatisfiable").optionalOneOf(whenUnsatisfiable, ["DoNotSchedule", "ScheduleAnyway"]);
     if (lastPositions.get(pair) !== position) at.at("{topologyKey, whenUnsatisfiable}").duplicate(pair);
-    if (minDomains !== undefined && minDomains <= 0) at.at("minDomains").invalid(minDomains, "must be greater than zero");
+    if (minDomains !== undefined && minDomains <= 0)
+      at.at("minDomains").invalid(minDomains, "must be greater than zero");
     if (minDomains !== undefined && whenUnsatisfiable !== "DoNotSchedule")
-      at.at("minDomains").invalid(minDomains, `can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${whenUnsatisfiable}`);
+      at.at("minDomains").invalid(
+        minDomains,
+        `can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ${whenUnsatisfiable}`,
+      );
     for (const field of ["nodeAffinityPolicy", "nodeTaintsPolicy"] as const)
       at.at(field).optionalOneOf(constraint[field], ["Honor", "Ignore"]);
     validateLabelKeys(constraint, at);

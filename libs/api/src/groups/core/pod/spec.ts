@@ -90,7 +90,8 @@ function validatePodSpec(spec: PodSpec, pod: Pod | undefined, at: Problems): voi
   at.at("runtimeClassName").optionalText(spec.runtimeClassName, dnsSubdomainProblems);
   if (spec.preemptionPolicy !== undefined)
     at.at("preemptionPolicy").oneInOrder(spec.preemptionPolicy, ["PreemptLowerPriority", "Never"]);
-  if (spec.overhead !== undefined) validateResourceRequirements({ limits: spec.overhead }, { claims }, at.at("overhead"));
+  if (spec.overhead !== undefined)
+    validateResourceRequirements({ limits: spec.overhead }, { claims }, at.at("overhead"));
   validateOs(spec, at);
   validateEnvFileVolumes(spec, at);
 }

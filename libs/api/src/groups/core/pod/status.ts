@@ -102,7 +102,10 @@ function validateStaysTerminated(
   problems: Problems,
 ): void {
   problems.each(ended, (name, at) => {
-    if (name !== undefined && statuses?.some((status) => status.name === name && status.state?.terminated === undefined) === true)
+    if (
+      name !== undefined &&
+      statuses?.some((status) => status.name === name && status.state?.terminated === undefined) === true
+    )
       at.at("state").forbidden("may not be transitioned to non-terminated state");
   });
 }

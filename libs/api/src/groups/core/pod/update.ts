@@ -32,7 +32,8 @@ export function validatePodUpdate(pod: Pod, old: Pod, problems: Problems): void 
     at.at("tolerations").forbidden("existing toleration can not be modified except its tolerationSeconds");
   const gates = new Set(before.schedulingGates?.map(({ name }) => name));
   at.at("schedulingGates").each(now.schedulingGates, ({ name }, gateAt) => {
-    if (!gates.has(name)) gateAt.at("name").forbidden(`only deletion is allowed, but found new scheduling gate '${name}'`);
+    if (!gates.has(name))
+      gateAt.at("name").forbidden(`only deletion is allowed, but found new scheduling gate '${name}'`);
   });
 
   const isGated = gates.size > 0;
@@ -41,7 +42,10 @@ export function validatePodUpdate(pod: Pod, old: Pod, problems: Problems): void 
   if (changed.length > 0) at.forbidden(`${immutableDetail}\nchanged: ${changed.join(", ")}\n`);
 }
 
-export function changedFields(now: Readonly<Record<string, unknown>>, before: Readonly<Record<string, unknown>>): string[] {
+export function changedFields(
+  now: Readonly<Record<string, unknown>>,
+  before: Readonly<Record<string, unknown>>,
+): string[] {
   return Object.keys({ ...now, ...before }).filter((field) => !jsonEqual(now[field], before[field]));
 }
 
@@ -88,6 +92,9 @@ function validateNarrowing(now: PodSpec, before: PodSpec, problems: Problems): v
   }
 }
 
-function startsWith(list: readonly NodeSelectorRequirement[] = [], prefix: readonly NodeSelectorRequirement[] = []): boolean {
+function startsWith(
+  list: readonly NodeSelectorRequirement[] = [],
+  prefix: readonly NodeSelectorRequirement[] = [],
+): boolean {
   return jsonEqual(list.slice(0, prefix.length), prefix);
 }

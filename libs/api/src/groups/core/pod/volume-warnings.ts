@@ -32,7 +32,8 @@ export function* volumeWarnings(volumes: readonly Volume[], path: string): Gener
       yield `volume "${volume.name}" (Projected) has no sources provided`;
     const [source, files] = filesOf(volume);
     if (files.length > 1)
-      for (const overlap of overlapsOf(files)) yield `volume "${volume.name}" (${source}): overlapping paths: ${overlap}`;
+      for (const overlap of overlapsOf(files))
+        yield `volume "${volume.name}" (${source}): overlapping paths: ${overlap}`;
   }
 }
 
@@ -49,9 +50,16 @@ function projectedFiles(source: VolumeProjection): File[] {
   if (bundle !== undefined)
     return [{ path: bundle.path, origin: `ClusterTrustBundle ${JSON.stringify(bundle.name ?? bundle.signerName)}` }];
   if (podCertificate !== undefined)
-    return certificatePathFields.toReversed().map((field) => ({ path: podCertificate[field] ?? "", origin: `PodCertificate ${certificateFiles[field]}` }));
+    return certificatePathFields
+      .toReversed()
+      .map((field) => ({ path: podCertificate[field] ?? "", origin: `PodCertificate ${certificateFiles[field]}` }));
   const { configMap, downwardAPI, secret } = source;
-  const [origin, files] = filesOf({ name: "", configMap, downwardAPI, secret: secret && { ...secret, secretName: secret.name } });
+  const [origin, files] = filesOf({
+    name: "",
+    configMap,
+    downwardAPI,
+    secret: secret && { ...secret, secretName: secret.name },
+  });
   return files.map(({ path }) => ({ path, origin }));
 }
 
@@ -65,7 +73,8 @@ function* overlapsOf(files: readonly File[]): Generator<string, void> {
     if (name === "") continue;
     const file = { directory: `${name}/`, text: JSON.stringify(name) + (origin === undefined ? "" : ` (${origin})`) };
     for (const { directory, text } of earlier)
-      if (directory.startsWith(file.directory) || file.directory.startsWith(directory)) yield `${file.text} with ${text}`;
+      if (directory.startsWith(file.directory) || file.directory.startsWith(directory))
+        yield `${file.text} with ${text}`;
     earlier.push(file);
   }
 }

@@ -19,7 +19,8 @@ const sourceRules: SourceRules<Source> = {
     else if (secret !== undefined) at.at("nodePublishSecretRef.name").required();
   },
   emptyDir({ sizeLimit }, at) {
-    if (sizeLimit?.startsWith("-") === true) at.at("sizeLimit").forbidden("SizeLimit field must be a valid resource quantity");
+    if (sizeLimit?.startsWith("-") === true)
+      at.at("sizeLimit").forbidden("SizeLimit field must be a valid resource quantity");
   },
   ephemeral: validateEphemeral,
   gitRepo({ directory, repository }, at) {
@@ -34,7 +35,9 @@ const sourceRules: SourceRules<Source> = {
 const sourceOrder: readonly string[] = [
   ..."emptyDir hostPath gitRepo gcePersistentDisk awsElasticBlockStore secret nfs iscsi glusterfs flocker".split(" "),
   ..."persistentVolumeClaim rbd cinder cephfs quobyte downwardAPI fc flexVolume configMap azureFile".split(" "),
-  ..."vsphereVolume photonPersistentDisk portworxVolume azureDisk storageos projected scaleIO csi ephemeral image".split(" "),
+  ..."vsphereVolume photonPersistentDisk portworxVolume azureDisk storageos projected scaleIO csi ephemeral image".split(
+    " ",
+  ),
 ];
 
 const iscsiNameLengthMax = 64;
@@ -56,7 +59,10 @@ export function validateVolumes(
     if (problems.count === before) valid.set(volume.name, volume);
     const claim = volume.persistentVolumeClaim?.claimName;
     if (claim !== undefined && ownClaims.has(claim))
-      at.at("persistentVolumeClaim.claimName").invalid(claim, "must not reference a PVC that gets created for an ephemeral volume");
+      at.at("persistentVolumeClaim.claimName").invalid(
+        claim,
+        "must not reference a PVC that gets created for an ephemeral volume",
+      );
   });
   return valid;
 }
@@ -66,7 +72,10 @@ function validateSource(volume: Volume, pod: Pod | undefined, at: Problems): voi
   const [source, ...others] = sources.sort((a, b) => sourceOrder.indexOf(a) - sourceOrder.indexOf(b));
   if (source === undefined) return at.required("must specify a volume type");
   applyRules(source, volume, at.at(source === "gcePersistentDisk" ? "persistentDisk" : source));
-  for (const other of others) at.at(other === "cephfs" ? "cephFS" : other === "downwardAPI" ? "downwarAPI" : other).forbidden("may not specify more than 1 volume type");
+  for (const other of others)
+    at.at(other === "cephfs" ? "cephFS" : other === "downwardAPI" ? "downwarAPI" : other).forbidden(
+      "may not specify more than 1 volume type",
+    );
 
   const { iscsi, name } = volume;
   if (iscsi?.initiatorName !== undefined && `${name}:${iscsi.targetPortal}`.length > iscsiNameLengthMax)
@@ -78,7 +87,8 @@ function validateSource(volume: Volume, pod: Pod | undefined, at: Problems): voi
   if (source === "image") at.at("image.reference").requiredText(volume.image?.reference);
   if (source !== "ephemeral" || pod.metadata.name === undefined || name === "") return;
   const claim = `${pod.metadata.name}-${name}`;
-  for (const detail of dnsSubdomainProblems(claim)) at.at("name").invalid(name, `PVC name ${JSON.stringify(claim)}: ${detail}`);
+  for (const detail of dnsSubdomainProblems(claim))
+    at.at("name").invalid(name, `PVC name ${JSON.stringify(claim)}: ${detail}`);
 }
 
 function applyRules<S extends Source>(source: S, volume: Volume, problems: Problems): void {
@@ -93,6 +103,9 @@ function validateEphemeral({ volumeClaimTemplate: template }: EphemeralVolumeSou
   validateAnnotations(annotations, at.at("metadata.annotations"));
   validateLabels(labels, at.at("metadata.labels"));
   for (const [field, value] of Object.entries(others))
-    if (value !== null) at.at("metadata").at(field === "uid" ? "uID" : field).forbidden("cannot be set");
+    if (value !== null)
+      at.at("metadata")
+        .at(field === "uid" ? "uID" : field)
+        .forbidden("cannot be set");
   validateClaimSpec(template.spec, at.at("spec"));
 }

@@ -5,7 +5,11 @@ import { isJsonObject, jsonEqual } from "../../../object/json.ts";
 import type { KubeObject } from "../../../object/kube-object.ts";
 import { ipWarnings } from "../../../validation/addresses.ts";
 import { dnsLabelProblems } from "../../../validation/names.ts";
-import { nodeLabelWarnings, nodeSelectorTermWarnings, nodeSelectorWarnings } from "../../../validation/node-label-warnings.ts";
+import {
+  nodeLabelWarnings,
+  nodeSelectorTermWarnings,
+  nodeSelectorWarnings,
+} from "../../../validation/node-label-warnings.ts";
 import { fractionalByteWarnings } from "../../../validation/resources.ts";
 import { podAffinityFields, preferred, required } from "./scheduling.ts";
 import { emptyPodSpec } from "./spec.ts";
@@ -84,10 +88,14 @@ function* allWarnings({ metadata, spec = emptyPodSpec }: PodTemplateSpec, prefix
     yield `${at}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`;
   for (const [index, address] of (spec.dnsConfig?.nameservers ?? []).entries())
     yield* ipWarnings(address, `${at}.dnsConfig.nameservers[${index}]`);
-  for (const [index, { ip }] of (spec.hostAliases ?? []).entries()) yield* ipWarnings(ip, `${at}.hostAliases[${index}].ip`);
+  for (const [index, { ip }] of (spec.hostAliases ?? []).entries())
+    yield* ipWarnings(ip, `${at}.hostAliases[${index}].ip`);
 }
 
-function* schedulingWarnings({ affinity = {}, nodeSelector, topologySpreadConstraints = [] }: PodSpec, at: string): Warnings {
+function* schedulingWarnings(
+  { affinity = {}, nodeSelector, topologySpreadConstraints = [] }: PodSpec,
+  at: string,
+): Warnings {
   yield* nodeSelectorWarnings(nodeSelector, `${at}.nodeSelector`);
   const nodesAt = `${at}.affinity.nodeAffinity`;
   for (const [index, term] of (affinity.nodeAffinity?.[required]?.nodeSelectorTerms ?? []).entries())
@@ -101,7 +109,8 @@ function* schedulingWarnings({ affinity = {}, nodeSelector, topologySpreadConstr
   }
   for (const field of podAffinityFields) {
     for (const [index, { labelSelector }] of (affinity[field]?.[required] ?? []).entries())
-      if (labelSelector === undefined) yield `${at}.affinity.${field}.${required}[${index}].labelSelector: ${noSelector}`;
+      if (labelSelector === undefined)
+        yield `${at}.affinity.${field}.${required}[${index}].labelSelector: ${noSelector}`;
     for (const [index, { podAffinityTerm }] of (affinity[field]?.[preferred] ?? []).entries())
       if (podAffinityTerm.labelSelector === undefined)
         yield `${at}.affinity.${field}.${preferred}[${index}].podAffinityTerm.labelSelector: ${noSelector}`;
@@ -170,7 +179,8 @@ function* portWarnings(containers: readonly (readonly [Container, string])[]): W
       if (name === undefined) continue;
       const first = byName.get(name);
       if (first === undefined) byName.set(name, path);
-      else yield `${path}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`;
+      else
+        yield `${path}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`;
     }
 }
 

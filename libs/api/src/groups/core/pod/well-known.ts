@@ -23,7 +23,9 @@ export function isSidecar(initContainer: Container): boolean {
 }
 
 /** The containers of all three lists. */
-export function allContainers<C>(spec: { readonly [List in (typeof containerLists)[number]]?: readonly C[] | undefined }): C[] {
+export function allContainers<C>(spec: {
+  readonly [List in (typeof containerLists)[number]]?: readonly C[] | undefined;
+}): C[] {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])];
 }
 
@@ -33,5 +35,6 @@ export function eachContainer(
   problems: Problems,
   validate: (container: Container, problems: Problems) => void,
 ): void {
-  for (const list of containerLists) if (spec[list] !== undefined) problems.at(list).each<Container>(spec[list], validate);
+  for (const list of containerLists)
+    if (spec[list] !== undefined) problems.at(list).each<Container>(spec[list], validate);
 }

@@ -8,7 +8,7 @@ import {
   type KubeObject,
   successStatus,
 } from "@keelson/api";
-import { child, items, parseWriteOptions, textAt, withField, withMeta } from "@keelson/rest";
+import { checkIdentity, child, items, parseWriteOptions, textAt, withField, withMeta } from "@keelson/rest";
 import { type Answer, answerFailure, answerObject } from "../../../request/answer.ts";
 import { readObject } from "../../../request/body.ts";
 import type { RequestContext } from "../../../request/request-context.ts";
@@ -35,8 +35,11 @@ export async function bind(parts: BindingParts, context: RequestContext, pods: K
   const admitted = await admitOther(parts, named, pods, other, options.value);
   if (!admitted.ok) return answerFailure(admitted.status);
   const binding = admitted.value;
-  if (binding.metadata.name !== undefined && binding.metadata.name !== name)
+  const target = { kind: pods, namespace: context.info.namespace, name };
+  if (binding.metadata.name !== name)
     return answerFailure(badRequest("name in URL does not match name in Binding object"));
+  const identified = checkIdentity(binding, target);
+  if (!identified.ok) return answerFailure(identified.status);
   const node = textAt(child(binding, "target"), "name");
   const kind = textAt(child(binding, "target"), "kind");
   if (node === "") return answerFailure(badRequest("target.name: Required value"));
@@ -44,7 +47,6 @@ export async function bind(parts: BindingParts, context: RequestContext, pods: K
     return answerFailure(
       badRequest(`target.kind: Unsupported value: ${JSON.stringify(kind)}: supported values: "Node", "<empty>"`),
     );
-  const target = { kind: pods, namespace: context.info.namespace, name };
   const bound = await parts.objects.modify(
     keyOfTarget(target),
     modifyOptions(parts.objects, context, target, options.value.dryRun),
@@ -74,7 +76,7 @@ function refusal(pod: KubeObject, binding: KubeObject, name: string): FailureSta
 }
 
 function boundPod(pod: KubeObject, binding: KubeObject, node: string, nowMs: number): KubeObject {
-  const status = child(pod, "status");
+  const { nominatedNodeName: _nominated, ...status } = child(pod, "status") ?? {};
   const others = items(status, "conditions").filter((condition) => textAt(condition, "type") !== "PodScheduled");
   const scheduled = {
     type: "PodScheduled",

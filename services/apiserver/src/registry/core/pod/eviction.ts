@@ -1,5 +1,6 @@
 // Eviction: a delete that must first be allowed by, and is charged to, the pod's disruption budget.
 import {
+  badRequest,
   type FailureStatus,
   formatTime,
   internalError,
@@ -53,6 +54,8 @@ export async function evict(parts: EvictionParts, context: RequestContext, pods:
   const expected = { group: "policy", version: "v1", kind: "Eviction", definition: "policy.v1.Eviction" };
   const body = await readObject(context, expected, options.value.fieldValidation);
   if (!body.ok) return answerFailure(body.status);
+  if (body.value.metadata.name !== context.info.name)
+    return answerFailure(badRequest("name in URL does not match name in Eviction object"));
   const deletion = parseDeleteOptions(context.query, child(body.value, "deleteOptions") ?? {});
   if (!deletion.ok) return answerFailure(deletion.status);
   const other = { operation: "CREATE" as const, subresource: "eviction", object: body.value };
