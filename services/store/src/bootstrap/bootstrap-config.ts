@@ -25,7 +25,9 @@ const defaultInitialCluster = `default=${defaultPeerUrl}`;
 
 export function bootstrapConfig(values: Values, problems: string[]): BootstrapConfig {
   const { name, "discovery-srv": domain } = values;
-  const items = values["initial-cluster"].join() === defaultInitialCluster ? [] : values["initial-cluster"];
+  const asked = values["initial-advertise-peer-urls"];
+  const isReplaced = values["initial-cluster"].join() === defaultInitialCluster && (name !== "default" || asked.length > 0);
+  const items = isReplaced ? [] : values["initial-cluster"];
   const methods = [
     ...(domain === undefined ? [] : ["--discovery-srv"]),
     ...(values["discovery-endpoints"].length === 0 ? [] : ["--discovery-endpoints"]),
@@ -39,7 +41,6 @@ export function bootstrapConfig(values: Values, problems: string[]): BootstrapCo
     initialClusterProblems.push(
       `--name ${name} is not in --initial-cluster (${listed.map((entry) => entry.name).join(", ")})`,
     );
-  const asked = values["initial-advertise-peer-urls"];
   const urls = [asked, own?.peerUrls ?? [], values["listen-peer-urls"]].find(({ length }) => length > 0) ?? [
     defaultPeerUrl,
   ];
