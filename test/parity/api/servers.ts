@@ -5,6 +5,7 @@ import { json } from "node:stream/consumers";
 import type { JsonObject } from "@keelson/api";
 import { createNodeClock } from "@keelson/adapters";
 import { reconcileDefinitions } from "../../../services/apiserver/src/extensions/definitions.ts";
+import { verifySignature } from "@keelson/adapters/tokens";
 import { createTestServer } from "../../../services/apiserver/src/testing/test-server.ts";
 import { render, type ServerKind, startServer } from "../../bench/apiserver/servers.ts";
 import type { Request, Send } from "./requests.ts";
@@ -103,7 +104,7 @@ export async function startProcess(kind: ServerKind, directory: string, portBase
 
 /** Our API server over a store in memory. */
 export async function startInProcess(): Promise<Send> {
-  const server = await createTestServer(createNodeClock(), render(commonFlags));
+  const server = await createTestServer(createNodeClock(), render(commonFlags), undefined, {}, { verifySignature });
   return async (asked) => {
     const answer = await server.send({ ...asked, headers: headersOf(asked) });
     // No loop runs in this server.
