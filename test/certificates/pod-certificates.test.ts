@@ -15,6 +15,7 @@ import { createTestSigner, decision } from "./signer.ts";
 
 const type = resources.podcertificaterequests;
 const signerName = "example.com/pods";
+const userAnnotations = { "example.com/role": "web" };
 const minuteMs = 60_000;
 const verdict = (outcome: ApiOutcome<unknown>): string =>
   outcome.ok ? "ok" : `${outcome.status.code} ${outcome.status.message}`;
@@ -24,7 +25,7 @@ async function setUp(keyType = "ECDSAP256") {
   const server = await createTestServer(clock, [], undefined, {}, { verifySignature });
   const as = (commonName: string, ...organizations: string[]) => clientOf(server, clock, { commonName, organizations });
   const [admin, node] = [clientOf(server, clock), as("system:node:n1", "system:nodes")];
-  const projection = { signerName, keyType, credentialBundlePath: "bundle.pem" };
+  const projection = { signerName, keyType, credentialBundlePath: "bundle.pem", userAnnotations };
   await admin.create(resources.nodes, { metadata: { name: "n1" } });
   await admin.create(resources.serviceaccounts, { metadata: { name: "default", namespace: "default" } });
   const volumes = [{ name: "v", projected: { sources: [{ podCertificate: projection }] } }];
@@ -114,6 +115,7 @@ test("only the signer decides a request, once, with a current certificate for th
   const { clock, as, admin, signer, startKubelet, decide, issued, pending, allow } = await setUp();
   await startKubelet()(0);
   const request = must((await pending())[0], "a request is pending");
+  expect(request.spec).toMatchObject({ unverifiedUserAnnotations: userAnnotations, maxExpirationSeconds: 86_400 });
   await allow("other", rule("podcertificaterequests/status", "patch"), rule("signers", "sign", "example.org/*"));
   await allow("signer", rule("podcertificaterequests/status", "patch"), rule("signers", "sign", "example.com/*"));
   expect(await decide(await issued(), as("other"))).toMatch(/^403 .*not permitted to "sign"/);

@@ -1,4 +1,5 @@
 // Trust bundles and pod certificates in projected volumes.
+import { deepStrictEqual } from "node:assert";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { PodSpec, VolumeProjection } from "@keelson/api";
 import { createTestSigner, decision, type RequestedKey } from "../../../../certificates/signer.ts";
@@ -82,13 +83,15 @@ export const scenarios: readonly Scenario[] = [
         "maxExpirationSeconds",
         "credentialBundlePath",
         "keyPath",
-        "certificateChainPath",
+        "certificateChainPath", "userAnnotations",
       ].map((field) => `PodCertificateProjection.${field}`),
     ],
     run: async (t) => {
       type Spec = RequestedKey &
-        Readonly<Record<"podName" | "signerName" | "serviceAccountName" | "maxExpirationSeconds", unknown>>;
-      const wanted = { signerName: "example.com/pods", keyType: "ECDSAP384", maxExpirationSeconds: 7200 };
+        Readonly<Record<"podName" | "signerName" | "serviceAccountName" | "maxExpirationSeconds" | "unverifiedUserAnnotations", unknown>>;
+      // 1.34 does not have this field.
+      const userAnnotations = t.side === "keelson" ? { "example.com/role": "web" } : undefined;
+      const wanted = { signerName: "example.com/pods", keyType: "ECDSAP384", maxExpirationSeconds: 7200, userAnnotations };
       const files = { credentialBundlePath: "bundle", keyPath: "key", certificateChainPath: "chain" };
       await t.pod("issued", {
         ...projecting({ podCertificate: { ...wanted, ...files } }),
@@ -98,6 +101,7 @@ export const scenarios: readonly Scenario[] = [
       const signer = await createTestSigner();
       for (const { metadata, spec: found } of await t.untilAll("PodCertificateRequest", ({ length }) => length === 2)) {
         const spec = found as Spec;
+        deepStrictEqual(spec.unverifiedUserAnnotations, userAnnotations);
         if (spec.podName === "issued")
           t.observe("request", [
             metadata?.generateName,
