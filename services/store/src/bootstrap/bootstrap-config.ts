@@ -26,7 +26,8 @@ const defaultInitialCluster = `default=${defaultPeerUrl}`;
 export function bootstrapConfig(values: Values, problems: string[]): BootstrapConfig {
   const { name, "discovery-srv": domain } = values;
   const asked = values["initial-advertise-peer-urls"];
-  const isReplaced = values["initial-cluster"].join() === defaultInitialCluster && (name !== "default" || asked.length > 0);
+  const isReplaced =
+    values["initial-cluster"].join() === defaultInitialCluster && (name !== "default" || asked.length > 0);
   const items = isReplaced ? [] : values["initial-cluster"];
   const methods = [
     ...(domain === undefined ? [] : ["--discovery-srv"]),

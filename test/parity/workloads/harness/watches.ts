@@ -22,7 +22,7 @@ export class Collection {
 }
 
 type Discovered = { readonly resources: readonly { name: string; kind: string; namespaced: boolean }[] };
-type Groups = { readonly groups: readonly { readonly preferredVersion: { readonly groupVersion: string } }[] };
+type Groups = { readonly groups: readonly { readonly versions: readonly { readonly groupVersion: string }[] }[] };
 type Listed = { readonly metadata: { readonly resourceVersion: string }; readonly items: readonly AnyObject[] };
 
 export class Watches {
@@ -39,7 +39,8 @@ export class Watches {
   /** Learns the served kinds. Where two groups have a kind of the same name, the first one counts. */
   async discover(): Promise<void> {
     const { groups } = await this.#api.call<Groups>("GET", "/apis");
-    for (const apiVersion of ["v1", ...groups.map(({ preferredVersion }) => preferredVersion.groupVersion)]) {
+    // A group lists its preferred version first. Upstream has some kinds only in a later one.
+    for (const apiVersion of ["v1", ...groups.flatMap(({ versions }) => versions.map((one) => one.groupVersion))]) {
       const { resources } = await this.#api.call<Discovered>("GET", prefixOf(apiVersion));
       for (const { name, kind, namespaced } of resources)
         if (!name.includes("/") && !this.#resources.has(kind))

@@ -20,6 +20,7 @@ export const scenarios: readonly Scenario[] = [
         (field) => `ClusterTrustBundleProjection.${field}`,
       ),
     ],
+    timeoutSeconds: 120,
     run: async (t) => {
       const [a, b] = [(await createTestSigner()).ca, (await createTestSigner()).ca];
       const signerName = `example.com/${t.namespace}`;
@@ -55,14 +56,17 @@ export const scenarios: readonly Scenario[] = [
         "the API's bundle is its CA",
         (await t.exec("p", "cmp /v/api /var/run/secrets/kubernetes.io/serviceaccount/ca.crt")).code,
       );
-      t.observe("a missing bundle", (await t.event("waits", "FailedMount")).message);
+      t.observe("a missing bundle", (await t.event("waits", "FailedMount", /ClusterTrustBundle/)).message);
       await t.patch("ClusterTrustBundle", nameOf("b"), { metadata: { labels: { state: "live" } } });
+      // Upstream's kubelet updates a volume only when it syncs the pod.
+      await t.patch("Pod", "p", { metadata: { annotations: { sync: "now" } } });
       t.observe("after a change", await t.eventually("the update", () => t.sh("p", "grep -c BEGIN /v/live | grep 2")));
     },
   },
   {
     name: "a pod's certificate request carries its annotations for the signer",
     fields: ["PodCertificateProjection.userAnnotations"],
+    timeoutSeconds: 120,
     run: async (t) => {
       const wanted = { signerName: "example.com/pods", keyType: "ED25519", credentialBundlePath: "bundle" };
       await t.pod("p", projecting({ podCertificate: { ...wanted, userAnnotations: { "example.com/role": "web" } } }));
@@ -83,15 +87,27 @@ export const scenarios: readonly Scenario[] = [
         "maxExpirationSeconds",
         "credentialBundlePath",
         "keyPath",
-        "certificateChainPath", "userAnnotations",
+        "certificateChainPath",
+        "userAnnotations",
       ].map((field) => `PodCertificateProjection.${field}`),
     ],
+    timeoutSeconds: 120,
     run: async (t) => {
       type Spec = RequestedKey &
-        Readonly<Record<"podName" | "signerName" | "serviceAccountName" | "maxExpirationSeconds" | "unverifiedUserAnnotations", unknown>>;
+        Readonly<
+          Record<
+            "podName" | "signerName" | "serviceAccountName" | "maxExpirationSeconds" | "unverifiedUserAnnotations",
+            unknown
+          >
+        >;
       // 1.34 does not have this field.
       const userAnnotations = t.side === "keelson" ? { "example.com/role": "web" } : undefined;
-      const wanted = { signerName: "example.com/pods", keyType: "ECDSAP384", maxExpirationSeconds: 7200, userAnnotations };
+      const wanted = {
+        signerName: "example.com/pods",
+        keyType: "ECDSAP384",
+        maxExpirationSeconds: 7200,
+        userAnnotations,
+      };
       const files = { credentialBundlePath: "bundle", keyPath: "key", certificateChainPath: "chain" };
       await t.pod("issued", {
         ...projecting({ podCertificate: { ...wanted, ...files } }),
@@ -126,7 +142,7 @@ export const scenarios: readonly Scenario[] = [
         key.asymmetricKeyDetails,
         new X509Certificate(await t.sh("issued", "cat /v/chain")).checkPrivateKey(key),
       ]);
-      t.observe("denial", (await t.event("denied", "FailedMount", /denied/)).message);
+      t.observe("denial", (await t.event("denied", "FailedMount", /denied/)).message.replace(/.*denied: /, ""));
     },
   },
 ];

@@ -16,6 +16,7 @@ const isReady = (value: string) => (object: AnyObject) =>
 export const scenarios: readonly Scenario[] = [
   {
     name: "an added ServiceCIDR serves addresses, and is deleted only after its last Service",
+    timeoutSeconds: 120,
     run: async (t) => {
       const clusterIP = "198.18.7.9";
       t.observe("default", stateOf(await t.until("ServiceCIDR", "kubernetes", isReady("True"))));
@@ -28,7 +29,7 @@ export const scenarios: readonly Scenario[] = [
       t.observe("address", [address.metadata?.labels, address["spec"]]);
       await t.pod("client");
       await t.ready("client");
-      t.observe("response", await t.eventually("a response", () => t.sh("client", `wget -T 2 -qO- ${clusterIP}`)));
+      t.observe("response", await t.eventually("a response", () => t.sh("client", `timeout 3 wget -qO- ${clusterIP}`)));
       await t.delete("ServiceCIDR", t.namespace);
       t.observe("deleted while in use", stateOf(await t.until("ServiceCIDR", t.namespace, isReady("False"))));
       await t.delete("Service", "web");
