@@ -9,10 +9,7 @@ const notServed: readonly (readonly [RegExp, string])[] = [
   [/^process_virtual_memory_max_bytes$/, "Node.js sets no such limit"],
   [/^etcd_grpc_proxy_/, "of another program"],
   [/^etcd_debugging_store_/, "of the v2 store"],
-  [
-    /^etcd_debugging_disk_backend_|_backend_(defrag|snapshot)_|^etcd_disk_defrag|_open_read_transactions$/,
-    "of bbolt's batches, freelist and defragmentation",
-  ],
+  [/^etcd_debugging_disk_backend_|_backend_snapshot_|_open_read_transactions$/, "of bbolt's batches and freelist"],
   [/^etcd_(debugging_)?snap_/, "of snapshot files; members send each other the state as a stream"],
   [
     /^etcd_debugging_mvcc_(put|delete|range|txn)_total$|_mvcc_db_total_size_in_bytes$/,

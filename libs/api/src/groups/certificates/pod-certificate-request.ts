@@ -3,6 +3,7 @@
 import { decodeBase64Loose, emptyBytes, equalBytes } from "@keelson/base";
 import type { PodCertificateRequest, PodCertificateRequestSpec } from "../../gen/certificates-v1.ts";
 import { jsonEqual } from "../../object/json.ts";
+import { clientMetadata } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, printer } from "../../tables/printer.ts";
 import { validateStatusConditions } from "../../validation/conditions.ts";
@@ -41,6 +42,7 @@ export const podCertificateRequestStrategy = defineStrategy<PodCertificateReques
     problems.at("spec").immutable(spec, { maxExpirationSeconds: daySeconds, ...old.spec }),
   validateStatus: (request, old, problems) => validateStatus(request, old, problems.at("status")),
   allowUnconditionalUpdate: false,
+  statusKeeps: clientMetadata,
   printer: podCertificateRequestPrinter,
 });
 

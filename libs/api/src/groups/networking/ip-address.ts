@@ -1,9 +1,9 @@
 // The strategy of IPAddress.
-import { ipFamily } from "@keelson/base";
 import type { IPAddress } from "../../gen/networking-v1.ts";
 import { qualifiedResource } from "../../object/kube-object.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
+import { canonicalIpProblems } from "../../validation/addresses.ts";
 import { dnsSubdomainProblems, pathSegmentProblems } from "../../validation/names.ts";
 
 const ipAddressPrinter = printer<IPAddress>(["Name", "ParentRef", "Age"], (address, nowMs) => {
@@ -14,7 +14,7 @@ const ipAddressPrinter = printer<IPAddress>(["Name", "ParentRef", "Age"], (addre
 });
 
 export const ipAddressStrategy = defineStrategy<IPAddress>({
-  nameProblems: (name) => (ipFamily(name) === undefined ? ["must be a valid IP address"] : []),
+  nameProblems: canonicalIpProblems,
   validate({ spec }, problems) {
     const at = problems.at("spec").at("parentRef");
     if (spec?.parentRef === undefined) return at.required();

@@ -1,10 +1,11 @@
 // The strategy of ServiceCIDR.
 import { ipFamily } from "@keelson/base";
 import type { ServiceCIDR } from "../../gen/networking-v1.ts";
+import { clientMetadata } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
+import { cidrProblems } from "../../validation/addresses.ts";
 import type { Problems } from "../../validation/problems.ts";
-import { isCidr } from "../../values/ip-address.ts";
 
 const serviceCidrPrinter = printer<ServiceCIDR>(["Name", "CIDRs", "Age"], (range, nowMs) => [
   nameOf(range),
@@ -27,15 +28,14 @@ export const serviceCidrStrategy = defineStrategy<ServiceCIDR>({
     (spec?.cidrs ?? []).flatMap((range, index) =>
       range.includes(":") ? [`spec.cidrs[${index}] has no effect: Services get only IPv4 addresses`] : [],
     ),
+  statusKeeps: clientMetadata,
   printer: serviceCidrPrinter,
 });
 
 function validateRanges(ranges: readonly string[], problems: Problems): void {
   if (ranges.length === 0) return problems.required("at least one CIDR required");
   if (ranges.length > 2) return problems.invalid(ranges, "may only hold up to 2 values");
-  problems.each(ranges, (range, at) => {
-    if (!isCidr(range)) at.invalid(range, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)");
-  });
+  problems.each(ranges, (range, at) => at.invalidAll(range, cidrProblems(range)));
   const families = ranges.map((range) => ipFamily(range.split("/")[0] ?? ""));
   if (ranges.length === 2 && families[0] === families[1])
     problems.invalid(

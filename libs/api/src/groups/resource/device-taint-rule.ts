@@ -1,5 +1,6 @@
 // The strategy of DeviceTaintRule.
 import type { DeviceTaintRule } from "../../gen/resource-v1.ts";
+import { clientMetadata } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer, since } from "../../tables/printer.ts";
 import { validateStatusConditions } from "../../validation/conditions.ts";
@@ -34,5 +35,6 @@ export const deviceTaintRuleStrategy = defineStrategy<DeviceTaintRule>({
     if (conditions.length > conditionsMax) at.tooMany(conditions.length, conditionsMax);
     validateStatusConditions(conditions, at);
   },
+  statusKeeps: clientMetadata,
   printer: deviceTaintRulePrinter,
 });

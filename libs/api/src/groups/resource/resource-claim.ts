@@ -1,5 +1,6 @@
 // The strategy of ResourceClaim.
 import type { ResourceClaim } from "../../gen/resource-v1.ts";
+import { clientMetadata } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, printer } from "../../tables/printer.ts";
 import { defaultRequests, validateDeviceClaim } from "./device-claim.ts";
@@ -22,5 +23,6 @@ export const resourceClaimStrategy = defineStrategy<ResourceClaim>({
   onStatusUpdate: withoutDeallocatedDevices,
   validateStatus: validateClaimStatus,
   validateUpdate: ({ spec }, old, problems) => problems.at("spec").immutable(spec, old.spec),
+  statusKeeps: clientMetadata,
   printer: resourceClaimPrinter,
 });

@@ -1,6 +1,7 @@
 // The strategy of StorageVersionMigration.
 import type { StorageVersionMigration } from "../../gen/storagemigration-v1.ts";
 import { qualifiedResource } from "../../object/kube-object.ts";
+import { clientMetadata } from "../../strategies/status-update.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, printer } from "../../tables/printer.ts";
 import { validateStatusConditions } from "../../validation/conditions.ts";
@@ -26,6 +27,7 @@ export const storageVersionMigrationStrategy = defineStrategy<StorageVersionMigr
   validateUpdate: ({ spec }, old, problems) => problems.at("spec").immutable(spec, old.spec),
   validateStatus,
   allowUnconditionalUpdate: false,
+  statusKeeps: clientMetadata,
   printer: storageVersionMigrationPrinter,
 });
 
