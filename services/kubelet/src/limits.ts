@@ -110,3 +110,5 @@ export const envFileBytesMax = 1024 * 1024;
 export const featuresFreshMs = 60_000;
 /** How long a running static pod waits for its mirror pod after a kubelet restart, to keep its probe results. */
 export const mirrorWaitMs = 10_000;
+/** How often a changed static pod checks whether its previous version has stopped. */
+export const predecessorPollMs = 250;

@@ -14,6 +14,7 @@ import type { criv1 } from "@keelson/wire";
 import { noCgroups } from "../src/cgroups/contract.ts";
 import { PodWorker, type WorkerWorld } from "../src/pods/pod-worker.ts";
 import { Semaphore } from "../src/pods/semaphore.ts";
+import type { ContainerMountsRequest } from "../src/volumes/contract.ts";
 
 type TestClock = Clock & { advance(ms: number): Promise<unknown> };
 
@@ -30,6 +31,7 @@ export class WorkerNode {
   /** Sandbox starts and stops, and container starts, in order. */
   readonly history: string[] = [];
   readonly configs: criv1.ContainerConfig[] = [];
+  readonly mountedImages: string[] = [];
   readonly statuses: PodStatus[] = [];
   #worker: PodWorker | undefined;
   #stop: (() => Promise<void>) | undefined;
@@ -145,11 +147,14 @@ export class WorkerNode {
         adopt: nothing,
         changed: nothing,
         retire: nothing,
-        mounts: () => ({ ok: true, mounts: [] }),
+        mounts: ({ images }: ContainerMountsRequest) => {
+          this.mountedImages.push(...(images?.values() ?? []));
+          return { ok: true, mounts: [] };
+        },
       },
       cgroups: noCgroups,
       unsupportedReason,
-      features: () => Promise.resolve({ appArmor: true }),
+      features: () => Promise.resolve({ appArmor: true, supplementalGroupsPolicy: true }),
       allowedUnsafeSysctls: [],
       services: () => [],
       allocatable: () => ({}),

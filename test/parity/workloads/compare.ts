@@ -20,6 +20,7 @@ Without --record or --replay, runs upstream and then Keelson, and changes no rec
   --unrecorded  only scenarios without a recording
   --quick       leave out the slow scenarios
   --parallel N  scenarios at a time (default 40)
+  --timeout N   seconds for a scenario that sets no limit of its own (default 180)
   --verbose     print every scenario with its duration and observations
   --keep        keep the clusters' directories, with their logs
 `;
@@ -32,6 +33,7 @@ const options = {
   unrecorded: { type: "boolean", default: false },
   quick: { type: "boolean", default: false },
   parallel: { type: "string", default: "40" },
+  timeout: { type: "string", default: "180" },
   verbose: { type: "boolean", default: false },
   keep: { type: "boolean", default: false },
   help: { type: "boolean", short: "h", default: false },
@@ -101,7 +103,7 @@ async function runSide(
   const began = Date.now();
   const unreported = new Set(chosen.keys());
   const job = { side, files: flags.file.split(","), names: [...unreported], parallel: Number(flags.parallel) };
-  await runIsolated({ ...job, keep: flags.keep }, (outcome) => {
+  await runIsolated({ ...job, timeoutSeconds: Number(flags.timeout), keep: flags.keep }, (outcome) => {
     const { name, error, seconds, observations } = outcome;
     unreported.delete(name);
     if (error !== undefined) print(`failed on ${side}: ${name}\n${indented(error)}`);

@@ -1,11 +1,11 @@
 // Manages the node's pod workers: routes API and runtime changes to each pod's worker, and starts workers to clean up
 // pods that exist only in the runtime.
-import { changed, resources, type Change, type Node, type Pod } from "@keelson/api";
+import { changed, keyOf, resources, type Change, type Node, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
-import { isMirror, mirrors, type Verdict } from "@keelson/pods";
+import { activeContainers, isMirror, isStatic, mirrors, type Verdict } from "@keelson/pods";
 import type { Informer } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
-import { orphanedDirectoriesPollMs } from "../limits.ts";
+import { orphanedDirectoriesPollMs, predecessorPollMs } from "../limits.ts";
 import { PodAdmission } from "./admission.ts";
 import { PodWorker, type WorkerWorld } from "./pod-worker.ts";
 
@@ -124,6 +124,14 @@ export class PodManager {
     return this.#informer.list().find((mirror) => mirrors(mirror, pod));
   }
 
+  /** Two versions of a static pod never run together, since they would share its host paths and ports. */
+  async #awaitPredecessor(pod: Pod): Promise<undefined> {
+    const { cache, executor } = this.#world;
+    const isStopping = ({ uid, pod: other }: PodWorker): boolean =>
+      !this.#static.has(uid) && isStatic(other) && keyOf(other) === keyOf(pod) && activeContainers(cache.get(uid)).length > 0;
+    while (!executor.scope.stopped && [...this.#workers.values()].some(isStopping)) await executor.scope.sleep(predecessorPollMs);
+  }
+
   #gone(uid: string): void {
     this.#workers.get(uid)?.update(undefined);
   }
@@ -133,7 +141,7 @@ export class PodManager {
     const world = {
       ...this.#world,
       // Static pods bypass admission.
-      admit: async (own: Pod) => (this.#static.has(uid) ? undefined : await this.#admission.ask(own)),
+      admit: (own: Pod) => (this.#static.has(uid) ? this.#awaitPredecessor(own) : this.#admission.ask(own)),
       otherPods: () => this.pods().filter(({ metadata }) => metadata?.uid !== uid),
       apiPodOf: (own: Pod) => this.#apiPodOf(own),
     };

@@ -158,3 +158,13 @@ test.each<[Partial<PodSpec>, string]>([
     message,
   });
 });
+
+test("a container starts once the images of its volumes are there, and Strict groups reach the runtime", async () => {
+  const node = await nodeWith({
+    securityContext: { supplementalGroupsPolicy: "Strict" },
+    volumes: [{ name: "model", image: { reference: "model:1" } }],
+    containers: [{ ...main, volumeMounts: [{ name: "model", mountPath: "/m" }] }],
+  }).start();
+  expect(node.mountedImages).toEqual(["model:1"]);
+  expect(node.configs[0]?.linux?.securityContext?.supplementalGroupsPolicy).toBe(1);
+});

@@ -1,5 +1,5 @@
 // Resolves a PersistentVolumeClaim to its path on this node. Error messages are upstream's.
-import { resources, type PersistentVolume, type PersistentVolumeClaim, type Pod } from "@keelson/api";
+import { resources, volumeAnnotations, type PersistentVolume, type PersistentVolumeClaim, type Pod } from "@keelson/api";
 import { persistentVolumeSetup, type VolumeSetup } from "@keelson/pods";
 import type { ApiClient } from "@keelson/control";
 
@@ -25,7 +25,9 @@ export async function setupOfClaim(
   // The claim's protection finalizer keeps it for as long as a pod that uses it exists.
   if (metadata.deletionTimestamp !== undefined && !isInUse) return refuse("PVC is being deleted");
   const volumeName = spec?.volumeName ?? "";
-  if (status?.phase !== "Bound" || volumeName === "") return refuse("PVC is not bound");
+  // The scheduler binds the pod once the annotation is set, which is just before the status says so.
+  const isBinding = status?.phase === "Pending" && metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined;
+  if ((status?.phase !== "Bound" && !isBinding) || volumeName === "") return refuse("PVC is not bound");
   const volume = await client.get<PersistentVolume>(resources.persistentvolumes, volumeName);
   if (!volume.ok) return refuse(`failed to fetch PV ${volumeName} from API server: ${volume.status.message}`);
   if (volume.object.spec?.claimRef?.uid !== metadata.uid) return refuse(`PV ${volumeName} is bound to another claim`);

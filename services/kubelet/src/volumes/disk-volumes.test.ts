@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { resources, type ConfigMap, type Pod, type Secret, type Volume } from "@keelson/api";
 import { createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/base";
+import { volumeImageName } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
 import { DiskVolumes } from "./disk-volumes.ts";
@@ -255,4 +256,32 @@ test("a claim that is being deleted serves a pod that has run, but no new pod", 
   const ran = { name: "main", containerID: "containerd://1", image: "", imageID: "", ready: false, restartCount: 0 };
   expect(await volumes.prepare({ ...pod, status: { containerStatuses: [ran] } })).toBeUndefined();
   await scope.stop();
+});
+
+test("an image volume is handed to a runtime that can mount it, read-only and with its subPath", async () => {
+  const { volumes } = (await setUp()).start();
+  const pod = podWith([{ name: "model", image: { reference: "model:1" } }]);
+  expect(await volumes.prepare(pod)).toBeUndefined();
+  const container = { name: "main", volumeMounts: [{ name: "model", mountPath: "/m", subPath: "small" }] };
+  const images = new Map([[volumeImageName("model"), "sha256:1"]]);
+  const features = { appArmor: false, imageVolumes: true, recursiveReadOnlyMounts: false, supplementalGroupsPolicy: false };
+  expect(await volumes.mounts({ pod, container, attempt: 0, variables: new Map(), podIps: [], images, features })).toEqual({
+    ok: true,
+    mounts: [{ containerPath: "/m", readonly: true, image: { image: "sha256:1" }, imageSubPath: "small" }],
+  });
+});
+
+test("variables are read only from regular files within the volume", async () => {
+  const { machine, start } = await setUp();
+  const { volumes } = start();
+  const pod = podWith([{ name: "d", emptyDir: {} }]);
+  await volumes.prepare(pod);
+  const directory = `${podPath}/volumes/kubernetes.io~empty-dir/d`;
+  await machine.files.write(`${directory}/own`, utf8("A='1'"), 0o644);
+  await machine.files.write(`${podPath}/outside`, utf8("A='2'"), 0o644);
+  await machine.files.link(`${directory}/link`, `${podPath}/outside`);
+  await machine.files.makeDirectory(`${directory}/directory`, 0o755);
+  const read = (path: string) => volumes.envFile(pod, { volumeName: "d", path, key: "A" });
+  expect([await read("own"), await read("absent")]).toEqual(["A='1'", undefined]);
+  for (const path of ["link", "directory"]) await expect(read(path)).rejects.toThrow("within its volume");
 });

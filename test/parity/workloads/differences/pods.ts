@@ -1,4 +1,41 @@
 // The intended differences that the pod scenarios show.
 import type { Difference } from "../scenario.ts";
 
-export const differences: readonly Difference[] = [];
+export const differences: readonly Difference[] = [
+  {
+    reason:
+      "A kubelet restart leaves probe results as they were. Upstream 1.34 can mark pods ready or unready for a moment, and run a startup probe again.",
+    upstreamVaries: true,
+    observed: {
+      "kubelet restart: probes keep their results": { restarts: 0, "stayed ready": true },
+      "kubelet restart: an unready pod stays unready, and a liveness probe still works": { "ever ready": false },
+      "kubelet restart: a static pod's startup probe does not run again": { restarts: 0 },
+    },
+  },
+  {
+    reason:
+      "A slow reader of `kubectl exec` gets all output. Over WebSockets, upstream closes the connection soon after the command ends, and the rest is lost.",
+    upstreamVaries: true,
+    observed: { "a slow reader of exec over WebSockets gets all output": { client: { code: 0, err: "", out: "1\n" } } },
+  },
+  {
+    reason:
+      "The file of a `fileKeyRef` has lines of `NAME='value'`, and the quotes are removed, as in later upstream releases; 1.34 keeps them. Errors name the volume instead of a path on the node.",
+    observed: {
+      "variables from a file that an init container wrote": { output: ["XA=one two", "XB=x=y"] },
+      "a variable from a missing key of a file": {
+        message: 'environment variable key "B" not found in file "app.env" of volume "v"',
+      },
+    },
+  },
+  {
+    reason:
+      "If the runtime cannot mount an `image` volume, the container's error says so. Upstream shows the runtime's failure to create a directory.",
+    observed: {
+      "an image volume where the runtime cannot mount one": {
+        reason: "CreateContainerConfigError",
+        message: 'volume "v" is of type image, which needs containerd 2.1 or CRI-O 1.31',
+      },
+    },
+  },
+];

@@ -17,6 +17,7 @@ export type Job = {
   readonly files: readonly string[];
   readonly names: readonly string[];
   readonly parallel: number;
+  readonly timeoutSeconds: number;
 };
 
 /** $1 is the directory. The shell stays PID 1, to reap orphans. /mnt is for hostPath volumes; all nodes share it. */

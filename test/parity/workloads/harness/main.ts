@@ -59,6 +59,7 @@ async function runOn(cluster: Cluster): Promise<void> {
     { side: job.side, cluster, api, watches, importImage, testImage },
     {
       parallel: job.parallel,
+      timeoutSeconds: job.timeoutSeconds,
       report: (outcome) => process.stdout.write(`${JSON.stringify(outcome)}\n`),
       nodesReady: () => nodesReady(api),
     },

@@ -17,16 +17,16 @@ export type Outcome = {
 
 export type RunOptions = {
   readonly parallel: number;
+  /** For scenarios that set none. */
+  readonly timeoutSeconds: number;
   readonly report: (outcome: Outcome) => void;
   /** Resolves when the nodes can run pods. */
   readonly nodesReady: () => Promise<void>;
 };
 
-const defaultTimeoutSeconds = 180;
-
 export async function runScenarios(scenarios: readonly Scenario[], shared: Shared, options: RunOptions): Promise<void> {
   const run = async (scenario: Scenario, restart: Context["restart"] = noRestart): Promise<void> =>
-    options.report(await runScenario(scenario, shared, restart));
+    options.report(await runScenario({ timeoutSeconds: options.timeoutSeconds, ...scenario }, shared, restart));
   const independent = scenarios.filter(({ alone, restarts }) => alone !== true && restarts === undefined);
   // Slow ones start first, so that the others run while those wait.
   const queue = independent.toSorted((a, b) => Number(b.slow ?? false) - Number(a.slow ?? false));
@@ -87,8 +87,8 @@ class RestartBarrier {
   }
 }
 
-async function runScenario(scenario: Scenario, shared: Shared, restart: Context["restart"]): Promise<Outcome> {
-  const { name, timeoutSeconds = defaultTimeoutSeconds } = scenario;
+async function runScenario(scenario: Scenario & { readonly timeoutSeconds: number }, shared: Shared, restart: Context["restart"]): Promise<Outcome> {
+  const { name, timeoutSeconds } = scenario;
   const began = Date.now();
   const end = new AbortController();
   setMaxListeners(0, end.signal);

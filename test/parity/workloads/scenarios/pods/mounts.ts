@@ -1,7 +1,7 @@
 // Directories as volumes (emptyDir, hostPath, claims, images), and how volumes are mounted.
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { idle, pulled, shell } from "../../manifests.ts";
-import { podState, statusOf } from "../../pod-state.ts";
+import { statusOf } from "../../pod-state.ts";
 import type { Context, Scenario } from "../../scenario.ts";
 import {
   configMap,
@@ -318,7 +318,7 @@ export const scenarios: readonly Scenario[] = [
         "p",
         (one) => statusOf(one)?.state?.running ?? statusOf(one)?.state?.waiting?.message,
       );
-      t.observe("state", podState(pod));
+      t.observe("reason", statusOf(pod)?.state?.waiting?.reason);
       t.observe("message", statusOf(pod)?.state?.waiting?.message);
     },
   ),

@@ -173,6 +173,7 @@ export const scenarios: readonly Scenario[] = [
     t.observe("state", podState(await running(t, "main", 1)));
     t.observe("answer", await served(t, 18_005));
     await observeEvent(t, "SandboxChanged");
+    t.observe("addresses", (await t.get("Pod", "p")).status?.podIPs);
   }),
   scenario(
     "a pod whose RuntimeClass names an unknown handler does not start",

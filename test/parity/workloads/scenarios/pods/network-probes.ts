@@ -73,7 +73,7 @@ export const scenarios: readonly Scenario[] = [
         { name: "x-twice", value: "2" },
         { name: "Accept", value: "" },
       ];
-      const script = `sed '/^.$/q' > /j/part; mv /j/part /j/log; printf 'HTTP/1.0 200 OK\\r\\n\\r\\n'`;
+      const script = `while read -r line && [ \${#line} -gt 1 ]; do echo "$line"; done > /j/part; mv /j/part /j/log; printf 'HTTP/1.0 200 OK\\r\\n\\r\\n'`;
       journal.set("serve", script);
       const container = {
         ports: [{ name: "web", containerPort: 8080 }],

@@ -367,6 +367,19 @@ export const scenarios: readonly Scenario[] = [
     t.observe("state", [(await lastState(t)).status?.phase, journal.lines()]);
   }),
   {
+    name: "a changed static pod starts after its previous version has stopped",
+    slow: true,
+    run: async (t) => {
+      const journal = new Journal(t);
+      const version = (name: string) => journal.mountedIn({ ...patient, containers: [shell(name, journaled(name, "sleep 6"))] });
+      await staticPod(t, version("old"));
+      await journal.logged("old starts");
+      await staticPod(t, version("new"));
+      await journal.logged("new starts");
+      t.observe("journal", journal.lines());
+    },
+  },
+  {
     name: "a static pod has a mirror pod, which returns when deleted and goes with the file",
     slow: true,
     run: async (t) => {
