@@ -168,6 +168,7 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
 const maskedPaths = [
   "/proc/asound",
   "/proc/acpi",
+  "/proc/interrupts",
   "/proc/kcore",
   "/proc/keys",
   "/proc/latency_stats",

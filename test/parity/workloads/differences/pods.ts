@@ -38,4 +38,16 @@ export const differences: readonly Difference[] = [
       },
     },
   },
+  {
+    reason: "A probe of a port name that the container lacks says so. Upstream reports that the name is not a number.",
+    observed: {
+      "a probe of an unknown port name": {
+        "Event Unhealthy": {
+          type: "Warning",
+          fieldPath: "spec.containers{main}",
+          message: 'Readiness probe errored and resulted in unknown state: port "absent" not found',
+        },
+      },
+    },
+  },
 ];
