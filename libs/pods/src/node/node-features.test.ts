@@ -7,7 +7,11 @@ const all = { appArmor: true, imageVolumes: true, recursiveReadOnlyMounts: true,
 
 test.each<[Partial<PodSpec>, keyof typeof all, string]>([
   [{ securityContext: { appArmorProfile: { type: "RuntimeDefault" } } }, "appArmor", "AppArmor"],
-  [{ securityContext: { supplementalGroupsPolicy: "Strict" } }, "supplementalGroupsPolicy", "SupplementalGroupsPolicyNotSupported"],
+  [
+    { securityContext: { supplementalGroupsPolicy: "Strict" } },
+    "supplementalGroupsPolicy",
+    "SupplementalGroupsPolicyNotSupported",
+  ],
 ])("%j needs %s", (spec, feature, reason) => {
   const pod = { metadata: {}, spec: { containers: [{ name: "c" }], ...spec } };
   expect(featureVerdict(pod, all)).toBeUndefined();

@@ -13,7 +13,7 @@ export function holdsLaterContainers(
   actions: readonly { readonly kind: string }[],
 ): boolean {
   const running = runningContainer(runtime, container.name);
-  if (running !== undefined) return postStartState(memory, running) !== undefined;
+  if (running !== undefined) return postStartState(memory, running) === "running";
   const isPulling = imageState(memory, container)?.kind === "pulling";
   const hasHook = container.lifecycle?.postStart !== undefined;
   return isPulling || actions.some(({ kind }) => kind === "pull" || (kind === "start" && hasHook));

@@ -14,7 +14,7 @@ import type { NodeFeatures } from "../node/node-features.ts";
 import { initContainers, isSidecar, podLabel } from "../pod-spec.ts";
 import { actualResources, type ResizeVerdict } from "../resources/resize.ts";
 import { restartAtMs } from "../restart-backoff.ts";
-import { currentSandbox, newestContainer, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
+import { currentSandbox, type RuntimeContainer, type RuntimePod } from "../runtime-view.ts";
 import { volumeImages } from "../volumes/used-volumes.ts";
 import { shortened } from "./termination-message.ts";
 
@@ -36,7 +36,7 @@ export function containerStatus(input: StatusInput, container: Container): Conta
   const [newest, before] = own;
   const lost = newest === undefined ? lastReport(input.pod, container) : undefined;
   const waiting = input.ending ? undefined : waitingState(input, container, newest);
-  const known = newest === undefined ? absentState(input, container, lost) : stateOf(input, newest);
+  const known = newest === undefined ? absentState(input.pod, lost) : stateOf(input, newest);
   const state: ContainerState = waiting === undefined ? known : { waiting };
   const last = waiting !== undefined && newest?.phase === "exited" ? newest : before;
   const running = newest?.phase === "running" && waiting === undefined;
@@ -175,19 +175,11 @@ function goSeconds(ms: number): string {
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;
 }
 
-/** In a pod that has ended, a container that never ran or was lost counts as killed, unless initialization never finished. */
-function absentState(
-  { pod, runtime }: StatusInput,
-  container: Container,
-  lost: ContainerStatus | undefined,
-): ContainerState {
+/** In a pod that has ended, a container that never ran or was lost counts as killed, unless it was still waiting for init containers. */
+function absentState(pod: Pod, lost: ContainerStatus | undefined): ContainerState {
   if (lost?.state?.terminated !== undefined) return lost.state;
-  const hasFinished = ({ name }: Container): boolean => {
-    const run = newestContainer(runtime, name);
-    return run?.phase === "exited" && run.exitCode === 0;
-  };
-  const isInitialized = !isInit(pod, container) && initContainers(pod).every(hasFinished);
-  if (!isInitialized && lost?.containerID === undefined) return { waiting: { reason: firstReason(pod) } };
+  if (initContainers(pod).length > 0 && lost?.containerID === undefined)
+    return { waiting: { reason: firstReason(pod) } };
   const message = "The container could not be located when the pod was terminated";
   return { terminated: { exitCode: 137, reason: "ContainerStatusUnknown", message } };
 }

@@ -27,8 +27,8 @@ const { RuntimeService, ImageService } = criv1;
 export class RuntimeClient {
   readonly #channel: RpcChannel;
   readonly #readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>;
-  /** Caches what no longer changes: the details of exited containers and the addresses of sandboxes. */
-  readonly #ended = new Map<string, RuntimeContainer>();
+  /** A container's details change only with its state, which lists include. A sandbox keeps its addresses. */
+  readonly #details = new Map<string, RuntimeContainer>();
   readonly #addresses = new Map<string, readonly string[]>();
 
   /** The second argument reads the termination message of an exited container. */
@@ -132,7 +132,7 @@ export class RuntimeClient {
   }
 
   async removeContainer(containerId: string): Promise<void> {
-    this.#ended.delete(containerId);
+    this.#details.delete(containerId);
     await this.#unlessGone(() => this.#call(RuntimeService.RemoveContainer, { containerId }));
   }
 
@@ -257,8 +257,8 @@ export class RuntimeClient {
   }
 
   async #container(container: criv1.Container): Promise<RuntimeContainer | undefined> {
-    const known = this.#ended.get(container.id);
-    if (known !== undefined) return known;
+    const known = this.#details.get(container.id);
+    if (known !== undefined && (known.phase === "exited" || phases[container.state] === "running")) return known;
     const answer = await this.#orGone(() => this.#call(RuntimeService.ContainerStatus, { containerId: container.id }));
     const status = answer?.status;
     if (status === undefined) return undefined;
@@ -280,13 +280,15 @@ export class RuntimeClient {
       specHash: container.annotations[containerHashAnnotation] ?? "",
       resources: container.annotations[resourcesAnnotation],
     };
-    if (details.phase === "exited") this.#ended.set(container.id, details);
+    // A slow answer must not replace a later one.
+    if (phase === "exited" || (phase === "running" && !this.#details.has(container.id)))
+      this.#details.set(container.id, details);
     return details;
   }
 
   #forgetExcept(sandboxes: criv1.ListPodSandboxResponse, containers: criv1.ListContainersResponse): void {
     const present = new Set([...sandboxes.items.map(({ id }) => id), ...containers.containers.map(({ id }) => id)]);
-    for (const id of this.#ended.keys()) if (!present.has(id)) this.#ended.delete(id);
+    for (const id of this.#details.keys()) if (!present.has(id)) this.#details.delete(id);
     for (const id of this.#addresses.keys()) if (!present.has(id)) this.#addresses.delete(id);
   }
 

@@ -128,8 +128,12 @@ export class PodManager {
   async #awaitPredecessor(pod: Pod): Promise<undefined> {
     const { cache, executor } = this.#world;
     const isStopping = ({ uid, pod: other }: PodWorker): boolean =>
-      !this.#static.has(uid) && isStatic(other) && keyOf(other) === keyOf(pod) && activeContainers(cache.get(uid)).length > 0;
-    while (!executor.scope.stopped && [...this.#workers.values()].some(isStopping)) await executor.scope.sleep(predecessorPollMs);
+      !this.#static.has(uid) &&
+      isStatic(other) &&
+      keyOf(other) === keyOf(pod) &&
+      activeContainers(cache.get(uid)).length > 0;
+    while (!executor.scope.stopped && [...this.#workers.values()].some(isStopping))
+      await executor.scope.sleep(predecessorPollMs);
   }
 
   #gone(uid: string): void {

@@ -43,6 +43,7 @@ import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
+import { nodeVerdict } from "./steps/run-sandbox.ts";
 import { StatusEvents } from "./status-events.ts";
 import { ownConditions, StatusWriter } from "./status-writer.ts";
 
@@ -154,7 +155,7 @@ export class PodWorker implements ExecutorHost {
     const { containers, sandboxes } = this.runtimePod();
     if (containers.length + sandboxes.length > 0) await this.#refreshRuntime();
     else if (this.#pod !== undefined) {
-      const rejection = await this.#world.admit(this.#pod);
+      const rejection = await this.#admit(this.#pod);
       if (rejection !== undefined) this.evict(rejection);
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
@@ -187,6 +188,13 @@ export class PodWorker implements ExecutorHost {
       }
       await this.#wait(plan.wakeAtMs, scope);
     }
+  }
+
+  async #admit(pod: Pod): Promise<Verdict | undefined> {
+    const rejection = await this.#world.admit(pod);
+    if (rejection !== undefined || isTerminating(pod) || isTerminalPhase(pod.status?.phase)) return rejection;
+    // If the runtime is down, this is checked again before the sandbox starts.
+    return await nodeVerdict(this.#world.executor, pod).catch(() => undefined);
   }
 
   /** A static pod starts before the API is known, but only its mirror pod has the probe results of an earlier kubelet. */

@@ -1,5 +1,11 @@
 // Resolves a PersistentVolumeClaim to its path on this node. Error messages are upstream's.
-import { resources, volumeAnnotations, type PersistentVolume, type PersistentVolumeClaim, type Pod } from "@keelson/api";
+import {
+  resources,
+  volumeAnnotations,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  type Pod,
+} from "@keelson/api";
 import { persistentVolumeSetup, type VolumeSetup } from "@keelson/pods";
 import type { ApiClient } from "@keelson/control";
 
@@ -26,7 +32,8 @@ export async function setupOfClaim(
   if (metadata.deletionTimestamp !== undefined && !isInUse) return refuse("PVC is being deleted");
   const volumeName = spec?.volumeName ?? "";
   // The scheduler binds the pod once the annotation is set, which is just before the status says so.
-  const isBinding = status?.phase === "Pending" && metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined;
+  const isBinding =
+    status?.phase === "Pending" && metadata.annotations?.[volumeAnnotations.bindCompleted] !== undefined;
   if ((status?.phase !== "Bound" && !isBinding) || volumeName === "") return refuse("PVC is not bound");
   const volume = await client.get<PersistentVolume>(resources.persistentvolumes, volumeName);
   if (!volume.ok) return refuse(`failed to fetch PV ${volumeName} from API server: ${volume.status.message}`);

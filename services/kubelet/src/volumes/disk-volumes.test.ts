@@ -264,8 +264,15 @@ test("an image volume is handed to a runtime that can mount it, read-only and wi
   expect(await volumes.prepare(pod)).toBeUndefined();
   const container = { name: "main", volumeMounts: [{ name: "model", mountPath: "/m", subPath: "small" }] };
   const images = new Map([[volumeImageName("model"), "sha256:1"]]);
-  const features = { appArmor: false, imageVolumes: true, recursiveReadOnlyMounts: false, supplementalGroupsPolicy: false };
-  expect(await volumes.mounts({ pod, container, attempt: 0, variables: new Map(), podIps: [], images, features })).toEqual({
+  const features = {
+    appArmor: false,
+    imageVolumes: true,
+    recursiveReadOnlyMounts: false,
+    supplementalGroupsPolicy: false,
+  };
+  expect(
+    await volumes.mounts({ pod, container, attempt: 0, variables: new Map(), podIps: [], images, features }),
+  ).toEqual({
     ok: true,
     mounts: [{ containerPath: "/m", readonly: true, image: { image: "sha256:1" }, imageSubPath: "small" }],
   });

@@ -1,6 +1,8 @@
 // The intended differences that the pod scenarios show.
 import type { Difference } from "../scenario.ts";
 
+const execError = (message: string) => ({ code: 1, out: "", err: `error: ${message}\n` });
+
 export const differences: readonly Difference[] = [
   {
     reason:
@@ -47,6 +49,29 @@ export const differences: readonly Difference[] = [
           fieldPath: "spec.containers{main}",
           message: 'Readiness probe errored and resulted in unknown state: port "absent" not found',
         },
+      },
+    },
+  },
+  {
+    reason:
+      "The status of a container whose image is given by digest shows that name. Upstream shows the runtime's image ID.",
+    observed: {
+      "an image is pulled by digest": {
+        status: ["registry.test/public/digest@sha256:<id>", "registry.test/public/digest@sha256:<id>"],
+      },
+    },
+  },
+  {
+    reason: "Errors of `kubectl exec` have one prefix `Internal error occurred` fewer than upstream's.",
+    observed: {
+      "exec of a command that does not exist": {
+        client: execError(
+          'Internal error occurred: error executing command in container: failed to exec in container: failed to start exec "<id>": OCI runtime exec failed: exec failed: unable to start container process: exec: "/absent": stat /absent: no such file or directory: unknown',
+        ),
+      },
+      "exec in containers that do not run": {
+        done: execError('unable to upgrade connection: container not found ("done")'),
+        main: execError('unable to upgrade connection: container not found ("main")'),
       },
     },
   },

@@ -87,7 +87,11 @@ class RestartBarrier {
   }
 }
 
-async function runScenario(scenario: Scenario & { readonly timeoutSeconds: number }, shared: Shared, restart: Context["restart"]): Promise<Outcome> {
+async function runScenario(
+  scenario: Scenario & { readonly timeoutSeconds: number },
+  shared: Shared,
+  restart: Context["restart"],
+): Promise<Outcome> {
   const { name, timeoutSeconds } = scenario;
   const began = Date.now();
   const end = new AbortController();

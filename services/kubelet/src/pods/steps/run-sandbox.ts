@@ -13,6 +13,7 @@ import {
   sandboxFailed,
   sandboxStarted,
   sysctlVerdict,
+  type Verdict,
 } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
@@ -20,8 +21,8 @@ import { note, spanOf } from "../pod-events.ts";
 
 export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attempt: number): Promise<void> {
   const { pod } = host;
-  // Checked for every sandbox, so that it also holds for static pods and after the allow-list has shrunk.
-  const forbidden = sysctlVerdict(pod, world.allowedUnsafeSysctls) ?? featureVerdict(pod, await world.features());
+  // Checked for every sandbox, so that it also holds after the allow-list has shrunk.
+  const forbidden = await nodeVerdict(world, pod);
   if (forbidden !== undefined) {
     note(world, host, "Warning", forbidden.reason, forbidden.told ?? forbidden.message);
     return host.setMemory(markedFailed(host.memory(), forbidden));
@@ -63,6 +64,11 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
       sandboxFailed(host.memory(), { reason: "CreatePodSandboxError", message, nowMs: world.clock.wallMs() }),
     );
   }
+}
+
+/** Why the node's settings or features do not allow the pod. Rejects if the runtime is down. */
+export async function nodeVerdict(world: ExecutorWorld, pod: Pod): Promise<Verdict | undefined> {
+  return sysctlVerdict(pod, world.allowedUnsafeSysctls) ?? featureVerdict(pod, await world.features());
 }
 
 /** The handler of the pod's RuntimeClass; empty if it has none. */

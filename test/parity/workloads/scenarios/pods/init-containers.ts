@@ -111,7 +111,7 @@ export const scenarios: readonly Scenario[] = [
       await journal.pod({ restartPolicy: "Never", shareProcessNamespace: true, initContainers: [step("init", idle)] });
       await running(t, "init");
       await killSandbox(t, "init");
-      await t.finished("p");
+      await ended(t);
       await t.sleep(3);
       t.observe("state", podState(await t.get("Pod", "p")));
       t.observe("journal", journal.lines());

@@ -62,7 +62,10 @@ export const scenarios: readonly Scenario[] = [
     const pod = await t.ready("p");
     const { conditions, containerStatuses, ...rest } = pod.status ?? {};
     t.observe("pod", rest);
-    t.observe("conditions", conditions);
+    t.observe(
+      "conditions",
+      conditions?.map((one) => ({ ...one, lastProbeTime: undefined })),
+    );
     t.observe("containers", containerStatuses);
     await t.event("p", "Started");
     t.observe(

@@ -371,7 +371,8 @@ export const scenarios: readonly Scenario[] = [
     slow: true,
     run: async (t) => {
       const journal = new Journal(t);
-      const version = (name: string) => journal.mountedIn({ ...patient, containers: [shell(name, journaled(name, "sleep 6"))] });
+      const version = (name: string) =>
+        journal.mountedIn({ ...patient, containers: [shell(name, journaled(name, "sleep 6"))] });
       await staticPod(t, version("old"));
       await journal.logged("old starts");
       await staticPod(t, version("new"));
