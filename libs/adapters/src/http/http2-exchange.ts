@@ -188,7 +188,7 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
   write(bytes: Uint8Array): boolean {
     if (this.#closed || this.#ended) return true;
     this.#sendHead();
-    this.#stream.data(bytes);
+    if (this.method !== "HEAD") this.#stream.data(bytes);
     return this.#stream.queuedBytes < responseBytesMax;
   }
 
@@ -200,8 +200,9 @@ export class Http2Exchange implements HttpRequest, HttpResponse, StreamReceiver 
     });
   }
 
-  end(bytes?: Uint8Array): void {
+  end(body?: Uint8Array): void {
     if (this.#closed || this.#ended) return;
+    const bytes = this.method === "HEAD" ? undefined : body;
     this.#ended = true;
     if (!this.#isWhole) {
       this.#endEarly(bytes);
