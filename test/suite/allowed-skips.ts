@@ -17,7 +17,8 @@ export const allowedSkips: readonly AllowedSkip[] = [
   { file: "test/image/effective-uid.test.ts", name: /^the arm64 program/, reason: needsEmulator },
   {
     file: "services/kube-proxy/proof/packets.test.ts",
-    name: /^a service in user space (?!\().*(local policy|source ranges)/,
-    reason: "the user-space proxy has no traffic policies or source ranges; these cases run on nftables and iptables",
+    name: /^a service in user space (?!\().*(local policy|source ranges|hint for this node)/,
+    reason:
+      "the user-space proxy hides clients, and has no traffic policies or source ranges; these cases run on nftables and iptables",
   },
 ];

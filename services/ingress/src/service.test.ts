@@ -178,7 +178,11 @@ test("pods are replaced one after another under load without a failed request", 
 });
 
 test("each Ingress says where it is served, and the service is reachable as Service ingress", async () => {
-  const { api, service } = await start(["--advertise-address=127.0.0.1", "--external-ips=192.0.2.1,192.0.2.2"]);
+  const { api, service } = await start([
+    "--advertise-address=127.0.0.1",
+    "--external-ips=192.0.2.1,192.0.2.2",
+    "--node-name=cp-1",
+  ]);
   await expect.poll(() => service.notReady?.()).toEqual([]);
   const status = async (): Promise<unknown> => {
     const found = await api.get(resources.ingresses, "default/web");
@@ -187,6 +191,8 @@ test("each Ingress says where it is served, and the service is reachable as Serv
   await expect.poll(status).toEqual([{ ip: "192.0.2.1" }, { ip: "192.0.2.2" }]);
   const found = await api.get(resources.services, "kube-system/ingress");
   expect(found.ok && found.object.spec?.externalIPs).toEqual(["192.0.2.1", "192.0.2.2"]);
+  const endpoints = [{ hints: { forNodes: [{ name: "cp-1" }] } }];
+  expect(await api.get(resources.endpointslices, "kube-system/ingress-one")).toMatchObject({ object: { endpoints } });
 });
 
 test("the address of an instance leaves the status with its EndpointSlice", async () => {

@@ -80,7 +80,7 @@ export class Network {
     await network.programs("node").run("sysctl", ["-qw", "net.ipv4.ip_forward=1"]);
     for (const place of ["node", "client", "far", "pod1", "pod2"] as const)
       network.#agents.set(place, new Agent(at(place)));
-    for (const place of ["far", "pod1", "pod2"] as const)
+    for (const place of ["node", "far", "pod1", "pod2"] as const)
       await network.#agent(place).order({ do: "listen", name: place, port: 8080, addresses: [addresses[place]] });
     return network;
   }

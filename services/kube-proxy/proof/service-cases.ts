@@ -58,6 +58,25 @@ export function serviceCases(bench: () => Bench, by: "kernel" | "process" = "ker
   });
 
   it.skipIf(by === "process")(
+    "keeps the client's address for a host process with a hint for this node, as the ingress is",
+    async () => {
+      const hinted = (["node", "far"] as const).map((name) => ({
+        addresses: [addresses[name]],
+        hints: { forNodes: [{ name }] },
+      }));
+      const slice = { ...sliceOf([]), endpoints: hinted };
+      const forwards = forwardsOf(service({ externalIPs: [addresses.node] }), [slice], {
+        name: "node",
+        zone: undefined,
+      });
+      bench().forwarder.replace("default/web", forwards);
+      await bench().forwarder.write();
+      for (let i = 0; i < 10; i++)
+        expect(await ask("client", `${addresses.node}:80`)).toBe(`node saw ${addresses.client}`);
+    },
+  );
+
+  it.skipIf(by === "process")(
     "with a local policy shows the client's address, and leaves clients of other nodes alone",
     async () => {
       const spec = { type: "NodePort", externalTrafficPolicy: "Local", externalIPs: [externalIp] };

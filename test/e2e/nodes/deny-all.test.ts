@@ -63,6 +63,13 @@ describe.skipIf(problem !== undefined)("a deny-all policy", { timeout: 1_800_000
     expect(await runBatch("open", 0, 5)).toEqual(Array(5).fill("sent=yes received=yes"));
   });
 
+  test(`lets no packet through while ${batches * batchSize} pods start`, async () => {
+    for (let batch = 0; batch < batches; batch++) {
+      expect(await runBatch("closed", batch)).toEqual(Array(batchSize).fill("sent=no received=no"));
+      process.stdout.write(`${(batch + 1) * batchSize} pods were closed\n`);
+    }
+  });
+
   test("holds after a reboot, however late the pod network starts", async () => {
     await apply([probePod("closed", "survivor", "; sleep 3600")]);
     await eventually("the first run", () => kubectl("-n", "closed", "logs", "survivor"), waitMs);
@@ -91,16 +98,10 @@ describe.skipIf(problem !== undefined)("a deny-all policy", { timeout: 1_800_000
     await eventually("the second run", async () => (await kubectl(...restarts)) !== "0", waitMs);
     const result = await eventually(
       "its result",
-      () => kubectl("-n", "closed", "logs", "survivor").then((log) => log || undefined),
+      () => kubectl("-n", "closed", "logs", "survivor").then((log) => /^sent=.*/m.exec(log)?.[0]),
       waitMs,
     );
     expect(result).toBe("sent=no received=no");
-  });
-
-  test(`lets no packet through while ${batches * batchSize} pods start`, async () => {
-    const results: string[] = [];
-    for (let batch = 0; batch < batches; batch++) results.push(...(await runBatch("closed", batch)));
-    expect(results).toEqual(Array(batches * batchSize).fill("sent=no received=no"));
   });
 });
 
