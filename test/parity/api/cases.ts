@@ -46,7 +46,8 @@ export function casesOf(fixture: Fixture, facts: FieldFacts): Map<string, Case[]
     field: "",
     context: "",
   };
-  const hasStatus = served.subresources.some(({ name }) => name === "status");
+  const hasStatus =
+    served.subresources.some(({ name }) => name === "status") && !facts.newer.has(`${served.definition}.status`);
   const samples = new Map<string, JsonValue>();
   for (const { object } of Object.values(fixture.bases))
     for (const [{ field, path }, value] of positions(root, object))

@@ -97,7 +97,7 @@ export function elementOf(item: unknown, kind: PartKind, position: SchemaPositio
 /** Finds items in the keyed lists and sets of a configuration that are ambiguous: duplicates, and those without a key. */
 export function repeatedIn(value: unknown, position: SchemaPosition, path = ""): string | undefined {
   const parts = partsOf(value, position);
-  if (parts === undefined) return undefined;
+  if (parts === undefined) return repeatedInAtomic(value, position, path);
   const keyless = parts.kind === "list" ? parts.items.get(elementOf({}, "list", position)) : undefined;
   if (keyless !== undefined && !hasDefaultKey(keyless.position, position))
     return `${path}: associative list with keys has an element that omits all key fields`;
@@ -110,6 +110,16 @@ export function repeatedIn(value: unknown, position: SchemaPosition, path = ""):
   for (const [element, part] of parts.items) {
     const name = element.startsWith("f:") ? `.${element.slice(2)}` : `[${element.slice(2)}]`;
     const found = repeatedIn(part.value, part.position, path + name);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** A list that is owned as a whole may still contain keyed lists and sets. */
+function repeatedInAtomic(value: unknown, { type }: SchemaPosition, path: string): string | undefined {
+  if (!Array.isArray(value) || type?.of !== "list" || type.item.of !== "definition") return undefined;
+  for (const [index, item] of value.entries()) {
+    const found = repeatedIn(item, { type: type.item, field: undefined }, `${path}[${index}]`);
     if (found !== undefined) return found;
   }
   return undefined;

@@ -102,8 +102,10 @@ function mergeField(original: unknown, patch: unknown, rule: Rule, field: string
     return mergeObject(isJsonObject(original) ? original : emptyObject(), patch, rule.type);
   }
   if (Array.isArray(patch)) {
-    const current = Array.isArray(original) ? original : [];
-    return rule.merge ? mergeList(current, patch, rule, field) : clean(patch);
+    if (!rule.merge) return clean(patch);
+    if (Array.isArray(original)) return mergeList(original, patch, rule, field);
+    // With nothing to merge into, items need no merge key.
+    return patch.filter((item) => !(isJsonObject(item) && Object.hasOwn(item, directive))).map(clean);
   }
   return patch;
 }

@@ -509,7 +509,7 @@ describe("kinds with few rules", () => {
     const parentRef = { resource: "services", name: "web" };
     expect(problems("IPAddress", { metadata: { name: "10.0.0.1" }, spec: { parentRef } })).toEqual([]);
     expect(problems("IPAddress", { spec: {} })).toEqual([
-      'metadata.name: Invalid value: "x": must be a valid IP address',
+      'metadata.name: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)',
       "spec.parentRef: Required value",
     ]);
   });

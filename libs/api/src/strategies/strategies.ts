@@ -1,9 +1,11 @@
 // Turns the declared strategy of a kind into the functions that the verbs call, and adds what all kinds share:
 // separating spec from status, copying objects into drafts, validating metadata, and ratcheting.
+import { conform } from "../decode/conform.ts";
 import { builtinStrategies } from "../groups/builtin-strategies.ts";
 import type { Kind } from "../kinds/kind.ts";
 import { draftOf } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
+import { definition } from "../schema/schema.ts";
 import type { FieldProblem } from "../status/status.ts";
 import {
   defaultNameRule,
@@ -43,7 +45,7 @@ function buildStrategy(kind: Kind, spec: AnyStrategy): KindStrategy {
       const own = spec.subresources?.[subresource];
       if (own !== undefined) return own.prepare(object, old);
       if (subresource === "status") {
-        const updated = withStatusOf(object, old, statusKeeps);
+        const updated = withStatusOf(withZeroStatus(object, kind), old, statusKeeps);
         return spec.onStatusUpdate?.(updated, old) ?? updated;
       }
       const kept = hasStatus ? withStatus(object, old["status"]) : object;
@@ -118,6 +120,14 @@ function changed(object: KubeObject, change: AnyStrategy["defaults"]): KubeObjec
   const draft = draftOf(object);
   change(draft);
   return draft as KubeObject;
+}
+
+/** Gives a built-in object that has no status the fields that Go always writes. */
+function withZeroStatus(object: KubeObject, kind: Kind): KubeObject {
+  if (object["status"] !== undefined || kind.definition === undefined) return object;
+  const type = definition(kind.definition).fields?.get("status")?.type;
+  const zero = type?.of === "definition" ? conform({}, type.name) : undefined;
+  return zero?.ok === true ? withStatus(object, zero.value) : object;
 }
 
 function withStatus(object: KubeObject, status: unknown): KubeObject {

@@ -11,8 +11,30 @@ newerFields:
   - core.v1.VolumeMountStatus.volumeStatus
   - storage.v1.CSIDriverSpec.preventPodSchedulingIfMissing
   - storage.v1.CSIDriverSpec.serviceAccountTokenInSecrets
+  - storage.v1.CSINode.status
 # Listed differences that occur in many kinds.
 differences:
   - aspects: [code]
     detail: "^upstream 599 NoResponse.*; ours 422"
     reason: kube-apiserver 1.34 panics while it validates these objects, and closes the connection. Keelson rejects them.
+  - aspects: [code]
+    detail: "^upstream 500 : failed to (create typed patch object|convert new object) .*; ours 400"
+    reason: Upstream reports an apply of a malformed object as an internal error. It is the client's mistake, so Keelson answers 400.
+  - aspects: [causes]
+    detail: "^only (upstream: FieldValueInvalid metadata.ownerReferences[.:]|ours: \\w+ metadata.ownerReferences\\[)"
+    reason: 1.37 reports the index of an owner reference, and an empty field as Required (k8s.io/apimachinery v0.37.0, pkg/api/validation/objectmeta.go).
+  - aspects: [accepted]
+    case: ^Endpoint(s|Slice.discovery) .*="127.0.0.1"$
+    detail: may not be in the loopback range
+    reason: A Keelson API server that listens on loopback serves a cluster on one host, whose endpoints are on loopback too. Any other rejects them.
+  - aspects: [causes]
+    case: clientConfig.service
+    detail: FieldValueRequired .*lientConfig.service.name
+    reason: 1.34 reports a missing service name at `namespace` and a missing namespace at `name`. Keelson names the field that is missing.
+  - aspects: [code]
+    case: ^Binding
+    detail: "^upstream 500 : target.*; ours 400"
+    reason: Upstream reports the invalid target of a Binding as an internal error.
+  - aspects: [causes]
+    detail: does not contain declared merge key
+    reason: Both answer 500 to a strategic merge patch whose item lacks its merge key. Upstream's Status has no reason, Keelson's says Unknown.

@@ -78,8 +78,8 @@ export function validateClientConfig({ url, service }: WebhookClientConfig, at: 
   if ((url === undefined) === (service === undefined)) return at.required("exactly one of url or service is required");
   if (url !== undefined) return validateUrl(url, at.at("url"));
   const where = at.at("service");
-  if ((service?.name ?? "") === "") where.at("name").required("service name is required");
-  if ((service?.namespace ?? "") === "") where.at("namespace").required("service namespace is required");
+  if ((service?.name ?? "") === "") where.at("name").required();
+  if ((service?.namespace ?? "") === "") where.at("namespace").required();
   const { port = 443, path = "/" } = service ?? {};
   if (port < 1 || port > 65_535)
     where.at("port").invalid(port, "port is not valid: must be between 1 and 65535, inclusive");

@@ -118,7 +118,8 @@ export const sharedSourceRules: SourceRules<SharedSource> = {
 
 export function validateCsiDriverName(name: string, problems: Problems): void {
   if (name.length > csiDriverNameMax) problems.tooLong(csiDriverNameMax);
-  problems.requiredText(name, (text) => dnsSubdomainProblems(text.toLowerCase()));
+  problems.requiredText(name);
+  problems.invalidAll(name, dnsSubdomainProblems(name.toLowerCase()));
 }
 
 function requireFields<Field extends string>(

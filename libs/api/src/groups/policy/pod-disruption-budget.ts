@@ -26,7 +26,6 @@ export const podDisruptionBudgetStrategy = defineStrategy<PodDisruptionBudget>({
   allowUnconditionalUpdate: false,
   nameProblems: pathSegmentProblems,
   initialStatus: () => zeroCounts,
-  onStatusUpdate: (budget) => ({ ...budget, status: budget.status ?? zeroCounts }),
   validate: validatePodDisruptionBudget,
   validateStatus({ status }, _old, problems) {
     validateStatusConditions(status?.conditions, problems.at("status.conditions"));

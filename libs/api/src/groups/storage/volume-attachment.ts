@@ -32,7 +32,6 @@ export const volumeAttachmentStrategy = defineStrategy<VolumeAttachment>({
     roundToMilli(spec.source.inlineVolumeSpec?.capacity);
   },
   initialStatus: () => ({ attached: false }),
-  onStatusUpdate: (attachment) => ({ ...attachment, status: attachment.status ?? { attached: false } }),
   statusKeeps: clientMetadata,
   validate: validateAttachment,
   validateCreate({ spec }, problems) {

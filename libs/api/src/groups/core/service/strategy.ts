@@ -72,8 +72,10 @@ function defaultService(service: Draft<Service>): void {
     if (port.targetPort === undefined || port.targetPort === 0 || port.targetPort === "") port.targetPort = port.port;
   }
   if (isExternallyAccessible(spec)) spec.externalTrafficPolicy ||= "Cluster";
-  if (spec.type === "ExternalName") delete spec.internalTrafficPolicy;
-  else spec.internalTrafficPolicy ??= "Cluster";
+  spec.internalTrafficPolicy ??= "Cluster";
+  // An ExternalName Service has no traffic. An unknown policy stays, so that validation rejects it.
+  if (spec.type === "ExternalName" && /^(Cluster|Local)$/.test(spec.internalTrafficPolicy))
+    delete spec.internalTrafficPolicy;
   if (spec.type !== "LoadBalancer") return;
   spec.allocateLoadBalancerNodePorts ??= true;
   for (const entry of service.status?.loadBalancer?.ingress ?? []) if (entry.ip !== undefined) entry.ipMode ??= "VIP";
