@@ -89,6 +89,7 @@ const values: Json = {
 const container = { name: "main", image: "web" };
 const claimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 export const samplePodSpec = {
+  serviceAccountName: "default",
   containers: [container],
   volumes: [
     { name: "scratch", emptyDir: {} },
