@@ -96,6 +96,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/runtime": { layer: 6 },
   services: { layer: 5 },
   // Real packets through its rules.
+  "services/kubelet/test": { layer: 6, libraries: [/^node:/, "fast-check"] },
   "services/kube-proxy/proof": { layer: 6, libraries: [/^node:/, "vitest"] },
   "services/ingress": { layer: 5, libraries: ["re2js"] },
   "services/cli": { layer: 6, libraries: [/^node:/] },

@@ -108,7 +108,7 @@ export const probeBodyBytesMax = 10 * 1024;
 export const envFileBytesMax = 1024 * 1024;
 /** How long the features of the kernel and the runtime are cached. */
 export const featuresFreshMs = 60_000;
-/** How long a running static pod waits for its mirror pod after a kubelet restart, to keep its probe results. */
-export const mirrorWaitMs = 10_000;
+/** How long the probes of a running static pod wait for its mirror pod after a kubelet restart. */
+export const mirrorWaitMs = 60_000;
 /** How often a changed static pod checks whether its previous version has stopped. */
 export const predecessorPollMs = 250;

@@ -183,22 +183,26 @@ class Kubelet implements KubeletService {
     };
     scope.run("node lease", (own) => keepNodeLease(lease, own));
     this.#manager.start();
-    this.#followStaticPods(this.#manager);
+    const staticPodsRead = this.#followStaticPods(this.#manager);
     this.#parts?.start(scope);
     this.informers.start(scope);
     this.#cache.start(scope);
-    await this.informers.synced();
+    // Until both are known, a running pod would be taken for an orphan.
+    await Promise.all([this.informers.synced(), staticPodsRead]);
     if (scope.stopped) return;
     const manager = this.#manager;
     manager.removeUnknown();
     scope.run("leftovers of former pods", (own) => manager.removeOrphanedDirectories(own));
   }
 
-  #followStaticPods(manager: PodManager): void {
+  /** Resolves once the manifests have been read. */
+  async #followStaticPods(manager: PodManager): Promise<void> {
     const { clock, disk, scope, telemetry } = this.#world;
     const path = this.#config.manifestFolder;
     if (path === undefined) return;
+    const { promise: read, resolve: onRead } = Promise.withResolvers<void>();
     const options = {
+      onRead,
       manager,
       client: this.#client,
       clock,
@@ -212,7 +216,8 @@ class Kubelet implements KubeletService {
       },
       known: () => this.#pods.list(),
     };
-    scope.run("static pods", (own) => followStaticPods(options, own));
+    scope.run("static pods", (own) => followStaticPods(options, own).finally(onRead));
+    if (!scope.stopped) await read;
   }
 
   #createManager(runtimeName: string, cgroupDriver: CgroupDriver): PodManager {

@@ -155,6 +155,7 @@ export class WorkerNode {
       cgroups: noCgroups,
       unsupportedReason,
       features: () => Promise.resolve({ appArmor: true, supplementalGroupsPolicy: true }),
+      imageNameProblem: nothing,
       allowedUnsafeSysctls: [],
       services: () => [],
       allocatable: () => ({}),

@@ -2,6 +2,7 @@
 // pressure; on a simulated one the runtime stands in for all of them.
 import { resources, type Pod, type Service } from "@keelson/api";
 import {
+  imageNameProblem,
   noDns,
   unsupportedReason,
   type Allocatable,
@@ -58,6 +59,7 @@ export type NodeParts = {
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
+  readonly imageNameProblem: (image: string) => string | undefined;
   readonly features: () => Promise<NodeFeatures>;
   /** Hard eviction thresholds. */
   readonly thresholds: Thresholds;
@@ -106,6 +108,8 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
         recursiveReadOnlyMounts: true,
         supplementalGroupsPolicy: true,
       }),
+    // Names such as `keelson.test/exit:1?after=2s` select a simulated behaviour.
+    imageNameProblem: () => undefined,
     thresholds: {},
     localVolumes: undefined,
     prober: createSimulatedProber(runtime),
@@ -192,6 +196,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
   return {
     cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
     unsupportedReason,
+    imageNameProblem,
     features: nodeFeatures(world),
     thresholds: config.thresholds,
     localVolumes,

@@ -24,6 +24,8 @@ export type ExecutorWorld = {
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
+  /** The message of `InvalidImageName`, if this node cannot use the name. */
+  readonly imageNameProblem: (image: string) => string | undefined;
   readonly features: () => Promise<NodeFeatures>;
   readonly allowedUnsafeSysctls: readonly string[];
   /** ConfigMaps and Secrets of the node's pods. */

@@ -1,26 +1,23 @@
 // One pod's worker loop: read the runtime's state, plan, report status, act. It is level-triggered, so spurious
 // wake-ups are harmless. It ends when the pod is gone from both the API and the runtime.
-import { jsonEqual, objectKey, resources, type Container, type Pod } from "@keelson/api";
+import { jsonEqual, objectKey, resources, type Pod } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Scope } from "@keelson/ports";
 import {
+  activeContainers,
   adoptedProbes,
   markedFailed,
   graceSeconds,
-  initContainers,
   isTerminalPhase,
   isTerminating,
-  mainContainers,
   newMemory,
   pendingResize,
   planPod,
   planRemoval,
   podLogDirectory,
   podStatus,
-  probesOf,
   reportedAllocation,
   resizeRetryMs,
-  runningContainer,
   sandboxStarted,
   settled,
   specUpdated,
@@ -76,6 +73,8 @@ export class PodWorker implements ExecutorHost {
   #memory: PodMemory;
   #woken = true;
   #wake: (() => void) | undefined;
+  /** Until when the probes wait for earlier results; undefined once they run. */
+  #adoptByMs: number | undefined;
   #allocation: Allocation;
   #pendingResize: PendingResize | undefined;
   #features: NodeFeatures | undefined;
@@ -160,13 +159,13 @@ export class PodWorker implements ExecutorHost {
     }
     if (this.#pod !== undefined && this.runtimePod().sandboxes.some(({ ready }) => ready))
       this.#world.executor.volumes.adopt(this.pod);
-    await this.#awaitMirror(scope);
-    this.#memory = adoptedProbes(this.#memory, this.#world.apiPodOf(this.pod) ?? this.pod, this.runtimePod());
+    this.#adoptByMs = this.#nowMs() + (activeContainers(this.runtimePod()).length > 0 ? mirrorWaitMs : 0);
     while (!scope.stopped) {
       this.#features ??= await this.#world.executor.features().catch(() => undefined);
       this.#woken = false;
       const runtime = this.runtimePod();
       this.#memory = settled(this.#memory, runtime);
+      this.#adopt();
       this.#allocate();
       const plan = this.#plan();
       if (plan === undefined) {
@@ -174,7 +173,7 @@ export class PodWorker implements ExecutorHost {
         return await this.#removeLogs();
       }
       if (this.#pod !== undefined) {
-        this.#probes.follow(scope);
+        if (this.#adoptByMs === undefined) this.#probes.follow(scope);
         this.#report(this.#pod);
       }
       if (plan.actions.length > 0) {
@@ -197,17 +196,13 @@ export class PodWorker implements ExecutorHost {
     return await nodeVerdict(this.#world.executor, pod).catch(() => undefined);
   }
 
-  /** A static pod starts before the API is known, but only its mirror pod has the probe results of an earlier kubelet. */
-  async #awaitMirror(scope: Scope): Promise<void> {
-    const containers = [...initContainers(this.pod), ...mainContainers(this.pod)];
-    const isProbed = (container: Container): boolean =>
-      probesOf(container).length > 0 && runningContainer(this.runtimePod(), container.name) !== undefined;
-    const untilMs = this.#nowMs() + mirrorWaitMs;
-    while (this.#world.apiPodOf(this.pod) === undefined && containers.some(isProbed) && this.#nowMs() < untilMs) {
-      if (scope.stopped) return;
-      this.#woken = false;
-      await this.#wait(untilMs, scope);
-    }
+  /** Takes over an earlier kubelet's probe results. A static pod has them in its mirror pod, which is known only later. */
+  #adopt(): void {
+    if (this.#adoptByMs === undefined) return;
+    const reported = this.#world.apiPodOf(this.pod);
+    if (reported === undefined && this.#nowMs() < this.#adoptByMs) return;
+    this.#memory = adoptedProbes(this.#memory, reported ?? this.pod, this.runtimePod());
+    this.#adoptByMs = undefined;
   }
 
   /** Undefined: the worker is done. */
@@ -357,6 +352,7 @@ export class PodWorker implements ExecutorHost {
     const unfinished = this.#pod !== undefined && isTerminating(this.#pod) && !this.#deleted;
     const dueMs = Math.min(
       wakeAtMs ?? Number.POSITIVE_INFINITY,
+      this.#adoptByMs ?? Number.POSITIVE_INFINITY,
       waitsChangeMs(this.#memory, this.#nowMs()),
       this.#pendingResize?.reason === "Deferred" ? this.#nowMs() + resizeRetryMs : Number.POSITIVE_INFINITY,
       unfinished ? this.#nowMs() + apiRetryMaxMs : Number.POSITIVE_INFINITY,

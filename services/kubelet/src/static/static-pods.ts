@@ -6,7 +6,12 @@ import type { PodManager } from "../pods/pod-manager.ts";
 import { ManifestFolder, type ManifestFolderOptions } from "./manifest-folder.ts";
 import { syncMirrorPods, type MirrorPodsOptions } from "./mirror-pods.ts";
 
-export type StaticPodsOptions = ManifestFolderOptions & MirrorPodsOptions & { readonly manager: PodManager };
+export type StaticPodsOptions = ManifestFolderOptions &
+  MirrorPodsOptions & {
+    readonly manager: PodManager;
+    /** Called after each attempt to read the directory. */
+    readonly onRead: () => void;
+  };
 
 export async function followStaticPods(options: StaticPodsOptions, scope: Scope): Promise<void> {
   const folder = new ManifestFolder(options);
@@ -26,6 +31,7 @@ export async function followStaticPods(options: StaticPodsOptions, scope: Scope)
         reason: messageOf(error),
       });
     }
+    options.onRead();
     // Mirror in a separate task, so that an unreachable API server does not delay static pods.
     if (!isMirroring) scope.run("mirror pods", mirrors);
     isMirroring = true;

@@ -1,6 +1,7 @@
 // The intended differences that the pod scenarios show.
 import type { Difference } from "../scenario.ts";
 
+const restarted = "running, started, ready, 1 restarts, last terminated Unknown 255";
 const execError = (message: string) => ({ code: 1, out: "", err: `error: ${message}\n` });
 
 export const differences: readonly Difference[] = [
@@ -73,6 +74,13 @@ export const differences: readonly Difference[] = [
         done: execError('unable to upgrade connection: container not found ("done")'),
         main: execError('unable to upgrade connection: container not found ("main")'),
       },
+    },
+  },
+  {
+    reason: "A sidecar's restart count and last state survive a restart of its node. Upstream can reset them.",
+    upstreamVaries: true,
+    observed: {
+      "node restart: a running pod with an init container and a sidecar": { containers: [restarted, restarted] },
     },
   },
 ];

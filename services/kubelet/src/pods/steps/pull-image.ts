@@ -1,13 +1,6 @@
 // Action: ensures that a container's image is present, according to its pull policy.
 import type { Container, EventNote } from "@keelson/api";
-import {
-  imageNameProblem,
-  pullDone,
-  pullFailed,
-  registryCredentials,
-  volumeImageName,
-  type RegistryCredential,
-} from "@keelson/pods";
+import { pullDone, pullFailed, registryCredentials, volumeImageName, type RegistryCredential } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
 import type { RuntimeClient } from "../../cri/runtime-client.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
@@ -27,7 +20,7 @@ export async function pullImage(
     say("Warning", "Failed", `Error: ${reason}`);
     host.setMemory(pullFailed(host.memory(), container, { reason, message, nowMs: world.clock.wallMs() }));
   };
-  const invalid = imageNameProblem(image);
+  const invalid = world.imageNameProblem(image);
   if (invalid !== undefined) {
     say("Warning", "InspectFailed", invalid);
     fail("InvalidImageName", invalid);
