@@ -30,7 +30,7 @@ export const portErrorCodes = {
   ],
   http: ["http.body-too-large", "net.bad-certificate"],
   eventBus: ["bus.unavailable", "bus.timeout", "bus.refused"],
-  orderedStorage: ["storage.backlog", "storage.commit-failed", "storage.damaged"],
+  orderedStorage: ["storage.backlog", "storage.commit-failed", "storage.defragment-failed", "storage.damaged"],
   programs: ["program.missing", "program.timeout", "program.failed"],
   secrets: ["jwt.bad-key", "jwt.no-signing-key"],
 } as const;

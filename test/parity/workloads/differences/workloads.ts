@@ -22,6 +22,15 @@ export const differences: readonly Difference[] = [
     },
   },
   {
+    reason:
+      "A projected `clusterTrustBundle` with a `signerName` and no `labelSelector` matches no bundle, as the API reference says. Upstream 1.34 matches all of the signer's.",
+    observed: {
+      "trust bundles are projected by name and by signer, and follow changes": {
+        "certificates and modes": "absent 0 644\nall 2 644\napi 1 644\nlive 1 644\nnamed 1 644\nunselected 0 644",
+      },
+    },
+  },
+  {
     reason: "Suspending a Job clears its `status.startTime`, as in Kubernetes 1.36 and later. Upstream 1.34 keeps it.",
     observed: { "a suspended Job deletes its pods without counting them, and resumes": { "has a start time": false } },
   },

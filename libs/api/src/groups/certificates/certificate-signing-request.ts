@@ -7,10 +7,10 @@ import { defineStrategy } from "../../strategies/strategy.ts";
 import { ageOf, nameOf, none, printer } from "../../tables/printer.ts";
 import { pathSegmentProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
+import { validateSignerName } from "../../validation/signers.ts";
 import { humanAge } from "../../values/duration.ts";
 import { pemBlocks } from "../../x509/pem.ts";
 import { type CertificateRequest, parseCertificate, parseCertificateRequest } from "../../x509/x509.ts";
-import { validateSignerName } from "./signer-name.ts";
 
 const shortestSeconds = 600;
 

@@ -3,11 +3,10 @@ import { encodeBase64 } from "@keelson/base";
 import type { ClusterTrustBundle } from "../../gen/certificates-v1.ts";
 import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, none, printer } from "../../tables/printer.ts";
-import { dnsSubdomainProblems } from "../../validation/names.ts";
 import type { Problems } from "../../validation/problems.ts";
+import { trustBundleNameProblems, validateSignerName } from "../../validation/signers.ts";
 import { type PemBlock, pemBlocks } from "../../x509/pem.ts";
 import { parseCertificate } from "../../x509/x509.ts";
-import { validateSignerName } from "./signer-name.ts";
 
 const bundleBytesMax = 1024 * 1024;
 
@@ -18,12 +17,12 @@ const clusterTrustBundlePrinter = printer<ClusterTrustBundle>(["Name", "SignerNa
 
 export const clusterTrustBundleStrategy = defineStrategy<ClusterTrustBundle>({
   validate({ metadata: { name = "", generateName = "" }, spec: { signerName = "", trustBundle } }, problems) {
-    if (name !== "") problems.at("metadata").at("name").invalidAll(name, bundleNameProblems(name, signerName));
+    if (name !== "") problems.at("metadata").at("name").invalidAll(name, trustBundleNameProblems(name, signerName));
     if (generateName !== "")
       problems
         .at("metadata")
         .at("generateName")
-        .invalidAll(generateName, bundleNameProblems(generateName.replace(/[-:]$/, "$&a"), signerName));
+        .invalidAll(generateName, trustBundleNameProblems(generateName.replace(/[-:]$/, "$&a"), signerName));
     if (signerName !== "") validateSignerName(signerName, problems.at("spec").at("signerName"));
     validateAnchors(trustBundle, problems.at("spec").at("trustBundle"));
   },
@@ -33,17 +32,6 @@ export const clusterTrustBundleStrategy = defineStrategy<ClusterTrustBundle>({
     problems.at("spec").at("signerName").immutable(spec.signerName, old.spec.signerName),
   printer: clusterTrustBundlePrinter,
 });
-
-/** The name of a signer's bundle starts with the signer's name, with colons for slashes. */
-function bundleNameProblems(name: string, signerName: string): readonly string[] {
-  if (signerName === "")
-    return name.includes(":")
-      ? ['ClusterTrustBundle without signer name must not have ":" in its name']
-      : dnsSubdomainProblems(name);
-  const prefix = `${signerName.replaceAll("/", ":")}:`;
-  if (name.startsWith(prefix)) return dnsSubdomainProblems(name.slice(prefix.length));
-  return [`ClusterTrustBundle for signerName ${signerName} must be named with prefix ${prefix}`];
-}
 
 function validateAnchors(bundle: string, problems: Problems): void {
   if (bundle.length > bundleBytesMax) return problems.tooLong(bundleBytesMax);

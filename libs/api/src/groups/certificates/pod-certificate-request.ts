@@ -8,17 +8,18 @@ import { defineStrategy } from "../../strategies/strategy.ts";
 import { nameOf, printer } from "../../tables/printer.ts";
 import { validateStatusConditions } from "../../validation/conditions.ts";
 import { dnsSubdomainProblems } from "../../validation/names.ts";
-import { validateAnnotations } from "../../validation/object-meta-validation.ts";
 import type { Problems } from "../../validation/problems.ts";
+import { validateSignerName, validateUserAnnotations } from "../../validation/signers.ts";
 import { parseTime } from "../../values/time.ts";
 import { pemBlocks } from "../../x509/pem.ts";
 import { type Certificate, keyTypeOf, parseCertificate, parseCertificateRequest } from "../../x509/x509.ts";
-import { isKubernetesSigner, validateSignerName } from "./signer-name.ts";
 
 const [hourSeconds, daySeconds] = [3600, 86_400];
 const lifetimeSecondsMax = 91 * daySeconds;
 /** Refreshing begins at least this long after the start of a certificate's validity, and before its end. */
 const refreshMarginMs = 600_000;
+/** The signers that the Kubernetes project reserves. */
+const kubernetesSigner = /^([^/]*\.)?kubernetes\.io\//;
 const uidLengthMax = 128;
 const requestBytesMax = 10 * 1024;
 const chainBytesMax = 100 * 1024;
@@ -52,10 +53,7 @@ function decisionOf({ status }: PodCertificateRequest): string | undefined {
 
 function validateSpec(spec: PodCertificateRequestSpec, problems: Problems): void {
   validateSignerName(spec.signerName, problems.at("signerName"));
-  const annotationsAt = problems.at("unverifiedUserAnnotations");
-  validateAnnotations(spec.unverifiedUserAnnotations, annotationsAt);
-  for (const key of Object.keys(spec.unverifiedUserAnnotations ?? {}))
-    if (!key.includes("/")) annotationsAt.invalid(key, 'must be a domain-prefixed key (such as "acme.io/foo")');
+  validateUserAnnotations(spec.unverifiedUserAnnotations, problems.at("unverifiedUserAnnotations"));
   for (const subject of ["pod", "serviceAccount", "node"] as const) {
     const [name, uid] = [spec[`${subject}Name`], spec[`${subject}UID`]];
     problems.at(`${subject}Name`).invalidAll(name, dnsSubdomainProblems(name));
@@ -63,7 +61,7 @@ function validateSpec(spec: PodCertificateRequestSpec, problems: Problems): void
     if (uid.length > uidLengthMax) problems.at(`${subject}UID`).tooLong(uidLengthMax);
   }
   const { maxExpirationSeconds: seconds = daySeconds } = spec;
-  const secondsMax = isKubernetesSigner(spec.signerName) ? daySeconds : lifetimeSecondsMax;
+  const secondsMax = kubernetesSigner.test(spec.signerName) ? daySeconds : lifetimeSecondsMax;
   if (seconds < hourSeconds || seconds > secondsMax)
     problems.at("maxExpirationSeconds").invalid(seconds, `must be in the range [${hourSeconds}, ${secondsMax}]`);
   const requestAt = problems.at("stubPKCS10Request");

@@ -54,7 +54,7 @@ export const scenarios: readonly Scenario[] = [
       t.observe("only the certificate is kept", (await t.sh("p", "cat /v/named")) === a.trim());
       t.observe(
         "the API's bundle is its CA",
-        (await t.exec("p", "cmp /v/api /var/run/secrets/kubernetes.io/serviceaccount/ca.crt")).code,
+        (await t.exec("p", '[ "$(cat /v/api)" = "$(cat /var/run/secrets/kubernetes.io/serviceaccount/ca.crt)" ]')).code,
       );
       t.observe("a missing bundle", (await t.event("waits", "FailedMount", /ClusterTrustBundle/)).message);
       await t.patch("ClusterTrustBundle", nameOf("b"), { metadata: { labels: { state: "live" } } });
