@@ -50,6 +50,8 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
     };
     const keelson = (...args: string[]): Promise<string> => succeeds(attempt(...args));
     const kubectl = (...args: string[]): Promise<string> => succeeds(cluster.kubectl("-n", "shop", ...args));
+    // Without the marker, kubectl reads a manifest that starts with a brace as JSON.
+    const apply = (manifest: string): Promise<string> => succeeds(cluster.kubectlApply(`---\n${manifest}`));
     const lastRevision = async (): Promise<string> =>
       String(JSON.parse(await keelson("log", "--json", "--limit=1")).changes[0].revision);
     const explained = (object: string, words: string): Promise<string> =>
@@ -66,9 +68,9 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
     beforeAll(async () => {
       cluster = await startLocalCluster([...smallControlPlane, "--nodes=2", "--runtime=hollow", "--port-base=21200"]);
       copyFileSync(cluster.report.kubeconfig ?? "", kubeconfig);
-      await succeeds(cluster.kubectlApply(definition));
+      await apply(definition);
       await kubectl("wait", "--for=condition=Established", "crd/widgets.example.com");
-      await succeeds(cluster.kubectlApply(shop));
+      await apply(shop);
       await kubectl("create", "rolebinding", "ada", "--clusterrole=admin", "--user=ada");
       await rolledOut();
       await keelson("tag", "good");
@@ -118,10 +120,8 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
         /resourcequota\/small does not allow them\n.*grace \(kubectl\)/,
       );
       await kubectl("delete", "quota", "small");
-      await succeeds(
-        cluster.kubectlApply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop},
-        spec: {storageClassName: fats, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`),
-      );
+      await apply(`{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: shop},
+        spec: {storageClassName: fats, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}`);
       await kubectl(
         "patch",
         "deploy/web",
@@ -239,11 +239,9 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))(
     });
 
     test("a fork runs on by itself, without the original's webhooks, addresses and credentials", async () => {
-      await succeeds(
-        cluster.kubectlApply(`{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: gate},
+      await apply(`{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: gate},
         webhooks: [{name: gate.example.com, sideEffects: None, admissionReviewVersions: [v1], clientConfig: {url: "https://127.0.0.1:1"},
-        rules: [{apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments/scale]}]}]}`),
-      );
+        rules: [{apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments/scale]}]}]}`);
       const fork = JSON.parse(await keelson("fork", forkDir, "--port-base=21400", "--json"));
       const inFork = (...args: string[]) =>
         runCommand("kubectl", ["-n", "shop", ...args], { KUBECONFIG: fork.kubeconfig });

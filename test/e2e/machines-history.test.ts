@@ -7,11 +7,12 @@ import { whyNoMachine } from "./offline-machine.ts";
 
 const kubeconfig = "/etc/kubernetes/copied.conf";
 
-const definition = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.example.com},
+const definition = `---
+{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.example.com},
  spec: {group: example.com, scope: Namespaced, names: {plural: widgets, kind: Widget}, versions: [{name: v1, served: true,
  storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`;
 
-const shop = `
+const shop = `---
 {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: db, namespace: shop}, stringData: {PASSWORD: hunter2}}
