@@ -141,7 +141,9 @@ export class RevisionIndex {
   #append(revision: number, key: string, version: number, cause: WriteCause): void {
     const object = this.#objects.get(key) ?? this.#addObject(key);
     if (object === undefined) return;
-    const parent = cause.parent === undefined ? undefined : this.at(cause.parent);
+    // A kubelet states no cause when it removes a pod that has stopped. It does so because of the pod's last change.
+    const isRemoval = version === 0 && cause.actor?.startsWith("system:node:") === true;
+    const parent = cause.parent !== undefined ? this.at(cause.parent) : isRemoval ? this.#row(object.last) : undefined;
     const id = this.#end++;
     const at = id % pageRows;
     if (at === 0) this.#pages.set(id / pageRows, new Page());

@@ -99,6 +99,8 @@ export type Plan = {
   readonly memory?: unknown;
   /** A human-readable line with the finding and the resulting action. May be empty. */
   readonly why: string;
+  /** The revision to record as the cause of the writes, if it is not the change that queued the key. */
+  readonly causeRevision?: number;
 };
 
 /** Nothing to do. */

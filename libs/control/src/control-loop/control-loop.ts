@@ -258,7 +258,7 @@ class ControlLoop {
     });
     const cause: RequestCause = {
       traceparent: span.traceparent,
-      parentRevision: item.cause.parentRevision,
+      parentRevision: plan.causeRevision ?? item.cause.parentRevision,
       why: plan.why,
     };
     const ending = await this.#runPlan(scope, item.key, { plan, cause });

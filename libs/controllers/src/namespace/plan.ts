@@ -36,6 +36,13 @@ export type NamespaceOptions = {
 export function planNamespace(options: NamespaceOptions, view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
   const namespace = view.get(type, key);
   if (namespace === undefined || !isTerminating(namespace)) return idlePlan();
+  // The deletions inside it queue the key too, but they are not why the rest is deleted.
+  const causeRevision = Number(namespace.metadata.resourceVersion) || 0;
+  return { ...planDeletion(options, view, namespace, context), causeRevision };
+}
+
+function planDeletion(options: NamespaceOptions, view: ObjectView, namespace: Namespace, context: PlanContext): Plan {
+  const key = namespace.metadata.name ?? "";
   const content = options.watched
     .map((resource) => ({ resource, items: view.list(resource, key) }))
     .filter(({ items }) => items.length > 0);
@@ -50,7 +57,7 @@ export function planNamespace(options: NamespaceOptions, view: ObjectView, key: 
     return {
       steps: [deletions.slice(0, burstReplicas)],
       ...withStatus(status),
-      why: `${count} objects left: delete ${Math.min(deletions.length, burstReplicas)}`,
+      why: `its namespace is being deleted; objects left: ${count}`,
     };
   }
   if (count > 0)
