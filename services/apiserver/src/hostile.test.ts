@@ -188,7 +188,7 @@ describe("scopes", () => {
     });
     const path = "/apis/authorization.k8s.io/v1/namespaces/default/localsubjectaccessreviews";
     expect((await post(path, review("default"))).code).toBe(201);
-    expect((await post(path, review("kube-system"))).code).toBe(400);
+    expect((await post(path, review("kube-system"))).code).toBe(422);
   });
 });
 

@@ -15,7 +15,7 @@ export function kubeletOf(objects: ObjectStore, nodeName: string): Outcome<strin
   const wanted = ["InternalIP", "Hostname", "ExternalIP"];
   const found = wanted.flatMap((type) => addresses.filter((address) => textAt(address, "type") === type))[0];
   if (found === undefined) return { ok: false, status: serviceUnavailable(`node ${nodeName} has no address`) };
-  const port = numberAt(child(child(status, "daemonEndpoints"), "kubeletEndpoint"), "Port") ?? kubeletPort;
+  const port = numberAt(child(child(status, "daemonEndpoints"), "kubeletEndpoint"), "Port") || kubeletPort;
   const host = textAt(found, "address");
   return { ok: true, value: `https://${host.includes(":") ? `[${host}]` : host}:${port}` };
 }
