@@ -21,6 +21,6 @@ test("a group alone asks the image, and takes its user", () => {
   const pod: Pod = { metadata: { name: "a" } };
   const container = { name: "c", securityContext: { runAsGroup: 7 } };
   expect(needsImageUser(pod, container)).toBe(true);
-  expect(needsImageUser(pod, { name: "c" })).toBe(false);
+  expect(needsImageUser(pod, { name: "c", securityContext: { runAsUser: 1 } })).toBe(false);
   expect(containerUser(pod, container, { uid: 5, username: "" })).toEqual({ ok: true, imageUid: 5 });
 });

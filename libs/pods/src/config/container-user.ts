@@ -1,5 +1,5 @@
-// Resolves a container's user where that depends on its image: runAsGroup alone needs the image's UID, and runAsNonRoot
-// rejects an image that would run as root.
+// Resolves a container's user where that depends on its image: without runAsUser the runtime is given the image's user, as
+// upstream, so that it adds that user's groups. runAsNonRoot rejects an image that would run as root.
 import type { Container, Pod } from "@keelson/api";
 
 /** An image's user: a UID, or a name that can only be resolved inside the image. */
@@ -11,8 +11,7 @@ export type ContainerUser =
 
 /** Whether the image's user must be looked up before the container can be created. */
 export function needsImageUser(pod: Pod, container: Container): boolean {
-  const { group, nonRoot, user } = identityOf(pod, container);
-  return user === undefined && (group !== undefined || nonRoot);
+  return identityOf(pod, container).user === undefined;
 }
 
 /** Error messages are upstream's, since users search for them. */
@@ -35,14 +34,10 @@ export function containerUser(pod: Pod, container: Container, image: ImageUser):
   return { ok: true, imageUid: image.uid ?? 0 };
 }
 
-function identityOf(
-  pod: Pod,
-  container: Container,
-): { readonly user: number | undefined; readonly group: number | undefined; readonly nonRoot: boolean } {
+function identityOf(pod: Pod, container: Container): { readonly user: number | undefined; readonly nonRoot: boolean } {
   const [own, shared] = [container.securityContext, pod.spec?.securityContext];
   return {
     user: own?.runAsUser ?? shared?.runAsUser,
-    group: own?.runAsGroup ?? shared?.runAsGroup,
     nonRoot: own?.runAsNonRoot ?? shared?.runAsNonRoot ?? false,
   };
 }

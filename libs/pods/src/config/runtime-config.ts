@@ -122,7 +122,7 @@ export type ContainerConfigInput = {
   readonly memoryCapacityBytes: number;
   /** ID of the container whose PID namespace this one joins. */
   readonly targetId?: string | undefined;
-  /** The image's UID, needed if the pod sets only runAsGroup: runtimes reject a group without a user. */
+  /** The image's UID, used if the pod sets no runAsUser. Runtimes reject a group without a user. */
   readonly imageUid?: number | undefined;
   /** In place of `imageUid`, if the image gives its user by name. */
   readonly imageUsername?: string | undefined;
@@ -191,7 +191,7 @@ function securityOf({
   const own = container.securityContext ?? {};
   const shared = pod.spec?.securityContext ?? {};
   const group = own.runAsGroup ?? shared.runAsGroup;
-  const user = own.runAsUser ?? shared.runAsUser ?? (group === undefined ? undefined : imageUid);
+  const user = own.runAsUser ?? shared.runAsUser ?? imageUid;
   const seesAll = own.privileged === true || own.procMount === "Unmasked";
   return {
     privileged: own.privileged === true,
@@ -207,7 +207,7 @@ function securityOf({
       ...(targetId === undefined ? {} : { pid: criv1.NamespaceMode.TARGET, targetId }),
     },
     ...(user === undefined ? {} : { runAsUser: { value: BigInt(user) } }),
-    ...(user === undefined && group !== undefined ? { runAsUsername: imageUsername } : {}),
+    ...(user === undefined && imageUsername !== "" ? { runAsUsername: imageUsername } : {}),
     ...(group === undefined ? {} : { runAsGroup: { value: BigInt(group) } }),
     supplementalGroups: [
       ...(shared.fsGroup === undefined ? [] : [shared.fsGroup]),

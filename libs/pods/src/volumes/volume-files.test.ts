@@ -48,7 +48,7 @@ describe("ConfigMaps and Secrets", () => {
   it.each([
     [{ configMap: { name: "gone" } }, 'configmap "gone" not found'],
     [{ secret: { secretName: "gone" } }, 'secret "gone" not found'],
-    [{ configMap: { name: "cm", items: [item("z", "z")] } }, "references non-existent config key: z"],
+    [{ configMap: { name: "cm", items: [item("z", "z")] } }, "configmap references non-existent config key: z"],
     [{ secret: { secretName: "s", items: [item("z", "z")] } }, "references non-existent secret key: z"],
     [{ configMap: { name: "cm", items: [item("a", "../out")] } }, "invalid path: must not contain '..': ../out"],
     [{ configMap: { name: "cm", items: [item("a", "..data")] } }, "invalid path: must not start with '..': ..data"],

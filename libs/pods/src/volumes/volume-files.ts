@@ -118,7 +118,8 @@ function keyedFiles({ source }: VolumeFilesInput, { items = [], optional }: Sele
   for (const { key, path, mode } of items) {
     const bytes = data.get(key);
     if (bytes !== undefined) files.push([path, { bytes, mode: mode ?? source.defaultMode }]);
-    else if (optional !== true) return `references non-existent ${kind} key: ${key}`;
+    else if (optional !== true)
+      return `${kind === "config" ? "configmap " : ""}references non-existent ${kind} key: ${key}`;
   }
   return files;
 }

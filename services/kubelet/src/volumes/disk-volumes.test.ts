@@ -106,7 +106,7 @@ test("what is missing is named, and the pod is told when it may be there", async
   await api.create(resources.configmaps, config({ shape: "round" }));
   await clock.advance(1_000);
   expect(chances).toEqual([]);
-  expect(await volumes.prepare(pod)).toEqual(said("references non-existent config key: colour"));
+  expect(await volumes.prepare(pod)).toEqual(said("configmap references non-existent config key: colour"));
   await api.patch(resources.configmaps, "shop/settings", { data: { colour: "red" } }, { type: "merge" });
   await clock.advance(1_000);
   expect(chances).toEqual(["u-1"]);

@@ -83,4 +83,17 @@ export const differences: readonly Difference[] = [
       "node restart: a running pod with an init container and a sidecar": { containers: [restarted, restarted] },
     },
   },
+  {
+    reason: "`kubectl logs --tail` counts whole lines. Upstream counts the 16 KiB pieces of a long line, and cuts it.",
+    observed: { "a log line longer than the runtime's limit": { tail: [40_000, 4] } },
+  },
+  {
+    reason:
+      "A pod's service account token expires after an hour, so clients must reload it. Upstream extends it to a year, and marks the hour with the claim `warnafter`.",
+    observed: {
+      "the service account's token is mounted": {
+        claims: ["system:serviceaccount:sdfcc9eeb8a:app", ["namespace", "node", "pod", "serviceaccount"]],
+      },
+    },
+  },
 ];

@@ -119,7 +119,9 @@ export const scenarios: readonly Scenario[] = [
   ).map(([name, code, setup]: [string, number, Setup]) =>
     scenario(name, setup, async (t) => {
       await new Journal(t).pod({ containers: [shell("main", once(code), setup.container)], ...setup.spec });
-      t.observe("state", podState(await running(t, "main", 1)));
+      // Upstream omits lastState if the restart was quicker than its status update.
+      const pod = await running(t, "main", 1);
+      t.observe("state", [pod.status?.phase, statusOf(pod)?.restartCount]);
     }),
   ),
   ends("a NotIn restart rule does not restart on a listed exit code", "exit 42", {

@@ -177,14 +177,14 @@ export const scenarios: readonly Scenario[] = [
   }),
   scenario(
     "stdinOnce closes a container's input when the first client leaves",
-    { fields: ["Container.stdinOnce"] },
+    { fields: ["Container.stdinOnce"], slow: true },
     async (t) => {
       await createPod(t, "wc -l > /dev/termination-log", {
         spec: { restartPolicy: "Never" },
         container: { stdin: true, stdinOnce: true },
       });
       await t.ready("p");
-      await onHost(t, "seq 3 | k attach -i p");
+      await onHost(t, "{ seq 3; sleep 8; } | k attach -i p");
       t.observe("message", statusOf(await t.finished("p"))?.state?.terminated?.message);
     },
   ),
