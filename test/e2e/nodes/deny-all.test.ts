@@ -35,7 +35,7 @@ beforeAll(async () => {
   // It sends to every address of the node's pod CIDR all the time, so it does not have to learn of a pod first.
   const flood = `
     const socket = require("node:dgram").createSocket("udp4").on("error", () => {});
-    require("node:net").createServer((client) => client.on("error", () => {}).end()).listen(${port}, () => console.log("up"));
+    require("node:net").createServer((client) => client.on("error", () => {}).end()).listen(${port}, () => process.stdout.write("up\\n"));
     setInterval(() => { for (let i = 2; i < 255; i++) socket.send("x", ${port}, "10.244.1." + i, () => {}); }, 100);`;
   const [enter = "", ...words] = machine.enter;
   const child = spawn(enter, [...words, process.execPath, "-e", flood], { stdio: ["ignore", "pipe", "inherit"] });

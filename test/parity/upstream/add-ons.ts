@@ -1,11 +1,11 @@
-// What an upstream cluster gets beyond Kubernetes' own programs: CoreDNS, nginx as ingress, and the engine of
+// What an upstream cluster gets beyond Kubernetes' own programs: CoreDNS, nginx as ingress, and
 // kube-network-policies. DNS and ingress run on the host and are published as Services, as they are in Keelson.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { onNode } from "../../../libs/local/src/machines/node-machine.ts";
 import { connectApi } from "../../conformance/framework/api.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
-import { nginxPorts } from "./add-ons/nginx-config.ts";
+import { nginxPorts } from "./add-ons/nginx/nginx-config.ts";
 import type { UpstreamCluster } from "./cluster.ts";
 import { startLimitMs } from "./control-plane.ts";
 
@@ -24,7 +24,7 @@ export async function startAddOns(cluster: UpstreamCluster): Promise<void> {
   writeFileSync(join(directory, "Corefile"), corefile(cluster));
   programs.start("coredns", ["coredns", "-conf", "Corefile"]);
   const externalIPs = nodes.map(({ machine }) => machine.network.address);
-  const controller = join(import.meta.dirname, "add-ons/nginx-controller.ts");
+  const controller = join(import.meta.dirname, "add-ons/nginx/main.ts");
   programs.start("ingress", [process.execPath, controller, kubeconfig, network.gateway, ...externalIPs]);
   await publish(cluster, "kube-dns", { clusterIP: network.dnsAddress }, [
     { name: "dns", protocol: "UDP", port: 53, targetPort: dnsPort },
@@ -36,7 +36,7 @@ export async function startAddOns(cluster: UpstreamCluster): Promise<void> {
   ]);
 }
 
-/** The engine's own rules need nftables' `queue`, which not every kernel has, so iptables hands it the packets. */
+/** Its own rules need nftables' `queue`, which not every kernel has, so iptables hands it the packets. */
 async function enforcePolicies(cluster: UpstreamCluster, node: string, enter: readonly string[]): Promise<void> {
   const name = `${node}-network-policies`;
   await cluster.programs.kill(name);

@@ -1,4 +1,4 @@
-// NetworkPolicies, compared with the engine of kube-network-policies. Most scenarios change one live policy step by step.
+// NetworkPolicies, compared with kube-network-policies. Most scenarios change one live policy step by step.
 import type { NetworkPolicySpec } from "@keelson/api";
 import { shell } from "../../manifests.ts";
 import type { Context, Scenario } from "../../scenario.ts";

@@ -1,4 +1,4 @@
-// Runs the engine of kube-network-policies outside a pod. It decides about the packets in netfilter queue 100.
+// Runs kube-network-policies outside a pod. It decides about the packets in netfilter queue 100.
 package main
 
 import (
