@@ -25,7 +25,8 @@ export const scenarios: readonly Scenario[] = [
       await web.observe("created", { ready: true, until: hasActive(2) });
       await exitOne(t, 0);
       await web.observe("one succeeded");
-      await exitOne(t, 0);
+      const replacement = (await t.list("Pod")).find(({ status }) => status?.phase === "Pending");
+      await setExited(t, nameOf(replacement ?? {}), 0);
       await web.observe("two succeeded");
       await exitOne(t, 0);
       await web.observe("complete", complete);
