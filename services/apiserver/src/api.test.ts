@@ -108,8 +108,8 @@ describe("what is accepted and hardly meant", () => {
     expect(answer.code).toBe(201);
     expect(answer.headers["warning"]).toBe(
       [
-        `299 - "${at}.ports[1]: duplicate port definition with ${at}.ports[0]"`,
         `299 - "${at}.env[2]: hides previous definition of \\"A\\", which may be dropped when using apply"`,
+        `299 - "${at}.ports[1]: duplicate port definition with ${at}.ports[0]"`,
       ].join(", "),
     );
   });
