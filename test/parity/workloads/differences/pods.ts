@@ -96,4 +96,10 @@ export const differences: readonly Difference[] = [
       },
     },
   },
+  {
+    reason:
+      "Input that is piped to `kubectl attach -i` reaches a container with `stdinOnce`. On upstream 1.34, the container's input was closed empty.",
+    upstreamVaries: true,
+    observed: { "stdinOnce closes a container's input when the first client leaves": { message: "3\n" } },
+  },
 ];
