@@ -52,7 +52,12 @@ function messageOf(type: string, depth: number): fc.Arbitrary<object> {
 }
 
 const plain = (value: unknown): unknown =>
-  JSON.parse(JSON.stringify(value, (_key, item: unknown) => (typeof item === "bigint" ? `${item}n` : item)));
+  JSON.parse(
+    JSON.stringify(value, function (this: Record<string, unknown>, key, item: unknown) {
+      const original = this[key];
+      return typeof original === "bigint" ? `${original}n` : item;
+    }),
+  );
 
 test("every message reads back as it was written", () => {
   const arbitrary = fc

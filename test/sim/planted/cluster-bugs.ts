@@ -309,8 +309,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 1,
     what: "a creation whose answer was lost is repeated, though its object was deleted since",
     file: "libs/feeds/src/etcd-client/etcd-client.ts",
-    find: "state.ambiguous\n          ? lookForCreated(",
-    replace: "state.timeoutMs < 0\n          ? lookForCreated(",
+    find: "state.ambiguous\n        ? lookForCreated(",
+    replace: "state.timeoutMs < 0\n        ? lookForCreated(",
     narrow: { ...lostAnswers, clusterFaults: ["deaf-to-store"], users: 4 },
   },
   {

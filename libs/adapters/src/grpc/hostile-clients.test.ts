@@ -143,7 +143,7 @@ describe("floods end with GOAWAY", () => {
   it("CONTINUATION without end", async () => {
     const headers = Buffer.from([0, 0, 1, 1, 0, 0, 0, 0, 1, 0x82]);
     const continuation = Buffer.from([0, 0, 0, 9, 0, 0, 0, 0, 1]);
-    const { code, closed } = await talk(Buffer.concat([opening, headers, ...Array<Buffer>(100).fill(continuation)]));
+    const { code, closed } = await talk(Buffer.concat([opening, headers, ...Array<Buffer>(200).fill(continuation)]));
     expect([code, closed]).toEqual([enhanceYourCalm, true]);
   });
 
@@ -206,7 +206,7 @@ describe("a client that does not speak", () => {
 describe("metadata beyond the bound", () => {
   it("is answered with RESOURCE_EXHAUSTED, and the connection lives on", async () => {
     const channel = createGrpcJsClient().connect(server.address, undefined);
-    const metadata = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`x-${at}`, "v".repeat(4_000)]));
+    const metadata = Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`x-${at}`, "v".repeat(100)]));
     const error: unknown = await channel.unary(Echo, "x", { metadata }).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ status: rpcStatus.resourceExhausted });
     expect(await channel.unary(Echo, "x")).toBe("x");

@@ -39,10 +39,12 @@ export function createLogger(options: LoggerOptions): Logger {
   };
 }
 
-function plainErrors(_name: string, value: unknown): unknown {
+function plainErrors(this: Readonly<Record<string, unknown>>, name: string, value: unknown): unknown {
   if (value instanceof AppError)
     return { error: messageOf(value), code: value.code, stack: namingSources(value.stack) };
   if (value instanceof Error) return { error: messageOf(value), stack: namingSources(value.stack) };
-  if (typeof value === "bigint") return value.toString(16);
+  // `value` has been through toJSON, which libs/api may have defined for bigints.
+  const original = this[name];
+  if (typeof original === "bigint") return original.toString(16);
   return value;
 }

@@ -26,7 +26,7 @@ test("every flag that a command's help lists is completed, and no other", () => 
     [...help.matchAll(/^ +--([a-z][a-z0-9-]*)/gm)].map(([, flag]) => `${name} --${flag}`),
   );
   const completed = commands
-    .filter((command) => command.isTool === undefined)
+    .filter((command) => command.isTool?.([]) !== true)
     .flatMap(({ name, flags }) => Object.keys(flags).map((flag) => `${name} --${flag}`));
   expect(listed.length).toBeGreaterThan(30);
   expect(new Set(completed)).toEqual(new Set(listed));
