@@ -1,2 +1,2 @@
 // The version of the product, for code that cannot read package.json. `npm run check` fails when the two differ.
-export const productVersion = "0.2.0";
+export const productVersion = "0.3.0";
