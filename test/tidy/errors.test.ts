@@ -15,6 +15,7 @@ const notCodes: ReadonlySet<string> = new Set([
   "cluster.json",
   "cluster.local",
   "control.sock",
+  "http.paths",
   "proxy.kubeconfig",
   "store.delete",
   "store.put",
