@@ -130,7 +130,7 @@ describe.skipIf(reason !== undefined)(`pod network${reason === undefined ? "" : 
     await eventually(() => reach(free), ["outside", "free"]);
     await eventually(() => reach(unseen), ["outside", "unseen"]);
     expect(await reach(locked)).toEqual(["silence", "silence"]);
-    // The API still shows the address of a pod whose sandbox is gone; whoever has it now is closed.
+    // The API still shows the address of a pod whose sandbox is gone; the pod that has it now is closed.
     await api.patch(
       resources.pods,
       "default/free",

@@ -11,7 +11,7 @@ export type Translation = {
   readonly clock: Clock;
 };
 
-/** As upstream's stream creation timeout. Until the server has opened its streams, nobody notices that the client has left. */
+/** As upstream's stream creation timeout. Until the server has opened its streams, a client that has left goes unnoticed. */
 const openTimeoutMs = 30_000;
 
 /** Resolves once both connections are closed. */

@@ -1,4 +1,5 @@
 // Splits a stream of JSON lines. Node's readline also splits at U+2028, which JSON leaves unescaped in strings.
+import { TextDecoder } from "node:util";
 import { AppError } from "@keelson/base";
 
 /** Far more than two versions of the largest object. */
