@@ -56,6 +56,7 @@ export function schedulePod(input: ScheduleInput): Decision {
   }
   const score = totals[best] as number;
   const parts = Object.entries(scores).map(([name, part]) => `${name} ${part}`);
+  const ranking = feasible.length === 1 ? "" : `; ${node} scored ${score} (${parts.join(", ")})`;
   return {
     kind: "placed",
     node,
@@ -63,7 +64,7 @@ export function schedulePod(input: ScheduleInput): Decision {
     scores,
     feasible: feasible.length,
     evaluated,
-    why: `${feasible.length} of ${view.nodeCount} nodes fit; ${node} scored ${score} (${parts.join(", ")})`,
+    why: `${feasible.length} of ${view.nodeCount} nodes fit${ranking}`,
   };
 }
 
