@@ -36,7 +36,7 @@ describe.skipIf(whyNoMachine() !== undefined)("the history of a cluster on machi
 
   async function expectAnswers(): Promise<void> {
     await kubectl("rollout", "status", "deploy/web", "--timeout=120s");
-    const call = ["exec", "deploy/web", "--", "sh", "-c", 'wget -q -T2 -O- http://web.shop && echo " $PASSWORD"'];
+    const call = ["exec", "deploy/web", "--", "sh", "-c", 'timeout 2 wget -q -O- http://web.shop && echo " $PASSWORD"'];
     expect(await eventually("an answer", () => kubectl(...call), 60_000)).toMatch(/^web-[^]* hunter2$/m);
   }
 
