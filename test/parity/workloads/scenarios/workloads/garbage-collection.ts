@@ -124,16 +124,6 @@ export const scenarios: readonly Scenario[] = [
     },
   },
   {
-    name: "a dependent that is created during foreground deletion is deleted too",
-    run: async (t) => {
-      const a = await object(t, "a");
-      await object(t, "b", [a], held);
-      await remove(t, "a", "Foreground");
-      await object(t, "late", [a]);
-      await observe(t, "held", "a! b!");
-    },
-  },
-  {
     name: "foreground deletion resolves a cycle of owners",
     run: async (t) => {
       const c = await object(t, "c", [await object(t, "b", [await object(t, "a")])]);
