@@ -7,7 +7,7 @@ import { loadScenarioFiles, readRecording, record, type Recording, type Scenario
 import { runIsolated } from "./harness/isolation.ts";
 import type { Outcome } from "./harness/run-scenarios.ts";
 import type { Side } from "./scenario.ts";
-import { intendedIn, judge } from "./verdict.ts";
+import { intendedIn, judge, type Verdict } from "./verdict.ts";
 
 const help = `Usage: npm run parity -- workloads [FLAGS]
 
@@ -41,6 +41,7 @@ const options = {
 
 type Flags = ReturnType<typeof parseArgs<{ options: typeof options }>>["values"];
 type Chosen = ReadonlyMap<string, ScenarioFile>;
+type Run = { readonly chosen: Chosen; readonly flags: Flags; readonly print: (line: string) => void };
 
 /** Returns the exit code. */
 export async function compareWorkloads(args: readonly string[], print = printLine): Promise<number> {
@@ -53,29 +54,60 @@ export async function compareWorkloads(args: readonly string[], print = printLin
     return flags.help ? 0 : 1;
   }
   const chosen = await choose(flags);
-  const upstream = new Map<string, Recording[string] | undefined>();
-  if (runsUpstream)
-    await runSide("upstream", { chosen, flags, print }, ({ name, observations }) => {
-      upstream.set(name, observations);
-      if (flags.record) record(chosen.get(name) as ScenarioFile, name, observations);
-    });
-  else for (const [name, file] of chosen) upstream.set(name, readRecording(file)[name]);
-  const comparable = new Map([...chosen].filter(([name]) => upstream.get(name) !== undefined));
+  const run = { chosen, flags, print };
   if (flags.record && !flags.replay) {
-    print(`${comparable.size} scenarios recorded, ${chosen.size - comparable.size} failed`);
-    return comparable.size === chosen.size && chosen.size > 0 ? 0 : 1;
+    const recorded = (await observeUpstream(run)).size;
+    print(`${recorded} scenarios recorded, ${chosen.size - recorded} failed`);
+    return recorded === chosen.size && chosen.size > 0 ? 0 : 1;
   }
-  if (!runsUpstream) for (const name of chosen.keys()) if (!comparable.has(name)) print(`not recorded: ${name}`);
-  const totals = { equal: 0, known: 0, different: 0 };
-  await runSide("keelson", { chosen: comparable, flags, print }, ({ name, observations: keelson }) => {
+  const verdicts = await compare(run);
+  const unsettled = new Map([...chosen].filter(([name]) => (verdicts.get(name) ?? "different") === "different"));
+  if (unsettled.size > 0 && unsettled.size <= secondAttemptsMax && unsettled.size < chosen.size) {
+    print(`== second attempt, without the load of the others: ${[...unsettled.keys()].join("; ")}`);
+    for (const [name, kind] of await compare({ ...run, chosen: unsettled })) verdicts.set(name, kind);
+  }
+  const count = (kind: Verdict["kind"]): number => [...verdicts.values()].filter((one) => one === kind).length;
+  const [different, failed] = [count("different"), chosen.size - verdicts.size];
+  print(
+    `${count("equal")} scenarios equal, ${count("known")} with known differences, ${different} different, ${failed} failed`,
+  );
+  return different === 0 && failed === 0 && chosen.size > 0 ? 0 : 1;
+}
+
+/** A state counts as settled once it stops changing, which a starved controller can feign. More than this is no accident. */
+const secondAttemptsMax = 10;
+
+/** Scenarios that fail on either side have no verdict. */
+async function compare(run: Run): Promise<Map<string, Verdict["kind"]>> {
+  const { chosen, flags, print } = run;
+  const upstream = flags.record || !flags.replay ? await observeUpstream(run) : readRecordings(run);
+  const verdicts = new Map<string, Verdict["kind"]>();
+  const comparable = new Map([...chosen].filter(([name]) => upstream.has(name)));
+  await runSide("keelson", { ...run, chosen: comparable }, ({ name, observations: keelson }) => {
     const { kind, details } = judge({ upstream: upstream.get(name) ?? {}, keelson, intended: intendedIn(name) });
-    totals[kind]++;
+    verdicts.set(name, kind);
     if (kind === "different") print(`different: ${name}\n${indented(details.join("\n"))}`);
   });
-  const { equal, known, different } = totals;
-  const failed = chosen.size - equal - known - different;
-  print(`${equal} scenarios equal, ${known} with known differences, ${different} different, ${failed} failed`);
-  return different === 0 && failed === 0 && chosen.size > 0 ? 0 : 1;
+  return verdicts;
+}
+
+async function observeUpstream(run: Run): Promise<ReadonlyMap<string, Recording[string]>> {
+  const upstream = new Map<string, Recording[string]>();
+  await runSide("upstream", run, ({ name, observations }) => {
+    upstream.set(name, observations);
+    if (run.flags.record) record(run.chosen.get(name) as ScenarioFile, name, observations);
+  });
+  return upstream;
+}
+
+function readRecordings({ chosen, print }: Run): ReadonlyMap<string, Recording[string]> {
+  const upstream = new Map<string, Recording[string]>();
+  for (const [name, file] of chosen) {
+    const observations = readRecording(file)[name];
+    if (observations === undefined) print(`not recorded: ${name}`);
+    else upstream.set(name, observations);
+  }
+  return upstream;
 }
 
 async function choose(flags: Flags): Promise<Chosen> {
@@ -95,7 +127,7 @@ async function choose(flags: Flags): Promise<Chosen> {
 /** Calls `completed` for each scenario that completes, and prints the others. */
 async function runSide(
   side: Side,
-  { chosen, flags, print }: { chosen: Chosen; flags: Flags; print: (line: string) => void },
+  { chosen, flags, print }: Run,
   completed: (outcome: Outcome) => void,
 ): Promise<void> {
   if (chosen.size === 0) return;

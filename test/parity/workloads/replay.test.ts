@@ -9,8 +9,7 @@ test.skipIf(problem !== undefined)(
   `the quick scenarios match their recordings${problem === undefined ? "" : ` (${problem})`}`,
   { timeout: 900_000 },
   async () => {
-    const lines: string[] = [];
-    const exitCode = await compareWorkloads(["--replay", "--quick"], (line) => void lines.push(line));
-    expect(exitCode, lines.join("\n")).toBe(0);
+    // It prints its report, so that a scenario that needed a second attempt shows in the log.
+    expect(await compareWorkloads(["--replay", "--quick"])).toBe(0);
   },
 );

@@ -17,9 +17,12 @@ export const differences: readonly Difference[] = [
   },
   {
     reason:
-      "A slow reader of `kubectl exec` gets all output. Over WebSockets, upstream closes the connection soon after the command ends, and the rest is lost.",
+      "A slow reader of `kubectl exec` gets all output. Upstream can close the connection soon after the command ends, and the rest is lost.",
     upstreamVaries: true,
-    observed: { "a slow reader of exec over WebSockets gets all output": { client: { code: 0, err: "", out: "1\n" } } },
+    observed: {
+      "a slow reader of exec over WebSockets gets all output": { client: { code: 0, err: "", out: "1\n" } },
+      "a slow reader of exec over SPDY gets all output": { client: { code: 0, err: "", out: "1\n" } },
+    },
   },
   {
     reason:

@@ -111,7 +111,7 @@ export const scenarios: readonly Scenario[] = [
           const web = await createWorkload(t, "DaemonSet", rolling(surge, unavailable));
           await web.settle();
           await web.rollOut("v2");
-          await web.observe("replaced");
+          await web.observe("replaced", { until: hasActive(2) });
         },
       },
     ]),
