@@ -70,18 +70,37 @@ export function fieldEffectWarnings(object: unknown, name: string): readonly str
   const visit = (value: unknown, owner: string, path: string): void => {
     if (Array.isArray(value)) value.forEach((item, index) => visit(item, owner, `${path}[${index}]`));
     if (!isJsonObject(value)) return;
-    const { fields } = definition(owner);
-    for (const [field, inner] of Object.entries(value)) {
-      const entry = fieldsWithoutEffect[`${owner}.${field}`];
-      const type = definitionIn(fields?.get(field)?.type);
-      const at = (): string => (path === "" ? field : `${path}.${field}`);
-      if (entry !== undefined && (entry.values?.includes(inner) ?? true))
-        warnings.push(`${at()}: has no effect in Keelson: ${entry.missing}`);
-      else if (type !== undefined && containing.has(type)) visit(inner, type, at());
+    const fields = fieldsToVisit(owner);
+    for (const field in value) {
+      const known = fields.get(field);
+      if (known === undefined) continue;
+      const [inner, at] = [value[field], path === "" ? field : `${path}.${field}`];
+      if (known.entry !== undefined && (known.entry.values?.includes(inner) ?? true))
+        warnings.push(`${at}: has no effect in Keelson: ${known.entry.missing}`);
+      else if (known.type !== undefined) visit(inner, known.type, at);
     }
   };
   if (containing.has(name)) visit(object, name, "");
   return warnings;
+}
+
+/** `type` is the field's definition, if that contains a field without an effect. */
+type FieldToVisit = { readonly entry: FieldWithoutEffect | undefined; readonly type: string | undefined };
+
+const fieldsByDefinition = new Map<string, ReadonlyMap<string, FieldToVisit>>();
+
+/** Cached, because every write of a pod comes here. */
+function fieldsToVisit(owner: string): ReadonlyMap<string, FieldToVisit> {
+  const cached = fieldsByDefinition.get(owner);
+  if (cached !== undefined) return cached;
+  const fields = new Map<string, FieldToVisit>();
+  for (const [field, schema] of definition(owner).fields ?? []) {
+    const [entry, inner] = [fieldsWithoutEffect[`${owner}.${field}`], definitionIn(schema.type)];
+    const type = inner !== undefined && containing.has(inner) ? inner : undefined;
+    if (entry !== undefined || type !== undefined) fields.set(field, { entry, type });
+  }
+  fieldsByDefinition.set(owner, fields);
+  return fields;
 }
 
 /** The definition of a value, or of the items of a list. */

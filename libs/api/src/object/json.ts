@@ -37,7 +37,10 @@ function copy(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copy);
   if (typeof value !== "object" || value === null) return value;
   const out = emptyObject();
-  for (const [field, inner] of Object.entries(value)) if (inner !== undefined) out[field] = copy(inner);
+  for (const field of Object.keys(value)) {
+    const inner = (value as Record<string, unknown>)[field];
+    if (inner !== undefined) out[field] = copy(inner);
+  }
   return out;
 }
 
