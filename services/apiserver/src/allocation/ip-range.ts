@@ -56,7 +56,7 @@ export function* candidateIps({ base, size }: IpRange, random: (below: number) =
 }
 
 /** Every number from `from` up to but not including `to`, starting at a random one. */
-export function* rotated(from: number, to: number, random: (below: number) => number): Generator<number> {
+function* rotated(from: number, to: number, random: (below: number) => number): Generator<number> {
   const count = to - from;
   const start = count > 0 ? random(count) : 0;
   for (let i = 0; i < count; i++) yield from + ((start + i) % count);
@@ -65,4 +65,15 @@ export function* rotated(from: number, to: number, random: (below: number) => nu
 /** The first address of the Service range belongs to the `kubernetes` Service. */
 export function kubernetesIp(range: IpRange): string {
   return formatIp(range.base + 1);
+}
+
+/** Node ports in the order in which they are tried. As upstream, the lowest ones are left for users to name. */
+export function* portCandidates(
+  { from, to }: { readonly from: number; readonly to: number },
+  random: (below: number) => number,
+): Generator<number> {
+  const size = to - from + 1;
+  const split = from + (size > 16 ? Math.min(Math.max(16, Math.floor(size / 32)), 128) : 0);
+  yield* rotated(split, to + 1, random);
+  if (split > from) yield* rotated(from, split, random);
 }

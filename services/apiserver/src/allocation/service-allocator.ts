@@ -20,7 +20,7 @@ import { child, items, numberAt, strings, textAt, withField } from "@keelson/res
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Outcome } from "../outcome.ts";
 import type { IpAddresses } from "./ip-addresses.ts";
-import { candidateIps, ipInRange, type IpRange, parseIp, rotated } from "./ip-range.ts";
+import { candidateIps, ipInRange, type IpRange, parseIp, portCandidates } from "./ip-range.ts";
 
 export type ServiceAllocatorOptions = {
   readonly store: EtcdClient;
@@ -214,12 +214,8 @@ export class ServiceAllocator {
   }
 
   async #anyPort(reserve: Reserve): Promise<number | FieldProblem> {
-    const { from, to } = this.#options.nodePorts;
-    const port = await this.#reserveAny(
-      portPrefix,
-      rotated(from, to + 1, (below) => this.#random(below)),
-      reserve,
-    );
+    const candidates = portCandidates(this.#options.nodePorts, (below) => this.#random(below));
+    const port = await this.#reserveAny(portPrefix, candidates, reserve);
     return (
       port ?? { type: "InternalError", field: "spec.ports", message: "failed to allocate a nodePort: range is full" }
     );
