@@ -125,11 +125,11 @@ function manage(set: DaemonSet, daemonNodes: readonly DaemonNode[], current: Cur
         .filter((pod) => !isTerminating(pod))
         .sort((a, b) => Number(isBound(b)) - Number(isBound(a)) || createdMs(a) - createdMs(b));
       const next = notFailed.find((pod) => pod.metadata.labels?.[revisionHashLabel] === hash);
-      // With maxSurge the old pod stays until its replacement is available.
+      // With maxSurge the old pod stays while it is ready, until its replacement is available.
       const kept =
         surge === 0 || next === undefined
           ? notFailed.slice(0, 1)
-          : [next, ...notFailed.filter((pod) => pod !== next && !isUp(set, next, context.nowMs)).slice(0, 1)];
+          : [next, ...(isUp(set, next, context.nowMs) ? [] : readyOthers(notFailed, next).slice(0, 1))];
       for (const pod of notFailed) if (!kept.includes(pod)) actions.push(deletePod(type, set, pod));
       if (fit.start && pods.length === 0) actions.push(daemonOn(set, node, current));
     }
@@ -146,6 +146,10 @@ function surgeOf(set: DaemonSet, daemonNodes: readonly DaemonNode[]): number {
 
 function isUp(set: DaemonSet, pod: Pod, nowMs: number): boolean {
   return !isTerminating(pod) && (availableAtMs(pod, set.spec?.minReadySeconds ?? 0) ?? Infinity) <= nowMs;
+}
+
+function readyOthers(pods: readonly Pod[], except: Pod): readonly Pod[] {
+  return pods.filter((pod) => pod !== except && isReady(pod));
 }
 
 function isBound({ spec }: Pod): boolean {
