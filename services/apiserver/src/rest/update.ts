@@ -9,28 +9,20 @@ import {
   withMeta,
   type WriteOptions,
 } from "@keelson/rest";
-import type { Admission } from "../admission/admission.ts";
 import { requestAttributesOf } from "../admission/request-attributes.ts";
 import { atVersion } from "../extensions/at-version.ts";
-import type { Conversions } from "../extensions/conversions.ts";
 import type { Outcome } from "../outcome.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { expectedOf, readObject } from "../request/body.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import type { Modification, ObjectStore, Stored } from "../storage/object-store.ts";
+import type { Modification, Stored } from "../storage/object-store.ts";
 import { authorizeCreate, createObject, type CreateParts } from "./create.ts";
-import type { HooksOf } from "./kind-hooks.ts";
 import { type Track, trackFor, writerOf } from "./managers.ts";
 import { withoutRepeatedOwners } from "./owner-references.ts";
 import { present } from "./present.ts";
 import { keyOfTarget, modifyOptions, targetOf } from "./target.ts";
 
-export type UpdateParts = CreateParts & {
-  readonly admission: Admission;
-  readonly conversions: Conversions;
-  readonly hooksOf: HooksOf;
-  readonly objects: ObjectStore;
-};
+export type UpdateParts = CreateParts;
 
 /** `subresource` is empty, `status`, or another one whose body is the whole object. */
 export async function update(
