@@ -270,3 +270,15 @@ export { requestIn } from "./groups/certificates/certificate-signing-request.ts"
 export { pemBlocks, pemCertificates } from "./x509/pem.ts";
 export type { CertificateRequest } from "./x509/x509.ts";
 export { parseCertificate, parseCertificateRequest } from "./x509/x509.ts";
+export type { AddressPool } from "./values/address-pool.ts";
+export { firstFreeAddress, parseAddressPool, poolContains, poolOverlaps } from "./values/address-pool.ts";
+export type { AddressSource } from "./groups/core/service/load-balancer.ts";
+export {
+  addressSourceOf,
+  builtInLoadBalancerClass,
+  loadBalancerCondition,
+  loadBalancerIpsOf,
+  localTrafficNodes,
+  takesLoadBalancerTraffic,
+} from "./groups/core/service/load-balancer.ts";
+export { canonicalAddress } from "./values/ip-address.ts";

@@ -8,6 +8,8 @@ export type ControllerManagerOptions = {
   readonly ca: KeyPairFiles;
   /** For a cluster that nodes join: they get a pod CIDR and a serving certificate. */
   readonly joiningNodes?: { readonly podCidr: string; readonly serviceCidr: string };
+  /** `addresses`: `nodes`, or the ranges of a pool; none turns the built-in load balancer off. */
+  readonly loadBalancer?: { readonly addresses: readonly string[]; readonly reservedPorts?: readonly number[] };
   readonly eventLog: EventLogAccess | undefined;
 };
 
@@ -25,6 +27,8 @@ export function controllerManagerSpec(instance: Instance, options: ControllerMan
       "cluster-cidr": joiningNodes.podCidr,
       "service-cluster-ip-range": joiningNodes.serviceCidr,
     }),
+    "load-balancer-addresses": options.loadBalancer?.addresses,
+    "load-balancer-reserved-ports": options.loadBalancer?.reservedPorts?.join(","),
     ...eventLogFlags(options.eventLog),
   };
   return serviceProcess(instance, { service: "controller-manager", kind: "controller-manager", stage: 2, flags });

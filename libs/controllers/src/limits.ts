@@ -30,3 +30,7 @@ export const finishedPodsMax = 12_500;
 export const finishedPodsCheckMs = 20_000;
 /** How often an object is checked whose owner has a kind that is not served. That can last forever. */
 export const unknownKindRecheckMs = 60_000;
+/** Node addresses in the status of one LoadBalancer Service. */
+export const loadBalancerNodesMax = 32;
+/** A Service that waits for an address gets its Event again, before the last one expires. */
+export const pendingEventEveryMs = 1_800_000;

@@ -42,3 +42,6 @@ export * from "./deprecated.ts";
 export { podCertificateRequestCleaner } from "./certificates/pod-request-cleaner.ts";
 export { trustBundlePublisher } from "./certificates/trust-bundle-publisher.ts";
 export { serviceCidrController } from "./servicecidr/controller.ts";
+export { statusWith as serviceStatusWith } from "./loadbalancer/assignment.ts";
+export { loadBalancerController, type LoadBalancerOptions } from "./loadbalancer/controller.ts";
+export { assignFromPool } from "./loadbalancer/from-pool.ts";

@@ -16,6 +16,8 @@ export type ClusterSettings = {
   readonly controlPlaneEndpoint?: string;
   /** An IPv4 address that one healthy control-plane machine holds at a time. */
   readonly floatingIp?: string;
+  /** For LoadBalancer Services: `nodes`, or the ranges of a pool. Without it none are assigned. */
+  readonly loadBalancerAddresses?: readonly string[];
   readonly podSubnet: string;
   readonly serviceSubnet: string;
   readonly dnsDomain: string;

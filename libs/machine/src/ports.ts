@@ -136,7 +136,7 @@ export const listeners: readonly Listener[] = [
     ...proxied,
     port: ports.proxyHealthz,
     purpose: "kube-proxy health",
-    from: "external load balancers",
+    from: "every machine, external load balancers",
     flag: ["kube-proxy", "healthz-bind-address"],
   },
   {

@@ -8,3 +8,4 @@ export type { TlsFiles, TlsWatchOptions } from "./tls/live-tls.ts";
 export { LivePair, LiveTls, usualTls, watchCertificates } from "./tls/live-tls.ts";
 export { untilStopped, within } from "./within.ts";
 export { LiveFiles } from "./tls/live-files.ts";
+export { findArping, type VirtualIp, VirtualIps } from "./virtual-ips.ts";

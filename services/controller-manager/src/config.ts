@@ -1,10 +1,11 @@
 // Flags of keelson-controller-manager, with upstream's names and defaults where they have the same meaning. Upstream
 // flags that have no effect here are accepted with a warning.
 import { leaderFlags, parseLeaderFlags, type LeaderConfig } from "@keelson/control";
-import type { AutoscalerOptions, NodeIpamOptions } from "@keelson/controllers";
+import type { AutoscalerOptions, LoadBalancerOptions, NodeIpamOptions } from "@keelson/controllers";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import { autoscalerFlags, readAutoscalerFlags } from "./autoscaler-flags.ts";
 import { controllerNames, controllersDisabledByDefault } from "./controllers.ts";
+import { loadBalancerFlags, readLoadBalancerFlags } from "./load-balancer-flags.ts";
 import { nodeIpamFlags, readNodeIpamFlags } from "./node-ipam-flags.ts";
 import { readSigningFlags, signingFlags, type SigningConfig } from "./signing-flags.ts";
 
@@ -50,6 +51,7 @@ const spec = {
   ...signingFlags,
   ...autoscalerFlags,
   ...nodeIpamFlags,
+  ...loadBalancerFlags,
   "use-service-account-credentials": { kind: "bool", default: false, help: "accepted", deprecated: noEffect },
   "service-account-private-key-file": { kind: "string", default: undefined, help: "accepted", deprecated: noEffect },
   "cluster-name": { kind: "string", default: undefined, help: "accepted", deprecated: noEffect },
@@ -74,6 +76,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly rootCaFile: string | undefined;
   readonly signing: SigningConfig;
   readonly autoscaling: AutoscalerOptions;
+  readonly loadBalancer: LoadBalancerOptions;
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
 };
@@ -98,6 +101,7 @@ export function parseControllerManagerConfig(
     readSigningFlags(values, problems);
     readAutoscalerFlags(values, problems);
     readNodeIpamFlags(values, problems);
+    readLoadBalancerFlags(values, problems);
     return problems;
   });
   if (!flags.ok) return flags;
@@ -115,6 +119,7 @@ export function parseControllerManagerConfig(
       rootCaFile: values["root-ca-file"],
       signing: readSigningFlags(values, []),
       autoscaling: readAutoscalerFlags(values, []),
+      loadBalancer: readLoadBalancerFlags(values, []),
       nodeIpam: readNodeIpamFlags(values, []),
     },
   };

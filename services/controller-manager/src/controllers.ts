@@ -17,6 +17,7 @@ import {
   garbageCollector,
   horizontalPodAutoscaler,
   jobController,
+  loadBalancerController,
   localPathProvisioner,
   namespaceController,
   nodeIpamController,
@@ -40,6 +41,7 @@ import {
   type ApprovingOptions,
   type AutoscalerOptions,
   type HmacSha256,
+  type LoadBalancerOptions,
   type NodeIpamOptions,
   type NodeLifecycleOptions,
   type SigningOptions,
@@ -53,6 +55,7 @@ export type ControllerSettings = {
   readonly signing: SigningOptions;
   readonly mayAsk: ApprovingOptions["mayAsk"];
   readonly autoscaling: AutoscalerOptions;
+  readonly loadBalancer: LoadBalancerOptions;
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
   /** If undefined, the bootstrap signer does not run. */
@@ -94,6 +97,7 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "podcertificaterequest-cleaner": () => podCertificateRequestCleaner,
   "kube-apiserver-serving-clustertrustbundle-publisher": ({ rootCa }) => trustBundlePublisher(rootCa),
   "service-cidr": () => serviceCidrController,
+  "load-balancer": ({ loadBalancer }) => loadBalancerController(loadBalancer),
   "bootstrap-signer": ({ hmacSha256 }) => (hmacSha256 === undefined ? undefined : bootstrapSigner(hmacSha256)),
   "token-cleaner": () => tokenCleaner,
   "node-ipam": ({ nodeIpam }) => (nodeIpam === undefined ? undefined : nodeIpamController(nodeIpam)),

@@ -42,6 +42,7 @@ export function createControllerManagerService(
       signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
       mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
       autoscaling: config.autoscaling,
+      loadBalancer: config.loadBalancer,
       nodeIpam: config.nodeIpam,
       hmacSha256: world.hmacSha256,
     });

@@ -18,6 +18,10 @@ export class NodeView {
     });
   }
 
+  get informer(): Informer<Node> {
+    return this.#nodes;
+  }
+
   get zone(): string | undefined {
     return this.#own?.metadata.labels?.[zoneLabel];
   }

@@ -2,6 +2,7 @@
 import { keyOf, objectKey, resources, type EndpointSlice, type Service } from "@keelson/api";
 import { Claims, forwardsOf, type Forward, type Reserved, reservedOf, withoutReserved } from "@keelson/netrules";
 import type { Informer, Informers } from "@keelson/control";
+import type { PoolInformers } from "./announcer/pool-view.ts";
 import { NodeView } from "./node-view.ts";
 
 /**
@@ -65,6 +66,10 @@ export class ServiceView {
       this.#reserved = undefined;
       onChange();
     });
+  }
+
+  get informers(): PoolInformers {
+    return { services: this.#services, slices: this.#slices, nodes: this.node.informer };
   }
 
   /** By the pod's uid. */

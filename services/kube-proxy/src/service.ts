@@ -1,8 +1,10 @@
 // The Service proxy: watches Services and their endpoints, and keeps this node's forwarding rules in sync.
 import { createPrng, productVersion, toHex } from "@keelson/base";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
-import { createApiClient, createInformers, type ApiClient, type ClientConfig, type Informers } from "@keelson/control";
+import { createApiClient, createEventRecorder, createInformers, type ApiClient, type ClientConfig, type Informers } from "@keelson/control";
 import type { Service } from "@keelson/process";
+import { Announcer } from "./announcer/announcer.ts";
+import { reportPath } from "./announcer/peers.ts";
 import type { ProxyConfig } from "./config.ts";
 import { Departures, type Departure } from "./departures.ts";
 import { ConntrackCleaner } from "./conntrack-cleaner.ts";
@@ -41,6 +43,7 @@ class Proxy implements Service {
   readonly #view: ServiceView;
   readonly #departures: Departures;
   readonly #rules: RuleLoop;
+  readonly #announcer: Announcer;
   readonly #ports: HttpPorts;
   readonly #serviceHealth = new ServiceHealth();
 
@@ -87,6 +90,18 @@ class Proxy implements Service {
         if (this.#serviceHealth.note(changes)) this.#openPorts();
       },
     });
+    const events = { client: this.#client, clock, prng: chance.fork("events"), logger, scope: world.scope };
+    this.#announcer = new Announcer({
+      clock,
+      logger,
+      programs: world.programs,
+      http: world.httpClient,
+      recorder: createEventRecorder({ ...events, host: nodeName }),
+      informers: this.#view.informers,
+      nodeName,
+      healthAddress: config.healthAddress,
+      isForwarding: () => this.#rules.health.isHealthy,
+    });
   }
 
   start(): Promise<void> {
@@ -97,6 +112,7 @@ class Proxy implements Service {
     scope.run("rules", async (own) => {
       // Keep the previous proxy's rules until the informers have synced; a partial view would drop Services.
       await this.#informers.synced();
+      own.run("announcer", (announcing) => this.#announcer.run(announcing));
       await this.#rules.run(own);
     });
     return Promise.resolve();
@@ -120,8 +136,10 @@ class Proxy implements Service {
     const departures = this.#departures;
     const state: Responder = (path) =>
       healthAnswer(path, this.#rules.health, { nowMs: clock.wallMs(), isLeaving: this.#view.node.isLeaving });
-    const health: Responder = async (path) =>
-      path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : await state(path);
+    const health: Responder = async (path) => {
+      if (path === reportPath) return { status: 200, body: JSON.stringify(this.#announcer.report) };
+      return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : await state(path);
+    };
     // On loopback, where the kubelet asks for the whole cluster.
     const metrics: Responder = async (path) => {
       if (path === "/metrics") return { status: 200, body: telemetry.metrics.expose() };

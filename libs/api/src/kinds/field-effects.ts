@@ -13,7 +13,6 @@ export type FieldWithoutEffect = {
 const noStart = (what: string): FieldWithoutEffect => ({ missing: `${what}, so the pod does not start` });
 const noDevices = noStart("dynamic resource allocation is not supported");
 const windowsOnly = { missing: "it applies only on Windows nodes, which are not supported" };
-const noLoadBalancer = { missing: "only a load balancer controller reads it, and none is built in" };
 const noDataSources = { missing: "only an external provisioner reads it; the built-in one rejects the claim" };
 
 const unsupportedVolumeTypes = [
@@ -57,7 +56,6 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   "core.v1.PersistentVolumeClaimSpec.dataSource": noDataSources,
   "core.v1.PersistentVolumeClaimSpec.dataSourceRef": noDataSources,
   "core.v1.VolumeResourceRequirements.limits": { missing: "the size of a volume is not limited" },
-  "core.v1.ServiceSpec.loadBalancerIP": noLoadBalancer,
   "networking.v1.IngressBackend.resource": { missing: "the built-in ingress routes only to Services" },
 };
 

@@ -70,7 +70,7 @@ export function specialRangeOf(address: string): SpecialRange | undefined {
 }
 
 /** 32 or 128 digits. */
-function bitsOf(address: string): string {
+export function bitsOf(address: string): string {
   const binary = (value: number, digits: number): string => value.toString(2).padStart(digits, "0");
   if (!address.includes(":"))
     return address

@@ -12,6 +12,8 @@ export type MachineNetwork = {
   /** Of the Service `kubernetes`. */
   readonly apiServiceAddress: string;
   readonly dnsAddress: string;
+  /** Addresses on the bridge for LoadBalancer Services, above those of the nodes. */
+  readonly loadBalancerRange: string;
   /** Nodes are counted from 1. */
   readonly nodeAddress: (node: number) => string;
   readonly podCidrOf: (node: number) => string;
@@ -33,6 +35,7 @@ export function machineNetwork(index: number): MachineNetwork {
     serviceCidr: `${services}.0.0/16`,
     apiServiceAddress: `${services}.0.1`,
     dnsAddress: `${services}.0.10`,
+    loadBalancerRange: `${nodes}.100-${nodes}.219`,
     nodeAddress: (node) => `${nodes}.${10 + node}`,
     podCidrOf: (node) => `${pods}.${node}.0/24`,
   };

@@ -77,6 +77,8 @@ export function controllerManager(input: ProfileInput, index: number): ProcessSp
   return controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
     kubeconfig: kubeconfigOf(input, "controller-manager"),
     ca: { certFile: certificateFile, keyFile },
+    // Simulated nodes have no address to offer, which an Event then says.
+    loadBalancer: { addresses: [input.realNodes?.network.loadBalancerRange ?? "nodes"] },
     eventLog: eventLogAccess(input, "controller-manager"),
   });
 }

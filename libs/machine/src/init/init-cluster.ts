@@ -66,6 +66,7 @@ export function initRequest(
         ...(present?.generation === undefined ? {} : { generation: present.generation }),
         ...(floatingIp === undefined ? {} : { floatingIp }),
         ...(endpoint === undefined ? {} : { controlPlaneEndpoint: endpoint }),
+        loadBalancerAddresses: values["load-balancer-addresses"],
         podSubnet: values["pod-network-cidr"],
         serviceSubnet: values["service-cidr"],
         dnsDomain: values["service-dns-domain"],

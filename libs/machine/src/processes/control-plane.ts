@@ -8,6 +8,8 @@ import { dnsAddress } from "../settings/subnets.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
 import { clientUrl } from "./store.ts";
 
+const sshPort = 22;
+
 /** `storeAddresses`: members of the store, this machine's first. */
 export function apiserver(input: MachineInput, storeAddresses: readonly string[]): ProcessSpec {
   const pki = machinePki(input.files);
@@ -42,6 +44,10 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
       kubeconfig: files.kubeconfig("controller-manager"),
       ca: { certFile: certificateFile, keyFile },
       joiningNodes: { podCidr: settings.cluster.podSubnet, serviceCidr: settings.cluster.serviceSubnet },
+      loadBalancer: {
+        addresses: settings.cluster.loadBalancerAddresses ?? [],
+        reservedPorts: [...new Set([sshPort, ...Object.values(machinePorts), settings.apiPort])],
+      },
       eventLog: eventLogAccess(input, "controller-manager"),
     }),
   ];

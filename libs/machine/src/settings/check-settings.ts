@@ -1,6 +1,6 @@
 // Rejects cluster settings that could not work, before a command writes them anywhere.
 import { isIP, isIPv4 } from "node:net";
-import { isCidr } from "@keelson/api";
+import { isCidr, parseAddressPool, poolContains, poolOverlaps } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { ClusterSettings } from "./machine-settings.ts";
 
@@ -21,7 +21,20 @@ export function checkClusterSettings(cluster: ClusterSettings): void {
   check("pod-network-cidr", podSubnet, isIpv4Range, "an IPv4 range such as 10.244.0.0/16");
   check("service-cidr", serviceSubnet, isIpv4Range, "an IPv4 range such as 10.96.0.0/16");
   check("service-dns-domain", dnsDomain, (text) => dnsName.test(text), "a DNS name");
+  problems.push(...poolProblems(cluster).map((problem) => `--load-balancer-addresses: ${problem}`));
   if (problems.length > 0) throw new AppError("cli.usage", problems.join("; "));
+}
+
+function poolProblems(cluster: ClusterSettings): readonly string[] {
+  const { loadBalancerAddresses: items = [], floatingIp, podSubnet, serviceSubnet } = cluster;
+  if (items.join(",") === "nodes") return [];
+  const pool = parseAddressPool(items);
+  if (typeof pool === "string") return [pool];
+  const internal = `${podSubnet},${serviceSubnet}`.split(",").filter(isCidr);
+  return [
+    ...internal.filter((cidr) => poolOverlaps(pool, cidr)).map((cidr) => `the pool overlaps the cluster's range ${cidr}`),
+    ...(poolContains(pool, floatingIp ?? "") ? [`the pool contains the floating IP ${floatingIp}`] : []),
+  ];
 }
 
 function isEndpoint(text: string): boolean {

@@ -84,6 +84,11 @@ export const initFlags = {
     default: undefined,
     help: "virtual IP for the API: an unused address in the control planes' subnet, held by one healthy control plane",
   },
+  "load-balancer-addresses": {
+    kind: "list",
+    default: ["nodes"],
+    help: "addresses for LoadBalancer Services: nodes, or unused addresses of the nodes' subnet as CIDRs and ranges (FIRST-LAST)",
+  },
   "apiserver-cert-extra-sans": {
     kind: "list",
     default: [],

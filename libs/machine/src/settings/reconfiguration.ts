@@ -25,6 +25,11 @@ export const reconfigureFlags = {
     default: undefined,
     help: "virtual IP for the API, held by one control plane; empty removes it",
   },
+  "load-balancer-addresses": {
+    kind: "list",
+    default: [],
+    help: "replaces the addresses for LoadBalancer Services: nodes, or CIDRs and ranges (FIRST-LAST)",
+  },
   history: { kind: "duration", default: 86_400_000, help: "how long old revisions are kept; 0 keeps all" },
   "ignore-preflight-errors": initFlags["ignore-preflight-errors"],
   "dry-run": { kind: "bool", default: false, help: "print the resulting settings, and change nothing" },
@@ -39,6 +44,7 @@ export const changeFlags = [
   "apiserver-cert-extra-sans",
   "control-plane-endpoint",
   "floating-ip",
+  "load-balancer-addresses",
   "history",
 ] as const satisfies readonly (keyof Values)[];
 
@@ -56,12 +62,13 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
     ...(controlPlaneEndpoint !== "" && { controlPlaneEndpoint }),
     ...(floatingIp !== "" && { floatingIp }),
     ...(given.has("apiserver-cert-extra-sans") && { certSANs: values["apiserver-cert-extra-sans"] }),
+    ...(given.has("load-balancer-addresses") && { loadBalancerAddresses: values["load-balancer-addresses"] }),
     ...(given.has("history") && { historyMs: values.history }),
     extraArgs: changed("cluster", rest.extraArgs),
   };
   checkClusterSettings(cluster);
   const ofControlPlane = [
-    ...["apiserver-cert-extra-sans", "history"].filter((flag) => given.has(flag)).map((flag) => `--${flag}`),
+    ...["apiserver-cert-extra-sans", "load-balancer-addresses", "history"].filter((flag) => given.has(flag)).map((flag) => `--${flag}`),
     ...Object.keys({ ...added.cluster, ...removed.cluster }),
   ];
   if (settings.role === "worker" && ofControlPlane.length > 0)

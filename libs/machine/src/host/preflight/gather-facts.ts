@@ -7,9 +7,9 @@ import { dirname } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { AppError } from "@keelson/base";
 import { hostDistribution, listIptables, missingNodePrograms } from "@keelson/components";
+import { findArping } from "@keelson/process";
 import { findProgram } from "@keelson/supervisor";
 import type { MachineFiles } from "../../files.ts";
-import { findArping } from "../../floating-ip/link-address.ts";
 import { hostsOf, isLoopback, listenersOf, machinePorts, type Protocol } from "../../ports.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { readHostNetwork } from "../host-address.ts";
@@ -24,7 +24,7 @@ export async function gatherFacts(files: MachineFiles, settings: MachineSettings
   const hasNatsServer = findProgram("nats-server") !== undefined;
   const [isClockSynchronized, arping, unavailablePorts, containers, firewall] = await Promise.all([
     askClock(),
-    findArping(),
+    findArping(hostPrograms),
     tryPorts(settings, hasNatsServer),
     settings.runtime === "containerd" ? containerFacts(settings) : undefined,
     isLoopback(settings.address) ? {} : firewallFacts(link),

@@ -1,0 +1,77 @@
+// Probes the proxies of the other candidates on their health port, and keeps their last reports.
+import { AppError, concatBytes, text } from "@keelson/base";
+import type { Clock, HttpClient, HttpClientResponse, HttpOrigin } from "@keelson/ports";
+import type { PeerState, Report } from "./election.ts";
+import { probeMissesMax, probeTimeoutMs, reportBytesMax } from "./limits.ts";
+
+export const reportPath = "/announcements";
+
+type Peer = { readonly url: string; readonly origin: HttpOrigin; state: PeerState; misses: number };
+
+export class Peers {
+  readonly #http: HttpClient;
+  readonly #clock: Clock;
+  readonly #peers = new Map<string, Peer>();
+
+  constructor(http: HttpClient, clock: Clock) {
+    this.#http = http;
+    this.#clock = clock;
+  }
+
+  stateOf(node: string): PeerState {
+    return this.#peers.get(node)?.state ?? "unknown";
+  }
+
+  /** Probes exactly these peers, by node name, once; forgets all others. */
+  async probe(urls: ReadonlyMap<string, string>): Promise<void> {
+    for (const [node, { url, origin }] of this.#peers) {
+      if (urls.get(node) === url) continue;
+      origin.close();
+      this.#peers.delete(node);
+    }
+    for (const [node, url] of urls)
+      if (!this.#peers.has(node))
+        this.#peers.set(node, { url, origin: this.#http.origin(url, undefined), state: "unknown", misses: 0 });
+    await Promise.all([...this.#peers.values()].map((peer) => this.#probeOne(peer)));
+  }
+
+  /** Misses are counted instead of timed, so that a stall of this process does not make every peer look lost. */
+  async #probeOne(peer: Peer): Promise<void> {
+    const report = await this.#ask(peer.origin);
+    peer.misses = report === undefined ? peer.misses + 1 : 0;
+    if (report !== undefined) peer.state = { holds: new Set(report.holds), standsBy: new Set(report.standsBy) };
+    else if (peer.misses >= probeMissesMax) peer.state = "lost";
+  }
+
+  async #ask(origin: HttpOrigin): Promise<Report | undefined> {
+    try {
+      const response = await origin.request({ method: "GET", target: reportPath, timeoutMs: probeTimeoutMs });
+      const timer = this.#clock.after(probeTimeoutMs, () => response.cancel());
+      return reportOf(await textOf(response).finally(() => timer.cancel()));
+    } catch (error) {
+      if (error instanceof AppError || error instanceof SyntaxError) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** Empty if the body is too large. */
+async function textOf(response: HttpClientResponse): Promise<string> {
+  const pieces: Uint8Array[] = [];
+  let size = 0;
+  for await (const piece of response.body) {
+    size += piece.length;
+    if (size > reportBytesMax) {
+      response.cancel();
+      return "";
+    }
+    pieces.push(piece);
+  }
+  return text(concatBytes(pieces));
+}
+
+/** Undefined for the response of another proxy, or of an earlier release. */
+function reportOf(body: string): Report | undefined {
+  const { holds, standsBy } = (JSON.parse(body) ?? {}) as Partial<Report>;
+  return Array.isArray(holds) && Array.isArray(standsBy) ? { holds, standsBy } : undefined;
+}
