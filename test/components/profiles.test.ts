@@ -104,3 +104,15 @@ test("where one CA signs the store's peers and clients, peers are told apart by 
   expect(args).toContain("--peer-trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt");
   expect(args).toContain("--peer-cert-allowed-cn=etcd-peer");
 });
+
+test("a disabled part has no process, and the control plane knows of it", () => {
+  const all = "pod-network,proxy,dns,ingress,load-balancer,storage,metrics";
+  const specs = local(parseUp([`--disable=${all}`, "--nodes=1"], {}), { runtime: "containerd", network: 1 });
+  expect(specs.filter(({ kind }) => ["network", "proxy", "dns", "ingress"].includes(kind))).toEqual([]);
+  for (const spec of specs) expect(parse(spec)?.ok, spec.name).not.toBe(false);
+  const args = specs.flatMap((spec) => spec.args).join(" ");
+  expect(args).toMatch(/--local-path-storage-class=false --runtime-config=metrics.*--disabled-add-ons=dns,ingress/);
+  expect(args).not.toContain("--load-balancer-addresses");
+  expect(machine({ role: "worker", disabled: ["proxy"] }).map(({ name }) => name)).not.toContain("kube-proxy");
+  expect(parseUp(["--disable=traefik"], {})).toEqual({ ok: false, problems: [expect.stringContaining("traefik")] });
+});

@@ -19,6 +19,8 @@ export type ApiserverOptions = {
   readonly kubeletTls: TlsFiles;
   readonly frontProxyTls: TlsFiles & { readonly commonName: string };
   readonly serviceAccountKeys: { readonly publicFile: string; readonly keyFile: string };
+  /** As `--disable` names them. */
+  readonly disabled?: readonly string[] | undefined;
   readonly eventLog: EventLogAccess | undefined;
 };
 
@@ -51,6 +53,8 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     "requestheader-client-ca-file": frontProxyTls.caFile,
     "requestheader-allowed-names": frontProxyTls.commonName,
     "authorization-mode": "Node,RBAC",
+    ...(options.disabled?.includes("storage") === true && { "local-path-storage-class": false }),
+    ...(options.disabled?.includes("metrics") === true && { "runtime-config": "metrics.k8s.io/v1beta1=false" }),
     ...eventLogFlags(options.eventLog),
   };
   return serviceProcess(instance, { service: "apiserver", kind: "apiserver", stage: 1, flags, address: options.url });

@@ -10,11 +10,14 @@ export type ControllerManagerOptions = {
   readonly joiningNodes?: { readonly podCidr: string; readonly serviceCidr: string };
   /** `addresses`: `nodes`, or the ranges of a pool; none turns the built-in load balancer off. */
   readonly loadBalancer?: { readonly addresses: readonly string[]; readonly reservedPorts?: readonly number[] };
+  /** As `--disable` names them. */
+  readonly disabled?: readonly string[] | undefined;
+  readonly hasCloudProvider?: boolean;
   readonly eventLog: EventLogAccess | undefined;
 };
 
 export function controllerManagerSpec(instance: Instance, options: ControllerManagerOptions): ProcessSpec {
-  const { kubeconfig, ca, joiningNodes } = options;
+  const { kubeconfig, ca, joiningNodes, disabled = [] } = options;
   const flags = {
     kubeconfig,
     "leader-elect": true,
@@ -27,7 +30,9 @@ export function controllerManagerSpec(instance: Instance, options: ControllerMan
       "cluster-cidr": joiningNodes.podCidr,
       "service-cluster-ip-range": joiningNodes.serviceCidr,
     }),
-    "load-balancer-addresses": options.loadBalancer?.addresses,
+    "cloud-provider": options.hasCloudProvider === true ? "external" : undefined,
+    "disabled-add-ons": disabled.filter((part) => part === "dns" || part === "ingress"),
+    "load-balancer-addresses": disabled.includes("load-balancer") ? undefined : options.loadBalancer?.addresses,
     "load-balancer-reserved-ports": options.loadBalancer?.reservedPorts?.join(","),
     ...eventLogFlags(options.eventLog),
   };

@@ -33,3 +33,5 @@ export { type Restartable, restartServers } from "./rolling-restart.ts";
 export { schedulerSpec } from "./scheduler.ts";
 export { simulatedFleetSpec, simulatedRuntimeSpec } from "./simulated-runtime.ts";
 export { storeSpec } from "./store.ts";
+export { disableFlag, disableProblems, partsByKind, withoutDisabled } from "./disable.ts";
+export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-folder.ts";

@@ -45,3 +45,4 @@ export { serviceCidrController } from "./servicecidr/controller.ts";
 export { statusWith as serviceStatusWith } from "./loadbalancer/assignment.ts";
 export { loadBalancerController, type LoadBalancerOptions } from "./loadbalancer/controller.ts";
 export { assignFromPool } from "./loadbalancer/from-pool.ts";
+export { addOnCleaner } from "./addons/leftovers.ts";

@@ -8,7 +8,7 @@ export type { RestoreSource } from "./plans/restore.ts";
 export type { LifecyclePorts, LockAttempt, Survey } from "./ports.ts";
 export { runPlan, withRollback } from "./run-plan.ts";
 export {
-  clusterIdOf,
+  clusterIdOf, disabledPartsOf,
   type ClusterSettings,
   type ExtraArgs,
   type MachineRole,

@@ -18,6 +18,8 @@ export type ClusterSettings = {
   readonly floatingIp?: string;
   /** For LoadBalancer Services: `nodes`, or the ranges of a pool. Without it none are assigned. */
   readonly loadBalancerAddresses?: readonly string[];
+  /** Built-in parts that are off on every machine, as `--disable` names them. */
+  readonly disabled?: readonly string[];
   readonly podSubnet: string;
   readonly serviceSubnet: string;
   readonly dnsDomain: string;
@@ -51,6 +53,8 @@ export type MachineSettings = {
   readonly criSocket?: string;
   readonly labels: readonly string[];
   readonly taints: readonly string[];
+  /** Built-in parts that are off on this machine, in addition to the cluster's. */
+  readonly disabled?: readonly string[];
   /** For this machine's node processes. */
   readonly extraArgs?: ExtraArgs;
   readonly cluster: ClusterSettings;
@@ -80,6 +84,10 @@ export type Operation = {
 
 export function clusterIdOf({ id, storeToken }: Pick<ClusterSettings, "id" | "storeToken">): string {
   return id ?? storeToken;
+}
+
+export function disabledPartsOf({ disabled = [], cluster }: MachineSettings): readonly string[] {
+  return [...disabled, ...(cluster.disabled ?? [])];
 }
 
 export function withoutOperation(settings: MachineSettings): MachineSettings {

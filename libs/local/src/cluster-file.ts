@@ -75,6 +75,7 @@ const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   "controller-managers": "controllerManagers",
   nodes: "nodes",
   history: "historyMs",
+  disable: "disabled",
 };
 
 export function loadIdentity(file: string): ClusterIdentity {

@@ -1,5 +1,6 @@
 // The options of `keelson up`, and their defaults. They are stored in the data directory on the first start, and reused
 // on later starts.
+import { disableFlag, disableProblems } from "@keelson/components/disable";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
 import { kubeletsMax } from "./node-processes.ts";
@@ -53,6 +54,7 @@ export const upFlags = {
     default: undefined,
     help: "URL of a registry mirror for all image pulls (containerd only)",
   },
+  disable: { ...disableFlag, help: `${disableFlag.help}; empty turns all on again` },
   history: {
     kind: "duration",
     default: historyDefaultMs,
@@ -85,6 +87,8 @@ export type ClusterOptions = {
   readonly network?: number;
   /** How long old revisions are kept, in ms; 0 keeps all. Absent in directories of earlier versions. */
   readonly historyMs?: number | undefined;
+  /** The parts that `--disable` named. */
+  readonly disabled?: readonly string[];
   readonly insecureStore: boolean;
   /** True for a cluster made by `keelson fork`. */
   readonly isFork?: boolean;
@@ -122,6 +126,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
   const registryMirror = values["registry-mirror"];
   if (registryMirror !== undefined && !/^https?:\/\/[^/\s"]+(\/[^\s"]*)?$/.test(registryMirror))
     problems.push(`--registry-mirror must be an http or https URL, not "${registryMirror}"`);
+  problems.push(...disableProblems(values.disable));
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -136,6 +141,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         nodes: values.nodes,
         runtime: "hollow",
         historyMs: values.history,
+        disabled: values.disable,
         insecureStore: values["insecure-store"],
         storeOnly: false,
       },

@@ -185,6 +185,11 @@ const spec = {
     default: [],
     help: "NAME=true|false; gates cannot be changed, and each one given is logged as a warning",
   },
+  "local-path-storage-class": {
+    kind: "bool",
+    default: true,
+    help: "create the default StorageClass local-path in a new cluster; false deletes it",
+  },
   "runtime-config": {
     kind: "list",
     default: [],
@@ -222,6 +227,7 @@ export type ApiserverConfig = {
   readonly admission: { readonly plugins: ReadonlySet<string> };
   readonly allowPrivileged: boolean;
   readonly runtimeConfig: RuntimeConfig;
+  readonly hasLocalPathClass: boolean;
   readonly auth: AuthConfig;
   readonly audit: AuditConfig;
   readonly encryption: EncryptionFlags;
@@ -316,6 +322,7 @@ function configOf(
       compactionIntervalMs: values["etcd-compaction-interval"],
       autoSyncIntervalMs: values["etcd-auto-sync-interval"],
     },
+    hasLocalPathClass: values["local-path-storage-class"],
     listenAddress: withPort(host, port),
     extraListenAddresses: values["extra-bind-addresses"].map((address) => withPort(address, port)),
     advertiseAddress: `${advertised}:${port}`,

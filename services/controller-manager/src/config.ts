@@ -52,6 +52,11 @@ const spec = {
   ...autoscalerFlags,
   ...nodeIpamFlags,
   ...loadBalancerFlags,
+  "disabled-add-ons": {
+    kind: "list",
+    default: [],
+    help: "built-in add-ons (dns, ingress) that do not run, and whose published objects are deleted",
+  },
   "use-service-account-credentials": { kind: "bool", default: false, help: "accepted", deprecated: noEffect },
   "service-account-private-key-file": { kind: "string", default: undefined, help: "accepted", deprecated: noEffect },
   "cluster-name": { kind: "string", default: undefined, help: "accepted", deprecated: noEffect },
@@ -77,6 +82,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   readonly signing: SigningConfig;
   readonly autoscaling: AutoscalerOptions;
   readonly loadBalancer: LoadBalancerOptions;
+  readonly disabledAddOns: readonly string[];
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
 };
@@ -102,6 +108,8 @@ export function parseControllerManagerConfig(
     readAutoscalerFlags(values, problems);
     readNodeIpamFlags(values, problems);
     readLoadBalancerFlags(values, problems);
+    for (const name of values["disabled-add-ons"].filter((one) => one !== "dns" && one !== "ingress"))
+      problems.push(`--disabled-add-ons: "${name}" is neither dns nor ingress`);
     return problems;
   });
   if (!flags.ok) return flags;
@@ -119,6 +127,7 @@ export function parseControllerManagerConfig(
       rootCaFile: values["root-ca-file"],
       signing: readSigningFlags(values, []),
       autoscaling: readAutoscalerFlags(values, []),
+      disabledAddOns: values["disabled-add-ons"],
       loadBalancer: readLoadBalancerFlags(values, []),
       nodeIpam: readNodeIpamFlags(values, []),
     },

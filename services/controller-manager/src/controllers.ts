@@ -1,6 +1,7 @@
 // The list of controllers, and the resources that the namespace controller and the garbage collector cover.
 import { resourceId, resources, type ControllerSpec, type ResourceType } from "@keelson/api";
 import {
+  addOnCleaner,
   bootstrapSigner,
   certificateApprover,
   certificateRequestCleaner,
@@ -56,6 +57,7 @@ export type ControllerSettings = {
   readonly mayAsk: ApprovingOptions["mayAsk"];
   readonly autoscaling: AutoscalerOptions;
   readonly loadBalancer: LoadBalancerOptions;
+  readonly disabledAddOns: readonly string[];
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
   /** If undefined, the bootstrap signer does not run. */
@@ -98,6 +100,7 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "kube-apiserver-serving-clustertrustbundle-publisher": ({ rootCa }) => trustBundlePublisher(rootCa),
   "service-cidr": () => serviceCidrController,
   "load-balancer": ({ loadBalancer }) => loadBalancerController(loadBalancer),
+  "add-on-cleaner": ({ disabledAddOns }) => (disabledAddOns.length === 0 ? undefined : addOnCleaner(disabledAddOns)),
   "bootstrap-signer": ({ hmacSha256 }) => (hmacSha256 === undefined ? undefined : bootstrapSigner(hmacSha256)),
   "token-cleaner": () => tokenCleaner,
   "node-ipam": ({ nodeIpam }) => (nodeIpam === undefined ? undefined : nodeIpamController(nodeIpam)),

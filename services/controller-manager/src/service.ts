@@ -43,6 +43,7 @@ export function createControllerManagerService(
       mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,
       autoscaling: config.autoscaling,
       loadBalancer: config.loadBalancer,
+      disabledAddOns: config.disabledAddOns,
       nodeIpam: config.nodeIpam,
       hmacSha256: world.hmacSha256,
     });

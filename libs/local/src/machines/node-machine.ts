@@ -15,6 +15,8 @@ export type NodeMachine = {
   readonly dataDirectory: string;
   /** The parent cgroup of all its containers. */
   readonly cgroupRoot: string;
+  /** Its pod network is an add-on of the user's. */
+  readonly hasNetworkAddOn?: boolean;
   readonly network: {
     readonly bridge: string;
     readonly gateway: string;
@@ -37,6 +39,9 @@ const ownFolders = [
   "/var/log/containers",
   "/var/log/pods",
 ] as const;
+
+/** Where network add-ons keep files of one node: the plug-ins, and the state of Flannel, Calico and Cilium. */
+const networkAddOnFolders = ["/opt/cni/bin", "/run/flannel", "/run/calico", "/run/cilium", "/var/lib/calico"] as const;
 
 /** $1: name, $2: data directory, $3: run directory; then the folders. */
 const setupScript = `
@@ -84,7 +89,9 @@ export async function powerOn(machine: NodeMachine): Promise<void> {
   systemCommand("mount", "--make-private", handles);
   for (const kind of ["mount", "uts", "net"]) writeFileSync(join(handles, kind), "");
   const unshare = ["mount", "uts", "net"].map((kind) => `--${kind}=${join(handles, kind)}`);
-  const folders = ["sh", name, dataDirectory, runDirectory, ...ownFolders];
+  rmSync(join(dataDirectory, "run"), { recursive: true, force: true });
+  const addOnFolders = machine.hasNetworkAddOn === true ? networkAddOnFolders : [];
+  const folders = ["sh", name, dataDirectory, runDirectory, ...ownFolders, ...addOnFolders];
   systemCommand("unshare", ...unshare, "--propagation", "private", "sh", "-c", setupScript, ...folders);
   const net = join(handles, "net");
   const inside = (...words: string[]): void => systemCommand("nsenter", `--net=${net}`, "--", "ip", ...words);

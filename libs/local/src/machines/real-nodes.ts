@@ -4,7 +4,7 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } 
 import { dirname, join } from "node:path";
 import { AppError } from "@keelson/base";
 import { findProgram, type Layout } from "@keelson/supervisor";
-import { cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
+import { addStandardPlugins, sharedCniFolder, cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
 import type { ClusterIdentity } from "../cluster-file.ts";
 import { removeBridgeForwarding } from "./bridge-forwarding.ts";
 import { removeBridge } from "./machine-bridge.ts";
@@ -41,6 +41,7 @@ export function realNodesOf(
       runDirectory: join(runRoot(identity), name),
       dataDirectory: layout.data(name),
       cgroupRoot: `/keelson/${identity.token}/${name}`,
+      hasNetworkAddOn: identity.options.disabled?.includes("pod-network") === true,
       network: {
         bridge: network.bridge,
         gateway: network.gateway,
@@ -76,7 +77,8 @@ export async function powerOffAll({ network, machines }: RealNodes): Promise<voi
   }
 }
 
-function writeRuntimeConfig({ images }: RealNodes, { dataDirectory }: NodeMachine, mirror: string | undefined): void {
+function writeRuntimeConfig({ images }: RealNodes, machine: NodeMachine, mirror: string | undefined): void {
+  const { dataDirectory, hasNetworkAddOn = false } = machine;
   const [cni, runc] = [cniFolder(), findProgram("runc")];
   const pause = images.find(({ reference }) => /\/pause:/.test(reference));
   if (cni === undefined || runc === undefined || pause === undefined)
@@ -85,11 +87,15 @@ function writeRuntimeConfig({ images }: RealNodes, { dataDirectory }: NodeMachin
   mkdirSync(join(folder, "certs.d", "_default"), { recursive: true });
   // Containers that do not run as root must be able to traverse it.
   chmodSync(dataDirectory, 0o711);
+  if (hasNetworkAddOn) {
+    addStandardPlugins(cni, join(dataDirectory, sharedCniFolder));
+    rmSync(join(dataDirectory, "etc/cni/net.d/10-keelson.conflist"), { force: true });
+  }
   writeFileSync(
     join(folder, "config.toml"),
     containerdConfig({
       sandboxImage: pause.reference,
-      cniFolder: cni,
+      cniFolder: hasNetworkAddOn ? sharedCniFolder : cni,
       runc,
       restrictOomScore: !mayProtectFromOom(),
     }),

@@ -59,6 +59,7 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
     kubeletTls: pki.tls("kubelet-client"),
     frontProxyTls: { ...pki.tls("front-proxy-client"), commonName: frontProxyCommonName },
     serviceAccountKeys: pki.serviceAccount,
+    disabled: options.disabled,
     eventLog: eventLogAccess(input, "apiserver"),
   });
 }
@@ -74,11 +75,14 @@ export function scheduler(input: ProfileInput, index: number): ProcessSpec {
 export function controllerManager(input: ProfileInput, index: number): ProcessSpec {
   const healthPort = ports.controllerManagerHealth(input.identity.options, index);
   const { certificateFile, keyFile } = pkiFiles(dataDirLayout, input.layout.pki).ca("cluster");
+  const { disabled } = input.identity.options;
+  // It is our proxy that announces a pool. Simulated nodes have no address to offer, which an Event then says.
+  const pool = disabled?.includes("proxy") === true ? undefined : input.realNodes?.network.loadBalancerRange;
   return controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
     kubeconfig: kubeconfigOf(input, "controller-manager"),
     ca: { certFile: certificateFile, keyFile },
-    // Simulated nodes have no address to offer, which an Event then says.
-    loadBalancer: { addresses: [input.realNodes?.network.loadBalancerRange ?? "nodes"] },
+    loadBalancer: { addresses: [pool ?? "nodes"] },
+    disabled,
     eventLog: eventLogAccess(input, "controller-manager"),
   });
 }

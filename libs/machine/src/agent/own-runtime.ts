@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
-import { cniFolder, containerdConfig, mayProtectFromOom } from "@keelson/components";
+import { addStandardPlugins, sharedCniFolder, cniFolder, containerdConfig, mayProtectFromOom } from "@keelson/components";
 import { findProgram } from "@keelson/supervisor";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -18,8 +18,8 @@ export function ownRuntimeOf({ layout, runtime }: MachineFiles): OwnRuntime {
   return { configFile: layout.data("containerd.toml"), socket: join(runtime, "containerd.sock") };
 }
 
-/** Throws AppError `local.no-containers`. */
-export function writeRuntimeConfig(files: MachineFiles, sandboxImage: string): void {
+/** `hasNetworkAddOn`: the pod network is not Keelson's. Throws AppError `local.no-containers`. */
+export function writeRuntimeConfig(files: MachineFiles, sandboxImage: string, hasNetworkAddOn: boolean): void {
   const { configFile, socket } = ownRuntimeOf(files);
   const [cni, runc] = [cniFolder(), findProgram("runc")];
   if (cni === undefined || runc === undefined)
@@ -27,7 +27,9 @@ export function writeRuntimeConfig(files: MachineFiles, sandboxImage: string): v
   const folders = { root: files.layout.data("containerd"), state: files.runtime, socket };
   for (const folder of [folders.root, folders.state]) mkdirSync(folder, { recursive: true, mode: 0o711 });
   const restrictOomScore = !mayProtectFromOom();
-  writeWhole(configFile, containerdConfig({ sandboxImage, cniFolder: cni, runc, restrictOomScore, folders }));
+  if (hasNetworkAddOn) addStandardPlugins(cni, sharedCniFolder);
+  const plugins = hasNetworkAddOn ? sharedCniFolder : cni;
+  writeWhole(configFile, containerdConfig({ sandboxImage, cniFolder: plugins, runc, restrictOomScore, folders }));
 }
 
 /** Stops a containerd whose supervisor was killed. Its containers keep running. */

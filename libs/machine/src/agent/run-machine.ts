@@ -6,7 +6,7 @@ import { AppError } from "@keelson/base";
 import { findNatsServer, reloadNatsServers } from "@keelson/components";
 import type { ApiClient } from "@keelson/control";
 import { ensureImages } from "@keelson/images";
-import { awaitClearance, type Clearance, clearanceOf, type MachineFacts } from "@keelson/lifecycle";
+import { awaitClearance, type Clearance, clearanceOf, disabledPartsOf, type MachineFacts } from "@keelson/lifecycle";
 import {
   createSupervisor,
   ensureBundles,
@@ -222,7 +222,7 @@ async function prepare(files: MachineFiles, settings: MachineSettings): Promise<
   const pause = images.find(({ name }) => name === "pause");
   if (pause !== undefined) {
     await stopLeftRuntime(files);
-    writeRuntimeConfig(files, pause.reference);
+    writeRuntimeConfig(files, pause.reference, disabledPartsOf(settings).includes("pod-network"));
   }
   if (settings.role === "worker") return { files, settings, natsServer: undefined, images };
   await renewAlone(files, settings, Date.now());

@@ -4,6 +4,7 @@ import { keepClusterAccess } from "../access/cluster-access.ts";
 import { keepNetworkCredentials } from "../access/network-credentials.ts";
 import { runScheduledBackups } from "../backup/backup-task.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
+import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
@@ -14,6 +15,7 @@ export const agentTasks: readonly AgentTask[] = [
   keepClusterAccess,
   keepNetworkCredentials,
   discardJoinToken,
+  removeDisabledParts,
   keepPodsForwarded,
   holdFloatingIp,
   runScheduledBackups,

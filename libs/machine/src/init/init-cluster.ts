@@ -67,6 +67,7 @@ export function initRequest(
         ...(floatingIp === undefined ? {} : { floatingIp }),
         ...(endpoint === undefined ? {} : { controlPlaneEndpoint: endpoint }),
         loadBalancerAddresses: values["load-balancer-addresses"],
+        disabled: values.disable,
         podSubnet: values["pod-network-cidr"],
         serviceSubnet: values["service-cidr"],
         dnsDomain: values["service-dns-domain"],

@@ -7,6 +7,7 @@ import { AppError } from "@keelson/base";
 import type { ApiClient, ApiFailure } from "@keelson/control";
 import { join } from "@keelson/lifecycle";
 import { certificatesIn, renderKubeconfig } from "@keelson/pki";
+import { disableProblems, partsByKind } from "@keelson/components";
 import type { FlagValues } from "@keelson/process";
 import { removeBootstrapKubeconfig } from "../access/bootstrap-kubeconfig.ts";
 import { apiAt, eventually, refused } from "../api/api-access.ts";
@@ -66,9 +67,16 @@ export function joinRequest(
       "cli.usage",
       `${ofControlPlane} takes its flags from the cluster: join, then run keelson reconfigure`,
     );
+  const { disable: disabled } = values;
+  const ofCluster = disabled.find((part) => !Object.values<string>(partsByKind).includes(part));
+  if (ofCluster !== undefined) {
+    const advice = `--disable ${ofCluster} applies to the whole cluster: run keelson reconfigure on the control planes`;
+    throw new AppError("cli.usage", disableProblems(disabled)[0] ?? advice);
+  }
+  const machine = machineOf(values, certificateKey === undefined ? "worker" : "control-plane");
   return {
     files,
-    machine: machineOf(values, certificateKey === undefined ? "worker" : "control-plane"),
+    machine: disabled.length === 0 ? machine : { ...machine, disabled },
     endpoint: endpoint.replace(/^https:\/\//i, "").replace(/\/$/, ""),
     token: parseJoinToken(token),
     hashes,

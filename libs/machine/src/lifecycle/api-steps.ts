@@ -2,13 +2,14 @@
 import { type Node, type NodeCondition, resources } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { ApiClient } from "@keelson/control";
-import type { ApiStep, MachineSettings, NodeFacts } from "@keelson/lifecycle";
+import { type ApiStep, disabledPartsOf, type MachineSettings, type NodeFacts } from "@keelson/lifecycle";
 import { eventually, refused } from "../api/api-access.ts";
 import { publishSettings } from "../api/join-objects.ts";
 import { grantAdmins } from "../credentials/grant-admins.ts";
 import type { MachineFiles } from "../files.ts";
 import { awaitProcesses } from "../host/service.ts";
 import { notifyNodes } from "./survey.ts";
+import { loadSettings } from "../settings/machine-settings.ts";
 
 const controlPlaneLabel = "node-role.kubernetes.io/control-plane";
 const ingressService = "kube-system/ingress";
@@ -40,7 +41,7 @@ export async function performApiStep(files: MachineFiles, inputs: ApiInputs, ste
     case "await-node-ready":
       // The Ready condition alone may be that of an earlier machine with this name.
       await awaitProcesses(files);
-      return awaitNodeReady(withOwn, step.name);
+      return awaitNodeReady(withOwn, step.name, disabledPartsOf(loadSettings(files.settings)).includes("pod-network"));
     case "delete-node":
       return withCluster((client) => deleteNode(client, step.name));
     case "publish-settings":
@@ -69,12 +70,14 @@ export async function labelControlPlane(client: ApiClient, name: string): Promis
   });
 }
 
-async function awaitNodeReady(withApi: WithApi, name: string): Promise<void> {
+/** `hasNetworkAddOn`: the user installs the pod network afterwards, so a node that only lacks that counts as ready. */
+async function awaitNodeReady(withApi: WithApi, name: string, hasNetworkAddOn: boolean): Promise<void> {
   await eventually(`Ready condition of Node ${name}`, readyLimitMs, async () => {
     const found = await withApi((client) => client.get(resources.nodes, name));
     if (!found.ok) throw refused(`Node ${name}`, found.status);
     const ready = readyCondition(found.object);
     if (ready?.status === "True") return true;
+    if (hasNetworkAddOn && ready?.message?.startsWith("container runtime network not ready") === true) return true;
     throw new AppError("machine.not-ready", ready?.message ?? "its kubelet has not reported yet");
   });
 }

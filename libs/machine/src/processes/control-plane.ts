@@ -28,6 +28,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     kubeletTls: pki.tls("kubelet-client"),
     frontProxyTls: { ...pki.tls("front-proxy-client"), commonName: frontProxyCommonName },
     serviceAccountKeys: pki.serviceAccount,
+    disabled: cluster.disabled,
     eventLog: eventLogAccess(input, "apiserver"),
   });
 }
@@ -44,6 +45,7 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
       kubeconfig: files.kubeconfig("controller-manager"),
       ca: { certFile: certificateFile, keyFile },
       joiningNodes: { podCidr: settings.cluster.podSubnet, serviceCidr: settings.cluster.serviceSubnet },
+      disabled: settings.cluster.disabled,
       loadBalancer: {
         addresses: settings.cluster.loadBalancerAddresses ?? [],
         reservedPorts: [...new Set([sshPort, ...Object.values(machinePorts), settings.apiPort])],

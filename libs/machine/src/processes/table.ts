@@ -1,6 +1,7 @@
 // Every process of a machine, in the order in which `keelson status` lists them. Extra arguments come last, so they override.
 import type { ProcessSpec } from "@keelson/supervisor";
-import { render } from "@keelson/components";
+import { render, withoutDisabled } from "@keelson/components";
+import { disabledPartsOf } from "@keelson/lifecycle";
 import { addOns, apiserver, controlLoops } from "./control-plane.ts";
 import { eventLogServer } from "./event-log.ts";
 import type { MachineInput } from "./home.ts";
@@ -11,7 +12,7 @@ import { storeMember } from "./store.ts";
 export function machineProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
   const { extraArgs, cluster } = input.settings;
   const extra = { ...cluster.extraArgs, ...extraArgs };
-  return defaultProcesses(input, storeAddresses).map((spec) => {
+  return withoutDisabled(defaultProcesses(input, storeAddresses), disabledPartsOf(input.settings)).map((spec) => {
     const flags = render(extra[spec.name] ?? {});
     return flags.length === 0 ? spec : { ...spec, args: [...spec.args, ...flags] };
   });

@@ -2,6 +2,7 @@
 import { isIP, isIPv4 } from "node:net";
 import { isCidr, parseAddressPool, poolContains, poolOverlaps } from "@keelson/api";
 import { AppError } from "@keelson/base";
+import { disableProblems } from "@keelson/components/disable";
 import type { ClusterSettings } from "./machine-settings.ts";
 
 const dnsName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/i;
@@ -21,6 +22,7 @@ export function checkClusterSettings(cluster: ClusterSettings): void {
   check("pod-network-cidr", podSubnet, isIpv4Range, "an IPv4 range such as 10.244.0.0/16");
   check("service-cidr", serviceSubnet, isIpv4Range, "an IPv4 range such as 10.96.0.0/16");
   check("service-dns-domain", dnsDomain, (text) => dnsName.test(text), "a DNS name");
+  problems.push(...disableProblems(cluster.disabled ?? []));
   problems.push(...poolProblems(cluster).map((problem) => `--load-balancer-addresses: ${problem}`));
   if (problems.length > 0) throw new AppError("cli.usage", problems.join("; "));
 }

@@ -1,4 +1,5 @@
 // Flags of `keelson init` and `keelson join`: kubeadm's names where the meaning is the same.
+import { disableFlag } from "@keelson/components/disable";
 import type { FlagSpec } from "@keelson/process";
 import { machinePorts } from "../ports.ts";
 
@@ -84,6 +85,7 @@ export const initFlags = {
     default: undefined,
     help: "virtual IP for the API: an unused address in the control planes' subnet, held by one healthy control plane",
   },
+  disable: { ...disableFlag, help: `${disableFlag.help}; machines that join inherit it` },
   "load-balancer-addresses": {
     kind: "list",
     default: ["nodes"],
@@ -112,6 +114,7 @@ export const initFlags = {
 
 export const joinFlags = {
   ...machineFlags,
+  disable: { ...disableFlag, help: "built-in parts to turn off on this machine only: pod-network, proxy, dns, ingress" },
   "discovery-token-ca-cert-hash": {
     kind: "list",
     default: [],

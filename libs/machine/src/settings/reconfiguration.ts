@@ -1,5 +1,6 @@
 // `keelson reconfigure`: the settings that can change after `init`, and how its flags are applied to them.
 import { AppError } from "@keelson/base";
+import { disableFlag } from "@keelson/components/disable";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { checkClusterSettings } from "./check-settings.ts";
 import { readExtraArgs, type SplitArgs } from "./extra-args.ts";
@@ -30,6 +31,7 @@ export const reconfigureFlags = {
     default: [],
     help: "replaces the addresses for LoadBalancer Services: nodes, or CIDRs and ranges (FIRST-LAST)",
   },
+  disable: { ...disableFlag, help: `replaces the ${disableFlag.help}; empty turns all on again` },
   history: { kind: "duration", default: 86_400_000, help: "how long old revisions are kept; 0 keeps all" },
   "ignore-preflight-errors": initFlags["ignore-preflight-errors"],
   "dry-run": { kind: "bool", default: false, help: "print the resulting settings, and change nothing" },
@@ -45,6 +47,7 @@ export const changeFlags = [
   "control-plane-endpoint",
   "floating-ip",
   "load-balancer-addresses",
+  "disable",
   "history",
 ] as const satisfies readonly (keyof Values)[];
 
@@ -63,6 +66,7 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
     ...(floatingIp !== "" && { floatingIp }),
     ...(given.has("apiserver-cert-extra-sans") && { certSANs: values["apiserver-cert-extra-sans"] }),
     ...(given.has("load-balancer-addresses") && { loadBalancerAddresses: values["load-balancer-addresses"] }),
+    ...(given.has("disable") && { disabled: values.disable }),
     ...(given.has("history") && { historyMs: values.history }),
     extraArgs: changed("cluster", rest.extraArgs),
   };
@@ -76,7 +80,8 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
       "cli.usage",
       `${ofControlPlane.join(", ")}: only control planes have this, and this is a worker`,
     );
-  return { ...settings, extraArgs: changed("machine", settings.extraArgs), cluster };
+  const own = given.has("disable") && settings.disabled !== undefined && { disabled: [] };
+  return { ...settings, ...own, extraArgs: changed("machine", settings.extraArgs), cluster };
 }
 
 function withChanges(present: ExtraArgs, added: ExtraArgs, removed: ExtraArgs): ExtraArgs {

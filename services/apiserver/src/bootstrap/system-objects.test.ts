@@ -20,3 +20,16 @@ test("system bindings get the subjects that they lack, unless they are not to be
   await bootstrapSystem(server);
   expect(await subjects()).toEqual([account]);
 });
+
+test("the default StorageClass goes when it is disabled, and returns only when it is enabled again", async () => {
+  const { server, send } = await createTestServer(createVirtualClock(() => Promise.resolve()));
+  const path = "/apis/storage.k8s.io/v1/storageclasses/local-path";
+  const kindAfterStart = async (hasLocalPathClass: boolean): Promise<unknown> => {
+    await bootstrapSystem({ ...server, config: { ...server.config, hasLocalPathClass } });
+    return (await send({ path })).json()["kind"];
+  };
+  expect(await kindAfterStart(false)).toBe("Status");
+  expect(await kindAfterStart(true)).toBe("StorageClass");
+  await send({ method: "DELETE", path });
+  expect(await kindAfterStart(true)).toBe("Status");
+});

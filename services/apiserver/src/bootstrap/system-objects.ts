@@ -1,7 +1,7 @@
 // Creates the objects that every cluster starts with: namespaces, a default StorageClass, priority classes, roles and
 // bindings, and the `kubernetes` Service. Several API servers may do this concurrently: existing objects are left alone
 // or only extended.
-import { internalError, type KubeObject } from "@keelson/api";
+import { type KubeObject } from "@keelson/api";
 import {
   type BootstrapBinding,
   bootstrapClusterRoleBindings,
@@ -17,11 +17,12 @@ import { type IpRange, kubernetesIp } from "../allocation/ip-range.ts";
 import { type RepairLoopParts, restoreAllocations } from "../allocation/repair-loop.ts";
 import { ensureDefaultServiceCidr } from "../allocation/service-cidrs.ts";
 import { rulesIn } from "../auth/authorizer.ts";
-import type { Modification, ModifyOptions, ObjectStore } from "../storage/object-store.ts";
-import { ensure, systemCause } from "../storage/system-writes.ts";
+import type { Modification, ObjectStore } from "../storage/object-store.ts";
+import { ensure, systemWrite } from "../storage/system-writes.ts";
+import { reconcileStorageClass } from "./storage-class.ts";
 
 export type SystemObjectsParts = RepairLoopParts & {
-  readonly config: { readonly advertiseAddress: string; readonly serviceIpRange: IpRange };
+  readonly config: { readonly advertiseAddress: string; readonly hasLocalPathClass?: boolean; readonly serviceIpRange: IpRange };
   readonly objects: ObjectStore;
 };
 
@@ -32,9 +33,7 @@ const defaultsLabel = { "kubernetes.io/bootstrapping": "rbac-defaults" };
 
 /** Creates what is missing. */
 export async function bootstrapSystem(parts: SystemObjectsParts): Promise<void> {
-  // Only in a new cluster, so that an administrator can delete or replace the class.
-  if (parts.objects.cached("/registry/namespaces/kube-system") === undefined)
-    await ensure(parts, "/registry/storageclasses/local-path", localPathClass);
+  await reconcileStorageClass(parts, parts.config.hasLocalPathClass !== false);
   const tasks: (() => Promise<void>)[] = [
     ...systemNamespaces.map((name) => () => ensure(parts, `/registry/namespaces/${name}`, namespaceObject(name))),
     ...priorityClasses.map(
@@ -99,15 +98,6 @@ async function addSubjects(
 type Named = BootstrapBinding["subjects"][number];
 type StoredBinding = { readonly roleRef?: { readonly name?: string }; readonly subjects?: readonly Named[] };
 
-function systemWrite(what: string): ModifyOptions {
-  return {
-    cause: systemCause,
-    dryRun: false,
-    missing: () => internalError(`the ${what} was deleted`),
-    exhausted: () => internalError(`the ${what} keeps being modified`),
-  };
-}
-
 async function ensureRole(parts: SystemObjectsParts, role: BootstrapRole): Promise<void> {
   const { namespace, name } = role;
   const key = namespace === undefined ? `/registry/clusterroles/${name}` : `/registry/roles/${namespace}/${name}`;
@@ -164,17 +154,6 @@ function namespaceObject(name: string): KubeObject {
     status: { phase: "Active" },
   };
 }
-
-/** Directories on the pod's node, made by the controller manager's local-path provisioner. */
-const localPathClass: KubeObject = {
-  apiVersion: "storage.k8s.io/v1",
-  kind: "StorageClass",
-  metadata: { name: "local-path", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
-  provisioner: "keelson.dev/local-path",
-  reclaimPolicy: "Delete",
-  volumeBindingMode: "WaitForFirstConsumer",
-  allowVolumeExpansion: true,
-};
 
 const priorityClasses: readonly KubeObject[] = [
   priorityClass(

@@ -1,8 +1,8 @@
 // Writes that the API server makes for itself, outside any request.
-import { formatTime, type KubeObject } from "@keelson/api";
+import { formatTime, internalError, type KubeObject } from "@keelson/api";
 import { uuid } from "../ids.ts";
 import type { ApiserverWorld } from "../world.ts";
-import type { ObjectStore } from "./object-store.ts";
+import type { ModifyOptions, ObjectStore } from "./object-store.ts";
 
 export type SystemWriteParts = {
   readonly objects: ObjectStore;
@@ -17,4 +17,14 @@ export async function ensure(parts: SystemWriteParts, key: string, object: KubeO
   const { clock, entropy } = parts.world;
   const metadata = { ...object.metadata, uid: uuid(entropy.bytes(16)), creationTimestamp: formatTime(clock.wallMs()) };
   await parts.objects.create(key, { ...object, metadata }, { cause: systemCause, dryRun: false });
+}
+
+/** The options of a change to an existing object; `what` names it in errors. */
+export function systemWrite(what: string): ModifyOptions {
+  return {
+    cause: systemCause,
+    dryRun: false,
+    missing: () => internalError(`the ${what} was deleted`),
+    exhausted: () => internalError(`the ${what} keeps being modified`),
+  };
 }
