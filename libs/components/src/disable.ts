@@ -26,7 +26,10 @@ export function disableProblems(items: readonly string[]): readonly string[] {
 }
 
 /** The processes that remain. */
-export function withoutDisabled(specs: readonly ProcessSpec[], disabled: readonly string[] = []): readonly ProcessSpec[] {
+export function withoutDisabled(
+  specs: readonly ProcessSpec[],
+  disabled: readonly string[] = [],
+): readonly ProcessSpec[] {
   return specs
     .filter(({ kind }) => !disabled.includes(partsByKind[kind] ?? ""))
     .map((spec) => {

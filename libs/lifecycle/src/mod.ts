@@ -8,7 +8,8 @@ export type { RestoreSource } from "./plans/restore.ts";
 export type { LifecyclePorts, LockAttempt, Survey } from "./ports.ts";
 export { runPlan, withRollback } from "./run-plan.ts";
 export {
-  clusterIdOf, disabledPartsOf,
+  clusterIdOf,
+  disabledPartsOf,
   type ClusterSettings,
   type ExtraArgs,
   type MachineRole,

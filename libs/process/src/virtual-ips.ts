@@ -52,7 +52,10 @@ export class VirtualIps {
   async announce({ address, link }: VirtualIp): Promise<void> {
     this.#arping ??= await findArping(this.#programs);
     if (this.#arping === undefined)
-      throw new AppError("machine.command", "arping is missing, so clients notice a move late: install busybox or iputils");
+      throw new AppError(
+        "machine.command",
+        "arping is missing, so clients notice a move late: install busybox or iputils",
+      );
     await this.#run([...this.#arping, "-U", "-c", "1", "-w", "1", "-I", link, "-s", address, address]);
   }
 

@@ -1,7 +1,14 @@
 // The Service proxy: watches Services and their endpoints, and keeps this node's forwarding rules in sync.
 import { createPrng, productVersion, toHex } from "@keelson/base";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
-import { createApiClient, createEventRecorder, createInformers, type ApiClient, type ClientConfig, type Informers } from "@keelson/control";
+import {
+  createApiClient,
+  createEventRecorder,
+  createInformers,
+  type ApiClient,
+  type ClientConfig,
+  type Informers,
+} from "@keelson/control";
 import type { Service } from "@keelson/process";
 import { Announcer } from "./announcer/announcer.ts";
 import { reportPath } from "./announcer/peers.ts";
@@ -138,7 +145,9 @@ class Proxy implements Service {
       healthAnswer(path, this.#rules.health, { nowMs: clock.wallMs(), isLeaving: this.#view.node.isLeaving });
     const health: Responder = async (path) => {
       if (path === reportPath) return { status: 200, body: JSON.stringify(this.#announcer.report) };
-      return path.startsWith(departurePath) ? departureAnswer(await departures.fromHere(podOf(path))) : await state(path);
+      return path.startsWith(departurePath)
+        ? departureAnswer(await departures.fromHere(podOf(path)))
+        : await state(path);
     };
     // On loopback, where the kubelet asks for the whole cluster.
     const metrics: Responder = async (path) => {

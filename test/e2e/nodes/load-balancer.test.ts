@@ -2,7 +2,14 @@
 // that announces its address loses power. Prints how long the client had no response.
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { cliMain, eventually, type LocalCluster, smallControlPlane, startLocalCluster, temporaryDirectory } from "../local-cluster.ts";
+import {
+  cliMain,
+  eventually,
+  type LocalCluster,
+  smallControlPlane,
+  startLocalCluster,
+  temporaryDirectory,
+} from "../local-cluster.ts";
 import { createOfflineMachine, type OfflineMachine, whyNoMachine } from "../offline-machine.ts";
 
 const problem = whyNoMachine();
@@ -14,7 +21,11 @@ let cluster: LocalCluster;
 beforeAll(async () => {
   if (problem !== undefined) return;
   machine = createOfflineMachine(`keelson-lb-${process.pid}`);
-  cluster = await startLocalCluster([...smallControlPlane, "--nodes=2", "--runtime=containerd"], dataDir, machine.enter);
+  cluster = await startLocalCluster(
+    [...smallControlPlane, "--nodes=2", "--runtime=containerd"],
+    dataDir,
+    machine.enter,
+  );
 }, 400_000);
 
 afterAll(async () => {
@@ -30,7 +41,16 @@ async function kubectl(...args: string[]): Promise<string> {
 }
 
 async function curl(address: string): Promise<string | undefined> {
-  const { code, out } = await cluster.run("curl", ["-sf", "--noproxy", "*", "--connect-timeout", "0.2", "-m", "5", `http://${address}/`]);
+  const { code, out } = await cluster.run("curl", [
+    "-sf",
+    "--noproxy",
+    "*",
+    "--connect-timeout",
+    "0.2",
+    "-m",
+    "5",
+    `http://${address}/`,
+  ]);
   return code === 0 ? out : undefined;
 }
 
@@ -38,7 +58,8 @@ async function holdersOf(address: string): Promise<readonly string[]> {
   const holders: string[] = [];
   for (const { name, enter } of cluster.report.nodes) {
     const [command = "", ...words] = enter;
-    if ((await cluster.run(command, [...words, "ip", "address"])).out.includes(`inet ${address}/32`)) holders.push(name);
+    if ((await cluster.run(command, [...words, "ip", "address"])).out.includes(`inet ${address}/32`))
+      holders.push(name);
   }
   return holders;
 }
@@ -47,17 +68,29 @@ test.skipIf(problem !== undefined)(
   `a LoadBalancer Service survives the loss of the announcing node (${problem ?? "skipped without root"})`,
   async () => {
     const labels = { app: "web" };
-    const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: cluster.report.sample?.image }] } };
+    const template = {
+      metadata: { labels },
+      spec: { containers: [{ name: "web", image: cluster.report.sample?.image }] },
+    };
     const spec = { type: "LoadBalancer", selector: labels, ports: [{ port: 80 }] };
     const items = [
-      { apiVersion: "apps/v1", kind: "DaemonSet", metadata: { name: "web" }, spec: { selector: { matchLabels: labels }, template } },
+      {
+        apiVersion: "apps/v1",
+        kind: "DaemonSet",
+        metadata: { name: "web" },
+        spec: { selector: { matchLabels: labels }, template },
+      },
       { apiVersion: "v1", kind: "Service", metadata: { name: "a" }, spec: { ...spec, externalTrafficPolicy: "Local" } },
       { apiVersion: "v1", kind: "Service", metadata: { name: "b" }, spec: { ...spec, loadBalancerIP: "192.0.2.1" } },
     ];
     expect((await cluster.kubectlApply(JSON.stringify({ apiVersion: "v1", kind: "List", items }))).err).toBe("");
     await kubectl("rollout", "status", "daemonset/web", "--timeout=120s");
     const events = (name: string): Promise<string> => kubectl("events", `--for=service/${name}`);
-    await eventually("an Event", async () => (await events("b")).includes("is not in the load balancer address pool"), waitMs);
+    await eventually(
+      "an Event",
+      async () => (await events("b")).includes("is not in the load balancer address pool"),
+      waitMs,
+    );
     await kubectl("patch", "service", "b", "-p", '{"spec":{"loadBalancerIP":"172.30.0.150"}}');
     await eventually("the requested address", () => curl("172.30.0.150"), waitMs);
 

@@ -1,6 +1,13 @@
 // Tests which addresses the built-in load balancer assigns, keeps and withdraws, and what it says while a Service waits.
 import { expect, test } from "vitest";
-import { type AddressPool, loadBalancerIpsOf, type Node, type ObjectLike, parseAddressPool, type Service } from "@keelson/api";
+import {
+  type AddressPool,
+  loadBalancerIpsOf,
+  type Node,
+  type ObjectLike,
+  parseAddressPool,
+  type Service,
+} from "@keelson/api";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
 import { pendingEventEveryMs } from "../limits.ts";
 import { loadBalancerController, type LoadBalancerOptions } from "./controller.ts";
@@ -11,7 +18,13 @@ const two = pool("192.0.2.10-192.0.2.11");
 /** Services are as old as the order of their names. */
 function service(name: string, spec: Service["spec"] = {}, status: Service["status"] = {}): Service {
   const metadata = { namespace: "default", name, uid: name };
-  return { apiVersion: "v1", kind: "Service", metadata, spec: { type: "LoadBalancer", ports: [{ port: 80 }], ...spec }, status };
+  return {
+    apiVersion: "v1",
+    kind: "Service",
+    metadata,
+    spec: { type: "LoadBalancer", ports: [{ port: 80 }], ...spec },
+    status,
+  };
 }
 
 function node(name: string, address: string, ready = "True", labels = {}): Node {
@@ -20,7 +33,11 @@ function node(name: string, address: string, ready = "True", labels = {}): Node 
 }
 
 /** Plans once, applies the writes, and checks that a second plan is idle. */
-function reconcile(addresses: LoadBalancerOptions["addresses"], objects: readonly ObjectLike[], hasCloudProvider = false) {
+function reconcile(
+  addresses: LoadBalancerOptions["addresses"],
+  objects: readonly ObjectLike[],
+  hasCloudProvider = false,
+) {
   const { plan, indexes } = loadBalancerController({ addresses, reservedPorts: [22], hasCloudProvider });
   const first = plan(tableView(objects, { indexes }), "", contextAt());
   const written = first.steps.flat().flatMap((action) => (action.verb === "update" ? [action.object] : []));
@@ -28,8 +45,15 @@ function reconcile(addresses: LoadBalancerOptions["addresses"], objects: readonl
   const again = (nowMs: number) => plan(tableView(after, { indexes }), "", contextAt(nowMs, { memory: first.memory }));
   expect(again(noon + 1_000)).toMatchObject({ steps: [], events: [] });
   const services = after.filter(({ kind }) => kind === "Service") as Service[];
-  const assigned = Object.fromEntries(services.map((one) => [one.metadata.name ?? "", loadBalancerIpsOf(one).join(" ")]));
-  return { assigned, services, again, waiting: first.events?.map(({ subject, message }) => `${subject.name}: ${message}`) };
+  const assigned = Object.fromEntries(
+    services.map((one) => [one.metadata.name ?? "", loadBalancerIpsOf(one).join(" ")]),
+  );
+  return {
+    assigned,
+    services,
+    again,
+    waiting: first.events?.map(({ subject, message }) => `${subject.name}: ${message}`),
+  };
 }
 
 test("a Service waits with a repeated Event until a deletion frees an address", () => {

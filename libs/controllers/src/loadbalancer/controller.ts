@@ -126,7 +126,11 @@ function assign(
     ...nodes.flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address)),
     ...external.flatMap((service) => [...(service.spec?.externalIPs ?? []), ...loadBalancerIpsOf(service)]),
   ];
-  return assignFromPool(addresses, ours, new Set(inUse.filter((one) => ipFamily(one) !== undefined).map(canonicalAddress)));
+  return assignFromPool(
+    addresses,
+    ours,
+    new Set(inUse.filter((one) => ipFamily(one) !== undefined).map(canonicalAddress)),
+  );
 }
 
 type Assigned = { readonly addresses: readonly string[]; readonly source: AddressSource; readonly nowMs: number };
@@ -152,7 +156,9 @@ function isOurs({ hasCloudProvider }: LoadBalancerOptions, service: Service): bo
     spec?.loadBalancerClass === undefined ? !hasCloudProvider : spec.loadBalancerClass === builtInLoadBalancerClass;
   const isUnassigned = (status?.loadBalancer?.ingress ?? []).length === 0;
   const isLeftByLocalCloud = addressSourceOf(service) === "CloudAddressPool";
-  return spec?.type === "LoadBalancer" && isOurClass && (isUnassigned || isLeftByLocalCloud || hasOurAddresses(service));
+  return (
+    spec?.type === "LoadBalancer" && isOurClass && (isUnassigned || isLeftByLocalCloud || hasOurAddresses(service))
+  );
 }
 
 function hasOurAddresses(service: Service): boolean {

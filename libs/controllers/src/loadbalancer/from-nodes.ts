@@ -28,7 +28,8 @@ export function assignFromNodes(services: readonly Service[], input: NodesInput)
   const nodes = input.nodes.filter(takesLoadBalancerTraffic);
   const owners = new Map<string, string>();
   const claim = (service: Service, addresses: readonly string[]): void => {
-    for (const address of addresses) for (const port of portsOf(service)) owners.set(`${address} ${port}`, keyOf(service));
+    for (const address of addresses)
+      for (const port of portsOf(service)) owners.set(`${address} ${port}`, keyOf(service));
   };
   for (const service of input.withExternalIps) claim(service, service.spec?.externalIPs ?? []);
   const assign = (service: Service): Assignment => {
@@ -66,7 +67,8 @@ function offeredTo(service: Service, nodes: readonly Node[], input: NodesInput):
 /** An external address may be translated before it reaches the node, where the proxy's rules would not match it. */
 function addressOf({ status }: Node, family: 4 | 6): string | undefined {
   return status?.addresses?.find(
-    ({ type, address }) => type === "InternalIP" && ipFamily(address) === family && specialRangeOf(address) === undefined,
+    ({ type, address }) =>
+      type === "InternalIP" && ipFamily(address) === family && specialRangeOf(address) === undefined,
   )?.address;
 }
 

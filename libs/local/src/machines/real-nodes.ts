@@ -4,7 +4,14 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } 
 import { dirname, join } from "node:path";
 import { AppError } from "@keelson/base";
 import { findProgram, type Layout } from "@keelson/supervisor";
-import { addStandardPlugins, sharedCniFolder, cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
+import {
+  addStandardPlugins,
+  sharedCniFolder,
+  cniFolder,
+  containerdConfig,
+  mayProtectFromOom,
+  mirrorConfig,
+} from "@keelson/components";
 import type { ClusterIdentity } from "../cluster-file.ts";
 import { removeBridgeForwarding } from "./bridge-forwarding.ts";
 import { removeBridge } from "./machine-bridge.ts";

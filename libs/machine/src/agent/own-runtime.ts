@@ -3,7 +3,13 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "@keelson/base";
-import { addStandardPlugins, sharedCniFolder, cniFolder, containerdConfig, mayProtectFromOom } from "@keelson/components";
+import {
+  addStandardPlugins,
+  sharedCniFolder,
+  cniFolder,
+  containerdConfig,
+  mayProtectFromOom,
+} from "@keelson/components";
 import { findProgram } from "@keelson/supervisor";
 import { writeWhole } from "@keelson/adapters/whole-file";
 import { setTimeout as sleep } from "node:timers/promises";

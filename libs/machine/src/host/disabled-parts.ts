@@ -13,7 +13,10 @@ export function removeDisabledParts({ settings }: AgentContext): RunningTask | u
   const removals = Object.entries(services)
     .filter(([part]) => disabledPartsOf(settings).includes(part))
     .map(async ([part, service]) => {
-      const { code, stderr } = await cleanUp(service).catch((error: unknown) => ({ code: 1, stderr: messageOf(error) }));
+      const { code, stderr } = await cleanUp(service).catch((error: unknown) => ({
+        code: 1,
+        stderr: messageOf(error),
+      }));
       if (code !== 0) warnings.push(`cannot remove the rules of the disabled ${part}: ${stderr.trim()}`);
     });
   return { warnings: () => warnings, stop: async () => void (await Promise.all(removals)) };

@@ -34,7 +34,9 @@ function poolProblems(cluster: ClusterSettings): readonly string[] {
   if (typeof pool === "string") return [pool];
   const internal = `${podSubnet},${serviceSubnet}`.split(",").filter(isCidr);
   return [
-    ...internal.filter((cidr) => poolOverlaps(pool, cidr)).map((cidr) => `the pool overlaps the cluster's range ${cidr}`),
+    ...internal
+      .filter((cidr) => poolOverlaps(pool, cidr))
+      .map((cidr) => `the pool overlaps the cluster's range ${cidr}`),
     ...(poolContains(pool, floatingIp ?? "") ? [`the pool contains the floating IP ${floatingIp}`] : []),
   ];
 }

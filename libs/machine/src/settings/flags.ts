@@ -114,7 +114,10 @@ export const initFlags = {
 
 export const joinFlags = {
   ...machineFlags,
-  disable: { ...disableFlag, help: "built-in parts to turn off on this machine only: pod-network, proxy, dns, ingress" },
+  disable: {
+    ...disableFlag,
+    help: "built-in parts to turn off on this machine only: pod-network, proxy, dns, ingress",
+  },
   "discovery-token-ca-cert-hash": {
     kind: "list",
     default: [],

@@ -72,7 +72,9 @@ export function reconfigured(settings: MachineSettings, values: Values, given: R
   };
   checkClusterSettings(cluster);
   const ofControlPlane = [
-    ...["apiserver-cert-extra-sans", "load-balancer-addresses", "history"].filter((flag) => given.has(flag)).map((flag) => `--${flag}`),
+    ...["apiserver-cert-extra-sans", "load-balancer-addresses", "history"]
+      .filter((flag) => given.has(flag))
+      .map((flag) => `--${flag}`),
     ...Object.keys({ ...added.cluster, ...removed.cluster }),
   ];
   if (settings.role === "worker" && ofControlPlane.length > 0)

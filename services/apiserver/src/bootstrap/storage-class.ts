@@ -18,7 +18,11 @@ const localPathClass: KubeObject = {
   allowVolumeExpansion: true,
 };
 
-const marker: KubeObject = { apiVersion: "v1", kind: "ConfigMap", metadata: { namespace: "kube-system", name: markerName } };
+const marker: KubeObject = {
+  apiVersion: "v1",
+  kind: "ConfigMap",
+  metadata: { namespace: "kube-system", name: markerName },
+};
 
 /** Call it before the system namespaces are created. */
 export async function reconcileStorageClass(parts: SystemWriteParts, isEnabled: boolean): Promise<void> {

@@ -22,7 +22,11 @@ import { ensure, systemWrite } from "../storage/system-writes.ts";
 import { reconcileStorageClass } from "./storage-class.ts";
 
 export type SystemObjectsParts = RepairLoopParts & {
-  readonly config: { readonly advertiseAddress: string; readonly hasLocalPathClass?: boolean; readonly serviceIpRange: IpRange };
+  readonly config: {
+    readonly advertiseAddress: string;
+    readonly hasLocalPathClass?: boolean;
+    readonly serviceIpRange: IpRange;
+  };
   readonly objects: ObjectStore;
 };
 

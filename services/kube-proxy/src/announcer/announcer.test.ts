@@ -63,7 +63,10 @@ async function startNodes() {
   };
   all.start(scope);
   for (const name of names) {
-    const status = { addresses: [{ type: "InternalIP", address: addressOf(name) }], conditions: [{ type: "Ready", status: "True" }] };
+    const status = {
+      addresses: [{ type: "InternalIP", address: addressOf(name) }],
+      conditions: [{ type: "Ready", status: "True" }],
+    };
     await client.create(resources.nodes, { apiVersion: "v1", kind: "Node", metadata: { name }, status });
     const announcer = new Announcer({
       clock,
@@ -81,9 +84,19 @@ async function startNodes() {
   }
   const expose = async (ip: string, spec: Service["spec"] = {}, reason = "AddressPool"): Promise<void> => {
     const metadata = { namespace: "default", name: `web-${ip.replaceAll(".", "-")}` };
-    await client.create(resources.services, { apiVersion: "v1", kind: "Service", metadata, spec: { type: "LoadBalancer", ...spec } });
+    await client.create(resources.services, {
+      apiVersion: "v1",
+      kind: "Service",
+      metadata,
+      spec: { type: "LoadBalancer", ...spec },
+    });
     const status = { loadBalancer: { ingress: [{ ip }] }, conditions: [{ type: loadBalancerCondition, reason }] };
-    await client.patch(resources.services, `default/${metadata.name}`, { status }, { type: "merge", subresource: "status" });
+    await client.patch(
+      resources.services,
+      `default/${metadata.name}`,
+      { status },
+      { type: "merge", subresource: "status" },
+    );
     await clock.advance(2_000);
   };
   const holders = (): string[] =>

@@ -132,7 +132,12 @@ export class Announcer {
       scope.run("arping", async () => {
         await this.#ips.announce(held).catch((error: unknown) => {
           if (this.#held.get(held.address) === held && held.announcementsLeft === 0)
-            this.#record(held.service, "Warning", "AnnouncementFailed", `Node ${this.#world.nodeName}: ${messageOf(error)}`);
+            this.#record(
+              held.service,
+              "Warning",
+              "AnnouncementFailed",
+              `Node ${this.#world.nodeName}: ${messageOf(error)}`,
+            );
         });
         held.isAnnouncing = false;
       });
@@ -164,7 +169,9 @@ export class Announcer {
     return new Map(
       [...others].flatMap((node) => {
         const host = this.#view.hostOf(node);
-        return host === undefined ? [] : [[node, `http://${ipFamily(host) === 6 ? `[${host}]` : host}:${port}`] as const];
+        return host === undefined
+          ? []
+          : [[node, `http://${ipFamily(host) === 6 ? `[${host}]` : host}:${port}`] as const];
       }),
     );
   }

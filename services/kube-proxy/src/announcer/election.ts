@@ -8,7 +8,10 @@ import { candidatesMax } from "./limits.ts";
 export type Report = { readonly holds: readonly string[]; readonly standsBy: readonly string[] };
 
 /** `unknown`: it has not responded yet, and has not missed enough probes to be lost. */
-export type PeerState = { readonly holds: ReadonlySet<string>; readonly standsBy: ReadonlySet<string> } | "unknown" | "lost";
+export type PeerState =
+  | { readonly holds: ReadonlySet<string>; readonly standsBy: ReadonlySet<string> }
+  | "unknown"
+  | "lost";
 
 /** The best candidates first, by rendezvous hashing: addresses spread evenly, and a node that leaves moves only its own. */
 export function rank(address: string, nodes: readonly string[]): readonly string[] {

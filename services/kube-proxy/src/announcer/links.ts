@@ -15,7 +15,9 @@ export async function readSubnets(programs: Programs): Promise<readonly Subnet[]
   const { code, stdout, stderr } = await programs.run("ip", ["-json", "address", "show", "up", "scope", "global"]);
   if (code !== 0) throw new AppError("machine.command", `ip address show: ${stderr.trim()}`);
   return (JSON.parse(stdout) as readonly ListedLink[]).flatMap(({ ifname: link = "", addr_info: addresses = [] }) =>
-    addresses.map(({ local, prefixlen }) => ({ link, cidr: `${local}/${prefixlen}` })).filter(({ cidr }) => isCidr(cidr)),
+    addresses
+      .map(({ local, prefixlen }) => ({ link, cidr: `${local}/${prefixlen}` }))
+      .filter(({ cidr }) => isCidr(cidr)),
   );
 }
 

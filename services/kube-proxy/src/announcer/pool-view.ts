@@ -79,7 +79,10 @@ export class PoolView {
     const eligible = all.filter((node) => eligibleAddresses(node).length > 0);
     const ofNodes = new Set(all.flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address)));
     const attached = new Map(
-      subnets.map((subnet) => [subnet, eligible.filter((node) => eligibleAddresses(node).some((one) => isInSubnet(one, subnet)))]),
+      subnets.map((subnet) => [
+        subnet,
+        eligible.filter((node) => eligibleAddresses(node).some((one) => isInSubnet(one, subnet))),
+      ]),
     );
     return [...this.#announced.values()].flatMap((service) => {
       const local = localTrafficNodes(service, this.#informers.slices.by("service", keyOf(service)));
@@ -96,7 +99,10 @@ export class PoolView {
         const near = (subnet === undefined ? undefined : attached.get(subnet)) ?? [];
         // If no Node has its address in that subnet, the pool is on a second network, and any node may be attached.
         const names = (near.length > 0 ? near : eligible).map(({ metadata }) => metadata.name ?? "");
-        const candidates = rank(address, names.filter((name) => local?.has(name) !== false));
+        const candidates = rank(
+          address,
+          names.filter((name) => local?.has(name) !== false),
+        );
         return { address, service, link: subnet?.link, candidates };
       });
     });

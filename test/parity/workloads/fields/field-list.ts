@@ -30,7 +30,12 @@ export type Field = {
   readonly notice: "warned" | "dropped" | "rejected" | "inside" | undefined;
 };
 
-export type Coverage = "scenario" | NonNullable<Field["notice"]> | "left";
+export type Coverage = "scenario" | "own test" | NonNullable<Field["notice"]> | "left";
+
+/** Upstream leaves these to add-ons, so it has no behaviour to record. The values are the tests that cover them. */
+const ownTests: Readonly<Record<string, string>> = {
+  "ServiceSpec.loadBalancerIP": "test/e2e/nodes/load-balancer.test.ts",
+};
 
 /** Every kind has these. test/parity/api covers metadata, and users do not write status. */
 const commonFields = ["apiVersion", "kind", "metadata", "status"];
@@ -70,10 +75,15 @@ function noticeOf(owner: string, member: string, { gated }: FieldSchema): Field[
 /** The names of the fields by what accounts for them. Throws if a scenario names a field that does not exist. */
 export function coverageOf(scenarios: readonly Scenario[]): Readonly<Record<Coverage, readonly string[]>> {
   const shown = new Set(scenarios.flatMap(({ fields = [] }) => fields.flatMap(fieldsAlong)));
-  const groups = Object.groupBy(listFields(), ({ name, notice }) => notice ?? (shown.has(name) ? "scenario" : "left"));
+  const groups = Object.groupBy(listFields(), ({ name, notice }): Coverage => {
+    if (notice !== undefined) return notice;
+    if (shown.has(name)) return "scenario";
+    return name in ownTests ? "own test" : "left";
+  });
   const of = (coverage: Coverage): readonly string[] => (groups[coverage] ?? []).map(({ name }) => name);
   return {
     scenario: of("scenario"),
+    "own test": of("own test"),
     warned: of("warned"),
     dropped: of("dropped"),
     rejected: of("rejected"),

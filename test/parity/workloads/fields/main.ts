@@ -5,6 +5,7 @@ import { type Coverage, coverageOf } from "./field-list.ts";
 
 const titles: Readonly<Record<Coverage, string>> = {
   scenario: "have a scenario",
+  "own test": "have a test of their own: no component of upstream reads them",
   warned: "are warned about: they have no effect",
   dropped: "are warned about and dropped: their feature gate is disabled",
   rejected: "are rejected",

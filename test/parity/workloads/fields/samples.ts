@@ -55,7 +55,6 @@ const values: Json = {
   "PersistentVolumeClaimSpec.dataSource": claimSource,
   "PersistentVolumeClaimSpec.dataSourceRef": claimSource,
   "VolumeResourceRequirements.limits": { storage: "2Gi" },
-  "ServiceSpec.loadBalancerIP": "192.0.2.1",
   "IngressBackend.resource": { apiGroup: "example.com", kind: "Bucket", name: "assets" },
 
   "PodSpec.evictionResponders": [{ name: "example.com/responder" }],

@@ -55,7 +55,13 @@ async function upstreamCluster(directory: string): Promise<Cluster> {
 async function keelsonCluster(directory: string): Promise<Cluster> {
   const mirror = `--registry-mirror=http://${network.gateway}:${registryPort}`;
   // Upstream has no load balancer; the scenarios write the addresses themselves.
-  const flags = [...smallControlPlane, `--nodes=${nodes.length}`, "--runtime=containerd", "--disable=load-balancer", mirror];
+  const flags = [
+    ...smallControlPlane,
+    `--nodes=${nodes.length}`,
+    "--runtime=containerd",
+    "--disable=load-balancer",
+    mirror,
+  ];
   const cluster = await startLocalCluster(flags, directory);
   const command = async (...words: readonly string[]): Promise<void> => {
     const { code, err } = await keelson(...words, "--data-dir", directory);

@@ -32,8 +32,13 @@ export function takesLoadBalancerTraffic({ metadata, spec, status }: Node): bool
 }
 
 /** With `externalTrafficPolicy: Local`, the names of the nodes that have a ready endpoint; otherwise undefined. */
-export function localTrafficNodes({ spec }: Service, slices: readonly EndpointSlice[]): ReadonlySet<string> | undefined {
+export function localTrafficNodes(
+  { spec }: Service,
+  slices: readonly EndpointSlice[],
+): ReadonlySet<string> | undefined {
   if (spec?.externalTrafficPolicy !== "Local") return undefined;
-  const ready = slices.flatMap(({ endpoints }) => endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false);
+  const ready = slices
+    .flatMap(({ endpoints }) => endpoints ?? [])
+    .filter(({ conditions }) => conditions?.ready !== false);
   return new Set(ready.flatMap(({ nodeName }) => nodeName ?? []));
 }
