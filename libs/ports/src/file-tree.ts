@@ -11,6 +11,8 @@ export type FileFacts = {
   readonly uid: number;
   readonly gid: number;
   readonly sizeBytes: number;
+  /** Only for sockets: differs between two that were created at one path. */
+  readonly socketId?: string;
 };
 
 export type Ownership = {

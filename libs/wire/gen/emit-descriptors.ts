@@ -5,7 +5,15 @@ import { join } from "node:path";
 import protobuf from "protobufjs";
 
 /** Files below proto/ whose services are called with @grpc/grpc-js. */
-const externalFiles = ["cri/v1.proto", "etcd/health.proto", "kms/v2.proto"];
+const externalFiles = [
+  "cri/v1.proto",
+  "etcd/health.proto",
+  "kms/v2.proto",
+  "plugins/csi.proto",
+  "plugins/device-plugin.proto",
+  "plugins/pod-resources.proto",
+  "plugins/registration.proto",
+];
 
 export function emitDescriptors(protoDirectory: string): string {
   const root = new protobuf.Root();

@@ -1,4 +1,4 @@
-// Proves that for every method of CRI, KMS and the health service, the definitions that protobufjs loads and the generated codecs
+// Proves that for every method of an external program, the definitions that protobufjs loads and the generated codecs
 // of @keelson/wire read each other's messages alike, so that the generated types describe what callers get.
 import fc from "fast-check";
 import protobuf from "protobufjs/light.js";
@@ -6,13 +6,22 @@ import { expect, test } from "vitest";
 import type { RpcMethod } from "@keelson/ports";
 import { criv1, healthpb, kmsv2 } from "@keelson/wire";
 import { externalApis } from "@keelson/wire/descriptors";
+import { csi, deviceplugin, pluginregistration, podresources } from "@keelson/wire/plugins";
 import { ProtoDefinitions } from "./definitions.ts";
 
 const definitions = new ProtoDefinitions(externalApis);
 const root = protobuf.Root.fromJSON(externalApis).resolveAll();
-const methods = [criv1.RuntimeService, criv1.ImageService, kmsv2.KeyManagementService, healthpb.Health].flatMap(
-  (service) => Object.values(service) as RpcMethod<unknown, unknown>[],
-);
+const methods = [
+  criv1.RuntimeService,
+  criv1.ImageService,
+  kmsv2.KeyManagementService,
+  healthpb.Health,
+  csi.Node,
+  deviceplugin.DevicePlugin,
+  deviceplugin.Registration,
+  pluginregistration.Registration,
+  podresources.PodResourcesLister,
+].flatMap((service) => Object.values(service) as RpcMethod<unknown, unknown>[]);
 
 function messages(type: protobuf.Type): fc.Arbitrary<object> {
   const fields = type.fieldsArray.map((field): [string, fc.Arbitrary<unknown>] => {

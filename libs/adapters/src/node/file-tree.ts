@@ -81,7 +81,15 @@ async function look(path: string, follow: boolean): Promise<FileFacts | undefine
 }
 
 function factsOf(stats: Stats): FileFacts {
-  return { kind: kindOf(stats), mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid, sizeBytes: stats.size };
+  const facts = {
+    kind: kindOf(stats),
+    mode: stats.mode & 0o7777,
+    uid: stats.uid,
+    gid: stats.gid,
+    sizeBytes: stats.size,
+  };
+  // Inode numbers are reused at once.
+  return stats.isSocket() ? { ...facts, socketId: `${stats.ino}/${stats.mtimeMs}` } : facts;
 }
 
 function kindOf(stats: Stats): FileKind {

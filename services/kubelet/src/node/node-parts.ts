@@ -31,6 +31,7 @@ import { SystemdSlices } from "../cgroups/systemd-slices.ts";
 import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
+import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import type { Prober } from "../prober/contract.ts";
 import { createLastClients, type LastClients } from "../prober/drain.ts";
@@ -192,6 +193,8 @@ export function realNode(world: RealNodeWorld): NodeParts {
     onChange: world.pressureChanged,
   });
   const localVolumes = `${config.rootDir}/local-volumes`;
+  const handlers = new Map<string, PluginHandler>();
+  const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
   const groups = { files, logger, programs: world.programs, cgroupRoot: config.cgroupRoot, pods: world.pods };
   return {
     cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
@@ -221,6 +224,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     usage: () => meter.measure(),
     sharesMachine: false,
     start: (scope) => {
+      scope.run("plug-ins", (own) => plugins.follow(own));
       scope.run("node pressure", (own) => pressure.follow(own));
       const storage = { ...world, meter, logger, rootDir: config.rootDir, logRoot: config.podLogsDir };
       scope.run("storage limits", (own) => enforceStorageLimits(storage, own));
