@@ -33,7 +33,7 @@ export async function startRelay(
   const told: Passed[] = [];
   let started = 0;
   const listener = await relay.listen(
-    { address: "127.0.0.1:0", certificateFor, connectionsMax: 1_000 },
+    { address: "127.0.0.1:0", certificateFor, acceptsH2c: true, connectionsMax: 1_000 },
     async (exchange) => {
       started++;
       const passed = await exchange.pass(to);

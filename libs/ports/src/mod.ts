@@ -36,6 +36,7 @@ export type {
   HttpUpgrade,
 } from "./http.ts";
 export type {
+  HeaderEdit,
   HttpRelay,
   Passed,
   RelayExchange,

@@ -60,6 +60,12 @@ export class Attempt {
     this.#outgoing.destroy();
   }
 
+  /** The time for the whole exchange is over. An upgraded connection is no longer a request, and stays open. */
+  expire(): void {
+    this.giveUp("silent");
+    if (!this.isSwitched) this.#outgoing.destroy();
+  }
+
   failed(error: NodeJS.ErrnoException, isRepeatable: boolean): void {
     clearTimeout(this.#timer);
     if (this.#isAnswered) return; // the pipe to the client reports it

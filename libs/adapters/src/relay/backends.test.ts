@@ -1,10 +1,13 @@
-// Proves that the proxy reaches backends over TLS, over gRPC and by name.
+// Proves that the proxy reaches backends over TLS, over HTTP/2 and by name, and applies header edits and timeouts.
 import { once } from "node:events";
 import { createServer as createHttpServer } from "node:http";
 import { connect, createServer as createHttp2Server, type IncomingHttpHeaders } from "node:http2";
 import { createServer as createHttpsServer } from "node:https";
+import { text as readAll } from "node:stream/consumers";
+import type { TLSSocket } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
 import { selfSigned, startRelay, startServer } from "../../test/relay-fixtures.ts";
+import { certificateNames } from "./server-certificates.ts";
 
 test("an HTTPS backend gets the rewritten target", async () => {
   const { certificate: cert, key } = await selfSigned("pod");
@@ -53,4 +56,74 @@ test("a gRPC call streams in both directions and ends with its status", async ()
   await once(cancelled, "response");
   cancelled.destroy();
   await expect.poll(open).toBe(0);
+});
+
+test.each(["http", "h2c"] as const)(
+  "an %s backend serves HTTP/1.1 and h2c clients, with edited headers",
+  async (protocol) => {
+    const server = (protocol === "http" ? createHttpServer() : createHttp2Server()) as ReturnType<
+      typeof createHttpServer
+    >;
+    server.on("request", (request, response) => {
+      const { "x-set": set, "x-add": add, x_gone: gone } = request.headers;
+      response.setHeader("x-secret", "1");
+      void readAll(request).then((body) => response.end([body, set, add, gone].join("|")));
+    });
+    const { listener, open } = await startRelay(await startServer(server), undefined, {
+      protocol,
+      requestEdits: [
+        { action: "set", name: "X-Set", value: "new" },
+        { action: "add", name: "X-Add", value: "new" },
+        { action: "remove", name: "X-Gone" },
+      ],
+      responseEdits: [{ action: "remove", name: "X-Secret" }],
+    });
+    const headers = { "x-set": "old", "x-add": "old", x_gone: "old" };
+    const answer = await fetch(`http://${listener.address}/`, { method: "POST", headers, body: "one" });
+    expect([await answer.text(), answer.headers.has("x-secret")]).toEqual(["one|new|old, new|", false]);
+
+    const session = connect(`http://${listener.address}`);
+    onTestFinished(() => session.destroy());
+    const stream = session.request({ ":method": "POST", ":path": "/", ...headers }).end("two");
+    expect((await once(stream, "response"))[0]).not.toHaveProperty("x-secret");
+    expect(await readAll(stream)).toBe("two|new|old, new|");
+    await expect.poll(open).toBe(0);
+  },
+);
+
+test.each(["http", "h2c"] as const)(
+  "a timeout ends an exchange with an %s backend, also in mid-response",
+  async (protocol) => {
+    const server = (protocol === "http" ? createHttpServer() : createHttp2Server()) as ReturnType<
+      typeof createHttpServer
+    >;
+    server.on("request", ({ url }, response) => url === "/begun" && response.write("part"));
+    const { listener, told, open } = await startRelay(await startServer(server), undefined, {
+      protocol,
+      timeoutMs: 100,
+    });
+    await fetch(`http://${listener.address}/silent`);
+    expect(told).toEqual([{ kind: "failed", reason: "silent" }]);
+    // On a slow machine, this one times out before it has begun.
+    const whole = fetch(`http://${listener.address}/begun`).then((answer) => answer.text());
+    expect(await whole.catch(() => "failed")).toBe("failed");
+    await expect.poll(open).toBe(0);
+  },
+);
+
+test("a client without a server name gets the current default certificate", async () => {
+  let current = await selfSigned("old");
+  const { listener } = await startRelay("127.0.0.1:1", () => current);
+  const served = async (): Promise<unknown> => {
+    const session = connect(`https://${listener.address}`, { rejectUnauthorized: false });
+    const [, socket] = (await once(session, "connect")) as [unknown, TLSSocket];
+    const name = socket.getPeerCertificate().subject.CN;
+    session.destroy();
+    return name;
+  };
+  expect(await served()).toBe("old");
+  const { key } = current;
+  current = await selfSigned("new");
+  expect(await served()).toBe("new");
+  expect([certificateNames(current), certificateNames({ ...current, key })]).toEqual([[], undefined]);
 });

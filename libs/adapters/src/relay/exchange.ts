@@ -10,14 +10,15 @@ import {
 import type { Http2ServerRequest, Http2ServerResponse } from "node:http2";
 import { request as startSecureRequest } from "node:https";
 import { type Duplex, pipeline } from "node:stream";
+import type { TLSSocket } from "node:tls";
 import { emptyBytes } from "@keelson/base";
 import type { HttpHeaders, Passed, RelayExchange, RelayTarget } from "@keelson/ports";
 import { acceptBareLineFeeds } from "../http/bare-line-feeds.ts";
 import { flattenHeaders } from "../http/request.ts";
 import { Attempt } from "./attempt.ts";
 import { connectionTo } from "./backend-connection.ts";
-import { GrpcCall } from "./grpc.ts";
-import { byName, hasBody, passedHeaders, problemOf, type RequestProblem } from "./headers.ts";
+import { byName, edited, hasBody, passedHeaders, problemOf, type RequestProblem } from "./headers.ts";
+import { Http2Call } from "./http2-call.ts";
 import { stallTimeoutMs } from "./limits.ts";
 
 export type ClientSide = {
@@ -63,6 +64,11 @@ export class NodeRelayExchange implements RelayExchange {
     return this.#client.request.socket.remoteAddress ?? "";
   }
 
+  get serverName(): string | undefined {
+    const { servername } = this.#client.request.socket as Partial<TLSSocket>;
+    return typeof servername === "string" ? servername.toLowerCase() : undefined;
+  }
+
   answer(status: number, text: string, headers: HttpHeaders = {}): void {
     const { request, response } = this.#client;
     if (response.headersSent || response.destroyed) return;
@@ -85,9 +91,11 @@ export class NodeRelayExchange implements RelayExchange {
   async pass(to: RelayTarget): Promise<Passed> {
     const { request, response } = this.#client;
     if (this.#isClientGone()) return { kind: "done", status: 0 };
-    if (to.protocol === "grpc" || to.protocol === "grpcs") {
-      if (!("stream" in request && "stream" in response)) return { kind: "failed", reason: "bad-request" };
-      return await new GrpcCall(request, response, to).pass(this.headers["host"] ?? "");
+    if (to.protocol === "h2c" || to.protocol === "grpc" || to.protocol === "grpcs") {
+      const isPossible = "stream" in request || (to.protocol === "h2c" && this.#client.upgrade === undefined);
+      if (!isPossible) return { kind: "failed", reason: "bad-request" };
+      const authority = to.headers["host"] ?? this.headers["host"] ?? "";
+      return await new Http2Call({ request, response }, to).pass({ authority, target: to.target ?? this.target });
     }
     // A backend may close an idle connection while a request is in transit, so a request that cannot be retried gets a
     // new connection.
@@ -110,7 +118,7 @@ export class NodeRelayExchange implements RelayExchange {
       acceptBareLineFeeds(socket);
       attempt.onConnected(socket, () => this.#sendBody(outgoing, to, attempt));
     });
-    outgoing.on("response", (answer) => guarded(outgoing, () => this.#sendAnswer(answer, resolve)));
+    outgoing.on("response", (answer) => guarded(outgoing, () => this.#sendAnswer(answer, to, resolve)));
     outgoing.on("upgrade", (answer, socket, head) => {
       socket.on("error", () => undefined); // the pipes report it
       guarded(socket, () => this.#switchProtocols({ answer, socket, head }, resolve));
@@ -124,7 +132,9 @@ export class NodeRelayExchange implements RelayExchange {
     // A response that waits behind a pipelined request has no socket yet, and is not told when that closes.
     const client = "stream" in request ? request.stream : request.socket;
     client.setMaxListeners(0).once("close", onClose);
+    const deadline = to.timeoutMs === undefined ? undefined : setTimeout(() => attempt.expire(), to.timeoutMs);
     const passed = await promise;
+    clearTimeout(deadline);
     client.removeListener("close", onClose);
     return passed;
   }
@@ -151,7 +161,7 @@ export class NodeRelayExchange implements RelayExchange {
     }
   }
 
-  #sendAnswer(answer: IncomingMessage, resolve: (passed: Passed) => void): void {
+  #sendAnswer(answer: IncomingMessage, to: RelayTarget, resolve: (passed: Passed) => void): void {
     const { request, response } = this.#client;
     const status = answer.statusCode ?? 0;
     // Node's HTTP/2 server sends no status above 599.
@@ -159,8 +169,9 @@ export class NodeRelayExchange implements RelayExchange {
       answer.destroy();
       return resolve({ kind: "failed", reason: "bad-response" });
     }
-    const headers = passedHeaders(answer, status === 204 ? { "content-length": "" } : {});
-    if (answer.headers["server"] === undefined) headers.push("Server", serverName);
+    const received = passedHeaders(answer, status === 204 ? { "content-length": "" } : {});
+    if (answer.headers["server"] === undefined) received.push("Server", serverName);
+    const headers = edited(received, to.responseEdits);
     if ("stream" in response) response.writeHead(status, byName(headers));
     else {
       response.writeHead(status, answer.statusMessage?.replaceAll(/[^ -~]/g, ""), headers);
@@ -187,7 +198,8 @@ export class NodeRelayExchange implements RelayExchange {
     const { request, upgrade } = this.#client;
     const { host = "", cookie } = this.headers;
     // HTTP/2 splits cookies into several fields; HTTP/1.1 allows one (RFC 9113, section 8.2.3).
-    const lines = passedHeaders(request, { host, ...(cookie === undefined ? {} : { cookie }), ...to.headers });
+    const replaced = { host, ...(cookie === undefined ? {} : { cookie }), ...to.headers };
+    const lines = edited(passedHeaders(request, replaced), to.requestEdits);
     if (upgrade !== undefined) lines.push("connection", "Upgrade", "upgrade", this.headers["upgrade"] ?? "");
     else if (this.#hasBody && this.headers["content-length"] === undefined) lines.push("transfer-encoding", "chunked");
     return lines;

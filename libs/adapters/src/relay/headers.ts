@@ -1,7 +1,7 @@
 // The headers that the proxy forwards. Hop-by-hop headers are dropped (RFC 9110, section 7.6.1); the rest keep their
 // order, letter case and repetitions.
 import type { IncomingMessage } from "node:http";
-import type { HttpHeaders } from "@keelson/ports";
+import type { HeaderEdit, HttpHeaders } from "@keelson/ports";
 
 const hopByHop = new Set([
   "connection",
@@ -51,6 +51,16 @@ export function passedHeaders({ headers, rawHeaders }: Message, replaced: HttpHe
   }
   for (const [name, value] of Object.entries(replaced)) if (value !== "" || name === "host") passed.push(name, value);
   return passed;
+}
+
+/** Applies `edits` to name, value, name, value…. */
+export function edited(lines: string[], edits: readonly HeaderEdit[] = []): string[] {
+  const canonical = (name: string): string => name.toLowerCase().replaceAll("_", "-");
+  return edits.reduce((present, edit) => {
+    const isKept = (_: string, at: number): boolean => canonical(present[at - (at % 2)] ?? "") !== canonical(edit.name);
+    const kept = edit.action === "add" ? present : present.filter(isKept);
+    return edit.action === "remove" ? kept : [...kept, edit.name, edit.value];
+  }, lines);
 }
 
 /** The same as an object, which is what HTTP/2 takes. Node rejects most repeated fields there, so they are merged. */

@@ -1,16 +1,22 @@
 // The HttpRelay port (a reverse proxy) over Node's HTTP servers and client.
 import { Agent, createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from "node:http2";
+import {
+  createSecureServer,
+  createServer as createH2cServer,
+  type Http2ServerRequest,
+  type Http2ServerResponse,
+} from "node:http2";
 import { Agent as SecureAgent } from "node:https";
 import type { Server, Socket } from "node:net";
-import { createSecureContext, type SecureContext } from "node:tls";
-import type { HttpRelay, RelayExchange, RelayListenOptions, ServerCertificate } from "@keelson/ports";
+import type { HttpRelay, RelayExchange, RelayListenOptions } from "@keelson/ports";
 import { listenOn } from "../http/listener.ts";
 import { headersTimeoutMs, keepAliveTimeoutMs } from "../http/limits.ts";
 import { http2Bounds } from "../http/server.ts";
 import { isUpgradeRequest, responseOn } from "../http/upgrade.ts";
 import { type ClientSide, NodeRelayExchange } from "./exchange.ts";
+import { shareWithH2c } from "./h2c.ts";
 import { idleServerConnectionMs, idleServerConnectionsMax, requestHeaderBytesMax } from "./limits.ts";
+import { certificateNames, followDefaultCertificate, sniCallback } from "./server-certificates.ts";
 
 type Handler = (exchange: RelayExchange) => Promise<void>;
 
@@ -28,6 +34,7 @@ export function createNodeHttpRelay(): HttpRelay {
       server.maxConnections = options.connectionsMax;
       return listenOn(server, options.address);
     },
+    certificateNames,
     close: () => {
       for (const pool of Object.values(pools)) pool.destroy();
     },
@@ -43,13 +50,14 @@ function build(options: RelayListenOptions, pools: ClientSide["pools"], handler:
   };
   const { certificateFor } = options;
   const settings = { ...http2Bounds.settings, maxHeaderListSize: requestHeaderBytesMax };
+  const http1 = { shouldUpgradeCallback: isUpgradeRequest };
+  const http2 = { ...http2Bounds, settings };
   const server =
     certificateFor === undefined
-      ? createServer({ shouldUpgradeCallback: isUpgradeRequest }, serve)
-      : createSecureServer(
-          { ...http2Bounds, settings, ...{ shouldUpgradeCallback: isUpgradeRequest }, ...serverNames(certificateFor) },
-          serve,
-        );
+      ? createServer(http1, serve)
+      : createSecureServer({ ...http2, ...http1, SNICallback: sniCallback(certificateFor) }, serve);
+  if (certificateFor !== undefined && "setSecureContext" in server) followDefaultCertificate(server, certificateFor);
+  else if (options.acceptsH2c === true) shareWithH2c(server, createH2cServer(http2, serve));
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const response = responseOn(request, socket);
     if (response !== undefined)
@@ -72,29 +80,4 @@ function build(options: RelayListenOptions, pools: ClientSide["pools"], handler:
 function run(exchange: NodeRelayExchange, handler: Handler): void {
   if (exchange.problem !== undefined) return exchange.answer(exchange.problem.status, `${exchange.problem.text}\n`);
   handler(exchange).catch(() => exchange.answer(500, "internal error\n"));
-}
-
-function serverNames(certificateFor: NonNullable<RelayListenOptions["certificateFor"]>): object {
-  const contexts = new WeakMap<ServerCertificate, SecureContext>();
-  const contextFor = (name: string): SecureContext | undefined => {
-    const material = certificateFor(name);
-    if (material === undefined) return undefined;
-    let context = contexts.get(material);
-    if (context === undefined) {
-      context = createSecureContext({ cert: material.certificate, key: material.key, minVersion: "TLSv1.2" });
-      contexts.set(material, context);
-    }
-    return context;
-  };
-  const usual = certificateFor("");
-  return {
-    ...(usual === undefined ? {} : { cert: usual.certificate, key: usual.key }),
-    SNICallback: (name: string, done: (error: Error | null, context?: SecureContext) => void) => {
-      try {
-        done(null, contextFor(name.toLowerCase()));
-      } catch {
-        done(null); // invalid certificate in the Secret: serve the default one
-      }
-    },
-  };
 }

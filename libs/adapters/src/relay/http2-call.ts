@@ -1,4 +1,6 @@
-// Proxies one gRPC call over its own HTTP/2 connection to a backend, with streaming in both directions and trailers.
+// Proxies one request, such as a gRPC call, over its own HTTP/2 connection to a backend, with streaming in both
+// directions. Trailers reach only clients that speak HTTP/2.
+import type { IncomingMessage, ServerResponse } from "node:http";
 import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
@@ -11,25 +13,34 @@ import {
 import { pipeline } from "node:stream";
 import type { Passed, RelayTarget } from "@keelson/ports";
 import { connectionTo } from "./backend-connection.ts";
-import { byName, passedHeaders } from "./headers.ts";
+import { byName, edited, passedHeaders } from "./headers.ts";
 
-export class GrpcCall {
-  readonly #request: Http2ServerRequest;
-  readonly #response: Http2ServerResponse;
+type Failure = Extract<Passed, { kind: "failed" }>["reason"];
+
+type Client = {
+  readonly request: IncomingMessage | Http2ServerRequest;
+  readonly response: ServerResponse | Http2ServerResponse;
+};
+
+/** The host, and the path with its query, that the backend is asked for. */
+type Resource = { readonly authority: string; readonly target: string };
+
+export class Http2Call {
+  readonly #request: Client["request"];
+  readonly #response: Client["response"];
   readonly #to: RelayTarget;
   readonly #outcome = Promise.withResolvers<Passed>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(request: Http2ServerRequest, response: Http2ServerResponse, to: RelayTarget) {
+  constructor({ request, response }: Client, to: RelayTarget) {
     this.#request = request;
     this.#response = response;
     this.#to = to;
   }
 
-  /** `authority`: the host that the client asked for. */
-  async pass(authority: string): Promise<Passed> {
+  async pass(resource: Resource): Promise<Passed> {
     const { resolve, promise } = this.#outcome;
-    const { address, protocol, connectTimeoutMs } = this.#to;
+    const { address, protocol, connectTimeoutMs, timeoutMs } = this.#to;
     const options = { ...connectionTo(this.#to), settings: { enablePush: false } };
     const session = connect(`${protocol === "grpcs" ? "https" : "http"}://${address}`, options);
     let isConnected = false;
@@ -40,20 +51,26 @@ export class GrpcCall {
     session.once("connect", () => {
       isConnected = true;
       clearTimeout(this.#timer);
-      this.#guarded("bad-request", () => this.#send(session, authority));
+      this.#guarded("bad-request", () => this.#send(session, resource));
     });
     // Not the response's own event, which a HEAD request gets only after `end`.
-    this.#response.stream.once("close", () => resolve({ kind: "done", status: this.#sentStatus() }));
+    const client = "stream" in this.#request ? this.#request.stream : this.#request.socket;
+    const done = (): void => resolve({ kind: "done", status: this.#sentStatus() });
+    client.setMaxListeners(0).once("close", done);
+    if (!("stream" in this.#response)) this.#response.once("finish", done);
+    const deadline = timeoutMs === undefined ? undefined : setTimeout(() => this.#abort("silent"), timeoutMs);
     const passed = await promise;
+    client.removeListener("close", done);
+    clearTimeout(deadline);
     clearTimeout(this.#timer);
     session.destroy();
     return passed;
   }
 
-  #send(session: ClientHttp2Session, authority: string): void {
+  #send(session: ClientHttp2Session, { authority, target }: Resource): void {
     const [request, to] = [this.#request, this.#to];
-    const { host: _host, ...headers } = byName(passedHeaders(request, to.headers));
-    const pseudo = { ":method": request.method, ":path": to.target ?? request.url, ":authority": authority };
+    const { host: _host, ...headers } = byName(edited(passedHeaders(request, to.headers), to.requestEdits));
+    const pseudo = { ":method": request.method, ":path": target, ":authority": authority };
     const stream = session.request({ ...headers, ...pseudo, te: "trailers" }, { endStream: false });
     stream.on("error", () => undefined); // "close" follows
     stream.once("close", () => this.#fail("disconnected"));
@@ -72,8 +89,18 @@ export class GrpcCall {
     request.pipe(stream);
   }
 
-  #answer(stream: ClientHttp2Stream, headers: IncomingHttpHeaders, isComplete: boolean): void {
+  #answer(stream: ClientHttp2Stream, answer: IncomingHttpHeaders, isComplete: boolean): void {
     const response = this.#response;
+    const { ":status": status, ...fields } = answer;
+    const received = Object.entries(fields).flatMap(([name, values = []]) =>
+      [values].flat().flatMap((value) => [name, value]),
+    );
+    const lines = edited(received, this.#to.responseEdits);
+    if (!("stream" in response)) {
+      response.writeHead(Number(status), lines).flushHeaders();
+      return void pipeline(stream, response, () => undefined); // a failure closes the client's connection
+    }
+    const headers = { ...byName(lines), ":status": status };
     // A call that fails at once has its status in the headers, and they must end the stream.
     response.stream.respond(headers, { endStream: isComplete, waitForTrailers: !isComplete });
     if (isComplete) return void this.#request.unpipe(stream).resume();
@@ -88,7 +115,7 @@ export class GrpcCall {
   }
 
   /** Does nothing once the response has begun. */
-  #fail(reason: Extract<Passed, { kind: "failed" }>["reason"]): void {
+  #fail(reason: Failure): void {
     if (!this.#response.headersSent) this.#outcome.resolve({ kind: "failed", reason });
   }
 
@@ -97,12 +124,20 @@ export class GrpcCall {
     try {
       step();
     } catch {
-      if (this.#response.headersSent) this.#response.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
-      else this.#fail(reason);
+      this.#abort(reason);
     }
   }
 
+  #abort(reason: Failure): void {
+    const response = this.#response;
+    if (!response.headersSent) this.#fail(reason);
+    else if ("stream" in response) response.stream.close(constants.NGHTTP2_INTERNAL_ERROR);
+    else response.destroy();
+  }
+
   #sentStatus(): number {
-    return Number(this.#response.stream.sentHeaders?.[":status"] ?? 0);
+    const response = this.#response;
+    if ("stream" in response) return Number(response.stream.sentHeaders?.[":status"] ?? 0);
+    return response.headersSent ? response.statusCode : 0;
   }
 }
