@@ -23,6 +23,6 @@ test("the numbers that services choose themselves are the listed ones", () => {
   expect(read("services/pod-network/src/machine/overlay.ts")).toContain(`"${machinePorts.overlay}"`);
   expect(read("services/kube-proxy/src/config.ts")).toContain(`"0.0.0.0:${machinePorts.proxyHealthz}"`);
   expect(read("services/kube-proxy/src/config.ts")).toContain(`"127.0.0.1:${machinePorts.proxyMetrics}"`);
-  const nodePorts = listeners.find(({ lastPort }) => lastPort !== undefined);
+  const nodePorts = listeners.find(({ purpose }) => purpose === "node ports");
   expect(read("services/apiserver/src/config.ts")).toContain(`"${nodePorts?.port}-${nodePorts?.lastPort}"`);
 });

@@ -43,6 +43,12 @@ export const nightlyTiers: readonly NightlyTier[] = [
     ],
   },
   {
+    name: "gateway-api",
+    summary:
+      "Gateway API's conformance suite: the HTTP and gRPC profiles, and the extended features that are supported",
+    commands: () => [["test/gateway-api/main.ts"]],
+  },
+  {
     name: "chaos",
     summary: "every fault scenario on real processes, and the lies that its checkers must find",
     commands: ({ seed }) => [

@@ -8,6 +8,8 @@ export type IngressOptions = {
   readonly address: string;
   readonly httpPort: number;
   readonly httpsPort: number;
+  /** `FIRST-LAST`. Without it, any free ports are used. */
+  readonly gatewayPortRange?: string;
   /** The node on which it runs, if any. */
   readonly nodeName?: string;
   /** Addresses whose ports 80 and 443 lead to it. */
@@ -21,6 +23,7 @@ export function ingressSpec(instance: Instance, options: IngressOptions): Proces
     "listen-address": address,
     "http-port": httpPort,
     "https-port": options.httpsPort,
+    "gateway-port-range": options.gatewayPortRange,
     "advertise-address": address,
     "node-name": options.nodeName,
     "external-ips": options.externalIps,

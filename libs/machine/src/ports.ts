@@ -35,6 +35,9 @@ export const machinePorts = {
   ingressHealth: 10_081,
 } as const;
 
+/** The ingress listens on one of these for each port of each Gateway. */
+export const gatewayPorts = { port: 11_000, lastPort: 11_255 } as const;
+
 export type Protocol = "TCP" | "UDP";
 
 export type Listener = {
@@ -109,6 +112,15 @@ export const listeners: readonly Listener[] = [
     port: ports.ingressHttps,
     purpose: "Ingress HTTPS",
     from: "every machine, pods, Ingress clients",
+  },
+  {
+    ...controlPlanes,
+    ...gatewayPorts,
+    purpose: "Gateways, while any exist",
+    // The ingress skips the ports that are taken, so none has to be free.
+    binds: ["rules"],
+    from: "every machine, pods",
+    flag: ["ingress", "gateway-port-range"],
   },
   {
     ...everyMachine,

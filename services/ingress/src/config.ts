@@ -2,6 +2,7 @@
 import { ipFamily } from "@keelson/api";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
+import type { PortRange } from "./gateway/sockets.ts";
 
 const spec = {
   ...clientFlags,
@@ -24,6 +25,16 @@ const spec = {
     help: "node IP addresses whose ports 80 and 443 are forwarded here; written to the status of each Ingress",
   },
   "ingress-class": { kind: "string", default: "keelson", help: "name of the IngressClass to create if it is missing" },
+  "gateway-class": {
+    kind: "string",
+    default: "keelson",
+    help: "name of the GatewayClass to create if it is missing; Gateways are served only with --advertise-address",
+  },
+  "gateway-port-range": {
+    kind: "string",
+    default: undefined,
+    help: "ports to listen on for Gateways, one for each of their ports, such as 11000-11255; without it, any free ones",
+  },
   "default-tls-cert-file": {
     kind: "string",
     default: undefined,
@@ -47,11 +58,13 @@ export type IngressConfig = {
   readonly nodeName?: string | undefined;
   readonly externalIps: readonly string[];
   readonly ingressClass: string;
+  readonly gatewayClass?: string;
+  readonly gatewayPorts?: PortRange | undefined;
   readonly defaultTls: { readonly certificateFile: string; readonly keyFile: string } | undefined;
   readonly bodyBytesMax: number;
 };
 
-export const ingressHelp = `keelson-ingress: an Ingress controller that proxies external HTTP and HTTPS requests to pods.
+export const ingressHelp = `keelson-ingress: an Ingress and Gateway controller that proxies external HTTP and HTTPS requests to pods.
 
 ${flagsHelp(spec)}`;
 
@@ -79,6 +92,10 @@ export function parseIngressConfig(
   const [certificateFile, keyFile] = [values["default-tls-cert-file"], values["default-tls-private-key-file"]];
   if ((certificateFile === undefined) !== (keyFile === undefined))
     problems.push("--default-tls-cert-file and --default-tls-private-key-file must be set together");
+  const range = values["gateway-port-range"];
+  const gatewayPorts = range === undefined ? undefined : portRangeOf(range);
+  if (range !== undefined && gatewayPorts === undefined)
+    problems.push(`--gateway-port-range must be FIRST-LAST with ports from 1 to 65535, not "${range}"`);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -92,8 +109,15 @@ export function parseIngressConfig(
       nodeName: values["node-name"]?.toLowerCase(),
       externalIps: values["external-ips"],
       ingressClass: values["ingress-class"],
+      gatewayClass: values["gateway-class"],
+      gatewayPorts,
       defaultTls: certificateFile === undefined || keyFile === undefined ? undefined : { certificateFile, keyFile },
       bodyBytesMax: values["body-bytes-max"],
     },
   };
+}
+
+function portRangeOf(text: string): PortRange | undefined {
+  const [first = 0, last = 0] = /^(\d+)-(\d+)$/.exec(text)?.slice(1).map(Number) ?? [];
+  return first >= 1 && first <= last && last <= 65_535 ? { first, last } : undefined;
 }

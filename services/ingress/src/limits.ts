@@ -20,3 +20,15 @@ export const shutdownDelayMs = 300;
 export const statusRetryMs = 2_000;
 /** Shortest time between two passes over the statuses of all Ingresses. */
 export const statusPauseMs = 200;
+/** How long shutdown waits for the endpoints of Gateways to be removed. */
+export const withdrawTimeoutMs = 1_500;
+/** Shortest time between two passes over Gateways and routes. */
+export const gatewayPauseMs = 100;
+/** Concurrent writes of one pass. */
+export const gatewayWritesMax = 8;
+/** The longest delay of a timer, about 25 days. A route with a longer timeout has none. */
+export const timeoutMsMax = 2 ** 31 - 1;
+/** Limits of Gateway API's schemas. What exceeds them is left out of a status. */
+export const conditionMessageLengthMax = 32_768;
+export const routeParentsMax = 32;
+export const gatewayAddressesMax = 16;

@@ -14,7 +14,7 @@ import type {
 import { attemptsMax, connectTimeoutMs, requestsMax } from "./limits.ts";
 import { type Endpoints, isExternalAddress } from "./routes/endpoints.ts";
 import { isWellFormed, normalizePath, rewrite } from "./routes/paths.ts";
-import type { Route } from "./routes/route-table.ts";
+import type { Backend, Route } from "./routes/route-table.ts";
 import { admits } from "./routes/source-ranges.ts";
 
 export type RequestProxyWorld = {
@@ -29,6 +29,35 @@ export type RequestProxyWorld = {
 };
 
 export type Scheme = "http" | "https";
+
+/** A request that has passed the checks for malformed paths and hosts. */
+export type CheckedRequest = {
+  readonly exchange: RelayExchange;
+  readonly scheme: Scheme;
+  /** The Host header. */
+  readonly host: string;
+  readonly rawPath: string;
+  /** After `normalizePath`. */
+  readonly path: string;
+  readonly query: string | undefined;
+};
+
+export type Forward = Pick<
+  RelayTarget,
+  "protocol" | "target" | "requestEdits" | "responseEdits" | "answerTimeoutMs" | "timeoutMs"
+> & {
+  readonly backend: Backend | undefined;
+  /** Replaces the Host header. */
+  readonly host?: string | undefined;
+  readonly bodyBytesMax?: number;
+};
+
+export type Answer = { readonly status: number; readonly text: string; readonly headers?: HttpHeaders };
+
+/** Decides where a request goes. */
+export type Router = (request: CheckedRequest) => Forward | Answer;
+
+export const notFound: Answer = { status: 404, text: "404 page not found" };
 
 export class RequestProxy {
   readonly #world: RequestProxyWorld;
@@ -52,11 +81,12 @@ export class RequestProxy {
     metrics.onCollect(() => open.set(this.#open));
   }
 
-  async serve(exchange: RelayExchange, scheme: Scheme): Promise<void> {
+  /** Without `router`, the request is routed by the Ingresses. */
+  async serve(exchange: RelayExchange, scheme: Scheme, router?: Router): Promise<void> {
     const startedMs = this.#world.clock.monoMs();
     this.#open++;
     try {
-      const code = await this.#route(exchange, scheme);
+      const code = await this.#route(exchange, scheme, router);
       this.#requests.add(1, { code: String(code) });
     } finally {
       this.#open--;
@@ -64,7 +94,7 @@ export class RequestProxy {
     }
   }
 
-  async #route(exchange: RelayExchange, scheme: Scheme): Promise<number> {
+  async #route(exchange: RelayExchange, scheme: Scheme, router: Router | undefined): Promise<number> {
     if (this.#open > requestsMax) return refuse(exchange, 503, "too many requests", { "retry-after": "1" });
     const host = exchange.headers["host"] ?? "";
     const [, rawPath, query] = /^(\/[^?#]*)(?:\?(.*))?$/s.exec(exchange.target) ?? [];
@@ -72,48 +102,55 @@ export class RequestProxy {
     if (!isWellFormed(rawPath)) return refuse(exchange, 400, "the request path is malformed");
     if (/[\s/\\@]|\.\./.test(host)) return refuse(exchange, 400, "the Host header is malformed");
     if (exchange.method === "TRACE") return refuse(exchange, 405, "TRACE is not allowed");
-    const path = normalizePath(rawPath);
-    const route = this.#world.find(host, path);
-    if (route === undefined) return refuse(exchange, 404, "404 page not found");
-    const refused = this.#checkAccess(exchange, route);
-    if (refused !== undefined) return refused;
-    if (route.redirectsToHttps && scheme === "http") {
-      const location = `https://${host.replace(/:\d+$/, "")}${exchange.target}`;
-      return refuse(exchange, 308, "use HTTPS", { location });
-    }
-    const length = Number(exchange.headers["content-length"] ?? 0);
-    const bodyBytesMax = Math.min(this.#world.bodyBytesMax, route.annotations.bodyBytesMax);
-    if (length > bodyBytesMax) return refuse(exchange, 413, "the request body is too large");
-    const { rewriteTarget = route.path, protocol } = route.annotations;
-    const isRewritten = route.pattern !== undefined && rewriteTarget !== route.path;
-    const target = isRewritten ? rewrite(route.pattern, rewriteTarget, { path, query }) : undefined;
-    const requestId = exchange.headers["x-request-id"] ?? this.#world.newRequestId();
-    const headers = { ...forwarded(exchange, host, scheme), "x-request-id": requestId };
-    return this.#offer(exchange, route, { protocol, target, headers, bodyBytesMax });
+    const request = { exchange, scheme, host, rawPath, path: normalizePath(rawPath), query };
+    const decision = router === undefined ? this.#routeByIngress(request) : router(request);
+    if ("status" in decision) return refuse(exchange, decision.status, decision.text, decision.headers);
+    return this.#forward(request, decision);
   }
 
-  /** The status with which the request was rejected, if it was. */
-  #checkAccess(exchange: RelayExchange, { annotations }: Route): number | undefined {
-    if (annotations.isClosed) return refuse(exchange, 503, "the Ingress has an unsupported setting; see its Events");
+  #routeByIngress({ exchange, scheme, host, path, query }: CheckedRequest): Forward | Answer {
+    const route = this.#world.find(host, path);
+    if (route === undefined) return notFound;
+    const refusal = this.#checkAccess(exchange, route);
+    if (refusal !== undefined) return refusal;
+    if (route.redirectsToHttps && scheme === "http") {
+      const location = `https://${host.replace(/:\d+$/, "")}${exchange.target}`;
+      return { status: 308, text: "use HTTPS", headers: { location } };
+    }
+    const { rewriteTarget = route.path, protocol, bodyBytesMax, answerTimeoutMs } = route.annotations;
+    const isRewritten = route.pattern !== undefined && rewriteTarget !== route.path;
+    const target = isRewritten ? rewrite(route.pattern, rewriteTarget, { path, query }) : undefined;
+    return { backend: route.backend, protocol, target, bodyBytesMax, answerTimeoutMs };
+  }
+
+  #checkAccess(exchange: RelayExchange, { annotations }: Route): Answer | undefined {
+    if (annotations.isClosed) return { status: 503, text: "the Ingress has an unsupported setting; see its Events" };
     if (annotations.allowed === undefined && annotations.denied.length === 0) return undefined;
     const address = clientAddress(exchange);
     const isHidden = ipFamily(address) === undefined || this.#world.isForwardingNode(address);
     if (admits(annotations, isHidden ? undefined : address)) return undefined;
     const reason = isHidden ? "is hidden behind a node's; connect to the ingress's own port" : "is not allowed";
-    return refuse(exchange, 403, `the client's address ${reason}`);
+    return { status: 403, text: `the client's address ${reason}` };
   }
 
-  async #offer(
-    exchange: RelayExchange,
-    { backend, annotations: { answerTimeoutMs } }: Route,
-    sent: Pick<RelayTarget, "protocol" | "target" | "headers" | "bodyBytesMax">,
-  ): Promise<number> {
-    const { endpoints } = this.#world;
+  async #forward(request: CheckedRequest, { backend, host, timeoutMs, ...sent }: Forward): Promise<number> {
+    const { clock, endpoints, newRequestId } = this.#world;
+    const { exchange } = request;
+    const bodyBytesMax = Math.min(this.#world.bodyBytesMax, sent.bodyBytesMax ?? Infinity);
+    if (Number(exchange.headers["content-length"] ?? 0) > bodyBytesMax)
+      return refuse(exchange, 413, "the request body is too large");
     const addresses = backend === undefined ? [] : endpoints.inTurn(backend);
     if (addresses.length === 0) return refuse(exchange, 503, "the service has no ready endpoints");
-    const to = { ...sent, connectTimeoutMs, answerTimeoutMs, mayResolveTo: isExternalAddress };
+    const headers = {
+      ...forwarded(exchange, request.host, request.scheme),
+      "x-request-id": exchange.headers["x-request-id"] ?? newRequestId(),
+      ...(host === undefined ? {} : { host }),
+    };
+    const to = { ...sent, headers, bodyBytesMax, connectTimeoutMs, mayResolveTo: isExternalAddress };
+    const startedMs = clock.monoMs();
     for (const address of addresses.slice(0, attemptsMax)) {
-      const passed = await exchange.pass({ ...to, address });
+      const leftMs = timeoutMs === undefined ? undefined : Math.max(1, timeoutMs - (clock.monoMs() - startedMs));
+      const passed = await exchange.pass({ ...to, address, timeoutMs: leftMs });
       if (passed.kind !== "unreached") return settle(exchange, passed);
       endpoints.avoid(address);
     }

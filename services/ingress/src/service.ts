@@ -25,6 +25,7 @@ import {
   type ApiClient,
   createEventRecorder,
   createInformers,
+  type EventRecorder,
   type Informer,
   type Informers,
   publish,
@@ -33,6 +34,7 @@ import {
 import type { Service } from "@keelson/process";
 import { AnnotationEvents } from "./annotation-events.ts";
 import type { IngressConfig } from "./config.ts";
+import { type GatewayLoader, loadGatewaysWhenInstalled } from "./gateway-loader.ts";
 import { RequestProxy, type Scheme } from "./request-proxy.ts";
 import { ensureClass, isOurs } from "./ingress-class.ts";
 import { connectionsMax, drainMs, shutdownDelayMs, statusRetryMs } from "./limits.ts";
@@ -75,10 +77,12 @@ class IngressServer implements IngressService {
   readonly #ingresses: Informer<Ingress>;
   readonly #classes: Informer<IngressClass>;
   readonly #secrets: Informer<Secret>;
+  readonly #services: Informer<ServiceObject>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #proxy: RequestProxy;
   readonly #listeners: HttpListener[] = [];
   #publisher: Publisher | undefined;
+  #gateways: GatewayLoader | undefined;
   /** Rebuilt lazily after a change. */
   #routes: RouteTable | undefined;
   #certificates: Certificates | undefined;
@@ -92,7 +96,7 @@ class IngressServer implements IngressService {
     this.#ingresses = this.informers.of<Ingress>(resources.ingresses);
     this.#classes = this.informers.of<IngressClass>(resources.ingressclasses);
     this.#secrets = this.informers.of<Secret>(resources.secrets, { transform: usedFieldsOfSecret });
-    const services = this.informers.of<ServiceObject>(resources.services);
+    this.#services = this.informers.of<ServiceObject>(resources.services);
     this.#slices = this.informers.of<EndpointSlice>(resources.endpointslices, {
       indexes: { [byService]: serviceOfSlice },
     });
@@ -107,12 +111,12 @@ class IngressServer implements IngressService {
     this.#proxy = new RequestProxy({
       clock,
       metrics: telemetry.metrics,
-      endpoints: new Endpoints(services, this.#slices, clock),
+      endpoints: new Endpoints(this.#services, this.#slices, clock),
       find: (host, path) => (this.#routes ??= new RouteTable(this.#ours())).find(host, path),
       isForwardingNode: (address) =>
         [
           config.externalIps,
-          services.get(objectKey(ingressService.namespace, ingressService.name))?.spec?.externalIPs,
+          this.#services.get(objectKey(ingressService.namespace, ingressService.name))?.spec?.externalIPs,
         ].some((addresses) => addresses?.includes(address)),
       newRequestId: () => toHex(entropy.bytes(16)),
       bodyBytesMax: config.bodyBytesMax,
@@ -126,7 +130,7 @@ class IngressServer implements IngressService {
 
   /** Accepts requests only after the informers have synced; before that, every request would get 404. */
   async start(): Promise<void> {
-    const { scope } = this.#world;
+    const { client, clock, entropy, scope, telemetry } = this.#world;
     this.informers.start(scope);
     await this.informers.synced();
     if (scope.stopped) return;
@@ -135,16 +139,19 @@ class IngressServer implements IngressService {
     await this.#listen("https", httpsPort);
     this.#publisher = this.#publish();
     this.#keepClassAndStatuses();
-    this.#reportProblems();
+    const prng = createPrng(toHex(entropy.bytes(8)));
+    const recorder = createEventRecorder({ client, clock, prng, scope, logger: telemetry.logger });
+    this.#reportProblems(recorder);
+    this.#gateways = this.#serveGateways(recorder);
   }
 
   async stop(): Promise<void> {
     const { client, clock, relay, scope } = this.#world;
     if (this.#publisher !== undefined) {
-      await this.#publisher.withdraw();
+      await Promise.all([this.#publisher.withdraw(), this.#gateways?.withdraw()]);
       await new Promise<void>((resolve) => void clock.after(shutdownDelayMs, resolve));
     }
-    await Promise.all(this.#listeners.map((listener) => listener.close(drainMs)));
+    await Promise.all([...this.#listeners.map((listener) => listener.close(drainMs)), this.#gateways?.close()]);
     await scope.stop();
     relay.close();
     client.close();
@@ -162,12 +169,19 @@ class IngressServer implements IngressService {
     return this.#ingresses.list().filter((ingress) => isOurs(ingress, classes));
   }
 
-  async #listen(scheme: Scheme, port: number): Promise<void> {
+  #listenHost(): string {
     const { listenAddress } = this.#config;
-    const host = listenAddress.includes(":") ? `[${listenAddress}]` : listenAddress;
+    return listenAddress.includes(":") ? `[${listenAddress}]` : listenAddress;
+  }
+
+  #portOf(scheme: Scheme): number {
+    return Number(/:(\d+)$/.exec(this.addresses[scheme])?.[1]);
+  }
+
+  async #listen(scheme: Scheme, port: number): Promise<void> {
     const listener = await this.#world.relay.listen(
       {
-        address: `${host}:${port}`,
+        address: `${this.#listenHost()}:${port}`,
         certificateFor: scheme === "http" ? undefined : (name) => this.#certificateFor(name),
         connectionsMax,
       },
@@ -207,10 +221,21 @@ class IngressServer implements IngressService {
     });
   }
 
-  #reportProblems(): void {
-    const { client, clock, entropy, scope, telemetry } = this.#world;
+  #serveGateways(recorder: EventRecorder): GatewayLoader | undefined {
+    const { advertiseAddress: address, gatewayClass: className = "keelson", gatewayPorts, nodeName } = this.#config;
+    if (address === undefined) return undefined;
+    const { client, clock, entropy, relay, scope, telemetry } = this.#world;
+    const informers = { services: this.#services, secrets: this.#secrets, slices: this.#slices };
     const prng = createPrng(toHex(entropy.bytes(8)));
-    const events = new AnnotationEvents(createEventRecorder({ client, clock, prng, scope, logger: telemetry.logger }));
+    return loadGatewaysWhenInstalled(
+      { ...informers, client, clock, prng, relay, recorder, logger: telemetry.logger, proxy: this.#proxy },
+      { className, address, nodeName, httpPort: this.#portOf("http"), host: this.#listenHost(), range: gatewayPorts },
+      scope,
+    );
+  }
+
+  #reportProblems(recorder: EventRecorder): void {
+    const events = new AnnotationEvents(recorder);
     const reportAll = (): void => {
       for (const ingress of this.#ours()) events.report(ingress);
     };
@@ -227,15 +252,14 @@ class IngressServer implements IngressService {
     if (advertiseAddress === undefined) return undefined;
     const { client, clock, instance, netProbe, scope, telemetry } = this.#world;
     const peers = netProbe && { probe: netProbe, slices: this.#slices };
-    const portOf = (scheme: Scheme): number => Number(/:(\d+)$/.exec(this.addresses[scheme])?.[1]);
     return publish({ client, clock, logger: telemetry.logger, peers }, scope, {
       ...ingressService,
       labels: { "app.kubernetes.io/name": "keelson-ingress" },
       // Machines that share a host have loopback addresses, which no Service may claim.
       externalIps: externalIps.filter((ip) => specialRangeOf(ip) === undefined),
       ports: [
-        { name: "http", protocol: "TCP", port: 80, realPort: portOf("http") },
-        { name: "https", protocol: "TCP", port: 443, realPort: portOf("https") },
+        { name: "http", protocol: "TCP", port: 80, realPort: this.#portOf("http") },
+        { name: "https", protocol: "TCP", port: 443, realPort: this.#portOf("https") },
       ],
       address: advertiseAddress,
       nodeName,

@@ -3,7 +3,7 @@ import { apiserverSpec, controllerManagerSpec, dnsSpec, ingressSpec, schedulerSp
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { caFiles, machinePki } from "../pki/shared-keys.ts";
-import { machinePorts, openAddress } from "../ports.ts";
+import { gatewayPorts, machinePorts, openAddress } from "../ports.ts";
 import { dnsAddress } from "../settings/subnets.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
 import { clientUrl } from "./store.ts";
@@ -72,6 +72,7 @@ export function addOns(input: MachineInput): readonly ProcessSpec[] {
       address,
       httpPort: machinePorts.ingressHttp,
       httpsPort: machinePorts.ingressHttps,
+      gatewayPortRange: `${gatewayPorts.port}-${gatewayPorts.lastPort}`,
       nodeName: settings.name,
       externalIps: [address],
     }),

@@ -222,6 +222,20 @@ const componentRoles: readonly BootstrapRole[] = [
       on("create list watch", "networking.k8s.io", "ingressclasses"),
       on("list watch", "networking.k8s.io", "ingresses"),
       on("patch", "networking.k8s.io", "ingresses/status"),
+      on("list watch", "apiextensions.k8s.io", "customresourcedefinitions"),
+      on("list watch", "core", "namespaces"),
+      on("delete patch", "core", "services"),
+      on("create", "gateway.networking.k8s.io", "gatewayclasses"),
+      on(
+        "list watch",
+        "gateway.networking.k8s.io",
+        "backendtlspolicies gatewayclasses gateways grpcroutes httproutes referencegrants",
+      ),
+      on(
+        "patch",
+        "gateway.networking.k8s.io",
+        "gatewayclasses/status gateways/status grpcroutes/status httproutes/status",
+      ),
     ],
   },
   {

@@ -49,7 +49,7 @@ export function usedFieldsOfSecret({ metadata, data }: Secret): Secret {
   return { metadata: { name, namespace, uid, resourceVersion }, ...kept };
 }
 
-function materialOf({ data = {} }: Secret): ServerCertificate | undefined {
+export function materialOf({ data = {} }: Secret): ServerCertificate | undefined {
   const [certificate, key] = [data["tls.crt"], data["tls.key"]].map((encoded) => {
     const decoded = encoded === undefined ? undefined : decodeBase64(encoded);
     return decoded?.ok === true ? text(decoded.bytes) : undefined;

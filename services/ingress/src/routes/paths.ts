@@ -44,7 +44,7 @@ export function rewrite(pattern: RE2JS, template: string, { path, query }: PathA
   const match = pattern.matcher(path);
   const groups = match.find() ? match.groupCount() : 0;
   const target = template.replaceAll(/\$([1-9])/g, (_, digit: string) =>
-    escape(Number(digit) <= groups ? (match.group(Number(digit)) ?? "") : ""),
+    escapePath(Number(digit) <= groups ? (match.group(Number(digit)) ?? "") : ""),
   );
   const rooted = target.startsWith("/") ? target : `/${target}`;
   // As in nginx, a question mark at the end drops the client's query.
@@ -54,7 +54,8 @@ export function rewrite(pattern: RE2JS, template: string, { path, query }: PathA
 
 type PathAndQuery = { readonly path: string; readonly query: string | undefined };
 
-function escape(bytes: string): string {
+/** Percent-encodes a normalized path, or a part of one. */
+export function escapePath(bytes: string): string {
   return bytes.replaceAll(
     /[^\w!$&'()*+,./:;=@~-]/g,
     (byte) => `%${(byte.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(2, "0")}`,

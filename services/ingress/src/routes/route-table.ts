@@ -1,7 +1,7 @@
 // Maps a request to its backend, with upstream's precedence: an exact host, then a wildcard, then no host; within a
 // host the longest path, and Exact before Prefix; among equal rules the oldest Ingress. A default backend serves only
 // the hosts of its own Ingress. A request for a host that has rules never leaves the namespaces of those rules.
-import { type Ingress, type IngressBackend, keyOf, objectKey, type ObjectKey } from "@keelson/api";
+import { type Ingress, type IngressBackend, keyOf, objectKey, type ObjectKey, type ObjectLike } from "@keelson/api";
 import type { RE2JS } from "re2js";
 import { type Annotations, readAnnotations } from "./annotations.ts";
 import { compilePath, normalizePath } from "./paths.ts";
@@ -117,8 +117,8 @@ function byPrecedence(a: Route, b: Route): number {
 }
 
 /** Oldest first. */
-export function byAge(a: Ingress, b: Ingress): number {
-  const [first, second] = [a, b].map((one) => `${one.metadata.creationTimestamp ?? ""} ${keyOf(one)}`) as [
+export function byAge(a: ObjectLike, b: ObjectLike): number {
+  const [first, second] = [a, b].map((one) => `${one.metadata?.creationTimestamp ?? ""} ${keyOf(one)}`) as [
     string,
     string,
   ];
