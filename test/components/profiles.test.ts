@@ -8,6 +8,7 @@ import { machineFiles } from "../../libs/machine/src/files.ts";
 import { machineProcesses } from "../../libs/machine/src/processes/table.ts";
 import type { MachineSettings } from "../../libs/machine/src/settings/machine-settings.ts";
 import { parseApiserverConfig } from "../../services/apiserver/src/config.ts";
+import { parseCloudControllerManagerConfig } from "../../services/cloud-controller-manager/src/config.ts";
 import { parseControllerManagerConfig } from "../../services/controller-manager/src/config.ts";
 import { parseDnsConfig } from "../../services/dns/src/config.ts";
 import { parseHollowConfig } from "../../services/hollow/src/config.ts";
@@ -22,6 +23,7 @@ type Parser = (argv: readonly string[], env: Record<string, string>) => { readon
 
 const parsers: Readonly<Record<string, Parser>> = {
   apiserver: parseApiserverConfig,
+  "cloud-controller-manager": parseCloudControllerManagerConfig,
   "controller-manager": parseControllerManagerConfig,
   dns: parseDnsConfig,
   hollow: parseHollowConfig,
@@ -82,6 +84,7 @@ test.each([
   ["up, simulated", () => local(parseUp([], {}), { runtime: "hollow" })],
   ["up, many nodes", () => local(parseUp(["--nodes=500"], {}), { runtime: "hollow" })],
   ["up, containers", () => local(parseUp([], {}), { runtime: "containerd", network: 1 })],
+  ["up, cloud", () => local(parseUp(["--cloud-provider=local"], {}), { runtime: "containerd", network: 1 })],
   ["store up", () => local(parseStoreUp([], {}), {})],
   ["store up --insecure", () => local(parseStoreUp(["--insecure"], {}), {})],
   ["control plane", () => machine({})],

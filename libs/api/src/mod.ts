@@ -282,3 +282,4 @@ export {
   takesLoadBalancerTraffic,
 } from "./groups/core/service/load-balancer.ts";
 export { canonicalAddress } from "./values/ip-address.ts";
+export { cloudNode } from "./groups/core/cloud-node.ts";

@@ -20,6 +20,7 @@ export type KubeletOptions = {
   readonly serving?: KeyPairFiles;
   /** TLS bootstrapping: it requests and renews its client and serving certificates. */
   readonly bootstrap?: { readonly kubeconfig: string; readonly certDir: string };
+  readonly hasCloudProvider?: boolean;
   readonly labels?: readonly string[];
   readonly taints?: readonly string[];
 };
@@ -49,6 +50,7 @@ export function kubeletSpec(instance: Instance, options: KubeletOptions): Proces
       "rotate-certificates": true,
       "rotate-server-certificates": true,
     }),
+    "cloud-provider": options.hasCloudProvider === true ? "external" : undefined,
     "node-labels": options.labels,
     "register-with-taints": options.taints,
   };

@@ -30,7 +30,7 @@ function parseFields(bytes: Uint8Array): Readonly<Record<string, unknown>> {
 }
 
 const componentUser =
-  /^system:(?:apiserver|kube-controller-manager|kube-scheduler|kube-dns|ingress|(?:node|kube-proxy|pod-network)(?::.*)?)$/;
+  /^system:(?:apiserver|kube-controller-manager|keelson-cloud-controller-manager|kube-scheduler|kube-dns|ingress|(?:node|kube-proxy|pod-network)(?::.*)?)$/;
 
 /** True for the cluster's own components, and for the store itself, which has no user name. */
 export function isComponent(user: string): boolean {

@@ -20,6 +20,8 @@ export type ClusterSettings = {
   readonly loadBalancerAddresses?: readonly string[];
   /** Built-in parts that are off on every machine, as `--disable` names them. */
   readonly disabled?: readonly string[];
+  /** A cloud controller manager of the user's initializes the Nodes and serves LoadBalancer Services. */
+  readonly cloudProvider?: "external";
   readonly podSubnet: string;
   readonly serviceSubnet: string;
   readonly dnsDomain: string;

@@ -5,7 +5,7 @@ import { nodeNames } from "./cluster-addresses.ts";
 import { type ClusterIdentity, loadIdentity } from "./cluster-file.ts";
 import { writeKubeconfigs } from "./credentials.ts";
 import { machineNetwork } from "./machines/machine-network.ts";
-import { clusterCertificates, ensureClusterPki, type ServingAddresses } from "./cluster-pki.ts";
+import { clusterCertificates, ensureClusterPki, type ServingAddresses, simulatedAddresses } from "./cluster-pki.ts";
 
 export function certificatesOf(identity: ClusterIdentity, layout: Layout): Certificates {
   const { options } = identity;
@@ -25,10 +25,12 @@ export async function ensureCertificates(identity: ClusterIdentity, layout: Layo
 }
 
 /** The addresses that the serving certificates of API servers and kubelets must cover. */
-function servingAddresses({ options }: ClusterIdentity): ServingAddresses | undefined {
-  if (options.network === undefined) return undefined;
+function servingAddresses({ options }: ClusterIdentity): ServingAddresses {
+  const hasCloudController = options.cloudProvider === "local";
+  if (options.network === undefined) return { ...simulatedAddresses, hasCloudController };
   const { apiServiceAddress, gateway, nodeAddress } = machineNetwork(options.network);
   return {
+    hasCloudController,
     apiserver: [apiServiceAddress, gateway],
     node: (name) => [nodeAddress(Number(name.replace("node-", "")))],
   };

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
+import { hasKubelets, kubeletsMax } from "./node-processes.ts";
 import type { ClusterOptions, UpRequest } from "./options.ts";
 import { writeWhole } from "@keelson/adapters/whole-file";
 
@@ -20,6 +21,7 @@ const fixedFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   members: "storeMembers",
   "insecure-store": "insecureStore",
   insecure: "insecureStore",
+  "cloud-provider": "cloudProvider",
 };
 
 /**
@@ -49,7 +51,7 @@ export function loadOrCreateIdentity(
   }
   for (const [flag, option] of Object.entries(fixedFlags)) {
     if (request.given.has(flag) && known.options[option] !== request.cluster[option]) {
-      throw otherCluster(file, `was created with --${flag} ${String(known.options[option])}`);
+      throw otherCluster(file, `was created with --${flag} ${String(known.options[option] ?? "none")}`);
     }
   }
   if (request.given.has("runtime") && request.runtime !== "auto" && request.runtime !== known.options.runtime)
@@ -58,6 +60,8 @@ export function loadOrCreateIdentity(
   for (const [flag, option] of Object.entries(mutableFlags)) {
     if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });
   }
+  if (options.cloudProvider !== undefined && !hasKubelets(options))
+    throw otherCluster(file, `has a cloud provider, which allows at most ${kubeletsMax} nodes`);
   const identity = { ...known, options };
   saveIdentity(file, identity);
   return identity;

@@ -3,6 +3,7 @@ import { hostname } from "node:os";
 import {
   certificateInFiles,
   type Certificates,
+  cloudControllerUser,
   componentUsers,
   createNextCa,
   dataDirLayout,
@@ -23,9 +24,11 @@ const loopback = ["localhost", "127.0.0.1", "::1"];
 export type ServingAddresses = {
   readonly apiserver: readonly string[];
   readonly node: (name: string) => readonly string[];
+  /** The cluster runs a cloud controller manager, which needs a certificate too. */
+  readonly hasCloudController?: boolean;
 };
 
-const simulatedAddresses: ServingAddresses = { apiserver: ["10.96.0.1"], node: () => [] };
+export const simulatedAddresses: ServingAddresses = { apiserver: ["10.96.0.1"], node: () => [] };
 
 /** `path` maps a name such as `cluster-ca.crt` to its file. */
 export function clusterCertificates(
@@ -43,7 +46,11 @@ export function clusterCertificates(
   });
   const ofUser = (name: string, subject: LeafSubject) =>
     certificateInFiles(path(name), { name, subject, authority: pki.ca("cluster") });
-  const ofUsers = Object.entries(componentUsers).map(([name, user]) => ofUser(name, { ...user, usage: ["client"] }));
+  const users = {
+    ...componentUsers,
+    ...(addresses.hasCloudController === true && { "cloud-controller-manager": cloudControllerUser }),
+  };
+  const ofUsers = Object.entries(users).map(([name, user]) => ofUser(name, { ...user, usage: ["client"] }));
   // A kubelet also serves its own API with its certificate.
   const ofNodes = nodes.map((name) => {
     const sans = splitSans([name, ...loopback, ...addresses.node(name)]);

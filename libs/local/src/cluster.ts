@@ -24,6 +24,7 @@ import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
 import { describeCluster } from "./describe.ts";
 import { ports, portsInUse } from "./layout.ts";
+import { writeCloudConfig } from "./local-cloud.ts";
 import { keepBridgeForwarded } from "./machines/bridge-forwarding.ts";
 import { chooseRuntime } from "./machines/choose-runtime.ts";
 import { type Reachable, reachableFromNodes } from "./machines/host-relay.ts";
@@ -104,7 +105,9 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
     });
     return stopped;
   };
-  const nodeControl = createNodeControl(specs, supervisor, realNodes);
+  const nodeControl = createNodeControl(specs, supervisor, realNodes, (machines) =>
+    writeCloudConfig({ identity, layout, realNodes }, machines),
+  );
   const control = await serveControl(layout.controlSocket, {
     supervisor,
     describe: () =>

@@ -1,7 +1,7 @@
 // Kubeconfig files of the administrator, the control loops and the nodes.
 import { readFileSync } from "node:fs";
 import type { Layout } from "@keelson/supervisor";
-import { componentUsers, nodeUser, renderKubeconfig } from "@keelson/pki";
+import { cloudControllerUser, componentUsers, nodeUser, renderKubeconfig } from "@keelson/pki";
 import type { ClusterIdentity } from "./cluster-file.ts";
 import { ports } from "./layout.ts";
 import { machineNetwork } from "./machines/machine-network.ts";
@@ -32,6 +32,9 @@ export function writeKubeconfigs(identity: ClusterIdentity, layout: Layout): voi
   for (const component of ["scheduler", "controller-manager"] as const) {
     write(layout.run(`${component}.kubeconfig`), componentUsers[component].commonName, component, direct);
   }
+  const cloud = "cloud-controller-manager";
+  if (options.cloudProvider === "local")
+    write(layout.run(`${cloud}.kubeconfig`), cloudControllerUser.commonName, cloud, direct);
   for (const name of nodeNames(options)) {
     write(layout.run(`${name}.kubeconfig`), nodeUser(name).commonName, `node-${name}`, fromNodes);
   }

@@ -19,6 +19,7 @@ export const ports = {
   natsMonitor: (options: ClusterOptions, index: number): number => options.portBase + 55 + index,
   schedulerHealth: (options: ClusterOptions, index: number): number => options.portBase + 60 + index,
   controllerManagerHealth: (options: ClusterOptions, index: number): number => options.portBase + 70 + index,
+  cloudControllerManagerHealth: (options: ClusterOptions): number => options.portBase + 79,
   dns: (options: ClusterOptions, index: number): number => options.portBase + 80 + index,
   dnsHealth: (options: ClusterOptions, index: number): number => options.portBase + 82 + index,
   ingressHttp: (options: ClusterOptions, index: number): number => options.portBase + 84 + index,
@@ -42,6 +43,7 @@ export function portsInUse(options: ClusterOptions): readonly { readonly port: n
   each(options.natsServers, "nats", ports.natsClient, ports.natsRoute, ports.natsMonitor);
   each(options.schedulers, "scheduler", ports.schedulerHealth);
   each(options.controllerManagers, "controller-manager", ports.controllerManagerHealth);
+  if (options.cloudProvider === "local") each(1, "cloud-controller-manager", ports.cloudControllerManagerHealth);
   // Real nodes have addresses of their own.
   if (options.runtime === "hollow") each(nodeProcesses(options), "node", ports.nodeHealth);
   else {

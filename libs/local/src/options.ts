@@ -54,6 +54,12 @@ export const upFlags = {
     default: undefined,
     help: "URL of a registry mirror for all image pulls (containerd only)",
   },
+  "cloud-provider": {
+    kind: "string",
+    default: "none",
+    oneOf: ["none", "local", "external"],
+    help: "local: run a cloud controller manager for this cluster's nodes; external: you run one",
+  },
   disable: { ...disableFlag, help: `${disableFlag.help}; empty turns all on again` },
   history: {
     kind: "duration",
@@ -89,6 +95,8 @@ export type ClusterOptions = {
   readonly historyMs?: number | undefined;
   /** The parts that `--disable` named. */
   readonly disabled?: readonly string[];
+  /** Absent: none. */
+  readonly cloudProvider?: "local" | "external";
   readonly insecureStore: boolean;
   /** True for a cluster made by `keelson fork`. */
   readonly isFork?: boolean;
@@ -126,6 +134,9 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
   const registryMirror = values["registry-mirror"];
   if (registryMirror !== undefined && !/^https?:\/\/[^/\s"]+(\/[^\s"]*)?$/.test(registryMirror))
     problems.push(`--registry-mirror must be an http or https URL, not "${registryMirror}"`);
+  const cloudProvider = values["cloud-provider"] as "none" | "local" | "external";
+  if (cloudProvider !== "none" && values.nodes > kubeletsMax)
+    problems.push(`--cloud-provider needs nodes with kubelets, of which there can be at most ${kubeletsMax}`);
   problems.push(...disableProblems(values.disable));
   if (problems.length > 0) return { ok: false, problems };
   return {
@@ -142,6 +153,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         runtime: "hollow",
         historyMs: values.history,
         disabled: values.disable,
+        ...(cloudProvider !== "none" && { cloudProvider }),
         insecureStore: values["insecure-store"],
         storeOnly: false,
       },

@@ -1,7 +1,14 @@
 // The processes of a local cluster, in the order in which `keelson status` lists them.
 import { withoutDisabled } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
-import { apiserver, controllerManager, natsServers, scheduler, storeMember } from "./profile/control-plane.ts";
+import {
+  apiserver,
+  cloudControllerManagers,
+  controllerManager,
+  natsServers,
+  scheduler,
+  storeMember,
+} from "./profile/control-plane.ts";
 import { numbered, type ProfileInput } from "./profile/input.ts";
 import { addOns, realNodes } from "./profile/real-nodes.ts";
 import { simulatedNodes } from "./profile/simulated-nodes.ts";
@@ -16,6 +23,7 @@ export function processTable(input: ProfileInput): readonly ProcessSpec[] {
     ...numbered(options.apiservers, (i) => apiserver(input, i)),
     ...numbered(options.schedulers, (i) => scheduler(input, i)),
     ...numbered(options.controllerManagers, (i) => controllerManager(input, i)),
+    ...cloudControllerManagers(input),
     ...withoutDisabled(nodes(input), options.disabled),
   ];
 }

@@ -49,7 +49,7 @@ export {
   settleMs,
 } from "./rotation/steps.ts";
 export { type Names, namesOf } from "./subject.ts";
-export { componentUsers, nodeUser } from "./users.ts";
+export { cloudControllerUser, componentUsers, nodeUser } from "./users.ts";
 export {
   bundleOf,
   certificatesIn,

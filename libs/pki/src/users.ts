@@ -15,3 +15,6 @@ export const componentUsers = {
 export function nodeUser(name: string): { commonName: string; organizations: readonly string[] } {
   return { commonName: `system:node:${name}`, organizations: ["system:nodes"] };
 }
+
+/** Only a local cluster with its own cloud provider has it. Clouds' own manifests use `system:cloud-controller-manager`. */
+export const cloudControllerUser = { commonName: "system:keelson-cloud-controller-manager" } as const;

@@ -13,7 +13,7 @@ export type NodeControl = {
   readonly act: (action: NodeAction, name: string) => Promise<void>;
 };
 
-export const nodeActions = ["start", "stop"] as const;
+export const nodeActions = ["start", "stop", "destroy"] as const;
 export type NodeAction = (typeof nodeActions)[number];
 
 export type ControlHandlers = {

@@ -6,6 +6,7 @@ export type ProcessKind =
   | "apiserver"
   | "scheduler"
   | "controller-manager"
+  | "cloud-controller-manager"
   | "runtime"
   | "network"
   | "proxy"

@@ -37,6 +37,7 @@ const dependencyOf: Partial<Record<ProcessKind, ProcessKind>> = {
   apiserver: "store",
   scheduler: "apiserver",
   "controller-manager": "apiserver",
+  "cloud-controller-manager": "apiserver",
   node: "apiserver",
   network: "apiserver",
   proxy: "apiserver",

@@ -41,6 +41,12 @@ const spec = {
   "node-labels": { kind: "list", default: [], help: "labels to register with, name=value" },
   "register-with-taints": { kind: "list", default: [], help: "taints to register with, key=value:effect" },
   "register-schedulable": { kind: "bool", default: true, help: "register the node as schedulable" },
+  "cloud-provider": {
+    kind: "string",
+    default: "",
+    oneOf: ["", "external"],
+    help: "external: a cloud controller manager initializes the Node and sets its addresses",
+  },
   "provider-id": { kind: "string", default: undefined, help: "spec.providerID of the node" },
   "container-runtime-endpoint": {
     kind: "string",
@@ -185,6 +191,7 @@ export type KubeletConfig = {
   readonly taints: readonly Taint[];
   readonly unschedulable: boolean;
   readonly providerId: string | undefined;
+  readonly hasCloudProvider: boolean;
   /** `unix:/path`. */
   readonly runtimeEndpoint: string;
   readonly podCidr: string | undefined;
@@ -275,6 +282,7 @@ export function parseKubeletConfig(
       labels,
       taints,
       unschedulable: !values["register-schedulable"],
+      hasCloudProvider: values["cloud-provider"] === "external",
       providerId: values["provider-id"],
       runtimeEndpoint: endpoint.startsWith("/") ? `unix:${endpoint}` : endpoint.replace(/^unix:\/\/(?=\/)/, "unix:"),
       podCidr: values["pod-cidr"],

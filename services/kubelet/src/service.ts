@@ -329,6 +329,7 @@ class Kubelet implements KubeletService {
       podCidr,
       localVolumes: this.#parts?.localVolumes,
       providerId,
+      externalCloud: this.#config.hasCloudProvider ? { nodeIps: this.#config.nodeIps } : undefined,
       unschedulable,
       pressure: this.#parts?.pressure() ?? { memory: false, disk: false },
       port: Number(/:(\d+)$/.exec(this.#api?.address ?? "")?.[1] ?? 0),

@@ -14,6 +14,8 @@ export type MachineNetwork = {
   readonly dnsAddress: string;
   /** Addresses on the bridge for LoadBalancer Services, above those of the nodes. */
   readonly loadBalancerRange: string;
+  /** Those that the local cloud provider gives out. */
+  readonly cloudLoadBalancerRange: string;
   /** Nodes are counted from 1. */
   readonly nodeAddress: (node: number) => string;
   readonly podCidrOf: (node: number) => string;
@@ -36,6 +38,7 @@ export function machineNetwork(index: number): MachineNetwork {
     apiServiceAddress: `${services}.0.1`,
     dnsAddress: `${services}.0.10`,
     loadBalancerRange: `${nodes}.100-${nodes}.219`,
+    cloudLoadBalancerRange: `${nodes}.220-${nodes}.254`,
     nodeAddress: (node) => `${nodes}.${10 + node}`,
     podCidrOf: (node) => `${pods}.${node}.0/24`,
   };

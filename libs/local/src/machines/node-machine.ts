@@ -120,3 +120,8 @@ export async function powerOff(
   }
   rmSync(runDirectory, { recursive: true, force: true });
 }
+
+/** Deletes the images, volumes and logs of a node that is off. Its configuration stays, so that it can be started anew. */
+export function eraseDisk({ dataDirectory }: NodeMachine): void {
+  rmSync(join(dataDirectory, "var"), { recursive: true, force: true });
+}

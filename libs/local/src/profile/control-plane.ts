@@ -1,9 +1,17 @@
 // The control plane of a local cluster: several processes of each component, on loopback ports.
-import { apiserverSpec, controllerManagerSpec, natsSpec, schedulerSpec, storeSpec } from "@keelson/components";
+import {
+  apiserverSpec,
+  cloudControllerManagerSpec,
+  controllerManagerSpec,
+  natsSpec,
+  schedulerSpec,
+  storeSpec,
+} from "@keelson/components";
 import { dataDirLayout, frontProxyCommonName, pkiFiles } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { localDnsDomain, storeClientUrl, storeClientUrls, storePeerUrl } from "../cluster-addresses.ts";
 import { ports } from "../layout.ts";
+import { cloudConfigFile } from "../local-cloud.ts";
 import { historyDefaultMs } from "../options.ts";
 import { eventLogAccess, kubeconfigOf, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
 
@@ -83,6 +91,21 @@ export function controllerManager(input: ProfileInput, index: number): ProcessSp
     ca: { certFile: certificateFile, keyFile },
     loadBalancer: { addresses: [pool ?? "nodes"] },
     disabled,
+    hasCloudProvider: input.identity.options.cloudProvider !== undefined,
     eventLog: eventLogAccess(input, "controller-manager"),
   });
+}
+
+/** None unless the cluster has the cloud provider `local`. */
+export function cloudControllerManagers(input: ProfileInput): readonly ProcessSpec[] {
+  const { options } = input.identity;
+  if (options.cloudProvider !== "local") return [];
+  const instance = onLoopback(input, "cloud-controller-manager-1", ports.cloudControllerManagerHealth(options));
+  const spec = cloudControllerManagerSpec(instance, {
+    kubeconfig: kubeconfigOf(input, "cloud-controller-manager"),
+    cloudConfig: cloudConfigFile(input.layout),
+    podCidrs: input.realNodes === undefined ? [] : [input.realNodes.network.podCidr],
+    hasLoadBalancers: !(options.disabled ?? []).some((part) => part === "load-balancer" || part === "proxy"),
+  });
+  return [spec];
 }

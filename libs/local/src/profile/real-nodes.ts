@@ -89,6 +89,7 @@ export function realNodes(
           runtimeSocket: socket,
           port: 10_250,
           cgroupRoot,
+          hasCloudProvider: input.identity.options.cloudProvider !== undefined,
           dns: { address: network.dnsAddress, domain: localDnsDomain },
           staticPodsDir: "/etc/kubernetes/manifests",
         },

@@ -40,6 +40,7 @@ function kubelet(input: ProfileInput, index: number): ProcessSpec {
     nodeName: name,
     nodeIp: loopback,
     podCidr: podCidr(index),
+    hasCloudProvider: input.identity.options.cloudProvider !== undefined,
     runtimeSocket: socketOf(input, name),
     podLogsDir: input.layout.data(join("pod-logs", name)),
   });

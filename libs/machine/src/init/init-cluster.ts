@@ -68,6 +68,7 @@ export function initRequest(
         ...(endpoint === undefined ? {} : { controlPlaneEndpoint: endpoint }),
         loadBalancerAddresses: values["load-balancer-addresses"],
         disabled: values.disable,
+        ...(values["cloud-provider"] === "external" && { cloudProvider: "external" }),
         podSubnet: values["pod-network-cidr"],
         serviceSubnet: values["service-cidr"],
         dnsDomain: values["service-dns-domain"],

@@ -46,6 +46,7 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
       ca: { certFile: certificateFile, keyFile },
       joiningNodes: { podCidr: settings.cluster.podSubnet, serviceCidr: settings.cluster.serviceSubnet },
       disabled: settings.cluster.disabled,
+      hasCloudProvider: settings.cluster.cloudProvider !== undefined,
       loadBalancer: {
         addresses: settings.cluster.loadBalancerAddresses ?? [],
         reservedPorts: [...new Set([sshPort, ...Object.values(machinePorts), settings.apiPort])],

@@ -88,6 +88,7 @@ function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessS
     clientCaFile: caFile,
     // A control-plane machine has the CA's key and signs its own certificates.
     ...(role === "control-plane" ? { serving } : { bootstrap }),
+    hasCloudProvider: cluster.cloudProvider !== undefined,
     labels: settings.labels,
     taints: settings.taints,
   });

@@ -86,6 +86,12 @@ export const initFlags = {
     help: "virtual IP for the API: an unused address in the control planes' subnet, held by one healthy control plane",
   },
   disable: { ...disableFlag, help: `${disableFlag.help}; machines that join inherit it` },
+  "cloud-provider": {
+    kind: "string",
+    default: "none",
+    oneOf: ["none", "external"],
+    help: "external: you run a cloud controller manager, which initializes the Nodes and serves LoadBalancer Services",
+  },
   "load-balancer-addresses": {
     kind: "list",
     default: ["nodes"],

@@ -1,5 +1,13 @@
 // The Node as its kubelet describes it: labels, capacity, addresses, conditions, system information. Pure.
-import { canonicalQuantity, formatTime, localPath, type Node, type NodeCondition, type NodeStatus } from "@keelson/api";
+import {
+  canonicalQuantity,
+  cloudNode,
+  formatTime,
+  localPath,
+  type Node,
+  type NodeCondition,
+  type NodeStatus,
+} from "@keelson/api";
 import { allocatableOf, type Thresholds } from "../pressure/thresholds.ts";
 
 /** Facts about the host. */
@@ -41,6 +49,8 @@ export type NodeDescription = {
   readonly localVolumes: string | undefined;
   readonly podCidr: string | undefined;
   readonly providerId: string | undefined;
+  /** Set with --cloud-provider=external: a cloud controller manager initializes the Node and owns its addresses. */
+  readonly externalCloud?: { readonly nodeIps: readonly string[] } | undefined;
   readonly unschedulable: boolean;
   /** The node's pressure conditions. */
   readonly pressure: { readonly memory: boolean; readonly disk: boolean };
@@ -53,7 +63,12 @@ const kubeletVersion = "v1.37.3";
 
 /** The Node to create. */
 export function newNode(description: NodeDescription, nowMs: number): Node {
-  const { name, podCidr, taints, providerId } = description;
+  const { name, podCidr, providerId, externalCloud } = description;
+  const uninitialized = { key: cloudNode.uninitializedTaint, value: "true", effect: "NoSchedule" };
+  const taints =
+    externalCloud === undefined
+      ? description.taints
+      : [...description.taints.filter(({ key }) => key !== uninitialized.key), uninitialized];
   return {
     apiVersion: "v1",
     kind: "Node",
@@ -72,8 +87,10 @@ export function newNode(description: NodeDescription, nowMs: number): Node {
   };
 }
 
-export function nodeAnnotations({ localVolumes }: NodeDescription): Readonly<Record<string, string>> {
+export function nodeAnnotations({ localVolumes, externalCloud }: NodeDescription): Readonly<Record<string, string>> {
+  const providedIps = externalCloud?.nodeIps.join(",") ?? "";
   return {
+    ...(providedIps === "" ? {} : { [cloudNode.providedIpAnnotation]: providedIps }),
     "volumes.kubernetes.io/controller-managed-attach-detach": "true",
     ...(localVolumes === undefined ? {} : { [localPath.directoryAnnotation]: localVolumes }),
   };
@@ -106,10 +123,7 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
   return {
     capacity,
     allocatable: allocatableOf(capacity, description.thresholds ?? {}),
-    addresses: [
-      ...description.addresses.map((address) => ({ type: "InternalIP", address })),
-      { type: "Hostname", address: description.name },
-    ],
+    addresses: nodeAddresses(description, previous),
     conditions: conditions({ health, pressure }, previous, nowMs),
     daemonEndpoints: { kubeletEndpoint: { Port: description.port } },
     nodeInfo: {
@@ -128,6 +142,16 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
   };
 }
 
+/** With a cloud provider, the kubelet reports addresses only while the Node has none, and only those of --node-ip. */
+function nodeAddresses(
+  { name, addresses, externalCloud }: NodeDescription,
+  previous: Node | undefined,
+): NodeStatus["addresses"] {
+  const present = previous?.status?.addresses;
+  if (externalCloud !== undefined && ((present ?? []).length > 0 || externalCloud.nodeIps.length === 0)) return present;
+  return [...addresses.map((address) => ({ type: "InternalIP", address })), { type: "Hostname", address: name }];
+}
+
 /** Extended resources that others added to the node's capacity, such as `example.com/gpu`. All are allocatable. */
 function extendedResources(node: Node | undefined): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(node?.status?.capacity ?? {}).filter(([name]) => name.includes("/")));
@@ -137,7 +161,9 @@ function extendedResources(node: Node | undefined): Readonly<Record<string, stri
 export function statusPatch(status: NodeStatus, previous: Node | undefined): object {
   const names = Object.keys(previous?.status?.allocatable ?? {});
   const gone = names.filter((name) => status.capacity?.[name] === undefined).map((name) => [name, null] as const);
-  return { status: { ...status, allocatable: { ...status.allocatable, ...Object.fromEntries(gone) } } };
+  // Addresses that were taken over from the Node are the cloud's, and may have changed since.
+  const addresses = status.addresses === previous?.status?.addresses ? undefined : status.addresses;
+  return { status: { ...status, addresses, allocatable: { ...status.allocatable, ...Object.fromEntries(gone) } } };
 }
 
 function conditions(

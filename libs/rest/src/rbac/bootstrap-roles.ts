@@ -277,6 +277,17 @@ const componentRoles: readonly BootstrapRole[] = [
     ],
   },
   {
+    name: "system:keelson-cloud-controller-manager",
+    rules: [
+      events,
+      on("create", "coordination.k8s.io", "leases"),
+      on("get list update watch", "coordination.k8s.io", "leases", ["cloud-controller-manager"]),
+      on("delete get list patch watch", "core", "nodes"),
+      on("get list patch watch", "core", "services"),
+      on("patch", "core", "nodes/status services/status"),
+    ],
+  },
+  {
     name: "system:kube-scheduler",
     rules: [
       events,
@@ -362,6 +373,11 @@ export const bootstrapClusterRoleBindings: readonly BootstrapBinding[] = [
     name: "system:kube-dns",
     role: "system:kube-dns",
     subjects: [{ kind: "ServiceAccount", name: "kube-dns", namespace: "kube-system" }, user("system:kube-dns")],
+  },
+  {
+    name: "system:keelson-cloud-controller-manager",
+    role: "system:keelson-cloud-controller-manager",
+    subjects: [user("system:keelson-cloud-controller-manager")],
   },
   { name: "system:ingress", role: "system:ingress", subjects: [user("system:ingress")] },
   {

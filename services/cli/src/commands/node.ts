@@ -1,4 +1,4 @@
-// `keelson node …`: lists the nodes of a local cluster, powers them on and off, and opens a shell on one.
+// `keelson node …`: lists the nodes of a local cluster, powers them on and off, destroys them, and opens a shell on one.
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 import { AppError } from "@keelson/base";
@@ -41,6 +41,21 @@ const switches = (["start", "stop"] as const).map((action): Command => ({
   },
 }));
 
+const destroy: Command = {
+  name: "node destroy",
+  summary: "power off a node of a local cluster and erase its disk",
+  help: `keelson node destroy NAME: power off a node of a local cluster, and delete its images, volumes and logs. With --cloud-provider local,
+its Node is then deleted. keelson node start, or the next keelson up, creates it anew.
+
+${flagsHelp(dataDirFlag)}`,
+  flags: dataDirFlag,
+  run: async (argv) => {
+    const { dataDir, words } = read(argv, 1);
+    await askControl(layoutOf(dataDir).controlSocket, "POST", `/node-destroy/${words[0]}`);
+    return 0;
+  },
+};
+
 const shell: Command = {
   name: "node shell",
   summary: "open a shell on a node, or run a command there",
@@ -66,7 +81,7 @@ const shell: Command = {
   },
 };
 
-export const nodeCommands: readonly Command[] = [list, ...switches, shell];
+export const nodeCommands: readonly Command[] = [list, ...switches, destroy, shell];
 
 async function nodes(dataDir: string): Promise<readonly NodeReport[]> {
   return ((await askControl(layoutOf(dataDir).controlSocket, "GET", "/cluster")) as ClusterReport).nodes;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { resources, type Node } from "@keelson/api";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, createVirtualClock, silentTelemetry } from "@keelson/sim";
-import { nodeStatus, statusDiffers, statusPatch, type NodeDescription } from "@keelson/pods";
+import { newNode, nodeStatus, statusDiffers, statusPatch, type NodeDescription } from "@keelson/pods";
 import { NodeReporter } from "./node-reporter.ts";
 
 const description: NodeDescription = {
@@ -49,6 +49,19 @@ test("pods can have what others added to the node's capacity", () => {
   const status = nodeStatus(description, node, 0);
   expect(status.allocatable).toMatchObject({ "example.com/gpu": "3", cpu: "2" });
   expect(statusDiffers(node.status, status)).toBe(true);
+});
+
+test("with a cloud provider, a node registers tainted and leaves its addresses to the cloud", () => {
+  const external = { ...description, externalCloud: { nodeIps: description.addresses } };
+  expect(newNode(external, 0)).toMatchObject({
+    metadata: { annotations: { "alpha.kubernetes.io/provided-node-ip": "172.30.0.11" } },
+    spec: { taints: [{ key: "node.cloudprovider.kubernetes.io/uninitialized", effect: "NoSchedule" }] },
+    status: { addresses: [{ address: "172.30.0.11" }, { address: "one" }] },
+  });
+  const node = nodeWith(() => ({ addresses: [{ type: "ExternalIP", address: "192.0.2.1" }] }));
+  const status = nodeStatus(external, node, 0);
+  expect(statusDiffers(node.status, status)).toBe(false);
+  expect(JSON.stringify(statusPatch(status, node))).not.toContain("addresses");
 });
 
 test("amounts that the API writes in another way are the same", () => {
