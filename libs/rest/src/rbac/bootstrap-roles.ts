@@ -224,7 +224,9 @@ const componentRoles: readonly BootstrapRole[] = [
       on("patch", "networking.k8s.io", "ingresses/status"),
       on("list watch", "apiextensions.k8s.io", "customresourcedefinitions"),
       on("list watch", "core", "namespaces"),
-      on("delete patch", "core", "services"),
+      // Each Gateway has a Service in its own namespace.
+      on("create delete patch", "core", "services"),
+      on("create delete patch", "discovery.k8s.io", "endpointslices"),
       on("create", "gateway.networking.k8s.io", "gatewayclasses"),
       on(
         "list watch",
