@@ -1,6 +1,6 @@
 // Proves that a multi-machine cluster comes up with one command per machine, that clients do not notice the permanent
 // loss of one, and that a replacement can join under the old name.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { ensureShared, machineFiles } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type JoinLines, type LabMachine, MachineLab } from "../machines/machine-lab.ts";
@@ -17,11 +17,17 @@ describe("machines", () => {
     LabMachine,
   ];
   const replacement = lab.machine("m1", 5);
+  const manifests = machineFiles(m3.root).clusterManifests;
   let lines: JoinLines;
 
   beforeAll(async () => {
     // Its CAs are old enough for the next CAs to be due.
     await ensureShared(machineFiles(m1.root), Date.now() - 7 * 365 * 86_400_000);
+    mkdirSync(manifests, { recursive: true });
+    const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "add-on" } };
+    const object = { apiVersion: "v1", kind: "ConfigMap", metadata: { namespace: "add-on", name: "settings" } };
+    writeFileSync(`${manifests}/a.json`, JSON.stringify(object));
+    writeFileSync(`${manifests}/b.json`, JSON.stringify(namespace));
     lines = await lab.init(m1);
     // All of them join at the same time.
     await Promise.all([
@@ -42,6 +48,15 @@ describe("machines", () => {
     await eventually("ready nodes", async () => (await readyNodes(m3)).join(" ") === "m1 m2 m3 w4");
     const members = await keelson("etcdctl", "--data-dir", m2.dataDir, "member", "list");
     expect(members.out.match(/started/g)).toHaveLength(3);
+  });
+
+  test("a control plane applies its manifests, with the file as the reason", async () => {
+    await eventually(
+      "the object",
+      async () => (await lab.kubectl(m1, "get", "cm/settings", "-n", "add-on")).code === 0,
+    );
+    const why = await keelson("why", "configmap/settings", "-n", "add-on", "--kubeconfig", m1.kubeconfig);
+    expect(why.out).toContain(`manifest ${manifests}/a.json on m3`);
   });
 
   test("every machine learns all API servers, although a node may not list pods", async () => {
@@ -110,10 +125,11 @@ describe("machines", () => {
     expect(members.out.match(/started/g)).toHaveLength(3);
   });
 
-  test("a machine that is reset leaves nothing behind, here and there", async () => {
+  test("a machine that is reset leaves nothing behind but its manifests, here and there", async () => {
     const ran = await keelson("reset", "--root", m3.root);
     expect(ran).toMatchObject({ code: 0, err: "" });
     expect(existsSync(m3.dataDir)).toBe(false);
+    expect(readdirSync(`${manifests}/..`)).toEqual(["manifests"]);
     const members = await keelson("etcdctl", "--data-dir", m2.dataDir, "member", "list");
     expect(members.out).not.toContain(m3.address);
     expect((await lab.kubectl(m2, "get", "nodes", "-o", "name")).out).not.toContain("m3");

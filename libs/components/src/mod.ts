@@ -8,6 +8,7 @@ export { mayProtectFromOom } from "./containerd/oom-score.ts";
 export { controllerManagerSpec } from "./controller-manager.ts";
 export { dnsSpec } from "./dns.ts";
 export { ingressSpec } from "./ingress.ts";
+export { watchManifests } from "./manifests/watch-folder.ts";
 export type { EventLogAccess, Instance } from "./instance.ts";
 export { kubeletSpec } from "./kubelet.ts";
 export { natsConfig, natsEnvironment, type NatsTlsFiles } from "./nats/config.ts";

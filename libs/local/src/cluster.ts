@@ -2,7 +2,8 @@
 // processes, the load balancer and the control socket. `keelson up` is a thin wrapper around it.
 import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import type { Server } from "node:net";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
+import { createNodeClock } from "@keelson/adapters/node";
 import { AppError } from "@keelson/base";
 import { ensureImages } from "@keelson/images";
 import {
@@ -18,7 +19,7 @@ import {
   type Supervisor,
 } from "@keelson/supervisor";
 import { certificateWarnings, keepRenewed } from "@keelson/pki";
-import { findNatsServer, tellNatsServers } from "@keelson/components";
+import { findNatsServer, tellNatsServers, watchManifests } from "@keelson/components";
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
@@ -86,9 +87,18 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const natsFiles = ["nats-server.crt", "nats-server.key", "nats-ca.crt"].map(layout.pki);
   const stopReloading = tellNatsServers(supervisor, natsFiles);
   const forwarding = realNodes === undefined ? undefined : keepBridgeForwarded(realNodes.network);
+  const manifests = identity.options.storeOnly
+    ? undefined
+    : watchManifests({
+        folder: join(dataDir, "manifests"),
+        machine: undefined,
+        clock: createNodeClock(),
+        connect: async () => (await import("./admin-client.ts")).adminClient(layout),
+      });
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     renewal.stop();
+    manifests?.stop();
     stopReloading();
     ended ??= Promise.all([supervisor.stop(), forwarding?.stop()]).then(() =>
       realNodes === undefined ? undefined : powerOffAll(realNodes),
@@ -121,6 +131,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
         warnings: [
           ...warnings,
           ...(forwarding?.warnings() ?? []),
+          ...(manifests?.warnings() ?? []),
           ...certificateWarnings(certificates, Date.now(), renewal.trouble()),
         ],
       }),

@@ -13,6 +13,8 @@ export type MachineFiles = {
   readonly kubeconfig: (user: string) => string;
   /** Static pods. */
   readonly manifests: string;
+  /** The manifests folder, whose files are applied to the cluster. */
+  readonly clusterManifests: string;
   readonly kubelet: string;
   readonly podLogs: string;
   /** Runtime files, which do not survive a reboot. */
@@ -29,6 +31,7 @@ export function machineFiles(root = "/"): MachineFiles {
     pki: (name) => join(kubernetes, "pki", name),
     kubeconfig: (user) => join(kubernetes, `${user}.conf`),
     manifests: join(kubernetes, "manifests"),
+    clusterManifests: join(root, "etc/keelson/manifests"),
     kubelet: join(root, "var/lib/kubelet"),
     podLogs: join(root, "var/log/pods"),
     runtime: join(root, "run/keelson/containerd"),

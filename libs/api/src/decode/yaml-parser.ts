@@ -18,14 +18,14 @@ import { type ParsedJson, parseJson } from "./json-parser.ts";
 import { scalarValue, YamlError } from "./yaml-scalars.ts";
 
 /** Parses the first YAML document; `duplicates` holds texts such as `line 3: key "a" already set in map`. */
-export function parseYaml(source: string): ParsedJson {
+export function parseYaml(source: string, lengthMax = yamlLengthMax): ParsedJson {
   // Clients send JSON where YAML is asked for (`kubectl apply --server-side`), and JSON is read many times faster.
   if (/^\s*\{/.test(source)) {
     const json = parseJson(source);
     if (json.ok && json.duplicates.length === 0) return json;
   }
-  if (source.length > yamlLengthMax)
-    return { ok: false, message: `YAML bodies are limited to ${yamlLengthMax} characters, send JSON` };
+  if (source.length > lengthMax)
+    return { ok: false, message: `YAML bodies are limited to ${lengthMax} characters, send JSON` };
   const lines = new LineCounter();
   const documents = parseAllDocuments(source, {
     uniqueKeys: false,

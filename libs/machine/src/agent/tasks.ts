@@ -8,6 +8,7 @@ import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
+import { applyManifests } from "./manifests-task.ts";
 import type { AgentTask } from "./task.ts";
 
 export const agentTasks: readonly AgentTask[] = [
@@ -19,5 +20,6 @@ export const agentTasks: readonly AgentTask[] = [
   keepPodsForwarded,
   holdFloatingIp,
   runScheduledBackups,
+  applyManifests,
   publishMachineReport,
 ];

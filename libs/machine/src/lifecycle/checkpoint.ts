@@ -82,7 +82,7 @@ export async function rollBack(files: MachineFiles, { checkpoint = "none", previ
   }
   if (previous === undefined) {
     removeService(files);
-    removePath(dirname(files.settings));
+    removeSettings(files);
   } else saveSettings(files.settings, previous);
   rmSync(folder, everything);
 }
@@ -97,7 +97,14 @@ export async function wipe(files: MachineFiles): Promise<void> {
   await removePods(files);
   removeService(files);
   const folders = [files.layout.dataDir, files.kubelet, files.runtime, kubernetesFolder(files)];
-  for (const path of [...folders, dirname(files.settings)]) removePath(path);
+  for (const path of folders) removePath(path);
+  removeSettings(files);
+}
+
+/** The manifests folder stays: it is the user's, and may have been there before. */
+function removeSettings({ settings, clusterManifests }: MachineFiles): void {
+  const paths = existsSync(clusterManifests) ? entriesOf(dirname(settings)) : [dirname(settings)];
+  for (const path of paths) if (path !== clusterManifests) removePath(path);
 }
 
 async function removePods(files: MachineFiles): Promise<void> {
