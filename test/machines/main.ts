@@ -23,7 +23,8 @@ const help = `npm run machines -- ACTION:
   unplug NAME, plug NAME        disconnect or reconnect its network
   lose NAME                     remove the machine and its disk
   join NAME BY [OCTET]          join a new machine with a token from machine BY; cp-N becomes a control plane
-  down                          remove all machines`;
+  down                          remove all machines
+With KEELSON_MACHINES_IPV6=1, machines also have IPv6 addresses.`;
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 
 if (enterWorldless(namespace)) await act();

@@ -7,10 +7,10 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { join } from "node:path";
 import { machineNetwork } from "../../libs/local/src/machines/machine-network.ts";
 import { ensureBridge } from "../../libs/local/src/machines/machine-bridge.ts";
-import { type NodeMachine, onNode, powerOff, powerOn } from "../../libs/local/src/machines/node-machine.ts";
+import { nodeAddresses, type NodeMachine, onNode, powerOff, powerOn } from "../../libs/local/src/machines/node-machine.ts";
 import { systemCommand } from "../../libs/local/src/machines/system-command.ts";
 
-const network = machineNetwork(0);
+const network = machineNetwork(0, process.env["KEELSON_MACHINES_IPV6"] === "1" ? ["IPv4", "IPv6"] : ["IPv4"]);
 
 export type RealMachine = {
   readonly name: string;
@@ -104,13 +104,7 @@ export class RealMachines {
       runDirectory: join("/run/keelson-lab", this.#id(), name),
       dataDirectory: join(this.#folder, name),
       cgroupRoot: `/keelson-lab/${this.#id()}/${name}`,
-      network: {
-        bridge: network.bridge,
-        gateway: network.gateway,
-        address: network.nodeAddress(place),
-        link: `${network.bridge}l${place}`,
-        podCidr: network.podCidrOf(place),
-      },
+      network: { ...nodeAddresses(network, place), link: `${network.bridge}l${place}` },
     };
   }
 

@@ -249,11 +249,15 @@ export { validateObjectMeta } from "./validation/object-meta-validation.ts";
 export { validateClientConfig } from "./groups/admissionregistration/webhooks.ts";
 export type { CronCalendar, CronResult, CronTimes } from "./values/cron-schedule.ts";
 export { cronScheduleProblem, parseCron, timeZoneProblem } from "./values/cron-schedule.ts";
+export { ipv4ServersAnnotation } from "./groups/core/endpoints.ts";
 export { prepareServiceAllocation } from "./groups/core/service/cluster-ips.ts";
 export { hasHealthCheck } from "./groups/core/service/service-types.ts";
 export { validateAccessReview } from "./groups/authorization/access-review.ts";
 export { validateEndpointAddresses } from "./validation/special-address-validation.ts";
 export { isCidr, isSameAddress, isStrictlyWithin, specialRangeOf } from "./values/ip-address.ts";
+export { canonicalAddress } from "./values/ip-address.ts";
+export type { CidrRange, IpFamily } from "./values/ip-numbers.ts";
+export { addressBits, addressToNumber, formatCidr, isOneCidrPerFamily, joinHostPort, numberToAddress, parseCidr } from "./values/ip-numbers.ts";
 
 // managed: managedFields and server-side apply
 export type { Applied, ApplyRequest } from "./managed/apply.ts";
@@ -281,5 +285,4 @@ export {
   localTrafficNodes,
   takesLoadBalancerTraffic,
 } from "./groups/core/service/load-balancer.ts";
-export { canonicalAddress } from "./values/ip-address.ts";
 export { cloudNode } from "./groups/core/cloud-node.ts";

@@ -6,6 +6,8 @@ export type ApiserverOptions = {
   readonly bindAddress: string;
   readonly extraBindAddresses?: readonly string[];
   readonly advertiseAddress: string | undefined;
+  /** Its IPv4 address, where `advertiseAddress` is IPv6. */
+  readonly secondaryAdvertiseAddress?: string | undefined;
   readonly port: number;
   /** What `keelson status` shows. */
   readonly url: string;
@@ -36,6 +38,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     "bind-address": options.bindAddress,
     "extra-bind-addresses": options.extraBindAddresses,
     "advertise-address": options.advertiseAddress,
+    "secondary-advertise-address": options.secondaryAdvertiseAddress,
     "secure-port": options.port,
     "tls-cert-file": servingTls.certFile,
     "tls-private-key-file": servingTls.keyFile,

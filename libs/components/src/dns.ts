@@ -1,4 +1,5 @@
 // A cluster DNS server. It runs on the host and publishes itself as an endpoint of its Service.
+import { joinHostPort } from "@keelson/api";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { type Instance, serviceProcess } from "./instance.ts";
 
@@ -22,5 +23,5 @@ export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
     "cluster-dns": options.serviceAddress,
     "cluster-domain": options.domain,
   };
-  return serviceProcess(instance, { service: "dns", kind: "dns", stage: 3, flags, address: `${address}:${port}` });
+  return serviceProcess(instance, { service: "dns", kind: "dns", stage: 3, flags, address: joinHostPort(address, port) });
 }

@@ -6,6 +6,8 @@ export type IngressOptions = {
   readonly kubeconfig: string;
   /** Where it listens, and what it advertises. */
   readonly address: string;
+  /** The same for the other family of a dual-stack cluster. */
+  readonly secondaryAddress?: string | undefined;
   readonly httpPort: number;
   readonly httpsPort: number;
   /** `FIRST-LAST`. Without it, any free ports are used. */
@@ -25,6 +27,7 @@ export function ingressSpec(instance: Instance, options: IngressOptions): Proces
     "https-port": options.httpsPort,
     "gateway-port-range": options.gatewayPortRange,
     "advertise-address": address,
+    "secondary-address": options.secondaryAddress,
     "node-name": options.nodeName,
     "external-ips": options.externalIps,
   };

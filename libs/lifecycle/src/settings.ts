@@ -22,6 +22,7 @@ export type ClusterSettings = {
   readonly disabled?: readonly string[];
   /** A cloud controller manager of the user's initializes the Nodes and serves LoadBalancer Services. */
   readonly cloudProvider?: "external";
+  /** These two are an IPv4 range or, in a dual-stack cluster, one of each family with the primary one first. */
   readonly podSubnet: string;
   readonly serviceSubnet: string;
   readonly dnsDomain: string;
@@ -49,6 +50,9 @@ export type MachineSettings = {
   readonly addressIsNamed?: boolean;
   /** The interface that had the address when the agent last started. */
   readonly addressInterface?: string;
+  /** In a dual-stack cluster: the second address of the Node. The agent detects it unless the operator gave it. */
+  readonly ipv6Address?: string;
+  readonly ipv6AddressIsNamed?: boolean;
   readonly apiPort: number;
   readonly runtime: "containerd" | "hollow";
   /** Of the host's own container runtime. Without it the machine runs a containerd of its own. */

@@ -28,10 +28,10 @@ export async function ensureCertificates(identity: ClusterIdentity, layout: Layo
 function servingAddresses({ options }: ClusterIdentity): ServingAddresses {
   const hasCloudController = options.cloudProvider === "local";
   if (options.network === undefined) return { ...simulatedAddresses, hasCloudController };
-  const { apiServiceAddress, gateway, nodeAddress } = machineNetwork(options.network);
+  const { families } = machineNetwork(options.network, options.ipFamilies);
   return {
     hasCloudController,
-    apiserver: [apiServiceAddress, gateway],
-    node: (name) => [nodeAddress(Number(name.replace("node-", "")))],
+    apiserver: [families[0].apiServiceAddress, ...families.map(({ gateway }) => gateway)],
+    node: (name) => families.map(({ nodeAddress }) => nodeAddress(Number(name.replace("node-", "")))),
   };
 }

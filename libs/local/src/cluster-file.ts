@@ -56,6 +56,9 @@ export function loadOrCreateIdentity(
   }
   if (request.given.has("runtime") && request.runtime !== "auto" && request.runtime !== known.options.runtime)
     throw otherCluster(file, `was created with --runtime ${known.options.runtime}`);
+  const families = String(known.options.ipFamilies ?? "IPv4");
+  if (request.given.has("ip-families") && String(request.cluster.ipFamilies ?? "IPv4") !== families)
+    throw otherCluster(file, `was created with --ip-families ${families}`);
   const options = { ...known.options };
   for (const [flag, option] of Object.entries(mutableFlags)) {
     if (request.given.has(flag)) Object.assign(options, { [option]: request.cluster[option] });

@@ -3,6 +3,7 @@
 import { disableFlag, disableProblems } from "@keelson/components/disable";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
+import type { IpFamilyName } from "./machines/machine-network.ts";
 import { kubeletsMax } from "./node-processes.ts";
 
 /** Also for data directories that have no stored value. */
@@ -49,6 +50,12 @@ export const upFlags = {
     oneOf: ["auto", "hollow", "containerd"],
     help: "container runtime of the nodes",
   },
+  "ip-families": {
+    kind: "string",
+    default: "IPv4",
+    oneOf: ["IPv4", "IPv4,IPv6", "IPv6,IPv4"],
+    help: "IP families of pods and Services, the primary one first; dual stack needs containerd",
+  },
   "registry-mirror": {
     kind: "string",
     default: undefined,
@@ -91,6 +98,8 @@ export type ClusterOptions = {
   readonly runtime: NodeRuntime;
   /** Number of this cluster's network on the machine; only with real containers. */
   readonly network?: number;
+  /** The primary one first. Absent for IPv4 alone. */
+  readonly ipFamilies?: readonly IpFamilyName[];
   /** How long old revisions are kept, in ms; 0 keeps all. Absent in directories of earlier versions. */
   readonly historyMs?: number | undefined;
   /** The parts that `--disable` named. */
@@ -151,6 +160,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         controllerManagers: values["controller-managers"],
         nodes: values.nodes,
         runtime: "hollow",
+        ...(values["ip-families"] !== "IPv4" && { ipFamilies: values["ip-families"].split(",") as IpFamilyName[] }),
         historyMs: values.history,
         disabled: values.disable,
         ...(cloudProvider !== "none" && { cloudProvider }),

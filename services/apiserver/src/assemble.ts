@@ -83,7 +83,8 @@ export function assemble(
     entropy,
     telemetry,
     addresses: new IpAddresses({ objects, world }),
-    ipRanges: () => serviceRanges(objects, config.serviceIpRange),
+    ipRanges: () => serviceRanges(objects, config.serviceIpRanges),
+    families: config.serviceIpRanges.map(({ family }) => `IPv${family}`),
     nodePorts: config.nodePorts,
   });
   const server: ApiServer = {

@@ -1,6 +1,7 @@
 // Tests flag parsing: all problems are reported together, unknown flags are named, and defaults match upstream's.
 import { describe, expect, it } from "vitest";
-import { formatIp, ipInRange, parseIp, parseRange } from "./allocation/ip-range.ts";
+import { formatCidr } from "@keelson/api";
+import { ipInRange, parseServiceRanges } from "./allocation/ip-range.ts";
 import { parseApiserverConfig } from "./config.ts";
 
 const good = ["--etcd-servers=https://a:1,https://b:1", "--tls-cert-file=c", "--tls-private-key-file=k"];
@@ -58,22 +59,17 @@ describe("flags", () => {
 
 describe("address ranges", () => {
   it("are read exactly", () => {
-    expect(parseRange("10.96.0.9/16")).toMatchObject({ base: parseIp("10.96.0.0"), size: 65_536 });
-    for (const text of ["", "10.96.0.0", "10.96.0.0/30", "10.96.0.0/7", "300.0.0.0/16", "10.096.0.0/16", "::/64"]) {
-      expect(parseRange(text)).toBeUndefined();
-    }
+    expect(parseServiceRanges("10.96.0.9/16")?.map(formatCidr)).toEqual(["10.96.0.0/16"]);
+    expect(parseServiceRanges("FD00:0::/112,10.96.0.0/16")?.map(formatCidr)).toEqual(["fd00::/112", "10.96.0.0/16"]);
+    const wrong = ["", "10.96.0.0", "10.96.0.0/30", "10.96.0.0/7", "300.0.0.0/16", "10.096.0.0/16", "fd00::/126"];
+    for (const text of [...wrong, "10.96.0.0/16,10.97.0.0/16", "10.96.0.0/16,"])
+      expect(parseServiceRanges(text)).toBeUndefined();
   });
 
-  it("hold every address but the first and the last", () => {
-    const range = parseRange("255.255.255.0/24");
-    if (range === undefined) throw new Error("the range is valid");
-    const inside = (text: string) => ipInRange(parseIp(text) ?? 0, range);
-    expect([
-      inside("255.255.255.0"),
-      inside("255.255.255.1"),
-      inside("255.255.255.254"),
-      inside("255.255.255.255"),
-    ]).toEqual([false, true, true, false]);
-    expect(formatIp(range.base + 7)).toBe("255.255.255.7");
+  it("hold every address but the first and IPv4's last", () => {
+    const ranges = parseServiceRanges("255.255.255.0/24,fd00::/120") ?? [];
+    const inside = (ip: string): boolean => ranges.some((range) => ipInRange(ip, range));
+    expect(["255.255.255.1", "255.255.255.254", "fd00::1", "fd00::ff"].every(inside)).toBe(true);
+    expect(["255.255.255.0", "255.255.255.255", "fd00::", "fd00::100", "::ffff:ff01"].some(inside)).toBe(false);
   });
 });

@@ -1,10 +1,11 @@
 // Flags of keelson-apiserver: upstream's names where the meaning is the same, plus the event log's. Upstream flags that
 // have no effect here are accepted with a warning, and unknown flags are errors.
+import { ipFamily } from "@keelson/api";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
 import { type AggregationConfig, aggregationConfigOf, aggregationFlags } from "./aggregation/flags.ts";
-import { type IpRange, parseRange } from "./allocation/ip-range.ts";
+import { type ServiceRanges, parseServiceRanges } from "./allocation/ip-range.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
 import type { AuthorizationMode } from "./auth/authorization-config.ts";
 import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
@@ -51,6 +52,11 @@ const spec = {
     kind: "string",
     default: undefined,
     help: "address advertised to clients in the cluster; defaults to the bind address",
+  },
+  "secondary-advertise-address": {
+    kind: "string",
+    default: undefined,
+    help: "IPv4 address of a server whose --advertise-address is IPv6; machines learn it from an annotation of the endpoints",
   },
   "secure-port": { kind: "int", default: 6443, min: 0, max: 65_535, help: "HTTPS port" },
   "tls-cert-file": { kind: "string", default: undefined, help: "serving certificate" },
@@ -110,7 +116,7 @@ const spec = {
   "service-cluster-ip-range": {
     kind: "string",
     default: "10.96.0.0/16",
-    help: "CIDR from which Service cluster IPs are allocated",
+    help: "CIDR from which Service cluster IPs are allocated; for dual stack one of each family, the primary one first",
   },
   "service-node-port-range": {
     kind: "string",
@@ -214,6 +220,7 @@ export type ApiserverConfig = {
   readonly extraListenAddresses: readonly string[];
   /** The advertised `host:port`. */
   readonly advertiseAddress: string;
+  readonly secondaryAdvertiseAddress?: string | undefined;
   readonly serving: TlsFiles;
   readonly tokenAuthFile: string | undefined;
   readonly anonymousAuth: boolean;
@@ -232,7 +239,7 @@ export type ApiserverConfig = {
   readonly audit: AuditConfig;
   readonly encryption: EncryptionFlags;
   readonly fairness: FairnessConfig;
-  readonly serviceIpRange: IpRange;
+  readonly serviceIpRanges: ServiceRanges;
   readonly nodePorts: { readonly from: number; readonly to: number };
   readonly aggregation: AggregationConfig;
   /** Read from the files in `aggregation` by the entry point. Its `ca` is the front-proxy CA. */
@@ -274,11 +281,12 @@ export function parseApiserverConfig(
     if (!modes.includes(mode))
       problems.push(`--authorization-mode: unknown mode ${JSON.stringify(mode)}; valid modes are ${modes.join(", ")}`);
   }
-  const range = parseRange(values["service-cluster-ip-range"]);
+  const range = parseServiceRanges(values["service-cluster-ip-range"]);
   if (range === undefined)
     problems.push(
-      `--service-cluster-ip-range must be an IPv4 range of prefix length 8 to 29, not "${values["service-cluster-ip-range"]}"`,
+      `--service-cluster-ip-range must be an IPv4 range of prefix length 8 to 29, an IPv6 range of 48 to 125, or one of each, not "${values["service-cluster-ip-range"]}"`,
     );
+  else checkAdvertised(values, range, problems);
   aggregationConfigOf(values, problems);
   const ports = parsePorts(values["service-node-port-range"]);
   if (ports === undefined)
@@ -309,12 +317,12 @@ type Values = Extract<ReturnType<typeof parseFlags<typeof spec>>, { ok: true }>[
 
 function configOf(
   values: Values,
-  range: IpRange,
+  ranges: ServiceRanges,
   nodePorts: { from: number; to: number },
 ): Omit<ApiserverConfig, "audit" | "auth" | "runtimeConfig"> {
   const port = values["secure-port"];
   const host = values["bind-address"];
-  const advertised = values["advertise-address"] ?? (host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host);
+  const secondary = values["secondary-advertise-address"];
   return {
     store: {
       endpoints: values["etcd-servers"],
@@ -325,7 +333,8 @@ function configOf(
     hasLocalPathClass: values["local-path-storage-class"],
     listenAddress: withPort(host, port),
     extraListenAddresses: values["extra-bind-addresses"].map((address) => withPort(address, port)),
-    advertiseAddress: `${advertised}:${port}`,
+    advertiseAddress: withPort(advertisedHost(values, ranges), port),
+    secondaryAdvertiseAddress: secondary === undefined ? undefined : withPort(secondary, port),
     serving: {
       certificate: values["tls-cert-file"],
       key: values["tls-private-key-file"],
@@ -350,7 +359,7 @@ function configOf(
     authorizationModes: values["authorization-mode"] as readonly string[] as readonly AuthorizationMode[],
     admission: { plugins: pluginsInUse(values["enable-admission-plugins"], values["disable-admission-plugins"]) },
     allowPrivileged: values["allow-privileged"],
-    serviceIpRange: range,
+    serviceIpRanges: ranges,
     nodePorts,
     aggregation: aggregationConfigOf(values, []),
     frontProxyTls: undefined,
@@ -366,6 +375,22 @@ function configOf(
       seedFile: values["event-log-nkey-seed-file"],
     },
   };
+}
+
+function advertisedHost(values: Values, [primary]: ServiceRanges): string {
+  const host = values["bind-address"];
+  const loopback = primary.family === 4 ? "127.0.0.1" : "::1";
+  return values["advertise-address"] ?? (host === "0.0.0.0" || host === "::" ? loopback : host);
+}
+
+/** The endpoints of the Service `kubernetes` must be of its family. */
+function checkAdvertised(values: Values, ranges: ServiceRanges, problems: string[]): void {
+  const [host, { family }] = [advertisedHost(values, ranges), ranges[0]];
+  if (host.includes(":") !== (family === 6) && (family === 6 || ranges.length > 1))
+    problems.push(`--advertise-address must be IPv${family}, like the first --service-cluster-ip-range, not "${host}"`);
+  const secondary = values["secondary-advertise-address"];
+  if (secondary !== undefined && (family !== 6 || ipFamily(secondary) !== 4))
+    problems.push("--secondary-advertise-address must be IPv4, and needs an IPv6 --advertise-address");
 }
 
 function withPort(host: string, port: number): string {

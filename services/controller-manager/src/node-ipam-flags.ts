@@ -1,4 +1,5 @@
 // Flags of the node IPAM controller, with upstream's names and defaults.
+import { isOneCidrPerFamily } from "@keelson/api";
 import { splitCidr, type NodeIpamOptions } from "@keelson/controllers";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 
@@ -10,16 +11,17 @@ export const nodeIpamFlags = {
     default: false,
     help: "allocate a pod CIDR from --cluster-cidr to each node",
   },
-  "cluster-cidr": text("IPv4 CIDR range for pods; used with --allocate-node-cidrs"),
+  "cluster-cidr": text("CIDR range for pods, or one of each family; used with --allocate-node-cidrs"),
   "node-cidr-mask-size": {
     kind: "int",
     default: 24,
     min: 0,
     max: 32,
-    help: "prefix length of each node's pod CIDR",
+    help: "prefix length of each node's IPv4 pod CIDR",
   },
   "node-cidr-mask-size-ipv4": { kind: "int", default: 0, min: 0, max: 32, help: "overrides --node-cidr-mask-size" },
-  "service-cluster-ip-range": text("CIDR range for Services, excluded from the nodes' pod CIDRs"),
+  "node-cidr-mask-size-ipv6": { kind: "int", default: 64, min: 0, max: 128, help: "prefix length of each node's IPv6 pod CIDR" },
+  "service-cluster-ip-range": text("CIDR ranges for Services, excluded from the nodes' pod CIDRs"),
 } as const satisfies FlagSpec;
 
 /** Returns undefined if pod CIDRs are not allocated. Appends validation errors to `problems`. */
@@ -33,11 +35,14 @@ export function readNodeIpamFlags(
     problems.push("--allocate-node-cidrs needs --cluster-cidr");
     return undefined;
   }
-  const own = values["node-cidr-mask-size-ipv4"];
-  const blocks = splitCidr(range, own === 0 ? values["node-cidr-mask-size"] : own);
-  if (typeof blocks === "string") {
-    problems.push(`--cluster-cidr ${blocks}`);
+  const ranges = range.split(",").map((one) => one.trim());
+  if (ranges.length > 1 && !isOneCidrPerFamily(ranges)) {
+    problems.push(`--cluster-cidr must be one range, or one of each family, not "${range}"`);
     return undefined;
   }
-  return { blocks, serviceRange: values["service-cluster-ip-range"] };
+  const ipv4Size = values["node-cidr-mask-size-ipv4"] || values["node-cidr-mask-size"];
+  const split = ranges.map((one) => splitCidr(one, one.includes(":") ? values["node-cidr-mask-size-ipv6"] : ipv4Size));
+  for (const one of split) if (typeof one === "string") problems.push(`--cluster-cidr ${one}`);
+  const [blocks, secondaryBlocks] = split.filter((one) => typeof one !== "string");
+  return blocks && { blocks, secondaryBlocks, serviceRange: values["service-cluster-ip-range"] };
 }

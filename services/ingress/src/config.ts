@@ -14,6 +14,11 @@ const spec = {
     default: undefined,
     help: "IP address at which nodes reach this process; if set, it is published as an endpoint of Service ingress",
   },
+  "secondary-address": {
+    kind: "string",
+    default: undefined,
+    help: "in a dual-stack cluster, an IP address of the other family to listen on and to publish",
+  },
   "node-name": {
     kind: "string",
     default: undefined,
@@ -55,6 +60,7 @@ export type IngressConfig = {
   readonly httpPort: number;
   readonly httpsPort: number;
   readonly advertiseAddress: string | undefined;
+  readonly secondaryAddress?: string | undefined;
   readonly nodeName?: string | undefined;
   readonly externalIps: readonly string[];
   readonly ingressClass: string;
@@ -84,6 +90,7 @@ export function parseIngressConfig(
   const addresses = [
     ["listen-address", listenAddress],
     ["advertise-address", advertiseAddress],
+    ["secondary-address", values["secondary-address"]],
     ...values["external-ips"].map((address) => ["external-ips", address] as const),
   ] as const;
   for (const [flag, address] of addresses)
@@ -106,6 +113,7 @@ export function parseIngressConfig(
       httpPort: values["http-port"],
       httpsPort: values["https-port"],
       advertiseAddress,
+      secondaryAddress: values["secondary-address"],
       nodeName: values["node-name"]?.toLowerCase(),
       externalIps: values["external-ips"],
       ingressClass: values["ingress-class"],

@@ -5,6 +5,7 @@ import {
   type Ingress,
   type IngressClass,
   objectKey,
+  joinHostPort,
   resources,
   type Secret,
   type Service as ServiceObject,
@@ -137,6 +138,9 @@ class IngressServer implements IngressService {
     const { httpPort, httpsPort } = this.#config;
     await this.#listen("http", httpPort);
     await this.#listen("https", httpsPort);
+    const { secondaryAddress } = this.#config;
+    if (secondaryAddress !== undefined)
+      for (const scheme of ["http", "https"] as const) await this.#listen(scheme, this.#portOf(scheme), secondaryAddress);
     this.#publisher = this.#publish();
     this.#keepClassAndStatuses();
     const prng = createPrng(toHex(entropy.bytes(8)));
@@ -178,10 +182,10 @@ class IngressServer implements IngressService {
     return Number(/:(\d+)$/.exec(this.addresses[scheme])?.[1]);
   }
 
-  async #listen(scheme: Scheme, port: number): Promise<void> {
+  async #listen(scheme: Scheme, port: number, listenAddress = this.#config.listenAddress): Promise<void> {
     const listener = await this.#world.relay.listen(
       {
-        address: `${this.#listenHost()}:${port}`,
+        address: joinHostPort(listenAddress, port),
         certificateFor: scheme === "http" ? undefined : (name) => this.#certificateFor(name),
         connectionsMax,
       },
@@ -262,6 +266,7 @@ class IngressServer implements IngressService {
         { name: "https", protocol: "TCP", port: 443, realPort: this.#portOf("https") },
       ],
       address: advertiseAddress,
+      secondaryAddress: this.#config.secondaryAddress,
       nodeName,
       instance,
     });

@@ -29,7 +29,7 @@ export type HealthContext = { readonly nowMs: number; readonly isLeaving: boolea
 /** The health check node ports of Services. */
 export class ServiceHealth {
   /** By Service. */
-  readonly #checks = new Map<string, { readonly port: number; readonly endpoints: number }>();
+  readonly #checks = new Map<string, { readonly port: number; readonly hasIpv6: boolean; readonly endpoints: number }>();
 
   /** True if ports were added or removed. */
   note(changes: ForwardChanges): boolean {
@@ -37,8 +37,10 @@ export class ServiceHealth {
     for (const [service, forwards] of changes) {
       const before = this.#checks.get(service)?.port;
       const now = forwards.find(({ healthCheckPort }) => healthCheckPort !== undefined)?.healthCheckPort;
+      const hasIpv6 = forwards.some(({ family }) => family === 6);
+      if (now !== undefined && hasIpv6 !== this.#checks.get(service)?.hasIpv6) isOther = true;
       if (now === undefined) this.#checks.delete(service);
-      else this.#checks.set(service, { port: now, endpoints: endpointsHere(forwards) });
+      else this.#checks.set(service, { port: now, hasIpv6, endpoints: endpointsHere(forwards) });
       if (before !== now) isOther = true;
     }
     return isOther;
@@ -47,7 +49,7 @@ export class ServiceHealth {
   /** The handlers by address. `isHealthy` gives the health of the proxy itself. */
   responders(isHealthy: () => boolean): ReadonlyMap<string, Responder> {
     return new Map(
-      [...this.#checks].map(([service, { port }]) => [`0.0.0.0:${port}`, () => this.#answer(service, isHealthy())]),
+      [...this.#checks].map(([service, { port, hasIpv6 }]) => [`${hasIpv6 ? "[::]" : "0.0.0.0"}:${port}`, () => this.#answer(service, isHealthy())]),
     );
   }
 
@@ -65,7 +67,9 @@ export class ServiceHealth {
 /** Ready pods, not ports of pods. Terminating ones do not count, so that the load balancer moves away in time. */
 function endpointsHere(forwards: readonly Forward[]): number {
   const ready = forwards.filter(({ isDrainingHere }) => isDrainingHere !== true);
-  return new Set(ready.flatMap(({ here }) => here.map(({ address }) => address))).size;
+  const count = (family: Forward["family"]): number =>
+    new Set(ready.flatMap((one) => (one.family === family ? one.here.map(({ address }) => address) : []))).size;
+  return Math.max(count(4), count(6));
 }
 
 function json(status: number, body: unknown, headers: Answer["headers"] = {}): Answer {

@@ -37,11 +37,13 @@ export class NodeView {
     return (metadata?.deletionTimestamp ?? null) !== null || spec?.taints?.some(isAutoscalers) === true;
   }
 
-  /** One address of every other node that is up. */
+  /** One address of every other node that is up: IPv4 if it has one, where the health port listens by default. */
   get peers(): readonly string[] {
     return this.#nodes.list().flatMap((node) => {
       const isUp = node.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") === true;
-      return isUp && node.metadata.name !== this.#name ? addressesOf(node).slice(0, 1) : [];
+      if (!isUp || node.metadata.name === this.#name) return [];
+      const addresses = addressesOf(node);
+      return addresses.find((address) => !address.includes(":")) ?? addresses.slice(0, 1);
     });
   }
 

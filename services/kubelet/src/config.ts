@@ -37,7 +37,7 @@ const spec = {
   },
   "hostname-override": { kind: "string", default: undefined, help: "name of the Node (default: the hostname)" },
   "node-name": { kind: "string", default: undefined, help: "same as --hostname-override" },
-  "node-ip": { kind: "list", default: [], help: "IP addresses of the node" },
+  "node-ip": { kind: "list", default: [], help: "IP addresses of the node; pods have the family of the first as their primary one" },
   "node-labels": { kind: "list", default: [], help: "labels to register with, name=value" },
   "register-with-taints": { kind: "list", default: [], help: "taints to register with, key=value:effect" },
   "register-schedulable": { kind: "bool", default: true, help: "register the node as schedulable" },
@@ -62,7 +62,7 @@ const spec = {
   "pod-cidr": {
     kind: "string",
     default: undefined,
-    help: "pod CIDR of this node, used unless the Node has spec.podCIDR",
+    help: "pod CIDR of this node, or one of each family; used unless the Node has spec.podCIDR",
   },
   "max-pods": { kind: "int", default: 110, min: 0, max: 5_000, help: "maximum number of pods on this node" },
   capacity: { kind: "list", default: [], help: "capacity to report instead of the machine's, e.g. cpu=4,memory=8Gi" },

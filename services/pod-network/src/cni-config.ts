@@ -6,14 +6,14 @@ export const cniFileName = "10-keelson.conflist";
 export const cniNetworkName = "keelson";
 
 export type CniOptions = {
-  /** `10.244.1.0/24`. */
-  readonly podCidr: string;
+  /** One per family, such as `10.244.1.0/24`. */
+  readonly podCidrs: readonly string[];
   readonly mtu: number;
   /** Where the host-local IPAM plug-in stores its allocations. */
   readonly dataDir: string;
 };
 
-export function cniConfig({ podCidr, mtu, dataDir }: CniOptions): string {
+export function cniConfig({ podCidrs, mtu, dataDir }: CniOptions): string {
   const config = {
     cniVersion: "0.4.0",
     name: cniNetworkName,
@@ -22,7 +22,7 @@ export function cniConfig({ podCidr, mtu, dataDir }: CniOptions): string {
         type: "ptp",
         mtu,
         ipMasq: false,
-        ipam: { type: "host-local", dataDir, ranges: [[{ subnet: podCidr }]], routes: [{ dst: "0.0.0.0/0" }] },
+        ipam: { type: "host-local", dataDir, ranges: podCidrs.map((subnet) => [{ subnet }]), routes: podCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })) },
       },
       { type: "portmap", capabilities: { portMappings: true }, snat: true },
       { type: "bandwidth", capabilities: { bandwidth: true } },

@@ -1,5 +1,5 @@
 // Flags of keelson-pod-network.
-import { ipFamily, isCidr } from "@keelson/api";
+import { ipFamily, isCidr, isOneCidrPerFamily } from "@keelson/api";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec } from "@keelson/process";
 import { defaultRunDir } from "./cni-file.ts";
@@ -10,9 +10,9 @@ const spec = {
   "node-ip": {
     kind: "string",
     default: undefined,
-    help: "IP address at which other nodes reach this machine (default: the Node's InternalIP)",
+    help: "IPv4 address at which other nodes reach this machine (default: the Node's InternalIP)",
   },
-  "pod-cidr": { kind: "string", default: undefined, help: "pod CIDR to use until the Node has spec.podCIDR" },
+  "pod-cidr": { kind: "string", default: undefined, help: "pod CIDR, or one of each family, to use until the Node has spec.podCIDR" },
   "cluster-cidr": {
     kind: "list",
     default: [],
@@ -56,6 +56,7 @@ export type PodNetworkConfig = {
   /** Undefined: the host's name. */
   readonly nodeName: string | undefined;
   readonly nodeIp: string | undefined;
+  /** Separated by a comma if there are two. */
   readonly podCidr: string | undefined;
   readonly clusterCidrs: readonly string[];
   readonly cniConfDir: string;
@@ -85,8 +86,11 @@ export function parsePodNetworkConfig(
   if (values["node-ip"] !== undefined && ipFamily(values["node-ip"]) !== 4)
     problems.push(`--node-ip must be an IPv4 address, not "${values["node-ip"]}"`);
   const podCidr = values["pod-cidr"];
-  if (podCidr !== undefined) checkCidr("pod-cidr", podCidr, problems);
-  for (const cidr of values["cluster-cidr"]) checkCidr("cluster-cidr", cidr, problems);
+  const podCidrs = podCidr?.split(",");
+  if (podCidrs !== undefined && !(isOneCidrPerFamily(podCidrs) && podCidrs.some((cidr) => !cidr.includes(":"))))
+    problems.push(`--pod-cidr must be an IPv4 CIDR such as 10.244.0.0/24, or one of each family, not "${podCidr}"`);
+  for (const cidr of values["cluster-cidr"])
+    if (!isCidr(cidr)) problems.push(`--cluster-cidr must be a CIDR such as 10.244.0.0/16, not "${cidr}"`);
   if (!values["run-dir"].startsWith("/")) problems.push("--run-dir must be an absolute path");
   if (problems.length > 0) return { ok: false, problems };
   return {
@@ -111,10 +115,4 @@ export function parsePodNetworkConfig(
       cleanup: values.cleanup,
     },
   };
-}
-
-function checkCidr(flag: string, cidr: string, problems: string[]): void {
-  if (!isCidr(cidr)) problems.push(`--${flag} must be a CIDR such as 10.244.0.0/16, not "${cidr}"`);
-  else if (ipFamily(cidr.split("/")[0] ?? "") !== 4)
-    problems.push(`--${flag}: ${cidr} is IPv6; pods have IPv4 addresses only`);
 }

@@ -11,16 +11,16 @@ function node(name: string, podCIDRs: readonly string[], addresses: readonly str
   };
 }
 
-it("takes IPv4 from dual-stack nodes, and leaves out those without pods or address", () => {
+it("takes each family from dual-stack nodes, and leaves out those without pods or address", () => {
   const nodes = [
     node("self", ["10.244.1.0/24"], ["172.30.0.11"]),
     node("dual", ["fd00:2::/64", "10.244.2.0/24"], ["fd00::12", "172.30.0.12"]),
     node("no-pods", [], ["172.30.0.13"]),
     node("no-address", ["10.244.4.0/24"], []),
   ];
-  expect(otherNodes(nodes, "self")).toEqual([
-    { address: "172.30.0.12", podCidr: "10.244.2.0/24", first: "10.244.2.0" },
-  ]);
+  const tunnel = { address: "172.30.0.12", first: "10.244.2.0" };
+  expect(otherNodes(nodes, "self", 4)).toEqual([{ ...tunnel, podCidr: "10.244.2.0/24", tunnel }]);
+  expect(otherNodes(nodes, "self", 6)).toEqual([{ address: "fd00::12", podCidr: "fd00:2::/64", first: "fd00:2::", tunnel }]);
 });
 
 it("tells a new address from a heartbeat", () => {

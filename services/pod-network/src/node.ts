@@ -1,31 +1,49 @@
-// Reads a Node's pod CIDR and address.
-import { ipFamily, type Change, type Node } from "@keelson/api";
+// Reads a Node's pod CIDRs and addresses.
+import { formatCidr, ipFamily, parseCidr, type Change, type IpFamily, type Node } from "@keelson/api";
 
-/** The node's IPv4 pod CIDR. */
-export function podCidrOf(node: Node | undefined): string | undefined {
-  const { podCIDR, podCIDRs } = node?.spec ?? {};
-  return [podCIDR ?? "", ...(podCIDRs ?? [])].find((cidr) => ipFamily(cidr.split("/")[0] ?? "") === 4);
+/** Every node has IPv4 pods; in a dual-stack cluster they also have IPv6 addresses. */
+export type PodCidrs = { readonly 4: string; readonly 6: string | undefined };
+
+/** In canonical form. Undefined if none is IPv4. */
+export function podCidrsAmong(cidrs: readonly string[]): PodCidrs | undefined {
+  const ranges = cidrs.flatMap((cidr) => parseCidr(cidr) ?? []);
+  const [ipv4, ipv6] = [4, 6].map((wanted) => ranges.find(({ family }) => family === wanted));
+  return ipv4 && { 4: formatCidr(ipv4), 6: ipv6 && formatCidr(ipv6) };
+}
+
+export function podCidrsOf(node: Node | undefined): PodCidrs | undefined {
+  return podCidrsAmong([node?.spec?.podCIDR ?? "", ...(node?.spec?.podCIDRs ?? [])]);
+}
+
+export function listOf(podCidrs: PodCidrs): readonly string[] {
+  return podCidrs[6] === undefined ? [podCidrs[4]] : [podCidrs[4], podCidrs[6]];
 }
 
 /** Where other nodes reach it. */
-export function nodeAddress(node: Node | undefined): string | undefined {
-  return node?.status?.addresses?.find(({ type, address }) => type === "InternalIP" && ipFamily(address ?? "") === 4)
-    ?.address;
+export function nodeAddress(node: Node | undefined, family: IpFamily = 4): string | undefined {
+  const isWanted = ({ type, address }: { readonly type: string; readonly address: string }): boolean =>
+    type === "InternalIP" && ipFamily(address) === family;
+  return node?.status?.addresses?.find(isWanted)?.address;
 }
 
-/** Another node whose pods can be reached. */
+/** One pod CIDR of another node. */
 export type OtherNode = {
-  readonly address: string;
+  /** The node's address of the same family, if it has one. */
+  readonly address: string | undefined;
   readonly podCidr: string;
-  /** The first address of its pod CIDR, which no pod has. */
+  /** The first address of the pod CIDR, which no pod has. */
   readonly first: string;
+  /** The node's end of the overlay, which carries both families over IPv4. */
+  readonly tunnel: { readonly address: string; readonly first: string };
 };
 
-export function otherNodes(nodes: readonly Node[], nodeName: string): readonly OtherNode[] {
+export function otherNodes(nodes: readonly Node[], nodeName: string, family: IpFamily = 4): readonly OtherNode[] {
   return nodes.flatMap((node) => {
-    const [address, podCidr] = [nodeAddress(node), podCidrOf(node)];
-    if (node.metadata?.name === nodeName || address === undefined || podCidr === undefined) return [];
-    return [{ address, podCidr, first: firstAddress(podCidr) }];
+    const [address, podCidrs] = [nodeAddress(node), podCidrsOf(node)];
+    const podCidr = podCidrs?.[family];
+    if (node.metadata?.name === nodeName || address === undefined || podCidrs === undefined || podCidr === undefined) return [];
+    const tunnel = { address, first: firstAddress(podCidrs[4]) };
+    return [{ address: nodeAddress(node, family), podCidr, first: firstAddress(podCidr), tunnel }];
   });
 }
 

@@ -1,11 +1,12 @@
-// Writes the nftables table that filters and masquerades pod traffic. Updates are incremental. The whole table is
+// Writes the nftables table that filters and masquerades one family's pod traffic.
+// Updates are incremental. The whole table is
 // rewritten at startup, after a failure, and after an external change.
-import { changeTable, replaceTable, type NftTable } from "@keelson/netrules";
+import { changeTable, type Family, replaceTable, type NftTable } from "@keelson/netrules";
 import type { Clock, Programs } from "@keelson/ports";
 import { resyncMs, rewriteMs } from "./limits.ts";
 import { run } from "./machine/run.ts";
 
-const table = "ip keelson-pods";
+const tables = { 4: "ip keelson-pods", 6: "ip6 keelson-pods" } as const;
 
 /** By chain: denied by ingress or egress policies, or sent with a spoofed source address (`borrowed`). */
 export type DroppedPackets = { readonly ingress: number; readonly egress: number; readonly borrowed: number };
@@ -15,6 +16,7 @@ const noPackets: DroppedPackets = { ingress: 0, egress: 0, borrowed: 0 };
 export class PacketFilter {
   readonly #programs: Programs;
   readonly #clock: Clock;
+  readonly #table: string;
   /** What the kernel holds; undefined when that is not certain. */
   #written: NftTable | undefined;
   /** The kernel's listing of the chains after the last write. */
@@ -25,7 +27,8 @@ export class PacketFilter {
   /** Since this process started, as of the last check. */
   dropped = noPackets;
 
-  constructor(programs: Programs, clock: Clock) {
+  constructor(programs: Programs, clock: Clock, family: Family) {
+    this.#table = tables[family];
     this.#programs = programs;
     this.#clock = clock;
   }
@@ -36,7 +39,7 @@ export class PacketFilter {
     if (nowMs >= this.#lookAtMs) await this.#look(nowMs);
     if (nowMs >= this.#rewriteAtMs) this.#written = undefined;
     const present = this.#written;
-    const commands = present === undefined ? replaceTable(table, wanted) : changeTable(table, present, wanted);
+    const commands = present === undefined ? replaceTable(this.#table, wanted) : changeTable(this.#table, present, wanted);
     if (commands === "") return;
     this.#written = undefined;
     await run(this.#programs, "nft", ["-f", "-"], commands);
@@ -58,7 +61,7 @@ export class PacketFilter {
 
   /** Empty when there is no such table. */
   async #list(): Promise<string> {
-    return (await this.#programs.run("nft", ["-t", "list", "table", ...table.split(" ")])).stdout;
+    return (await this.#programs.run("nft", ["-t", "list", "table", ...this.#table.split(" ")])).stdout;
   }
 
   #count(listing: string): void {
@@ -77,7 +80,9 @@ function withoutCounts(listing: string): string {
   return listing.replace(/ packets \d+ bytes \d+/g, "");
 }
 
-/** Removes the table, whoever wrote it. */
+/** Removes the tables, whoever wrote them. */
 export async function removeTable(programs: Programs): Promise<void> {
-  await run(programs, "nft", ["-f", "-"], `add table ${table}\ndelete table ${table}\n`);
+  const present = (await run(programs, "nft", ["list", "tables"])).split("\n");
+  for (const table of Object.values(tables))
+    if (present.includes(`table ${table}`)) await run(programs, "nft", ["delete", "table", ...table.split(" ")]);
 }

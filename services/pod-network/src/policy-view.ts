@@ -1,6 +1,8 @@
 // Watches NetworkPolicies and the objects they select: all pods, namespaces and add-ons. Those are watched only once a
 // policy exists, so that otherwise no node has to cache every pod.
 import {
+  ipFamily,
+  type IpFamily,
   objectKey,
   resources,
   type Container,
@@ -38,7 +40,7 @@ export class PolicyView {
   readonly #policies: Informer<NetworkPolicy>;
   #subjects: Subjects | undefined;
   /** Cached, because pod changes do not affect it. */
-  #rules: readonly PolicyRules[] | undefined;
+  #rules: Partial<Record<IpFamily, readonly PolicyRules[]>> = {};
   /** By local address: the UID of the pod whose sandbox had it last. */
   readonly #lastOwners = new Map<string, string>();
 
@@ -54,17 +56,18 @@ export class PolicyView {
   }
 
   /** Undefined until the informers have synced. A sandbox of this node overrides what the API says of its address. */
-  get(nodeName: string, sandboxes: readonly Sandbox[]): KnownPolicies | undefined {
+  get(nodeName: string, allSandboxes: readonly Sandbox[], family: IpFamily): KnownPolicies | undefined {
     if (!this.#policies.synced) return undefined;
     if (this.#policies.size === 0) return { policies: [], pods: [], unselected: [] };
     const { pods, namespaces, services, slices } = (this.#subjects ??= this.#follow());
     if (![pods, namespaces, services, slices].every(({ synced }) => synced)) return undefined;
-    this.#rules ??= this.#policies.list().flatMap((policy) => rulesOfPolicy(policy, namespaces.list()));
-    const addOns = addOnsOf(services.list(), slices.list());
+    const policies = (this.#rules[family] ??= this.#policies.list().flatMap((policy) => rulesOfPolicy(policy, namespaces.list(), family)));
+    const addOns = addOnsOf(services.list(), slices.list(), family);
+    const sandboxes = allSandboxes.filter(({ address }) => ipFamily(address) === family);
     const current = withOwnAddress(sandboxes);
     for (const { address } of sandboxes) this.#lastOwners.delete(address);
     for (const { address, uid } of current) this.#lastOwners.set(address, uid);
-    const byAddress = latestAtEachAddress(pods.list().filter((pod) => !this.#isKnownBySandbox(pod)));
+    const byAddress = latestAtEachAddress(pods.list().filter((pod) => !this.#isKnownBySandbox(pod)), family);
     const guarded = new Set(this.#policies.list().map(({ metadata }) => metadata.namespace));
     const unselected: string[] = [];
     for (const sandbox of current) {
@@ -73,15 +76,16 @@ export class PolicyView {
       else byAddress.delete(sandbox.address);
       if (pod === undefined && !guarded.has(sandbox.namespace)) unselected.push(sandbox.address);
     }
-    return { policies: this.#rules, pods: [...byAddress.values(), ...addOns], unselected };
+    return { policies, pods: [...byAddress.values(), ...addOns], unselected };
   }
 
   /**
    * The API shows a pod's address for a while after its sandbox is gone. The next pod at that address must not inherit
    * its permissions, so once a sandbox has been seen, only the sandbox counts.
    */
-  #isKnownBySandbox({ metadata, status }: Pod): boolean {
-    return metadata?.uid !== undefined && this.#lastOwners.get(status?.podIP ?? "") === metadata.uid;
+  #isKnownBySandbox(pod: Pod): boolean {
+    const uid = pod.metadata?.uid;
+    return uid !== undefined && addressesOf(pod).some((address) => this.#lastOwners.get(address) === uid);
   }
 
   #follow(): Subjects {
@@ -105,16 +109,16 @@ export class PolicyView {
   }
 
   #compileAgain(): void {
-    this.#rules = undefined;
+    this.#rules = {};
     this.#onChange();
   }
 }
 
 /** An address may be reused before the termination of its previous pod has been observed. */
-function latestAtEachAddress(pods: readonly Pod[]): Map<string, PolicyPod> {
+function latestAtEachAddress(pods: readonly Pod[], family: IpFamily): Map<string, PolicyPod> {
   const latest = new Map<string, PolicyPod>();
   for (const pod of pods) {
-    const own = policyPodOf(pod);
+    const own = policyPodOf(pod, family);
     if (own !== undefined && own.created >= (latest.get(own.address)?.created ?? "")) latest.set(own.address, own);
   }
   return latest;
@@ -128,8 +132,12 @@ function withOwnAddress(sandboxes: readonly Sandbox[]): readonly Sandbox[] {
 
 /** `named`: the pod of the sandbox's name. A mirror pod has another UID than its sandbox, and matches by address. */
 function podOfSandbox({ uid, address }: Sandbox, named: Pod | undefined): PolicyPod | undefined {
-  if (named === undefined || (named.metadata?.uid !== uid && named.status?.podIP !== address)) return undefined;
-  return policyPodOf({ ...named, status: { phase: named.status?.phase, podIP: address } });
+  if (named === undefined || (named.metadata?.uid !== uid && !addressesOf(named).includes(address))) return undefined;
+  return policyPodOf({ ...named, status: { phase: named.status?.phase, podIP: address } }, ipFamily(address));
+}
+
+function addressesOf({ status }: Pod): readonly string[] {
+  return [status?.podIP ?? "", ...(status?.podIPs ?? []).map(({ ip }) => ip)];
 }
 
 function usedFieldsOfPod({ metadata, spec, status }: Pod): Pod {

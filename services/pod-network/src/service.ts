@@ -1,7 +1,7 @@
 // The pod network of one node, as three concurrent reconcilers: routes to other nodes' pods, the packet filter, and the
 // CNI configuration with the Node's condition. The third waits for the packet filter, so that no pod starts before
 // policies can be enforced.
-import { isStrictlyWithin, resources, type Node } from "@keelson/api";
+import { type IpFamily, isStrictlyWithin, resources, type Node } from "@keelson/api";
 import { AppError, createPrng, toHex } from "@keelson/base";
 import { podTable } from "@keelson/netrules";
 import type { Clock, Disk, Entropy, OwnedScope, Programs, Telemetry } from "@keelson/ports";
@@ -12,13 +12,13 @@ import { CniFile } from "./cni-file.ts";
 import type { PodNetworkConfig } from "./config.ts";
 import { sandboxPollMs } from "./limits.ts";
 import { PodFlows } from "./machine/flows.ts";
+import { forwardIpv4, forwardIpv6 } from "./machine/forwarding.ts";
 import { overlayBytes, removeOverlay, setOverlay } from "./machine/overlay.ts";
 import { setRoutes, wantedRoutes } from "./machine/routes.ts";
-import { run } from "./machine/run.ts";
-import { Sandboxes } from "./machine/sandboxes.ts";
+import { type Sandbox, Sandboxes } from "./machine/sandboxes.ts";
 import { removeTornFiles } from "./machine/torn-files.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
-import { differs, usedFieldsOfNode, firstAddress, nodeAddress, otherNodes, podCidrOf, type OtherNode } from "./node.ts";
+import { differs, usedFieldsOfNode, firstAddress, listOf, nodeAddress, otherNodes, podCidrsAmong, podCidrsOf, type OtherNode, type PodCidrs } from "./node.ts";
 import { reportNetwork } from "./node-condition.ts";
 import { PacketFilter } from "./packet-filter.ts";
 import { PolicyView } from "./policy-view.ts";
@@ -51,11 +51,13 @@ class PodNetwork implements Service {
   readonly #policies: PolicyView;
   readonly #sandboxes: Sandboxes;
   readonly #flows: PodFlows;
-  readonly #filter: PacketFilter;
+  readonly #filters: Readonly<Record<IpFamily, PacketFilter>>;
   readonly #cniFile: CniFile;
   readonly #routes: Reconciler;
   readonly #rules: Reconciler;
   readonly #cni: Reconciler;
+  /** The pod CIDRs for which the packet filter is in place. Pods get addresses from no others. */
+  #filtered: readonly string[] = [];
 
   constructor(world: PodNetworkWorld, config: PodNetworkConfig) {
     const { client, clock, entropy, programs, telemetry } = world;
@@ -65,7 +67,7 @@ class PodNetwork implements Service {
     this.#nodeName = config.nodeName ?? world.hostname.toLowerCase();
     this.#informers = createInformers({ client, clock, prng: createPrng(toHex(entropy.bytes(8))), logger });
     this.#flows = new PodFlows(programs);
-    this.#filter = new PacketFilter(programs, clock);
+    this.#filters = { 4: new PacketFilter(programs, clock, 4), 6: new PacketFilter(programs, clock, 6) };
     this.#cniFile = new CniFile(world, config.cniConfDir, config.runDir);
     this.#sandboxes = new Sandboxes(world.disk, config.cniDataDir);
     const common = { clock, logger };
@@ -87,7 +89,8 @@ class PodNetwork implements Service {
       "Packets dropped by NetworkPolicy (ingress, egress) or for a spoofed source address (borrowed).",
     );
     telemetry.metrics.onCollect(() => {
-      for (const [chain, packets] of Object.entries(this.#filter.dropped)) dropped.set(packets, { chain });
+      for (const chain of ["ingress", "egress", "borrowed"] as const)
+        dropped.set(this.#filters[4].dropped[chain] + this.#filters[6].dropped[chain], { chain });
     });
   }
 
@@ -131,11 +134,17 @@ class PodNetwork implements Service {
     return [this.#routes, this.#rules, this.#cni];
   }
 
-  /** This node's pod CIDR. */
-  #podCidr(): string {
-    const podCidr = podCidrOf(this.#nodes.get(this.#nodeName)) ?? this.#config.podCidr;
-    if (podCidr === undefined) throw new AppError("node.no-pod-cidr", `node ${this.#nodeName} has no pod CIDR yet`);
-    return podCidr;
+  /** This node's. */
+  #podCidrs(): PodCidrs {
+    const podCidrs = podCidrsOf(this.#nodes.get(this.#nodeName)) ?? podCidrsAmong(this.#config.podCidr?.split(",") ?? []);
+    if (podCidrs === undefined) throw new AppError("node.no-pod-cidr", `node ${this.#nodeName} has no pod CIDR yet`);
+    return podCidrs;
+  }
+
+  /** The pod CIDRs of the other nodes, of the families that this node has. */
+  #others(): readonly OtherNode[] {
+    const families = this.#podCidrs()[6] === undefined ? ([4] as const) : ([4, 6] as const);
+    return families.flatMap((family) => otherNodes(this.#nodes.list(), this.#nodeName, family));
   }
 
   /** The interface and address through which other nodes reach this one. */
@@ -149,42 +158,56 @@ class PodNetwork implements Service {
   }
 
   /** Nodes that only the overlay reaches. */
-  #isOffLink({ network }: Uplink, { address }: OtherNode): boolean {
+  #isOffLink({ networks }: Uplink, { address }: OtherNode): boolean {
     const { mode } = this.#config;
-    return mode === "vxlan" || (mode === "auto" && !isStrictlyWithin(`${address}/32`, network));
+    if (mode !== "auto") return mode === "vxlan";
+    if (address === undefined) return true;
+    return !networks.some((network) => isStrictlyWithin(`${address}/${address.includes(":") ? 128 : 32}`, network));
   }
 
   async #keepRoutes(): Promise<void> {
     const { programs } = this.#world;
-    const [podCidr, uplink] = [this.#podCidr(), await this.#uplink()];
-    const others = otherNodes(this.#nodes.list(), this.#nodeName);
+    const [podCidrs, uplink] = [this.#podCidrs(), await this.#uplink()];
+    const others = this.#others();
     const isOffLink = (node: OtherNode): boolean => this.#isOffLink(uplink, node);
     const far = others.filter(isOffLink);
-    if (far.length > 0) await setOverlay(programs, { ...uplink, first: firstAddress(podCidr) }, far);
-    await setRoutes(programs, wantedRoutes(others, podCidr, isOffLink));
+    const [first = "", firstIpv6] = listOf(podCidrs).map(firstAddress);
+    if (far.length > 0) await setOverlay(programs, { ...uplink, first, firstIpv6 }, far);
+    await setRoutes(programs, wantedRoutes(others, listOf(podCidrs), isOffLink));
     if (far.length === 0) await removeOverlay(programs);
   }
 
   async #keepFilter(): Promise<void> {
     const { programs } = this.#world;
-    const podCidr = this.#podCidr();
+    const podCidrs = listOf(this.#podCidrs());
     const sandboxes = this.#sandboxes.list();
-    const known = this.#policies.get(this.#nodeName, sandboxes);
+    // A table that cannot be written does not keep the other one stale.
+    const results = await Promise.allSettled(podCidrs.map((podCidr) => this.#writeTable(podCidr, sandboxes)));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+    await this.#flows.keepOnly(sandboxes.map(({ address }) => address));
+    await forwardIpv4(programs);
+    if (podCidrs.length > 1) await forwardIpv6(programs, (await this.#uplink()).name);
+    if (String(podCidrs) !== String(this.#filtered)) this.#cni.wake();
+    this.#filtered = podCidrs;
+  }
+
+  async #writeTable(podCidr: string, sandboxes: readonly Sandbox[]): Promise<void> {
+    const family = podCidr.includes(":") ? 6 : 4;
+    const known = this.#policies.get(this.#nodeName, sandboxes, family);
     if (known === undefined)
       throw new AppError("cluster.unknown", "the pods that NetworkPolicies select have not been synced yet");
     const { clusterCidrs } = this.#config;
-    await this.#filter.write(podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, ...known }));
-    await this.#flows.keepOnly(sandboxes.map(({ address }) => address));
-    await run(programs, "sysctl", ["-q", "-w", "net.ipv4.ip_forward=1"]);
+    await this.#filters[family].write(podTable({ nodeName: this.#nodeName, podCidr, clusterCidrs, ...known }));
   }
 
   async #enablePods(): Promise<void> {
     const { client, clock, telemetry } = this.#world;
-    const [podCidr, uplink] = [this.#podCidr(), await this.#uplink()];
-    const isAnyOffLink = otherNodes(this.#nodes.list(), this.#nodeName).some((other) => this.#isOffLink(uplink, other));
+    const uplink = await this.#uplink();
+    const podCidrs = this.#filtered;
+    const isAnyOffLink = this.#others().some((other) => this.#isOffLink(uplink, other));
     const mtu = isAnyOffLink ? uplink.mtu - overlayBytes : uplink.mtu;
-    if (await this.#cniFile.write(cniConfig({ podCidr, mtu, dataDir: this.#config.cniDataDir })))
-      telemetry.logger.log("info", "CNI configuration written", { podCidr, uplink: uplink.name });
+    if (await this.#cniFile.write(cniConfig({ podCidrs, mtu, dataDir: this.#config.cniDataDir })))
+      telemetry.logger.log("info", "CNI configuration written", { podCidr: podCidrs.join(","), uplink: uplink.name });
     const node = this.#nodes.get(this.#nodeName);
     if (node !== undefined) await reportNetwork(client, clock, node);
   }

@@ -4,7 +4,8 @@
 import { join } from "node:path";
 import { findProgram } from "@keelson/supervisor";
 import { ensureBridge, removeBridge } from "../../../libs/local/src/machines/machine-bridge.ts";
-import { machineNetwork, type MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
+import { type IpFamilyName, machineNetwork, type MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
+import { nodeAddresses } from "../../../libs/local/src/machines/node-machine.ts";
 import { removeCgroups } from "../../../libs/local/src/machines/node-processes.ts";
 import { addOnPrograms, startAddOns } from "./add-ons.ts";
 import { startControlPlane } from "./control-plane.ts";
@@ -24,6 +25,7 @@ export type UpstreamCluster = {
 
 export type UpstreamOptions = Pick<NodeOptions, "imageArchives" | "registryMirror"> & {
   readonly nodes: number;
+  readonly ipFamilies?: readonly IpFamilyName[] | undefined;
   /** The parent of the nodes' cgroups. */
   readonly cgroupRoot: string;
 };
@@ -36,20 +38,18 @@ export function missingPrograms(): readonly string[] {
 
 /** Resolves when all programs are started. The nodes become Ready a few seconds later. */
 export async function startUpstream(directory: string, options: UpstreamOptions): Promise<UpstreamCluster> {
-  const network = machineNetwork(0);
+  const network = machineNetwork(0, options.ipFamilies);
   const programs = new Programs(directory);
   ensureBridge(network);
   const kubeconfig = await startControlPlane(directory, { network, programs });
   const nodes = Array.from({ length: options.nodes }, (_, i) => {
     const name = `node-${i + 1}`;
-    const { bridge, gateway } = network;
-    const addresses = { address: network.nodeAddress(i + 1), podCidr: network.podCidrOf(i + 1) };
     const machine = {
       name,
       runDirectory: join("/run/upstream", name),
       dataDirectory: join(directory, name),
       cgroupRoot: `${options.cgroupRoot}/${name}`,
-      network: { bridge, gateway, link: `${bridge}n${i + 1}`, ...addresses },
+      network: { ...nodeAddresses(network, i + 1), link: `${network.bridge}n${i + 1}` },
     };
     return new UpstreamNode(machine, { ...options, kubeconfig, network, programs });
   });

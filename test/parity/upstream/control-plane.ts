@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
+import { type MachineNetwork, perFamily } from "../../../libs/local/src/machines/machine-network.ts";
 import { connectApi } from "../../conformance/framework/api.ts";
 import { eventually } from "../../e2e/local-cluster.ts";
 import { featureGatesFlag } from "./feature-gates.ts";
@@ -21,7 +21,7 @@ export async function startControlPlane(
   programs.start("kube-apiserver", [
     "kube-apiserver",
     "--etcd-servers=http://127.0.0.1:2379",
-    `--advertise-address=${network.gateway}`,
+    `--advertise-address=${network.families[0].gateway}`,
     "--tls-cert-file=tls.crt",
     "--tls-private-key-file=tls.key",
     "--token-auth-file=tokens.csv",
@@ -29,7 +29,7 @@ export async function startControlPlane(
     "--allow-privileged",
     "--runtime-config=certificates.k8s.io/v1beta1=true,certificates.k8s.io/v1alpha1/podcertificaterequests=true",
     featureGatesFlag,
-    `--service-cluster-ip-range=${network.serviceCidr}`,
+    `--service-cluster-ip-range=${perFamily(network, ({ serviceCidr }) => serviceCidr)}`,
     "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
     "--service-account-key-file=tls.crt",
     "--service-account-signing-key-file=tls.key",
@@ -47,8 +47,8 @@ export async function startControlPlane(
 }
 
 /** One self-signed certificate serves the API and signs service account tokens. */
-function writeCredentials(directory: string, { gateway, apiServiceAddress }: MachineNetwork): string {
-  const names = `IP:${gateway},IP:${apiServiceAddress},DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.cluster.local`;
+function writeCredentials(directory: string, { gateway, families }: MachineNetwork): string {
+  const names = `IP:${gateway},IP:${families[0].apiServiceAddress},DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.cluster.local`;
   const request = "req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=upstream -keyout tls.key -out tls.crt";
   execFileSync("openssl", [...request.split(" "), "-addext", `subjectAltName=${names}`], {
     cwd: directory,

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { dirname, join } from "node:path";
 import { cniFolder, containerdConfig, mayProtectFromOom, mirrorConfig } from "@keelson/components";
 import { findProgram } from "@keelson/supervisor";
-import type { MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
+import { type MachineNetwork, perFamily } from "../../../libs/local/src/machines/machine-network.ts";
 import { type NodeMachine, onNode, powerOff, powerOn } from "../../../libs/local/src/machines/node-machine.ts";
 import { eventually, runCommand } from "../../e2e/local-cluster.ts";
 import { startLimitMs } from "./control-plane.ts";
@@ -46,6 +46,7 @@ export class UpstreamNode {
     await powerOn(this.machine);
     createCgroup(this.machine.cgroupRoot);
     await this.#run("sysctl", "-w", "net.ipv4.ip_forward=1");
+    if (network.ipv6 !== undefined) await this.#run("sysctl", "-w", "net.ipv6.conf.all.forwarding=1");
     for (const [name, value] of Object.entries(hostSysctls)) {
       const file = this.#write(`sysctls/${name}`, `${value}\n`);
       if (existsSync(`/proc/sys/${name}`)) await this.#run("mount", "--bind", file, `/proc/sys/${name}`);
@@ -54,7 +55,8 @@ export class UpstreamNode {
     for (const archive of imageArchives) await this.#run("ctr", "-n", "k8s.io", "images", "import", archive);
     this.startKubelet();
     const unprivileged = ["--conntrack-max-per-core=0", "--oom-score-adj=0"];
-    this.#start("kube-proxy", `--kubeconfig=${kubeconfig}`, `--cluster-cidr=${network.podCidr}`, ...unprivileged);
+    const clusterCidr = perFamily(network, ({ podCidr }) => podCidr);
+    this.#start("kube-proxy", `--kubeconfig=${kubeconfig}`, `--cluster-cidr=${clusterCidr}`, ...unprivileged);
   }
 
   /** Kills everything on the node, like a power cut. */
@@ -69,12 +71,19 @@ export class UpstreamNode {
   }
 
   startKubelet(): void {
-    const flags = [`--kubeconfig=${this.#options.kubeconfig}`, `--node-ip=${this.machine.network.address}`];
+    const nodeIps = this.#addresses().map(({ address }) => address);
+    const flags = [`--kubeconfig=${this.#options.kubeconfig}`, `--node-ip=${nodeIps.join(",")}`];
     this.#start("kubelet", "--config=/etc/kubernetes/kubelet.json", featureGatesFlag, ...flags);
   }
 
   kill(program: string): Promise<void> {
     return this.#options.programs.kill(`${this.machine.name}-${program}`);
+  }
+
+  /** By family, the primary one first. */
+  #addresses(): readonly { readonly address: string; readonly podCidr: string }[] {
+    const { network } = this.machine;
+    return this.#options.network.families.flatMap(({ family }) => (family === "IPv4" ? network : (network.ipv6 ?? [])));
   }
 
   #start(program: string, ...args: readonly string[]): void {
@@ -101,7 +110,11 @@ export class UpstreamNode {
     const sandbox = { sandboxImage: "keelson.local/pause:1", restrictOomScore: !mayProtectFromOom() };
     this.#write("etc/containerd/config.toml", containerdConfig({ ...runtime, ...sandbox }));
     this.#write("etc/containerd/certs.d/_default/hosts.toml", mirrorConfig(registryMirror));
-    const ipam = { type: "host-local", subnet: this.machine.network.podCidr, routes: [{ dst: "0.0.0.0/0" }] };
+    const ipam = {
+      type: "host-local",
+      ranges: this.#addresses().map(({ podCidr }) => [{ subnet: podCidr }]),
+      routes: network.families.map(({ family }) => ({ dst: family === "IPv4" ? "0.0.0.0/0" : "::/0" })),
+    };
     this.#write("etc/cni/net.d/10-pods.conflist", {
       cniVersion: "0.4.0",
       name: "pods",
@@ -116,7 +129,7 @@ export class UpstreamNode {
       kind: "KubeletConfiguration",
       cgroupDriver: "cgroupfs",
       cgroupRoot: this.machine.cgroupRoot,
-      clusterDNS: [network.dnsAddress],
+      clusterDNS: [network.families[0].dnsAddress],
       clusterDomain: "cluster.local",
       staticPodPath: "/etc/kubernetes/manifests",
       failSwapOn: false,

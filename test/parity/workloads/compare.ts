@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 import { whyNoMachine } from "../../e2e/offline-machine.ts";
 import { missingPrograms } from "../upstream/cluster.ts";
 import { loadScenarioFiles, readRecording, record, type Recording, type ScenarioFile } from "./catalog.ts";
-import { runIsolated } from "./harness/isolation.ts";
+import { type Job, runIsolated } from "./harness/isolation.ts";
 import type { Outcome } from "./harness/run-scenarios.ts";
 import type { Side } from "./scenario.ts";
 import { intendedIn, judge, type Verdict } from "./verdict.ts";
@@ -125,17 +125,22 @@ async function choose(flags: Flags): Promise<Chosen> {
 }
 
 /** Calls `completed` for each scenario that completes, and prints the others. */
-async function runSide(
-  side: Side,
+async function runSide(side: Side, run: Run, completed: (outcome: Outcome) => void): Promise<void> {
+  const byCluster = Map.groupBy(run.chosen, ([name, file]) => file.scenarios.find((one) => one.name === name)?.dualStack);
+  for (const [dualStack, own] of byCluster)
+    await runOnCluster({ side, dualStack }, { ...run, chosen: new Map(own) }, completed);
+}
+
+async function runOnCluster(
+  { side, dualStack }: Pick<Job, "dualStack" | "side">,
   { chosen, flags, print }: Run,
   completed: (outcome: Outcome) => void,
 ): Promise<void> {
-  if (chosen.size === 0) return;
-  print(`== ${side}: ${chosen.size} scenarios`);
+  print(`== ${side}${dualStack === undefined ? "" : `, dual-stack with ${dualStack} first`}: ${chosen.size} scenarios`);
   const began = Date.now();
   const unreported = new Set(chosen.keys());
   const job = { side, files: flags.file.split(","), names: [...unreported], parallel: Number(flags.parallel) };
-  await runIsolated({ ...job, timeoutSeconds: Number(flags.timeout), keep: flags.keep }, (outcome) => {
+  await runIsolated({ ...job, dualStack, timeoutSeconds: Number(flags.timeout), keep: flags.keep }, (outcome) => {
     const { name, error, seconds, observations } = outcome;
     unreported.delete(name);
     if (error !== undefined) print(`failed on ${side}: ${name}\n${indented(error)}`);

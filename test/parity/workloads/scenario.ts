@@ -1,5 +1,6 @@
 // What a scenario is, and what it can do to a cluster. The same scenario runs on upstream Kubernetes and on Keelson.
 import type * as api from "@keelson/api";
+import type { IpFamilyName } from "../../../libs/local/src/machines/machine-network.ts";
 import type { Api } from "../../conformance/framework/api.ts";
 
 export type Scenario = {
@@ -13,6 +14,8 @@ export type Scenario = {
   readonly alone?: boolean;
   /** What `Context.restart` restarts, on every node. Scenarios with the same value share one restart. */
   readonly restarts?: Restart;
+  /** Runs on a dual-stack cluster with this primary family. Each such cluster is started for its own scenarios. */
+  readonly dualStack?: IpFamilyName;
   /** Default: 180. */
   readonly timeoutSeconds?: number;
   readonly run: (t: Context) => Promise<void>;

@@ -1,6 +1,7 @@
 // Lets cluster traffic through an iptables FORWARD chain that drops by default, as Docker and ufw leave it. The accept rules live
 // in a chain of their own, after the administrator's rules and before a final drop. They cannot weaken NetworkPolicy: an accept
 // ends only the table it is in, and the pod network's nftables table still sees every packet.
+import type { IpFamily } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
 import type { Programs } from "@keelson/ports";
 
@@ -13,6 +14,8 @@ const replies = "-m conntrack --ctstate RELATED,ESTABLISHED";
 
 export type ForwardRules = {
   readonly chain: string;
+  /** Default: 4. */
+  readonly family?: IpFamily;
   /** In the spelling of `iptables -S`, so that a listing compares equal. */
   readonly matches: readonly string[];
 };
@@ -22,7 +25,7 @@ export const podForwardChain = "KEELSON-POD-FORWARD";
 /** For a machine of a cluster: what flannel and upstream's kube-proxy accept. */
 export function podForwardRules(podSubnet: string): ForwardRules {
   const mark = `-m mark --mark ${masqueradeMark}/${masqueradeMark}`;
-  return { chain: podForwardChain, matches: [`-s ${podSubnet}`, `-d ${podSubnet}`, mark, replies] };
+  return { chain: podForwardChain, family: podSubnet.includes(":") ? 6 : 4, matches: [`-s ${podSubnet}`, `-d ${podSubnet}`, mark, replies] };
 }
 
 /** For the bridge of `keelson up`: what its nodes send, and the replies. */
@@ -58,13 +61,14 @@ function isFinal(rule: string): boolean {
 export type IptablesListing = { readonly command: string; readonly listing: string };
 
 /** The filter table of each iptables backend that is in use. The kernel applies both. Throws AppError `program.*`. */
-export async function listIptables(programs: Programs): Promise<readonly IptablesListing[]> {
+export async function listIptables(programs: Programs, family: IpFamily = 4): Promise<readonly IptablesListing[]> {
+  const ip = family === 4 ? "ip" : "ip6";
   // Listing with the legacy backend would load its kernel modules and create its tables.
-  const legacyTables = await programs.run("cat", ["/proc/net/ip_tables_names"]);
-  const commands = ["iptables-nft", ...(legacyTables.stdout.includes("filter") ? ["iptables-legacy"] : [])];
+  const legacyTables = await programs.run("cat", [`/proc/net/${ip}_tables_names`]);
+  const commands = [`${ip}tables-nft`, ...(legacyTables.stdout.includes("filter") ? [`${ip}tables-legacy`] : [])];
   const listings = await Promise.all(commands.map((command) => list(programs, command)));
   // A distribution with one backend may have it under the plain name alone.
-  const plain = listings.includes(undefined) ? await list(programs, "iptables") : undefined;
+  const plain = listings.includes(undefined) ? await list(programs, `${ip}tables`) : undefined;
   const found = listings.flatMap((one) => one ?? []);
   return plain === undefined || found.some(({ listing }) => listing === plain.listing) ? found : [...found, plain];
 }
@@ -82,13 +86,13 @@ async function list(programs: Programs, command: string): Promise<IptablesListin
 
 /** Throws AppError `program.*`. */
 export async function ensureForwarding(programs: Programs, rules: ForwardRules): Promise<void> {
-  for (const { command, listing } of await listIptables(programs))
+  for (const { command, listing } of await listIptables(programs, rules.family))
     await apply(programs, command, planForwarding(listing, rules));
 }
 
 /** Removes the chain and the jumps to it. Throws AppError `program.*`. */
-export async function removeForwarding(programs: Programs, chain: string): Promise<void> {
-  for (const { command, listing } of await listIptables(programs)) {
+export async function removeForwarding(programs: Programs, chain: string, family: IpFamily = 4): Promise<void> {
+  for (const { command, listing } of await listIptables(programs, family)) {
     const lines = listing.split("\n");
     if (!lines.includes(`-N ${chain}`)) continue;
     const jumps = lines.filter((line) => line === `-A FORWARD -j ${chain}`).map(() => `-D FORWARD -j ${chain}`);
@@ -110,12 +114,12 @@ export type ForwardingKeeper = {
   readonly stop: () => Promise<void>;
 };
 
-/** Reconciles the rules now and every few seconds. */
-export function keepForwarding(programs: Programs, rules: ForwardRules, intervalMs = recheckMs): ForwardingKeeper {
+/** Reconciles the rules, of one family or of each, now and every few seconds. */
+export function keepForwarding(programs: Programs, rules: ForwardRules | readonly ForwardRules[], intervalMs = recheckMs): ForwardingKeeper {
   let warnings: readonly string[] = [];
   let running: Promise<void> | undefined;
   const reconcile = (): void => {
-    running ??= ensureForwarding(programs, rules)
+    running ??= Promise.all([rules].flat().map((one) => ensureForwarding(programs, one)))
       .then(
         () => [],
         (error: unknown) => [`the host firewall may drop pod traffic: ${messageOf(error)}`],

@@ -36,6 +36,8 @@ export type Publication = {
   readonly ports: readonly PublishedPort[];
   /** IP address of this process, as nodes and pods reach it. */
   readonly address: string;
+  /** Its address of the other family. With it, the Service is dual-stack and the instance has a slice for each family. */
+  readonly secondaryAddress?: string | undefined;
   /** The node on which this process runs. That node's proxy then prefers this instance to the others. */
   readonly nodeName?: string | undefined;
   /** Tells instances apart; the same after a restart. */
@@ -63,7 +65,7 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
   let isPublished = false;
   const { peers } = world;
   const ownSlice = sliceName(publication);
-  const key = objectKey(publication.namespace, ownSlice);
+  const keys = perFamily(publication).map((one) => objectKey(one.namespace, sliceName(one)));
   if (peers !== undefined)
     scope.run("lost instances", () => removeLostInstances({ ...world, ...peers }, scope, { ...publication, ownSlice }));
   own.run("publish", async () => {
@@ -76,7 +78,7 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
       isPublished = problem === undefined;
       for (let waitedMs = 0; waitedMs < resyncMs && !own.stopped; waitedMs += retryMs) {
         await own.sleep(retryMs);
-        if (!isPublished || (peers !== undefined && peers.slices.get(key) === undefined)) break;
+        if (!isPublished || (peers !== undefined && keys.some((key) => peers.slices.get(key) === undefined))) break;
       }
     }
   });
@@ -88,7 +90,9 @@ export function publish(world: PublisherWorld, scope: Scope, publication: Public
       await own.stop();
       isPublished = false;
       try {
-        await world.client.delete(resources.endpointslices, key, { timeoutMs: withdrawTimeoutMs });
+        await Promise.all(
+          keys.map((key) => world.client.delete(resources.endpointslices, key, { timeoutMs: withdrawTimeoutMs })),
+        );
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
         world.logger.log("warn", "failed to remove this instance's endpoint", { reason: error.message });
@@ -103,8 +107,10 @@ async function tryToPublish(client: ApiClient, publication: Publication): Promis
     const service = await keep(client, resources.services, serviceOf(await withOthers(client, publication)));
     if (!service.ok) return service.status.message;
     const { clusterIp } = publication;
-    const slice = await keep(client, resources.endpointslices, sliceOf(publication, service.object));
-    if (!slice.ok) return slice.status.message;
+    for (const one of perFamily(publication)) {
+      const slice = await keep(client, resources.endpointslices, sliceOf(one, service.object));
+      if (!slice.ok) return slice.status.message;
+    }
     const actual = service.object.spec?.clusterIP;
     return clusterIp === undefined || clusterIp === actual
       ? undefined
@@ -146,7 +152,15 @@ function isSubset(present: unknown, wanted: unknown): boolean {
   );
 }
 
-function serviceOf({ namespace, name, labels, clusterIp, externalIps, ports }: Publication): Service {
+/** One publication for each of the instance's slices. */
+function perFamily(publication: Publication): readonly Publication[] {
+  const { secondaryAddress: address, instance } = publication;
+  if (address === undefined) return [publication];
+  return [publication, { ...publication, address, instance: `${instance}-ipv${ipFamily(address)}` }];
+}
+
+function serviceOf(publication: Publication): Service {
+  const { namespace, name, labels, clusterIp, externalIps, ports, secondaryAddress } = publication;
   return {
     apiVersion: "v1",
     kind: "Service",
@@ -154,6 +168,7 @@ function serviceOf({ namespace, name, labels, clusterIp, externalIps, ports }: P
     spec: {
       ...(clusterIp === undefined ? {} : { clusterIP: clusterIp }),
       ...(externalIps === undefined ? {} : { externalIPs: externalIps }),
+      ...(secondaryAddress === undefined ? {} : { ipFamilyPolicy: "RequireDualStack" }),
       ports: ports.map(({ name: portName, protocol, port }) => ({ name: portName, protocol, port })),
     },
   };

@@ -91,7 +91,11 @@ function subsetsOf(service: Service, backends: readonly Backend[]): readonly End
     string,
     { ports: readonly BackendPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }
   >();
-  const eligible = backends.filter(({ ready, terminating }) => ready || !terminating);
+  // Endpoints have only the Service's primary family.
+  const isIpv6 = service.spec?.ipFamilies?.[0] === "IPv6";
+  const eligible = backends
+    .map((backend) => ({ ...backend, addresses: backend.addresses.filter((ip) => ip.includes(":") === isIpv6) }))
+    .filter(({ addresses, ready, terminating }) => addresses.length > 0 && (ready || !terminating));
   const isFull = eligible.length > endpointsMax;
   // When truncating, prefer ready addresses.
   const sorted = isFull ? eligible.toSorted((a, b) => Number(b.ready) - Number(a.ready)) : eligible;

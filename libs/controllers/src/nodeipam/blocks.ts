@@ -1,9 +1,10 @@
-// Divides the IPv4 cluster CIDR into equal blocks, one pod CIDR per node.
-import { ipFamily, isCidr } from "@keelson/api";
+// Divides a cluster CIDR into equal blocks, one pod CIDR per node.
+import { addressBits, formatCidr, type IpFamily, parseCidr } from "@keelson/api";
 
 export type Blocks = {
+  readonly family: IpFamily;
   /** First address of the first block. */
-  readonly base: number;
+  readonly base: bigint;
   readonly prefixLength: number;
   readonly count: number;
 };
@@ -13,34 +14,30 @@ const splitBitsMax = 16;
 
 /** Returns an error message if the range is invalid. */
 export function splitCidr(range: string, prefixLength: number): Blocks | string {
-  const [address = "", length = ""] = range.split("/");
-  if (!isCidr(range) || ipFamily(address) !== 4) return `must be an IPv4 range such as 10.244.0.0/16, not "${range}"`;
-  const splitBits = prefixLength - Number(length);
+  const whole = parseCidr(range);
+  if (whole === undefined) return `must be a range such as 10.244.0.0/16, not "${range}"`;
+  if (prefixLength > addressBits[whole.family]) return `${range} cannot have /${prefixLength} pod CIDRs`;
+  const splitBits = prefixLength - whole.prefixLength;
   if (splitBits < 0) return `${range} is smaller than one node's pod CIDR, /${prefixLength}`;
   if (splitBits > splitBitsMax) return `${range} would be split into too many /${prefixLength} pod CIDRs`;
-  const size = 2 ** (32 - Number(length));
-  const start = numberOf(address);
-  return { base: start - (start % size), prefixLength, count: 2 ** splitBits };
+  return { family: whole.family, base: whole.first, prefixLength, count: 2 ** splitBits };
 }
 
 /** `10.244.3.0/24` */
-export function blockAt({ base, prefixLength }: Blocks, index: number): string {
-  const address = base + index * 2 ** (32 - prefixLength);
-  return `${[24, 16, 8, 0].map((shift) => (address >>> shift) & 255).join(".")}/${prefixLength}`;
+export function blockAt(blocks: Blocks, index: number): string {
+  return formatCidr({ ...blocks, first: blocks.base + (BigInt(index) << hostBits(blocks)) });
 }
 
-/** The blocks that overlap the range; none if it is not an IPv4 CIDR. */
-export function blocksWithin({ base, prefixLength, count }: Blocks, range: string): readonly number[] {
-  const [address = "", length = ""] = range.split("/");
-  if (!isCidr(range) || ipFamily(address) !== 4) return [];
-  const size = 2 ** (32 - Number(length));
-  const start = numberOf(address) - (numberOf(address) % size);
-  const blockSize = 2 ** (32 - prefixLength);
-  const first = Math.max(0, Math.floor((start - base) / blockSize));
-  const last = Math.min(count - 1, Math.floor((start + size - 1 - base) / blockSize));
+/** The blocks that overlap the range; none if it is not a CIDR of their family. */
+export function blocksWithin(blocks: Blocks, text: string): readonly number[] {
+  const range = parseCidr(text);
+  if (range?.family !== blocks.family) return [];
+  const indexOf = (address: bigint): number => Number((address - blocks.base) >> hostBits(blocks));
+  const first = Math.max(0, indexOf(range.first));
+  const last = Math.min(blocks.count - 1, indexOf(range.last));
   return Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => first + i);
 }
 
-function numberOf(address: string): number {
-  return address.split(".").reduce((sum, part) => sum * 256 + Number(part), 0);
+function hostBits({ family, prefixLength }: Blocks): bigint {
+  return BigInt(addressBits[family] - prefixLength);
 }

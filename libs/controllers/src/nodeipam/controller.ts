@@ -17,7 +17,9 @@ import { blockAt, type Blocks, blocksWithin } from "./blocks.ts";
 
 export type NodeIpamOptions = {
   readonly blocks: Blocks;
-  /** The Service CIDR, which is never allocated to a node. */
+  /** Of the other family, in a dual-stack cluster. A node gets the block of the same index from both. */
+  readonly secondaryBlocks?: Blocks | undefined;
+  /** The Service CIDRs, separated by a comma. They are never allocated to a node. */
   readonly serviceRange: string | undefined;
 };
 
@@ -43,7 +45,10 @@ export function nodeIpamController(options: NodeIpamOptions): ControllerSpec {
   };
 }
 
-function planBlocks({ blocks, serviceRange }: NodeIpamOptions, view: ObjectView, context: PlanContext): Plan {
+function planBlocks(options: NodeIpamOptions, view: ObjectView, context: PlanContext): Plan {
+  const { blocks, secondaryBlocks, serviceRange = "" } = options;
+  const families = secondaryBlocks === undefined ? [blocks] : [blocks, secondaryBlocks];
+  const count = Math.min(...families.map((one) => one.count));
   const before = (context.memory as Memory | undefined) ?? nothing;
   const nodes = view.list(type);
   const lacking = nodes.filter((node) => lacksBlock(node) && !isTerminating(node));
@@ -51,21 +56,22 @@ function planBlocks({ blocks, serviceRange }: NodeIpamOptions, view: ObjectView,
     const block = before.given.get(uidOf(node));
     return block === undefined ? [] : [[uidOf(node), block] as const];
   });
-  const ranges = [serviceRange ?? "", ...nodes.flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? [])];
-  const used = new Set([...known.map(([, block]) => block), ...ranges.flatMap((range) => blocksWithin(blocks, range))]);
+  const ranges = [...serviceRange.split(","), ...nodes.flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? [])];
+  const taken = families.flatMap((one) => ranges.flatMap((range) => blocksWithin(one, range)));
+  const used = new Set([...known.map(([, block]) => block), ...taken.filter((block) => block < count)]);
   const given = new Map(known);
   const refused = new Set<string>();
   let { next } = before;
   for (const node of lacking) {
     if (given.has(uidOf(node))) continue;
-    const block = freeBlock(blocks, used, next);
+    const block = freeBlock(count, used, next);
     if (block === undefined) {
       refused.add(uidOf(node));
       continue;
     }
     given.set(uidOf(node), block);
     used.add(block);
-    next = (block + 1) % blocks.count;
+    next = (block + 1) % count;
   }
   const memory: Memory = { next, given, refused };
   const events = lacking
@@ -77,21 +83,21 @@ function planBlocks({ blocks, serviceRange }: NodeIpamOptions, view: ObjectView,
   if (given.size > known.length) return { steps: [], events, memory, wakeAtMs: context.nowMs, why: "" };
   const writes = lacking.flatMap((node) => {
     const block = given.get(uidOf(node));
-    return block === undefined ? [] : [write(node, blockAt(blocks, block))];
+    return block === undefined ? [] : [write(node, families.map((one) => blockAt(one, block)))];
   });
   if (writes.length === 0) return { steps: [], events, memory, why: "" };
   return { steps: [writes], events, memory, why: `${writes.length} nodes had no pod CIDR` };
 }
 
-function freeBlock({ count }: Blocks, used: ReadonlySet<number>, from: number): number | undefined {
+function freeBlock(count: number, used: ReadonlySet<number>, from: number): number | undefined {
   if (used.size >= count) return undefined;
   for (let i = 0; i < count; i++) if (!used.has((from + i) % count)) return (from + i) % count;
   return undefined;
 }
 
 /** If the node has received a pod CIDR meanwhile, the API server rejects the change. */
-function write(node: Node, podCIDR: string): Action {
-  const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs: [podCIDR] } };
+function write(node: Node, podCIDRs: readonly string[]): Action {
+  const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR: podCIDRs[0], podCIDRs } };
   return { verb: "patch", type, key: node.metadata.name ?? "", patchType: "merge", patch };
 }
 

@@ -107,6 +107,8 @@ it("ranges are cut where they can be", () => {
   expect(blocksWithin(blocks, "10.243.0.0/16")).toEqual([]);
   expect(blocksWithin(blocks, "fd00::/64")).toEqual([]);
   expect(blockAt(blocksOf("192.168.0.0/16", 26), 1023)).toBe("192.168.255.192/26");
-  expect(splitCidr("fd00::/48", 64)).toContain("must be an IPv4 range");
+  expect(blockAt(blocksOf("fd00:10::/48", 64), 65_535)).toBe("fd00:10:0:ffff::/64");
+  expect(blocksWithin(blocksOf("fd00:10::/48", 64), "fd00:10:0:2::/63")).toEqual([2, 3]);
+  expect(blocksWithin(blocksOf("fd00:10::/48", 64), "fc00::/64")).toEqual([]);
   expect(splitCidr("10.0.0.0/8", 28)).toContain("would be split into too many");
 });

@@ -9,11 +9,15 @@ const systemPrograms: Programs = {
   run: (command, args, options) => createNodePrograms().run(findProgram(command) ?? command, args, options),
 };
 
-export function keepBridgeForwarded({ bridge }: MachineNetwork): ReturnType<typeof keepForwarding> {
-  return keepForwarding(systemPrograms, bridgeForwardRules(bridge));
+export function keepBridgeForwarded(network: MachineNetwork): ReturnType<typeof keepForwarding> {
+  return keepForwarding(systemPrograms, rulesOf(network));
 }
 
 /** Never rejects: a rule that is left behind names a link that no longer exists. */
-export async function removeBridgeForwarding({ bridge }: MachineNetwork): Promise<void> {
-  await removeForwarding(systemPrograms, bridgeForwardRules(bridge).chain).catch(() => undefined);
+export async function removeBridgeForwarding(network: MachineNetwork): Promise<void> {
+  for (const { chain, family } of rulesOf(network)) await removeForwarding(systemPrograms, chain, family).catch(() => undefined);
+}
+
+function rulesOf({ bridge, families }: MachineNetwork): readonly ReturnType<typeof bridgeForwardRules>[] {
+  return families.map(({ family }) => ({ ...bridgeForwardRules(bridge), family: family === "IPv4" ? 4 : 6 }));
 }

@@ -4,7 +4,7 @@ import { AppError } from "@keelson/base";
 import { whyNoContainers } from "@keelson/components";
 import { hasKubelets, kubeletsMax } from "../node-processes.ts";
 import type { ClusterOptions, UpRequest } from "../options.ts";
-import { rangesInUse } from "./machine-bridge.ts";
+import { hasIpv6, rangesInUse } from "./machine-bridge.ts";
 import { freeNetwork } from "./machine-network.ts";
 
 export type RuntimeChoice = Pick<ClusterOptions, "runtime" | "network"> & {
@@ -13,14 +13,23 @@ export type RuntimeChoice = Pick<ClusterOptions, "runtime" | "network"> & {
 };
 
 /** Throws AppError `local.no-containers` when real containers were requested and are not possible. */
-export function chooseRuntime({ runtime = "hollow", cluster }: UpRequest): RuntimeChoice {
+export function chooseRuntime(request: UpRequest): RuntimeChoice {
+  if (request.cluster.ipFamilies === undefined) return choose(request);
+  const choice = choose(request.runtime === "auto" ? { ...request, runtime: "containerd" } : request);
+  if (choice.runtime === "hollow")
+    throw new AppError("local.no-containers", "a dual-stack cluster needs nodes with real containers");
+  if (!hasIpv6()) throw new AppError("local.no-containers", "a dual-stack cluster needs IPv6, which is disabled here");
+  return choice;
+}
+
+function choose({ runtime = "hollow", cluster }: UpRequest): RuntimeChoice {
   if (runtime === "hollow" || cluster.storeOnly || cluster.nodes === 0) return { runtime: "hollow" };
   if (!hasKubelets(cluster)) {
     const problem = `at most ${kubeletsMax} nodes of one machine can run containers`;
     if (runtime === "containerd") throw new AppError("local.no-containers", problem);
     return { runtime: "hollow", note: `nodes are simulated and run no programs; ${problem}` };
   }
-  const network = freeNetwork(rangesInUse());
+  const network = freeNetwork(rangesInUse(), cluster.ipFamilies);
   const problem =
     whyNoContainers() ??
     (network === undefined ? "every address range available for nodes is already in use on this machine" : undefined);

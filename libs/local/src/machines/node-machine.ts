@@ -3,6 +3,7 @@
 // one host. Powering it off kills all its processes and removes its mounts and links.
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { FamilyNetwork, MachineNetwork } from "./machine-network.ts";
 import { nodeResolvConf } from "./resolv-conf.ts";
 import { type Ending, endProcesses, removeCgroups } from "./node-processes.ts";
 import { attempt, systemCommand } from "./system-command.ts";
@@ -24,8 +25,20 @@ export type NodeMachine = {
     /** The host end of its veth pair; at most 15 characters. */
     readonly link: string;
     readonly podCidr: string;
+    /** In a dual-stack cluster. */
+    readonly ipv6?: { readonly gateway: string; readonly address: string; readonly podCidr: string };
   };
 };
+
+/** The addresses of node number `node`, counted from 1. */
+export function nodeAddresses(network: MachineNetwork, node: number): Omit<NodeMachine["network"], "link"> {
+  const within = ({ gateway, nodeAddress, podCidrOf }: FamilyNetwork) => ({
+    gateway,
+    address: nodeAddress(node),
+    podCidr: podCidrOf(node),
+  });
+  return { bridge: network.bridge, ...within(network), ...(network.ipv6 && { ipv6: within(network.ipv6) }) };
+}
 
 /** Host directories of which each node has its own copy, stored in the data directory. */
 const ownFolders = [
@@ -102,6 +115,12 @@ export async function powerOn(machine: NodeMachine): Promise<void> {
   inside("link", "set", "eth0", "up");
   inside("route", "add", "default", "via", network.gateway);
   systemCommand("ip", "route", "replace", network.podCidr, "via", network.address);
+  if (network.ipv6 !== undefined) {
+    const { address, gateway, podCidr } = network.ipv6;
+    inside("address", "add", `${address}/64`, "dev", "eth0", "nodad");
+    inside("route", "add", "default", "via", gateway);
+    systemCommand("ip", "route", "replace", podCidr, "via", address);
+  }
   writeFileSync(join(handles, "on"), "");
 }
 

@@ -16,7 +16,7 @@ import type { ClusterIdentity } from "../cluster-file.ts";
 import { removeBridgeForwarding } from "./bridge-forwarding.ts";
 import { removeBridge } from "./machine-bridge.ts";
 import { machineNetwork, type MachineNetwork } from "./machine-network.ts";
-import { type NodeMachine, powerOff, powerOn } from "./node-machine.ts";
+import { nodeAddresses, type NodeMachine, powerOff, powerOn } from "./node-machine.ts";
 import { removeCgroups } from "./node-processes.ts";
 
 export type RealNodes = {
@@ -38,9 +38,9 @@ export function realNodesOf(
   layout: Layout,
   images: readonly NodeImage[],
 ): RealNodes | undefined {
-  const { nodes, runtime, network: index = 0 } = identity.options;
+  const { nodes, runtime, network: index = 0, ipFamilies } = identity.options;
   if (runtime !== "containerd") return undefined;
-  const network = machineNetwork(index);
+  const network = machineNetwork(index, ipFamilies);
   const machines = Array.from({ length: nodes }, (_, i): NodeMachine => {
     const name = `node-${i + 1}`;
     return {
@@ -49,13 +49,7 @@ export function realNodesOf(
       dataDirectory: layout.data(name),
       cgroupRoot: `/keelson/${identity.token}/${name}`,
       hasNetworkAddOn: identity.options.disabled?.includes("pod-network") === true,
-      network: {
-        bridge: network.bridge,
-        gateway: network.gateway,
-        address: network.nodeAddress(i + 1),
-        link: `${network.bridge}n${i + 1}`,
-        podCidr: network.podCidrOf(i + 1),
-      },
+      network: { ...nodeAddresses(network, i + 1), link: `${network.bridge}n${i + 1}` },
     };
   });
   const web = images.find(({ reference }) => /\/web:/.test(reference));

@@ -12,6 +12,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import { localDnsDomain, storeClientUrl, storeClientUrls, storePeerUrl } from "../cluster-addresses.ts";
 import { ports } from "../layout.ts";
 import { cloudConfigFile } from "../local-cloud.ts";
+import { perFamily } from "../machines/machine-network.ts";
 import { historyDefaultMs } from "../options.ts";
 import { eventLogAccess, kubeconfigOf, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
 
@@ -55,11 +56,11 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
   const port = ports.apiserver(options, index);
   return apiserverSpec(onLoopback(input, `apiserver-${index}`, ports.apiserverHealth(options, index)), {
     bindAddress: loopback,
-    extraBindAddresses: network === undefined ? [] : [network.gateway],
-    advertiseAddress: network?.gateway,
+    extraBindAddresses: network?.families.map(({ gateway }) => gateway) ?? [],
+    advertiseAddress: network?.families[0].gateway,
     port,
     url: `https://${loopback}:${port}`,
-    serviceCidr: network?.serviceCidr ?? "10.96.0.0/16",
+    serviceCidr: network === undefined ? "10.96.0.0/16" : perFamily(network, ({ serviceCidr }) => serviceCidr),
     dnsDomain: localDnsDomain,
     storeUrls: storeClientUrls(options),
     storeTls: options.insecureStore ? undefined : pki.tls("store-client"),

@@ -12,6 +12,7 @@ import {
 import type { ProcessSpec } from "@keelson/supervisor";
 import { localDnsDomain } from "../cluster-addresses.ts";
 import { addOnReplicas, ports } from "../layout.ts";
+import { perFamily } from "../machines/machine-network.ts";
 import { onNode } from "../machines/node-machine.ts";
 import type { RealNodes } from "../machines/real-nodes.ts";
 import { numbered, onLoopback, type ProfileInput } from "./input.ts";
@@ -23,21 +24,23 @@ const healthPorts = { kubelet: 10_247, proxy: 10_246, network: 10_259 } as const
 
 export function addOns(input: ProfileInput, { network }: RealNodes): readonly ProcessSpec[] {
   const { options } = input.identity;
+  const [primary] = network.families;
   const dns = (index: number): ProcessSpec =>
     dnsSpec(onLoopback(input, `dns-${index}`, ports.dnsHealth(options, index)), {
       kubeconfig: input.layout.run("dns.kubeconfig"),
-      address: network.gateway,
+      address: primary.gateway,
       port: ports.dns(options, index),
-      serviceAddress: network.dnsAddress,
+      serviceAddress: primary.dnsAddress,
       domain: localDnsDomain,
     });
   const ingress = (index: number): ProcessSpec =>
     ingressSpec(onLoopback(input, `ingress-${index}`, ports.ingressHealth(options, index)), {
       kubeconfig: input.layout.run("ingress.kubeconfig"),
       address: network.gateway,
+      secondaryAddress: network.ipv6?.gateway,
       httpPort: ports.ingressHttp(options, index),
       httpsPort: ports.ingressHttps(options, index),
-      externalIps: numbered(options.nodes, (i) => network.nodeAddress(i)),
+      externalIps: network.families.flatMap(({ nodeAddress }) => numbered(options.nodes, nodeAddress)),
     });
   return [...numbered(addOnReplicas, dns), ...numbered(addOnReplicas, ingress)];
 }
@@ -46,9 +49,11 @@ export function realNodes(
   input: ProfileInput,
   { machines, network, images, otlpEndpoint }: RealNodes,
 ): readonly ProcessSpec[] {
+  const clusterCidr = perFamily(network, ({ podCidr }) => podCidr);
   return machines.flatMap((machine, i) => {
     const { name: nodeName, cgroupRoot } = machine;
-    const { address: nodeIp, podCidr } = machine.network;
+    const { address: nodeIp } = machine.network;
+    const podCidr = perFamily(network, ({ podCidrOf }) => podCidrOf(i + 1));
     const onThisNode = { home: { layout: input.layout, otlpEndpoint }, node: nodeName, prefix: onNode(machine) };
     const instance = (name: string, port: number): Instance => ({
       ...onThisNode,
@@ -72,25 +77,25 @@ export function realNodes(
         nodeName,
         nodeIp,
         podCidr,
-        clusterCidr: network.podCidr,
+        clusterCidr,
       }),
       proxySpec(instance(`proxy-${i + 1}`, healthPorts.proxy), {
         kubeconfig: input.layout.run("proxy.kubeconfig"),
         nodeName,
-        clusterCidr: network.podCidr,
+        clusterCidr,
       }),
       kubeletSpec(
         { ...instance(nodeName, healthPorts.kubelet), after: [containerd.name] },
         {
           kubeconfig: input.layout.run(`${nodeName}.kubeconfig`),
           nodeName,
-          nodeIp,
+          nodeIp: perFamily(network, ({ nodeAddress }) => nodeAddress(i + 1)),
           podCidr,
           runtimeSocket: socket,
           port: 10_250,
           cgroupRoot,
           hasCloudProvider: input.identity.options.cloudProvider !== undefined,
-          dns: { address: network.dnsAddress, domain: localDnsDomain },
+          dns: { address: network.families[0].dnsAddress, domain: localDnsDomain },
           staticPodsDir: "/etc/kubernetes/manifests",
         },
       ),

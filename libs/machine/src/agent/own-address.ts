@@ -9,8 +9,10 @@ import {
   readHostNetwork,
   subnetOf,
 } from "../host/host-address.ts";
+import { chooseIpv6Address, readIpv6Addresses } from "../host/ipv6-address.ts";
 import { isLoopback } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
+import { isDualStack } from "../settings/subnets.ts";
 
 const pollMs = 500;
 const remindEveryMs = 30_000;
@@ -35,13 +37,38 @@ export async function awaitOwnAddress(
     if (chosen !== undefined) {
       if (chosen.address !== settings.address)
         say(`the address ${settings.address} did not appear; this machine now advertises ${chosen.address}`);
-      return chosen;
+      return isDualStack(chosen.cluster) ? awaitIpv6Address(chosen, say, signal) : chosen;
     }
     if (waitedMs < remindAtMs) continue;
     remindAtMs += remindEveryMs;
     say(
       `waiting for the advertised address ${settings.address} to appear on an interface; ` +
         'if it has changed permanently, correct "address" in /etc/keelson/machine.json and restart the service',
+    );
+  }
+}
+
+/** At boot, an IPv6 address takes some seconds longer, for a router advertisement and duplicate address detection. */
+async function awaitIpv6Address(
+  settings: MachineSettings,
+  say: (text: string) => void,
+  signal: AbortSignal | undefined,
+): Promise<MachineSettings> {
+  const startedMs = performance.now();
+  const known = settings.ipv6Address;
+  for (let remindAtMs = 0; ; await sleep(pollMs, undefined, { signal })) {
+    const waitedMs = performance.now() - startedMs;
+    const ipv6Address = chooseIpv6Address(settings, { present: readIpv6Addresses(), link: settings.addressInterface });
+    const isMove = known !== undefined && ipv6Address !== known;
+    if (ipv6Address !== undefined && (!isMove || waitedMs >= sameNetworkWaitMs)) {
+      if (isMove) say(`the address ${known} did not appear; this machine now has ${ipv6Address}`);
+      return { ...settings, ipv6Address };
+    }
+    if (waitedMs < remindAtMs) continue;
+    remindAtMs += remindEveryMs;
+    say(
+      `waiting for the IPv6 address ${known ?? `of ${settings.addressInterface}`} to appear; ` +
+        'to use another, set "ipv6Address" in /etc/keelson/machine.json and restart the service',
     );
   }
 }
@@ -58,7 +85,7 @@ export function chooseAddress(
   if (present !== undefined) return withAddress(settings, present);
   if (addressIsNamed === true || waitedMs < sameNetworkWaitMs) return undefined;
   const candidates = candidateAddresses(network).filter(
-    (one) => one.address !== cluster.floatingIp && !isInSubnet(one.address, cluster.podSubnet),
+    (one) => one.address !== cluster.floatingIp && !cluster.podSubnet.split(",").some((cidr) => isInSubnet(one.address, cidr)),
   );
   const onInterface = candidates.filter(({ link }) => link === addressInterface);
   const inSubnet = (one: HostAddress): boolean => isInSubnet(address, subnetOf(one));

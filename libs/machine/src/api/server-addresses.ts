@@ -1,8 +1,11 @@
 // API server addresses (`host:port`), as listed in the endpoints of the Service `kubernetes`.
-import type { Endpoints } from "@keelson/api";
+import { type Endpoints, ipv4ServersAnnotation } from "@keelson/api";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 
-export function serversIn({ subsets = [] }: Endpoints): readonly string[] {
+/** Machines know each other by their IPv4 addresses, also where IPv6 is the primary family. */
+export function serversIn({ metadata, subsets = [] }: Endpoints): readonly string[] {
+  const annotated = metadata?.annotations?.[ipv4ServersAnnotation];
+  if (annotated !== undefined) return annotated.split(",");
   return subsets.flatMap(({ addresses = [], ports = [] }) =>
     addresses.flatMap(({ ip }) => ports.map(({ port }) => `${ip}:${port}`)),
   );

@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { formatCidr, parseCidr } from "@keelson/api";
 import { findProgram } from "@keelson/supervisor";
 import { isLoopback } from "../ports.ts";
 
@@ -49,12 +50,8 @@ export function isInSubnet(address: string, cidr: string): boolean {
 
 /** `cidr` without host bits. */
 export function networkOf(cidr: string): string {
-  const [address = "", length = "32"] = cidr.split("/");
-  const octets = address.split(".").map((octet, index) => {
-    const hostBits = Math.min(8, Math.max(0, (index + 1) * 8 - Number(length)));
-    return (Number(octet) >> hostBits) << hostBits;
-  });
-  return `${octets.join(".")}/${length}`;
+  const range = parseCidr(cidr);
+  return range === undefined ? cidr : formatCidr(range);
 }
 
 export function subnetOf({ address, prefixLength }: HostAddress): string {

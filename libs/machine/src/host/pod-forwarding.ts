@@ -13,10 +13,15 @@ export function forwardsPodTraffic({ runtime, address }: MachineSettings): boole
 
 export function keepPodsForwarded({ settings }: AgentContext): RunningTask | undefined {
   if (!forwardsPodTraffic(settings)) return undefined;
-  return keepForwarding(hostPrograms, podForwardRules(networkOf(settings.cluster.podSubnet)));
+  return keepForwarding(hostPrograms, rulesOf(settings));
 }
 
 /** For `keelson reset`, once the agent has stopped. Throws AppError `program.*`. */
 export async function removePodForwarding(settings: MachineSettings): Promise<void> {
-  if (forwardsPodTraffic(settings)) await removeForwarding(hostPrograms, podForwardChain);
+  if (!forwardsPodTraffic(settings)) return;
+  for (const { family } of rulesOf(settings)) await removeForwarding(hostPrograms, podForwardChain, family);
+}
+
+function rulesOf({ cluster }: MachineSettings): readonly ReturnType<typeof podForwardRules>[] {
+  return cluster.podSubnet.split(",").map((cidr) => podForwardRules(networkOf(cidr)));
 }

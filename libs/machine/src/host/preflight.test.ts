@@ -15,7 +15,7 @@ const settings = {
   address,
   apiPort: 6443,
   runtime: "hollow",
-  cluster: {},
+  cluster: { podSubnet: "10.244.0.0/16" },
 } as MachineSettings;
 
 test.skipIf(process.platform !== "linux")(

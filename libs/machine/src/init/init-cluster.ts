@@ -27,6 +27,7 @@ import { checkClusterSettings } from "../settings/check-settings.ts";
 import { readExtraArgs } from "../settings/extra-args.ts";
 import type { initFlags } from "../settings/flags.ts";
 import { findSettings, type MachineSettings } from "../settings/machine-settings.ts";
+import { withIpv6Address } from "../host/ipv6-address.ts";
 import { machineOf } from "../settings/read-request.ts";
 
 export type InitRequest = {
@@ -57,7 +58,7 @@ export function initRequest(
   const request: InitRequest = {
     files,
     say,
-    settings: {
+    settings: withIpv6Address({
       ...machine,
       cluster: {
         clusterName: values["cluster-name"],
@@ -78,7 +79,7 @@ export function initRequest(
       },
       apiServers: [`${address}:${apiPort}`],
       store: { initialCluster: `${name}=${peerUrl(address)}`, state: "new" },
-    },
+    }),
     token: values.token === undefined ? newJoinToken() : parseJoinToken(values.token),
     tokenTtlMs: values["token-ttl"],
     certificateKey: values["certificate-key"] ?? newCertificateKey(),

@@ -24,6 +24,7 @@ import { frontUrl } from "../pki/kubeconfigs.ts";
 import { readExtraArgs } from "../settings/extra-args.ts";
 import type { joinFlags } from "../settings/flags.ts";
 import { type ClusterSettings, loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
+import { withIpv6Address } from "../host/ipv6-address.ts";
 import { machineOf } from "../settings/read-request.ts";
 import { discover, type Discovery } from "./discover.ts";
 
@@ -104,7 +105,7 @@ async function resumedInputs({ files, machine, hashes }: JoinRequest): Promise<J
     return undefined;
   const own = certificatesIn(readFileSync(files.pki("ca.crt"), "utf8")).map(authorityHash);
   if (hashes.length > 0 && !hashes.some((hash) => own.includes(hash.toLowerCase()))) return undefined;
-  const wanted = { ...machine, cluster: settings.cluster, apiServers: settings.apiServers };
+  const wanted = withIpv6Address({ ...machine, cluster: settings.cluster, apiServers: settings.apiServers });
   return { wanted, writeCredentials: (whole) => installKeys(files, whole, {}) };
 }
 
@@ -118,7 +119,7 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
     say("discovery", `found cluster ${cluster.clusterName} at ${endpoint}`);
     if (certificateKey === undefined)
       return {
-        wanted: { ...machine, cluster, apiServers: [endpoint] },
+        wanted: withIpv6Address({ ...machine, cluster, apiServers: [endpoint] }),
         credentials: { ...credentialsOnDisk(files), api: () => asNewcomer },
         writeCredentials: (settings) => Promise.resolve(writeBootstrapCredentials(files, settings, asNewcomer)),
       };
@@ -128,7 +129,7 @@ async function discoveredInputs(request: JoinRequest): Promise<JoinInputs> {
     const credentials = await credentialsFromKeys(files, keys);
     const servers = new Set([...(await apiServers(found, credentials)), `${machine.address}:${machine.apiPort}`]);
     return {
-      wanted: { ...machine, cluster, apiServers: [...servers] },
+      wanted: withIpv6Address({ ...machine, cluster, apiServers: [...servers] }),
       credentials,
       writeCredentials: (settings) => installKeys(files, settings, keys),
     };

@@ -105,9 +105,12 @@ async function deleteNode(client: ApiClient, name: string): Promise<void> {
   const deleted = await client.delete(resources.nodes, name);
   if (!deleted.ok && deleted.status.code !== 404) throw refused(`to delete Node ${name}`, deleted.status);
   // Or pods could not reach ports 80 and 443 of the next host with this address. It is no reason to fail.
-  const address = node.ok ? addressOf(node.object) : undefined;
+  for (const address of node.ok ? internalIps(node.object) : []) await removeExternalIp(client, address);
+}
+
+async function removeExternalIp(client: ApiClient, address: string): Promise<void> {
   const ingress = await client.get(resources.services, ingressService);
-  const index = ingress.ok && address !== undefined ? (ingress.object.spec?.externalIPs?.indexOf(address) ?? -1) : -1;
+  const index = ingress.ok ? (ingress.object.spec?.externalIPs?.indexOf(address) ?? -1) : -1;
   if (index < 0) return;
   const path = `/spec/externalIPs/${index}`;
   const patch = [
@@ -133,8 +136,13 @@ async function nodeAddresses(client: ApiClient): Promise<readonly string[]> {
   return nodes.object.items.flatMap((node) => addressOf(node) ?? []);
 }
 
-function addressOf({ status }: Node): string | undefined {
-  return status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
+/** Machines know each other by their IPv4 addresses. */
+function addressOf(node: Node): string | undefined {
+  return internalIps(node).find((address) => !address.includes(":"));
+}
+
+function internalIps({ status }: Node): readonly string[] {
+  return (status?.addresses ?? []).flatMap(({ type, address }) => (type === "InternalIP" ? [address] : []));
 }
 
 function readyCondition({ status }: Node): NodeCondition | undefined {

@@ -3,7 +3,7 @@ import { type ManagedCertificate, renewDue } from "@keelson/pki";
 import type { MachineFiles } from "../files.ts";
 import { isLoopback } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { firstAddress } from "../settings/subnets.ts";
+import { firstAddress, nodeIps } from "../settings/subnets.ts";
 import { machinePki } from "./shared-keys.ts";
 
 export function certificatesInFiles(files: MachineFiles, settings: MachineSettings): readonly ManagedCertificate[] {
@@ -11,7 +11,7 @@ export function certificatesInFiles(files: MachineFiles, settings: MachineSettin
   const { controlPlaneEndpoint, floatingIp } = cluster;
   return machinePki(files).certificates({
     hostName: name,
-    hostSans: [name, "localhost", ...loopbackAddresses(address), address],
+    hostSans: [name, "localhost", ...loopbackAddresses(address), ...nodeIps(settings)],
     apiserverSans: [
       firstAddress(cluster.serviceSubnet),
       ...cluster.certSANs,

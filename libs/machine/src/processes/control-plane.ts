@@ -4,7 +4,7 @@ import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { caFiles, machinePki } from "../pki/shared-keys.ts";
 import { gatewayPorts, machinePorts, openAddress } from "../ports.ts";
-import { dnsAddress } from "../settings/subnets.ts";
+import { dnsAddress, isDualStack, nodeIps } from "../settings/subnets.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
 import { clientUrl } from "./store.ts";
 
@@ -14,9 +14,11 @@ const sshPort = 22;
 export function apiserver(input: MachineInput, storeAddresses: readonly string[]): ProcessSpec {
   const pki = machinePki(input.files);
   const { address, apiPort, cluster } = input.settings;
+  const [primary] = nodeIps(input.settings);
   return apiserverSpec(instanceOf(input, "apiserver", machinePorts.apiserverHealth), {
-    bindAddress: openAddress(address),
-    advertiseAddress: address,
+    bindAddress: isDualStack(cluster) ? "::" : openAddress(address),
+    advertiseAddress: primary,
+    secondaryAdvertiseAddress: primary === address ? undefined : address,
     port: apiPort,
     url: `https://${address}:${apiPort}`,
     serviceCidr: cluster.serviceSubnet,
@@ -60,10 +62,11 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
 export function addOns(input: MachineInput): readonly ProcessSpec[] {
   const { files, settings } = input;
   const { address, cluster } = settings;
+  const addresses = nodeIps(settings);
   return [
     dnsSpec(instanceOf(input, "dns", machinePorts.dnsHealth), {
       kubeconfig: files.kubeconfig("dns"),
-      address,
+      address: addresses[0],
       port: machinePorts.dns,
       serviceAddress: dnsAddress(cluster.serviceSubnet),
       domain: cluster.dnsDomain,
@@ -71,11 +74,12 @@ export function addOns(input: MachineInput): readonly ProcessSpec[] {
     ingressSpec(instanceOf(input, "ingress", machinePorts.ingressHealth), {
       kubeconfig: files.kubeconfig("ingress"),
       address,
+      secondaryAddress: addresses.find((one) => one !== address),
       httpPort: machinePorts.ingressHttp,
       httpsPort: machinePorts.ingressHttps,
       gatewayPortRange: `${gatewayPorts.port}-${gatewayPorts.lastPort}`,
       nodeName: settings.name,
-      externalIps: [address],
+      externalIps: addresses,
     }),
   ];
 }

@@ -13,7 +13,7 @@ import { machinePki } from "../pki/shared-keys.ts";
 import { kubeletCertDir } from "../pki/worker-certificates.ts";
 import { machinePorts } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
-import { dnsAddress } from "../settings/subnets.ts";
+import { dnsAddress, nodeIps } from "../settings/subnets.ts";
 import { homeOf, instanceOf, type MachineInput } from "./home.ts";
 
 export function nodeProcesses(input: MachineInput): readonly ProcessSpec[] {
@@ -78,7 +78,7 @@ function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessS
   return kubeletSpec(instance, {
     kubeconfig: files.kubeconfig("kubelet"),
     nodeName: settings.name,
-    nodeIp: settings.address,
+    nodeIp: nodeIps(settings).join(","),
     runtimeSocket: runtimeSocket(input),
     port: machinePorts.kubelet,
     rootDir: files.kubelet,

@@ -1,6 +1,6 @@
 // Rejects cluster settings that could not work, before a command writes them anywhere.
 import { isIP, isIPv4 } from "node:net";
-import { isCidr, parseAddressPool, poolContains, poolOverlaps } from "@keelson/api";
+import { isCidr, isOneCidrPerFamily, parseAddressPool, parseCidr, poolContains, poolOverlaps } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { disableProblems } from "@keelson/components/disable";
 import type { ClusterSettings } from "./machine-settings.ts";
@@ -19,8 +19,9 @@ export function checkClusterSettings(cluster: ClusterSettings): void {
   check("floating-ip", floatingIp, isIPv4, "an IPv4 address");
   for (const name of certSANs)
     check("apiserver-cert-extra-sans", name, (text) => isHost(text.replace(/^\*\./, "")), "DNS names or addresses");
-  check("pod-network-cidr", podSubnet, isIpv4Range, "an IPv4 range such as 10.244.0.0/16");
-  check("service-cidr", serviceSubnet, isIpv4Range, "an IPv4 range such as 10.96.0.0/16");
+  check("pod-network-cidr", podSubnet, isRanges, "an IPv4 range such as 10.244.0.0/16, or one of each family");
+  check("service-cidr", serviceSubnet, isRanges, "an IPv4 range such as 10.96.0.0/16, or one of each family");
+  if (isRanges(podSubnet) && isRanges(serviceSubnet)) problems.push(...dualStackProblems(cluster));
   check("service-dns-domain", dnsDomain, (text) => dnsName.test(text), "a DNS name");
   problems.push(...disableProblems(cluster.disabled ?? []));
   problems.push(...poolProblems(cluster).map((problem) => `--load-balancer-addresses: ${problem}`));
@@ -50,6 +51,17 @@ function isHost(text: string): boolean {
   return isIP(text) !== 0 || (dnsName.test(text) && !/^[\d.]+$/.test(text));
 }
 
-function isIpv4Range(text: string): boolean {
-  return isCidr(text) && isIPv4(text.split("/")[0] ?? "");
+function isRanges(text: string): boolean {
+  const ranges = text.split(",");
+  return isOneCidrPerFamily(ranges) && ranges.some((range) => !range.includes(":"));
+}
+
+function* dualStackProblems({ podSubnet, serviceSubnet }: ClusterSettings): Iterable<string> {
+  const [pods = [], services = []] = [podSubnet, serviceSubnet].map((text) => text.split(",").flatMap((one) => parseCidr(one) ?? []));
+  if (pods.length !== services.length || pods[0]?.family !== services[0]?.family)
+    yield "--pod-network-cidr and --service-cidr must have the same IP families, in the same order";
+  if (pods.some(({ family, prefixLength }) => family === 6 && (prefixLength < 48 || prefixLength > 64)))
+    yield "the IPv6 range of --pod-network-cidr must have a prefix length of 48 to 64, since each node gets a /64";
+  if (services.some(({ family, prefixLength }) => family === 6 && (prefixLength < 48 || prefixLength > 124)))
+    yield "the IPv6 range of --service-cidr must have a prefix length of 48 to 124";
 }

@@ -27,6 +27,11 @@ export const newMachineFlags = {
     max: 65_535,
     help: "port of this machine's API server",
   },
+  "node-ipv6": {
+    kind: "string",
+    default: undefined,
+    help: "IPv6 address of the Node in a dual-stack cluster (default: one of the advertised address's interface)",
+  },
   "node-name": { kind: "string", default: undefined, help: "name of the Node (default: the host name)" },
   "node-labels": { kind: "list", default: [], help: "labels for the Node, as name=value" },
   "node-taints": {
@@ -102,8 +107,8 @@ export const initFlags = {
     default: [],
     help: "extra Subject Alternative Names (DNS names or addresses) for the API server certificate",
   },
-  "pod-network-cidr": { kind: "string", default: "10.244.0.0/16", help: "IP address range for pods" },
-  "service-cidr": { kind: "string", default: "10.96.0.0/16", help: "IP address range for Services" },
+  "pod-network-cidr": { kind: "string", default: "10.244.0.0/16", help: "IP address range for pods; for dual stack one of each family, the primary one first" },
+  "service-cidr": { kind: "string", default: "10.96.0.0/16", help: "IP address range for Services; for dual stack one of each family, the primary one first" },
   "service-dns-domain": { kind: "string", default: "cluster.local", help: "DNS domain for Services" },
   history: {
     kind: "duration",

@@ -1,7 +1,7 @@
 // Builds a machine's settings from the command line and a configuration file.
 import { existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { ipFamily } from "@keelson/api";
+import { canonicalAddress, ipFamily } from "@keelson/api";
 import { AppError, documentText } from "@keelson/base";
 import { type FlagSpec, type FlagValues, parseFlags } from "@keelson/process";
 import { hostAddress } from "../host/host-address.ts";
@@ -65,6 +65,9 @@ export function machineOf(
     );
   if (ipFamily(address) !== 4)
     throw new AppError("cli.usage", `--apiserver-advertise-address must be an IPv4 address, not "${address}"`);
+  const ipv6 = values["node-ipv6"];
+  if (ipv6 !== undefined && (ipFamily(ipv6) !== 6 || !canonicalAddress(ipv6).includes(":")))
+    throw new AppError("cli.usage", `--node-ipv6 must be an IPv6 address, not "${ipv6}"`);
   const criSocket = values["cri-socket"];
   const given = values["node-taints"];
   const usual = role === "control-plane" ? [controlPlaneTaint] : [];
@@ -74,6 +77,7 @@ export function machineOf(
     role,
     address,
     addressIsNamed: values["apiserver-advertise-address"] !== undefined,
+    ...(ipv6 === undefined ? {} : { ipv6Address: canonicalAddress(ipv6), ipv6AddressIsNamed: true }),
     apiPort: values["apiserver-bind-port"],
     runtime: values.runtime === "hollow" ? "hollow" : "containerd",
     ...(criSocket === undefined ? {} : { criSocket }),

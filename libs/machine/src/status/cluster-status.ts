@@ -78,7 +78,7 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
   return {
     name,
     role: isControlPlane(node) ? "control-plane" : "worker",
-    address: last?.address ?? node.status?.addresses?.find(({ type }) => type === "InternalIP")?.address,
+    address: last?.address ?? node.status?.addresses?.find(({ type, address }) => type === "InternalIP" && !address.includes(":"))?.address,
     version: last?.version,
     node: readiness,
     report,

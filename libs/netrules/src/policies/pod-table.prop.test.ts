@@ -1,5 +1,6 @@
 // Proves for random clusters that the nodes' rules allow exactly the packets that the NetworkPolicy API documentation
 // allows, and that an incremental update gives the same table as a full write.
+import { addressToNumber, numberToAddress } from "@keelson/api";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { arbitraryCluster, everyPacket, nodeOf } from "../../testing/arbitrary-cluster.ts";
@@ -14,15 +15,37 @@ const name = "ip keelson-pods";
 /** Each cluster is tested with every 13th packet, starting at a different offset. */
 const packetsStep = 13;
 
-function tableOf(nodeName: "n1" | "n2", { policies, pods, namespaces, services, slices }: Cluster): NftTable {
+function tableOf(nodeName: "n1" | "n2", { policies, pods, namespaces, services, slices }: Cluster, family: 4 | 6 = 4): NftTable {
+  const own = (cidr: string): string => (family === 4 ? cidr : toIpv6(cidr));
   return podTable({
     nodeName,
-    podCidr: nodeName === "n1" ? "10.1.1.0/24" : "10.1.2.0/24",
-    clusterCidrs: ["10.1.0.0/16"],
-    policies: policies.flatMap((policy) => rulesOfPolicy(policy, namespaces)),
-    pods: [...pods.flatMap((pod) => policyPodOf(pod) ?? []), ...addOnsOf(services, slices)],
+    podCidr: own(nodeName === "n1" ? "10.1.1.0/24" : "10.1.2.0/24"),
+    clusterCidrs: [own("10.1.0.0/16")],
+    policies: policies.flatMap((policy) => rulesOfPolicy(policy, namespaces, family)),
+    pods: [...pods.flatMap((pod) => policyPodOf(pod, family) ?? []), ...addOnsOf(services, slices, family)],
   });
 }
+
+/** Moves every IPv4 address and CIDR in a text into fd00::/96. */
+function toIpv6(text: string): string {
+  return text.replaceAll(/(\d+\.\d+\.\d+\.\d+)(?:\/(\d+))?/g, (_, address: string, length: string | undefined) => {
+    const moved = numberToAddress(addressToNumber("fd00::") + addressToNumber(address), 6);
+    return length === undefined ? moved : `${moved}/${Number(length) + 96}`;
+  });
+}
+
+it("has the same rules for IPv6 as for IPv4", () => {
+  const commands = (table: NftTable): string => replaceTable("TABLE", table).replace(/^add element TABLE inside .*\n/m, "");
+  fc.assert(
+    fc.property(arbitraryCluster, (cluster) => {
+      // The blocks that are IPv6 already become IPv4, so that they stay foreign to the table.
+      const moved = JSON.stringify(cluster).replaceAll(/"[^"]*::[^"]*"|"[\d./]+"/g, (text) => (text.includes(":") ? '"0.0.0.0/0"' : toIpv6(text)));
+      const expected = toIpv6(commands(tableOf("n1", cluster))).replaceAll(/\bip /g, "ip6 ").replaceAll("ipv4_addr", "ipv6_addr");
+      expect(commands(tableOf("n1", JSON.parse(moved) as Cluster, 6))).toBe(expected);
+    }),
+    { numRuns: 100, seed: 1 },
+  );
+});
 
 it("passes what the documentation lets pass, and nothing else", () => {
   const seen = { passed: 0, stopped: 0 };

@@ -1,4 +1,4 @@
-// The nftables table for one node's pods: NetworkPolicy enforcement, and masquerading of traffic that leaves the
+// The nftables table for one node's pods and one IP family: NetworkPolicy enforcement, and masquerading of traffic that leaves the
 // cluster.
 //
 // For a packet between two nodes, the sender's node enforces egress policies and the receiver's node ingress policies.
@@ -7,14 +7,15 @@
 //
 // While any policy covers a direction, an address of this node's pod CIDR is closed in that direction until its pod is
 // known. A new pod therefore cannot send or receive before its policies are in place.
-import { formatAddress, formatRange, rangeOfCidr, mergeRanges } from "./ipv4-ranges.ts";
+import { type Dialect, dialects } from "../services/nft/dialect.ts";
 import type { NftChain, NftTable } from "./nft-table.ts";
 import type { PolicyPod } from "./policy-pod.ts";
 import { addOnSet, isInGroup, portSet, type Direction, type PolicyRules } from "./policy-rules.ts";
+import { formatRange, mergeRanges, rangesOfCidrs } from "./ranges.ts";
 
 export type PodNetworkView = {
   readonly nodeName: string;
-  /** This node's pod CIDR. */
+  /** This node's pod CIDR. Its family is that of the table, and must be that of `policies` and `pods`. */
   readonly podCidr: string;
   /** Traffic to these CIDRs is not masqueraded. */
   readonly clusterCidrs: readonly string[];
@@ -25,19 +26,20 @@ export type PodNetworkView = {
   readonly unselected?: readonly string[];
 };
 
-const multicast = "224.0.0.0/4";
-const addressType = "type ipv4_addr;";
+const multicast = ["224.0.0.0/4", "ff00::/8"];
 
 /** The whole table for a state of the cluster. */
 export function podTable(view: PodNetworkView): NftTable {
   const { nodeName, podCidr, clusterCidrs, policies, pods, unselected = [] } = view;
-  const table = new TableDraft();
+  const table = new TableDraft(dialects[podCidr.includes(":") ? 6 : 4]);
+  const { family, ip, address: type } = table.dialect;
+  const addressType = `type ${type};`;
   table.set("inside", `${addressType} flags interval;`);
-  const inside = mergeRanges([...clusterCidrs, podCidr, multicast].flatMap((cidr) => rangeOfCidr(cidr) ?? []));
-  for (const range of inside) table.add("inside", formatRange(range, formatAddress));
+  const inside = mergeRanges(rangesOfCidrs([...clusterCidrs, podCidr, ...multicast], family));
+  for (const range of inside) table.add("inside", formatRange(range, family));
   table.chains.set("way-out", {
     hook: "type nat hook postrouting priority srcnat; policy accept;",
-    rules: [`ip saddr ${podCidr} ip daddr != @inside masquerade fully-random`],
+    rules: [`${ip} saddr ${podCidr} ${ip} daddr != @inside masquerade fully-random`],
   });
   // Anti-spoofing: policies match on addresses, so a pod must not use another pod's.
   table.chains.set("borrowed", {
@@ -51,7 +53,7 @@ export function podTable(view: PodNetworkView): NftTable {
     .filter(({ selected }) => selected.length > 0);
   table.set("known", addressType);
   for (const address of [...local.map((pod) => pod.address), ...unselected]) table.add("known", address);
-  table.set("self", "type ipv4_addr . ipv4_addr;");
+  table.set("self", `type ${type} . ${type};`);
   table.set(addOnSet, addressType);
   for (const { address, isAddOn } of pods) if (isAddOn) table.add(addOnSet, address);
   for (const { policy, selected } of active) {
@@ -70,21 +72,21 @@ export function podTable(view: PodNetworkView): NftTable {
     table.set(isolated, addressType);
     for (const { selected } of own) for (const { address } of selected) table.add(isolated, address);
     const names = own.map(({ policy }) => policy.name);
-    table.chains.set(direction, directionChain(direction, podCidr, names));
+    table.chains.set(direction, directionChain(direction, { ip, podCidr, policies: names }));
   }
   return table;
 }
 
 /** The base chain of one direction. Traffic of an isolated or unknown pod is dropped unless one of its policies accepts it. */
-function directionChain(direction: Direction, podCidr: string, policies: readonly string[]): NftChain {
-  const own = direction === "ingress" ? "ip daddr" : "ip saddr";
+function directionChain(direction: Direction, { ip, podCidr, policies }: { readonly ip: string; readonly podCidr: string; readonly policies: readonly string[] }): NftChain {
+  const own = `${ip} ${direction === "ingress" ? "daddr" : "saddr"}`;
   return {
     hook: `type filter hook forward priority filter${direction === "ingress" ? " + 1" : ""}; policy accept;`,
     rules: [
       "ct state established,related accept",
       `${own} != @isolated/${direction} ${own} != ${podCidr} accept`,
       `${own} != @isolated/${direction} ${own} @known accept`,
-      "ip saddr . ip daddr @self accept",
+      `${ip} saddr . ${ip} daddr @self accept`,
       ...policies.map((policy) => `${own} @${policy} jump ${policy}`),
       "counter drop",
     ],
@@ -93,12 +95,12 @@ function directionChain(direction: Direction, podCidr: string, policies: readonl
 
 function addPeers(table: TableDraft, policy: PolicyRules, pods: readonly PolicyPod[]): void {
   for (const [set, groups] of policy.peers) {
-    table.set(set, addressType);
+    table.set(set, `type ${table.dialect.address};`);
     for (const pod of pods) if (groups.some((group) => isInGroup(group, pod))) table.add(set, pod.address);
   }
   for (const portName of policy.portNames) {
     const set = portSet(portName);
-    table.set(set, "type ipv4_addr . inet_service;");
+    table.set(set, `type ${table.dialect.address} . inet_service;`);
     for (const { address, ports } of pods) {
       const port = ports.get(portName);
       if (port !== undefined) table.add(set, `${address} . ${port}`);
@@ -110,6 +112,11 @@ class TableDraft implements NftTable {
   readonly sets = new Map<string, string>();
   readonly elements = new Map<string, Set<string>>();
   readonly chains = new Map<string, NftChain>();
+  readonly dialect: Dialect;
+
+  constructor(dialect: Dialect) {
+    this.dialect = dialect;
+  }
 
   set(name: string, type: string): void {
     this.sets.set(name, type);

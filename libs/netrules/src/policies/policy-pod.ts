@@ -3,12 +3,13 @@
 //
 // Cluster add-ons (DNS, ingress) may run outside the pod network. Users write policies for the kube-system pods that
 // other clusters have, so each add-on is represented as a pod with the labels of its Service.
-import { ipFamily, type EndpointSlice, type Pod, type Service } from "@keelson/api";
+import { canonicalAddress, ipFamily, type EndpointSlice, type Pod, type Service } from "@keelson/api";
+import type { Family } from "../services/addresses.ts";
 
 export type PolicyPod = {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** IPv4. */
+  /** In canonical form. A dual-stack pod is one PolicyPod for each family. */
   readonly address: string;
   readonly nodeName: string;
   /** Named container ports as `tcp/http` → 8080. */
@@ -20,11 +21,11 @@ export type PolicyPod = {
 };
 
 /** Undefined for a pod to which policies do not apply, or not yet. */
-export function policyPodOf(pod: Pod): PolicyPod | undefined {
+export function policyPodOf(pod: Pod, family: Family = 4): PolicyPod | undefined {
   const { metadata, spec, status } = pod;
   if (spec?.hostNetwork === true || status?.phase === "Succeeded" || status?.phase === "Failed") return undefined;
   const addresses = [status?.podIP ?? "", ...(status?.podIPs ?? []).map(({ ip }) => ip)];
-  const address = addresses.find((one) => ipFamily(one) === 4);
+  const [address] = ofFamily(addresses, family);
   if (address === undefined) return undefined;
   const ports = new Map<string, number>();
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always");
@@ -45,7 +46,7 @@ export function policyPodOf(pod: Pod): PolicyPod | undefined {
 }
 
 /** The add-ons: endpoints of Services without a selector that are not pods. */
-export function addOnsOf(services: readonly Service[], slices: readonly EndpointSlice[]): readonly PolicyPod[] {
+export function addOnsOf(services: readonly Service[], slices: readonly EndpointSlice[], family: Family = 4): readonly PolicyPod[] {
   return slices.flatMap((slice) => {
     const { namespace = "", labels } = slice.metadata ?? {};
     const name = labels?.["kubernetes.io/service-name"];
@@ -56,7 +57,7 @@ export function addOnsOf(services: readonly Service[], slices: readonly Endpoint
     );
     return slice.endpoints
       .filter(({ targetRef }) => targetRef?.kind !== "Pod")
-      .flatMap(({ addresses }) => addresses.filter((address) => ipFamily(address) === 4))
+      .flatMap(({ addresses }) => ofFamily(addresses, family))
       .map((address) => ({
         namespace,
         labels: service.metadata?.labels ?? {},
@@ -67,4 +68,11 @@ export function addOnsOf(services: readonly Service[], slices: readonly Endpoint
         isAddOn: true,
       }));
   });
+}
+
+function ofFamily(addresses: readonly string[], family: Family): readonly string[] {
+  return addresses
+    .filter((address) => ipFamily(address) !== undefined)
+    .map(canonicalAddress)
+    .filter((address) => address.includes(":") === (family === 6));
 }

@@ -12,9 +12,11 @@ import {
   type NetworkPolicyPort,
   type Selector,
 } from "@keelson/api";
-import { formatAddress, formatRange, rangeOfCidr, mergeRanges, without, type Range } from "./ipv4-ranges.ts";
+import type { Family } from "../services/addresses.ts";
+import { dialects } from "../services/nft/dialect.ts";
 import { nameCharactersMax } from "./limits.ts";
 import type { PolicyPod } from "./policy-pod.ts";
+import { formatRange, mergeRanges, type Range, rangesOfCidrs, without } from "./ranges.ts";
 
 export type Direction = "ingress" | "egress";
 
@@ -46,8 +48,8 @@ export function isInGroup({ namespaces, selector }: PodGroup, pod: PolicyPod): b
   return namespaces.has(pod.namespace) && selectorMatches(selector, pod.labels);
 }
 
-/** Compiles a policy into one entry for each direction that it covers. */
-export function rulesOfPolicy(policy: NetworkPolicy, namespaces: readonly Namespace[]): readonly PolicyRules[] {
+/** Compiles a policy into one entry for each direction that it covers, for the table of one family. */
+export function rulesOfPolicy(policy: NetworkPolicy, namespaces: readonly Namespace[], family: Family = 4): readonly PolicyRules[] {
   const { ingress = [], egress = [], podSelector, policyTypes } = policy.spec ?? {};
   const types = policyTypes ?? (egress.length > 0 ? ["Ingress", "Egress"] : ["Ingress"]);
   const spoken: PolicyRules[] = [];
@@ -57,7 +59,7 @@ export function rulesOfPolicy(policy: NetworkPolicy, namespaces: readonly Namesp
     const name =
       readable.length > nameCharactersMax ? `${direction}/${namespace}/${policy.metadata.uid ?? ""}` : readable;
     const selected = { namespaces: new Set([namespace]), selector: selectorOf(podSelector ?? {}) };
-    spoken.push({ direction, name, selected, ...compile(rules, { direction, name, namespace, namespaces }) });
+    spoken.push({ direction, name, selected, ...compile(rules, { direction, name, namespace, namespaces, family }) });
   };
   if (types.includes("Ingress"))
     add(
@@ -73,6 +75,7 @@ export function rulesOfPolicy(policy: NetworkPolicy, namespaces: readonly Namesp
 }
 
 type Place = {
+  readonly family: Family;
   readonly direction: Direction;
   readonly name: string;
   readonly namespace: string;
@@ -84,19 +87,19 @@ function compile(rules: readonly PolicyRule[], place: Place): Pick<PolicyRules, 
   const portNames = new Set<string>();
   const texts: string[] = [];
   for (const [index, rule] of rules.entries()) {
-    const other = place.direction === "ingress" ? "ip saddr" : "ip daddr";
+    const other = `${dialects[place.family].ip} ${place.direction === "ingress" ? "saddr" : "daddr"}`;
     const who: string[] = rule.peers.length === 0 ? [""] : [];
     const groups = rule.peers.flatMap((peer) => podGroupOf(peer, place));
-    const blocks = mergeRanges(rule.peers.flatMap(blockRanges));
+    const blocks = mergeRanges(rule.peers.flatMap((peer) => blockRanges(peer, place.family)));
     if (groups.length > 0) {
       const set = `${place.name}/${index}`;
       peers.set(set, groups);
       who.push(`${other} @${set} `);
     }
     if (blocks.length > 0)
-      who.push(`${other} { ${blocks.map((range) => formatRange(range, formatAddress)).join(", ")} } `);
+      who.push(`${other} { ${blocks.map((range) => formatRange(range, place.family)).join(", ")} } `);
     for (const { protocol, port } of rule.ports) if (isPortName(port)) portNames.add(`${protocolOf(protocol)}/${port}`);
-    const what = rule.ports.length === 0 ? [""] : portMatches(rule.ports, place.direction);
+    const what = rule.ports.length === 0 ? [""] : portMatches(rule.ports, place);
     texts.push(...who.flatMap((from) => what.map((port) => `${from}${port}accept`)));
   }
   return { peers, portNames, rules: texts };
@@ -115,20 +118,18 @@ function podGroupOf(peer: NetworkPolicyPeer, { namespace, namespaces }: Place): 
   return [{ namespaces: new Set(names), selector: selectorOf(podSelector ?? {}) }];
 }
 
-function blockRanges({ ipBlock }: NetworkPolicyPeer): readonly Range[] {
-  const whole = rangeOfCidr(ipBlock?.cidr ?? "");
-  if (whole === undefined) return [];
-  return without(
-    whole,
-    (ipBlock?.except ?? []).flatMap((cidr) => rangeOfCidr(cidr) ?? []),
-  );
+/** A block of the other family matches nothing. */
+function blockRanges({ ipBlock }: NetworkPolicyPeer, family: Family): readonly Range[] {
+  const holes = rangesOfCidrs(ipBlock?.except ?? [], family);
+  return rangesOfCidrs([ipBlock?.cidr ?? ""], family).flatMap((whole) => without(whole, holes));
 }
 
 /**
  * One match per protocol for numeric ports, and one per named port. An invalid port matches nothing, so that one policy
  * cannot make nft reject the whole table.
  */
-function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction): readonly string[] {
+function portMatches(ports: readonly NetworkPolicyPort[], { direction, family }: Place): readonly string[] {
+  const { ip } = dialects[family];
   const numbers = new Map<string, Range[]>();
   const matches = new Set<string>();
   for (const { protocol, port, endPort } of ports) {
@@ -136,11 +137,12 @@ function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction):
     if (!protocols.has(transport)) continue;
     if (port === undefined) matches.add(`meta l4proto ${transport} `);
     else if (typeof port === "number") {
-      const range = { first: port, last: endPort ?? port };
-      if (isPortRange(range)) numbers.set(transport, [...(numbers.get(transport) ?? []), range]);
+      if (!isPortRange(port, endPort ?? port)) continue;
+      const range = { first: BigInt(port), last: BigInt(endPort ?? port) };
+      numbers.set(transport, [...(numbers.get(transport) ?? []), range]);
     }
     // A named port is resolved on the destination pod, and each pod may give it a different number.
-    else if (isPortName(port)) matches.add(`ip daddr . ${transport} dport @${portSet(`${transport}/${port}`)} `);
+    else if (isPortName(port)) matches.add(`${ip} daddr . ${transport} dport @${portSet(`${transport}/${port}`)} `);
   }
   for (const [transport, ranges] of numbers) {
     const numbersOf = `{ ${mergeRanges(ranges)
@@ -150,12 +152,12 @@ function portMatches(ports: readonly NetworkPolicyPort[], direction: Direction):
     // An add-on's target port is arbitrary, so match the port before DNAT: allowing port 53 allows the Service's port
     // 53.
     if (direction === "egress")
-      matches.add(`ip daddr @${addOnSet} meta l4proto ${transport} ct original proto-dst ${numbersOf}`);
+      matches.add(`${ip} daddr @${addOnSet} meta l4proto ${transport} ct original proto-dst ${numbersOf}`);
   }
   return [...matches];
 }
 
-function isPortRange({ first, last }: Range): boolean {
+function isPortRange(first: number, last: number): boolean {
   return Number.isInteger(first) && Number.isInteger(last) && first >= 1 && first <= last && last <= 65_535;
 }
 

@@ -78,7 +78,7 @@ export function newNode(description: NodeDescription, nowMs: number): Node {
       annotations: nodeAnnotations(description),
     },
     spec: {
-      ...(podCidr === undefined ? {} : { podCIDR: podCidr, podCIDRs: [podCidr] }),
+      ...(podCidr === undefined ? {} : podCidrFields(podCidr)),
       ...(taints.length === 0 ? {} : { taints }),
       ...(providerId === undefined ? {} : { providerID: providerId }),
       ...(description.unschedulable ? { unschedulable: true } : {}),
@@ -162,7 +162,10 @@ export function statusPatch(status: NodeStatus, previous: Node | undefined): obj
   const names = Object.keys(previous?.status?.allocatable ?? {});
   const gone = names.filter((name) => status.capacity?.[name] === undefined).map((name) => [name, null] as const);
   // Addresses that were taken over from the Node are the cloud's, and may have changed since.
-  const addresses = status.addresses === previous?.status?.addresses ? undefined : status.addresses;
+  const own = status.addresses === previous?.status?.addresses ? undefined : status.addresses;
+  // The merge key is `type`, so a merge would fold the two InternalIPs of a dual-stack node into one.
+  const hasRepeatedType = own !== undefined && new Set(own.map(({ type }) => type)).size < own.length;
+  const addresses = hasRepeatedType ? [...own, { $patch: "replace" }] : own;
   return { status: { ...status, addresses, allocatable: { ...status.allocatable, ...Object.fromEntries(gone) } } };
 }
 
@@ -241,4 +244,10 @@ function amounts(record: Readonly<Record<string, string>> = {}): Readonly<Record
 
 function sorted(record: Readonly<Record<string, string>> | undefined): readonly (readonly [string, string])[] {
   return Object.entries(record ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
+/** The fields of a Node's spec for one pod CIDR, or for one of each family separated by a comma. */
+export function podCidrFields(podCidr: string): { readonly podCIDR: string; readonly podCIDRs: readonly string[] } {
+  const podCIDRs = podCidr.split(",");
+  return { podCIDR: podCIDRs[0] ?? "", podCIDRs };
 }

@@ -1,7 +1,7 @@
 // The IPAddress objects of cluster IPs. Each allocated address has one that names its Service, and an IPAddress that a
 // user creates keeps its address from being allocated. Mutual exclusion between API servers rests on the reservation
 // keys instead (service-allocator.ts), because earlier releases know only those.
-import { formatTime, internalError, type KubeObject } from "@keelson/api";
+import { canonicalAddress, formatTime, internalError, ipFamily, type KubeObject } from "@keelson/api";
 import { child, strings, textAt, withField } from "@keelson/rest";
 import { uuid } from "../ids.ts";
 import type { Modification } from "../storage/object-store.ts";
@@ -42,7 +42,7 @@ export class IpAddresses {
         name: ip,
         uid: uuid(entropy.bytes(16)),
         creationTimestamp: formatTime(clock.wallMs()),
-        labels: { "ipaddress.kubernetes.io/ip-family": "IPv4", [managedByLabel]: allocator },
+        labels: { "ipaddress.kubernetes.io/ip-family": `IPv${ipFamily(ip)}`, [managedByLabel]: allocator },
       },
       spec: specFor(service),
     };
@@ -78,8 +78,15 @@ export class IpAddresses {
   /** The Service that the object names, if it uses the address according to the cache. */
   userOf(address: KubeObject): KubeObject | undefined {
     const service = this.#parts.objects.cached(`/registry/services/specs/${parentOf(address)}`)?.object;
-    return strings(child(service, "spec"), "clusterIPs").includes(address.metadata.name ?? "") ? service : undefined;
+    return clusterIpsOf(service).includes(address.metadata.name ?? "") ? service : undefined;
   }
+}
+
+/** In canonical form, as the names of IPAddress objects and the reservation keys have them. */
+export function clusterIpsOf(service: KubeObject | undefined): string[] {
+  return strings(child(service, "spec"), "clusterIPs")
+    .filter((ip) => ip !== "None" && ip !== "")
+    .map(canonicalAddress);
 }
 
 function specFor({ metadata: { namespace = "", name = "" } }: KubeObject) {

@@ -1,58 +1,47 @@
-// IPv4 ranges as numbers.
+// The ranges that cluster IPs and node ports are allocated from, and the order in which they are tried.
+import { addressToNumber, type CidrRange, ipFamily, numberToAddress, parseCidr } from "@keelson/api";
 
-export type IpRange = {
-  readonly text: string;
-  readonly base: number;
-  /** Addresses in the range, network and broadcast included. */
-  readonly size: number;
-};
+/** The ranges of --service-cluster-ip-range, one per family. The first is of the cluster's primary family. */
+export type ServiceRanges = readonly [CidrRange, ...CidrRange[]];
 
-export function parseIp(text: string): number | undefined {
-  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/.exec(text);
-  if (match === null) return undefined;
-  let value = 0;
-  for (const part of match.slice(1)) {
-    const octet = Number(part);
-    if (octet > 255 || (part.length > 1 && part.startsWith("0"))) return undefined;
-    value = value * 256 + octet;
-  }
-  return value;
+const prefixLengths = { 4: { min: 8, max: 29 }, 6: { min: 48, max: 125 } } as const;
+/** Of a larger range, only this many addresses are allocated dynamically. */
+const candidatesMax = 2n ** 32n;
+
+/** Undefined unless the text is one range of a usable size, or two of different families separated by a comma. */
+export function parseServiceRanges(text: string): ServiceRanges | undefined {
+  const parts = text.split(",");
+  const ranges = parts
+    .flatMap((part) => parseCidr(part.trim()) ?? [])
+    .filter(({ family, prefixLength }) => prefixLength >= prefixLengths[family].min && prefixLength <= prefixLengths[family].max);
+  const [primary, ...others] = ranges;
+  const families = new Set(ranges.map(({ family }) => family));
+  return primary !== undefined && families.size === parts.length ? [primary, ...others] : undefined;
 }
 
-export function formatIp(ip: number): string {
-  return [24, 16, 8, 0].map((shift) => (ip >>> shift) & 255).join(".");
+export function ipInRange(ip: string, range: CidrRange): boolean {
+  if (ipFamily(ip) !== range.family) return false;
+  const offset = addressToNumber(ip) - range.first;
+  return offset > 0n && offset < endOffset(range);
 }
 
-/** `10.96.0.0/16`; undefined when malformed or smaller than 8 addresses. */
-export function parseRange(text: string): IpRange | undefined {
-  const range = parseCidr(text);
-  return range !== undefined && range.size >= 8 && range.size <= 2 ** 24 ? range : undefined;
-}
-
-/** An IPv4 range of any size; undefined for other text. */
-export function parseCidr(text: string): IpRange | undefined {
-  const [address = "", bitsText = ""] = text.split("/");
-  const ip = parseIp(address);
-  const bits = /^\d{1,2}$/.test(bitsText) ? Number(bitsText) : Number.NaN;
-  if (ip === undefined || !(bits <= 32)) return undefined;
-  const size = 2 ** (32 - bits);
-  return { text, base: ip - (ip % size), size };
-}
-
-/** The network and broadcast addresses are never allocated. */
-export function ipInRange(ip: number, range: IpRange): boolean {
-  return ip > range.base && ip < range.base + range.size - 1;
+/** The network address is never allocated, nor is IPv4's broadcast address. */
+function endOffset({ family, first, last }: CidrRange): bigint {
+  return last - first + (family === 4 ? 0n : 1n);
 }
 
 /**
  * The allocatable addresses in the order in which they are tried: from a random point of the upper band, then the lower
  * band, which is left for statically assigned addresses as long as possible.
  */
-export function* candidateIps({ base, size }: IpRange, random: (below: number) => number): Generator<string> {
+export function* candidateIps(range: CidrRange, random: (below: number) => number): Generator<string> {
+  const { family, first, last } = range;
+  const size = Number(last - first + 1n);
+  const end = Number(endOffset(range) < candidatesMax ? endOffset(range) : candidatesMax);
   const staticBand = Math.min(Math.max(16, Math.floor(size / 16)), 256);
   const split = size > staticBand * 2 ? staticBand : 1;
-  for (const offset of rotated(split, size - 1, random)) yield formatIp(base + offset);
-  for (const offset of rotated(1, split, random)) yield formatIp(base + offset);
+  for (const offset of rotated(split, end, random)) yield numberToAddress(first + BigInt(offset), family);
+  for (const offset of rotated(1, split, random)) yield numberToAddress(first + BigInt(offset), family);
 }
 
 /** Every number from `from` up to but not including `to`, starting at a random one. */
@@ -62,9 +51,9 @@ function* rotated(from: number, to: number, random: (below: number) => number): 
   for (let i = 0; i < count; i++) yield from + ((start + i) % count);
 }
 
-/** The first address of the Service range belongs to the `kubernetes` Service. */
-export function kubernetesIp(range: IpRange): string {
-  return formatIp(range.base + 1);
+/** The first address of the primary range belongs to the `kubernetes` Service. */
+export function kubernetesIp([primary]: ServiceRanges): string {
+  return numberToAddress(primary.first + 1n, primary.family);
 }
 
 /** Node ports in the order in which they are tried. As upstream, the lowest ones are left for users to name. */

@@ -1,7 +1,7 @@
 // Keeps reservations and IPAddress objects in line with the stored Services. Unused ones are left behind when an API
 // server crashes between reserving and storing. Missing ones are normal after an upgrade, after a move from upstream's
 // API server, and when a user deletes an IPAddress. Several servers may repair at once.
-import type { KubeObject } from "@keelson/api";
+import { ipFamily, type KubeObject } from "@keelson/api";
 import { AppError, emptyBytes, messageOf, text } from "@keelson/base";
 import type { EtcdClient } from "@keelson/feeds";
 import type { Scope } from "@keelson/ports";
@@ -11,13 +11,13 @@ import { allocationCheckMs, allocationRepairMs, allocationRepairsAtOnce } from "
 import type { SystemWriteParts } from "../storage/system-writes.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { IpAddresses } from "./ip-addresses.ts";
-import { type IpRange, kubernetesIp, parseIp } from "./ip-range.ts";
+import { type ServiceRanges, kubernetesIp } from "./ip-range.ts";
 import { ipPrefix, reservationsOf, type ServiceAllocator } from "./service-allocator.ts";
 import { ensureDefaultServiceCidr } from "./service-cidrs.ts";
 
 export type RepairLoopParts = SystemWriteParts & {
   readonly cache: WatchCache;
-  readonly config: { readonly serviceIpRange: IpRange };
+  readonly config: { readonly serviceIpRanges: ServiceRanges };
   readonly services: ServiceAllocator;
   readonly store: EtcdClient;
   readonly world: Pick<ApiserverWorld, "telemetry">;
@@ -35,7 +35,7 @@ export async function repairAllocations(parts: RepairLoopParts, scope: Scope): P
   for (await scope.sleep(allocationCheckMs); !scope.stopped; await scope.sleep(allocationCheckMs)) {
     try {
       const now = parts.cache.revision;
-      await ensureDefaultServiceCidr(parts, parts.config.serviceIpRange);
+      await ensureDefaultServiceCidr(parts, parts.config.serviceIpRanges);
       await restoreAllocations(parts, servicesWithDeletedAddresses(parts, revision));
       revision = now;
       if (clock.monoMs() < fullPassMs) continue;
@@ -59,7 +59,7 @@ export async function restoreAllocations(parts: RepairLoopParts, services = stor
     for (const key of reservationsOf(service)) {
       if (parts.objects.inCache(key) === undefined) repairs.push(() => parts.services.reserveUsed(key));
       const ip = key.slice(ipPrefix.length);
-      if (key.startsWith(ipPrefix) && parseIp(ip) !== undefined && !addresses.exists(ip))
+      if (key.startsWith(ipPrefix) && ipFamily(ip) !== undefined && !addresses.exists(ip))
         repairs.push(() => addresses.create(ip, service));
     }
   }
@@ -74,7 +74,7 @@ export async function restoreAllocations(parts: RepairLoopParts, services = stor
 export async function releaseUnused(parts: RepairLoopParts, suspects: Suspects): Promise<Suspects> {
   const addresses = new IpAddresses(parts);
   const used = new Set([
-    ipPrefix + kubernetesIp(parts.config.serviceIpRange),
+    ipPrefix + kubernetesIp(parts.config.serviceIpRanges),
     ...storedServices(parts).flatMap(reservationsOf),
   ]);
   const unused = [

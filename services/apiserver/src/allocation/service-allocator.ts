@@ -3,6 +3,8 @@
 // never stored is released, either directly or by the repair loop. A cluster IP also gets an IPAddress object.
 import { equalBytes, toHex, utf8 } from "@keelson/base";
 import {
+  canonicalAddress,
+  type CidrRange,
   type FailureStatus,
   type FieldProblem,
   hasHealthCheck,
@@ -19,8 +21,8 @@ import type { Entropy, Telemetry } from "@keelson/ports";
 import { child, items, numberAt, strings, textAt, withField } from "@keelson/rest";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Outcome } from "../outcome.ts";
-import type { IpAddresses } from "./ip-addresses.ts";
-import { candidateIps, ipInRange, type IpRange, parseIp, portCandidates } from "./ip-range.ts";
+import { clusterIpsOf, type IpAddresses } from "./ip-addresses.ts";
+import { candidateIps, ipInRange, portCandidates } from "./ip-range.ts";
 
 export type ServiceAllocatorOptions = {
   readonly store: EtcdClient;
@@ -29,7 +31,9 @@ export type ServiceAllocatorOptions = {
   readonly telemetry: Telemetry;
   readonly addresses: IpAddresses;
   /** The ranges to allocate from, in order of preference. */
-  readonly ipRanges: () => readonly IpRange[];
+  readonly ipRanges: () => readonly CidrRange[];
+  /** `IPv4`, `IPv6` or both, the primary one first. */
+  readonly families: readonly string[];
   readonly nodePorts: { readonly from: number; readonly to: number };
 };
 
@@ -50,7 +54,7 @@ export class ServiceAllocator {
   /** `old` is undefined on create. */
   async allocate(object: KubeObject, old: KubeObject | undefined, dryRun: boolean): Promise<Outcome<KubeObject>> {
     const problems = new Problems();
-    const prepared = prepareServiceAllocation(object as Service, old as Service | undefined, problems);
+    const prepared = prepareServiceAllocation(object as Service, old as Service | undefined, problems, this.#options.families);
     if (problems.found.length === 0) return this.#allocate(prepared, old, dryRun);
     return { ok: false, status: invalid({ group: "", kind: "Service" }, object.metadata.name ?? "", problems.found) };
   }
@@ -128,12 +132,9 @@ export class ServiceAllocator {
     const type = textAt(spec, "type") || "ClusterIP";
     const name = object.metadata.name ?? "";
     if (type !== "ExternalName") {
-      const wanted = textAt(spec, "clusterIP") || strings(spec, "clusterIPs")[0] || "";
-      // A Service keeps its address even if no range contains it any more.
-      const isSettled = wanted === "None" || mine.has(ipPrefix + wanted);
-      const ip = isSettled ? wanted : wanted === "" ? await this.#anyIp(reserve) : await this.#givenIp(wanted, reserve);
-      if (typeof ip !== "string") return { ok: false, status: refusal(name, ip) };
-      Object.assign(spec, { clusterIP: ip, clusterIPs: [ip] });
+      const clusterIPs = await this.#clusterIps(spec, reserve, mine);
+      if (!Array.isArray(clusterIPs)) return { ok: false, status: refusal(name, clusterIPs) };
+      Object.assign(spec, { clusterIP: clusterIPs[0], clusterIPs });
     }
     if (type === "NodePort" || type === "LoadBalancer") {
       const ports: JsonObject[] = [];
@@ -164,20 +165,44 @@ export class ServiceAllocator {
     return { ok: true, value: withField(object, "spec", spec) };
   }
 
-  async #givenIp(text: string, reserve: Reserve): Promise<string | FieldProblem> {
+  /** One address for each of the Service's families. */
+  async #clusterIps(spec: JsonObject, reserve: Reserve, mine: ReadonlySet<string>): Promise<string[] | FieldProblem> {
+    const wanted = strings(spec, "clusterIPs");
+    if (wanted[0] === "None") return ["None"];
+    const families = strings(spec, "ipFamilies");
+    const ips: string[] = [];
+    for (let index = 0; index < Math.max(1, wanted.length, families.length); index++) {
+      const given = wanted[index] ?? "";
+      // A Service keeps its address even if no range contains it any more.
+      if (mine.has(ipPrefix + canonicalAddress(given))) {
+        ips.push(given);
+        continue;
+      }
+      const family = families[index] ?? this.#options.families[0];
+      const ip = await (given === "" ? this.#anyIp(family, reserve) : this.#givenIp(given, { wanted, reserve }));
+      if (typeof ip !== "string") return ip;
+      ips.push(ip);
+    }
+    return ips;
+  }
+
+  async #givenIp(
+    ip: string,
+    { wanted, reserve }: { readonly wanted: readonly string[]; readonly reserve: Reserve },
+  ): Promise<string | FieldProblem> {
     const problem = (why: string): FieldProblem => ({
       type: "FieldValueInvalid",
       field: "spec.clusterIPs",
-      message: `Invalid value: ${JSON.stringify([text]).replaceAll(",", ", ")}: failed to allocate IP ${text}: ${why}`,
+      message: `Invalid value: ${JSON.stringify(wanted)}: failed to allocate IP ${ip}: ${why}`,
     });
-    const ip = parseIp(text);
-    if (ip === undefined || !this.#options.ipRanges().some((range) => ipInRange(ip, range)))
+    if (!this.#options.ipRanges().some((range) => ipInRange(ip, range)))
       return problem("the provided network does not match the current range");
-    return (await reserve(ipPrefix + text)) ? text : problem("provided IP is already allocated");
+    return (await reserve(ipPrefix + canonicalAddress(ip))) ? ip : problem("provided IP is already allocated");
   }
 
-  async #anyIp(reserve: Reserve): Promise<string | FieldProblem> {
+  async #anyIp(family: string | undefined, reserve: Reserve): Promise<string | FieldProblem> {
     for (const range of this.#options.ipRanges()) {
+      if (`IPv${range.family}` !== family) continue;
       const ip = await this.#reserveAny(
         ipPrefix,
         candidateIps(range, (below) => this.#random(below)),
@@ -247,7 +272,7 @@ export class ServiceAllocator {
 /** Store keys of a Service's reservations. */
 export function reservationsOf(service: KubeObject): string[] {
   const spec = child(service, "spec");
-  const ips = strings(spec, "clusterIPs").filter((ip) => ip !== "None" && ip !== "");
+  const ips = clusterIpsOf(service);
   const ports = items(spec, "ports")
     .map((port) => numberAt(port, "nodePort") ?? 0)
     .concat(numberAt(spec, "healthCheckNodePort") ?? 0)

@@ -1,40 +1,52 @@
 // The ranges that cluster IPs are allocated from: those of the ServiceCIDR objects, of which `kubernetes` is created from
 // --service-cluster-ip-range.
-import type { KubeObject } from "@keelson/api";
-import { child, strings } from "@keelson/rest";
+import { type CidrRange, type FailureStatus, formatCidr, internalError, jsonEqual, type KubeObject, parseCidr } from "@keelson/api";
+import { child, strings, withField } from "@keelson/rest";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { ensure, type SystemWriteParts } from "../storage/system-writes.ts";
-import { formatIp, type IpRange, parseCidr } from "./ip-range.ts";
+import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
+import type { ServiceRanges } from "./ip-range.ts";
 
 const prefix = "/registry/servicecidrs/";
 const defaultName = "kubernetes";
 
 /**
- * The IPv4 ranges of all ServiceCIDRs that are not being deleted. The flag's range comes first, and counts even if the
- * default ServiceCIDR is missing or was created from another value of the flag.
+ * The ranges of all ServiceCIDRs that are not being deleted. The flag's ranges come first, and count even if the default
+ * ServiceCIDR is missing or was created from another value of the flag.
  */
-export function serviceRanges(objects: ObjectStore, flagRange: IpRange): IpRange[] {
-  const isFlagRange = ({ base, size }: IpRange): boolean => base === flagRange.base && size === flagRange.size;
+export function serviceRanges(objects: ObjectStore, flagRanges: ServiceRanges): CidrRange[] {
   const all = objects.cachedBelow(prefix);
-  const isRetired = all.some(
-    (cidr) => cidr.metadata.name === defaultName && isTerminating(cidr) && rangesOf(cidr).some(isFlagRange),
-  );
+  const retired = all.filter((cidr) => cidr.metadata.name === defaultName && isTerminating(cidr)).flatMap(rangesOf);
+  const kept = flagRanges.filter((range) => !isAmong(range, retired));
   const ranges = all.filter((cidr) => !isTerminating(cidr)).flatMap(rangesOf);
-  return isRetired ? ranges : [flagRange, ...ranges.filter((range) => !isFlagRange(range))];
+  return [...kept, ...ranges.filter((range) => !isAmong(range, kept))];
 }
 
-/** Creates the default ServiceCIDR unless it exists. */
-export function ensureDefaultServiceCidr(parts: SystemWriteParts, { base, size }: IpRange): Promise<void> {
-  return ensure(parts, prefix + defaultName, {
+/** Creates the default ServiceCIDR unless it exists, and adds the secondary range of a cluster that became dual-stack. */
+export async function ensureDefaultServiceCidr(parts: SystemWriteParts, flagRanges: ServiceRanges): Promise<void> {
+  const key = prefix + defaultName;
+  const cidrs = flagRanges.map(formatCidr);
+  await ensure(parts, key, {
     apiVersion: "networking.k8s.io/v1",
     kind: "ServiceCIDR",
     metadata: { name: defaultName, finalizers: ["networking.k8s.io/service-cidr-finalizer"] },
-    spec: { cidrs: [`${formatIp(base)}/${32 - Math.log2(size)}`] },
+    spec: { cidrs },
     status: {},
   });
+  const lacksSecondary = (cidr: KubeObject | undefined): boolean =>
+    cidrs.length > 1 && jsonEqual(strings(child(cidr, "spec"), "cidrs"), cidrs.slice(0, 1));
+  if (!lacksSecondary(parts.objects.cached(key)?.object)) return;
+  const changed = (): FailureStatus => internalError("the ServiceCIDR was deleted or keeps being modified");
+  const options = { cause: systemCause, dryRun: false, missing: changed, exhausted: changed };
+  await parts.objects.modify(key, options, ({ object }) =>
+    lacksSecondary(object) ? { kind: "write", object: withField(object, "spec", { cidrs }) } : { kind: "keep" },
+  );
 }
 
-function rangesOf(cidr: KubeObject): IpRange[] {
+function isAmong(range: CidrRange, ranges: readonly CidrRange[]): boolean {
+  return ranges.some(({ family, first, last }) => family === range.family && first === range.first && last === range.last);
+}
+
+function rangesOf(cidr: KubeObject): CidrRange[] {
   return strings(child(cidr, "spec"), "cidrs").flatMap((text) => parseCidr(text) ?? []);
 }
 

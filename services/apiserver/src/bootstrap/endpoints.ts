@@ -1,7 +1,7 @@
 // Reconciles the endpoints of the `kubernetes` Service. Every API server keeps a leased key alive and writes the
 // addresses of all such keys to the endpoints. A crashed server is removed when its lease expires.
 import { AppError, messageOf, text, utf8 } from "@keelson/base";
-import { internalError, jsonEqual, type KubeObject } from "@keelson/api";
+import { hasLabels, internalError, ipv4ServersAnnotation, jsonEqual, type KubeObject } from "@keelson/api";
 import { type EtcdClient, prefixRange } from "@keelson/feeds";
 import type { Scope } from "@keelson/ports";
 import { withField } from "@keelson/rest";
@@ -12,7 +12,7 @@ import type { ApiserverWorld } from "../world.ts";
 
 export type EndpointsParts = SystemWriteParts & {
   readonly cache: WatchCache;
-  readonly config: { readonly advertiseAddress: string };
+  readonly config: { readonly advertiseAddress: string; readonly secondaryAdvertiseAddress?: string | undefined };
   readonly objects: ObjectStore;
   readonly store: EtcdClient;
   readonly world: Pick<ApiserverWorld, "clock" | "telemetry">;
@@ -42,7 +42,7 @@ export function startEndpointReconciler(parts: EndpointsParts, scope: Scope): En
     const isLeased = lease !== undefined && (await parts.store.renewLease(lease));
     let addresses = await announced(parts);
     if (own.stopped) return;
-    if (!isLeased || !addresses.includes(parts.config.advertiseAddress)) {
+    if (!isLeased || !ownAddresses(parts).every((address) => addresses.includes(address))) {
       lease = await announce(parts);
       addresses = await announced(parts);
     }
@@ -81,24 +81,31 @@ async function warnOnFailure<T>(parts: EndpointsParts, step: () => Promise<T>): 
 
 /** Returns whether other servers remain. */
 async function withdraw(parts: EndpointsParts): Promise<boolean> {
-  const { store, config } = parts;
-  const key = `${prefix}${config.advertiseAddress}`;
-  const { entry } = await store.get(key);
-  if (entry !== undefined) await store.delete(key, entry.modRevision, { cause: systemCause });
+  const { store } = parts;
+  for (const address of ownAddresses(parts)) {
+    const { entry } = await store.get(prefix + address);
+    if (entry !== undefined) await store.delete(prefix + address, entry.modRevision, { cause: systemCause });
+  }
   const others = await announced(parts);
   await writeEndpoints(parts, others);
   return others.length > 0;
 }
 
 async function announce(parts: EndpointsParts): Promise<bigint> {
-  const { store, config } = parts;
-  const key = `${prefix}${config.advertiseAddress}`;
+  const { store } = parts;
   const lease = await store.grantLease(leaseSeconds);
-  const value = utf8(JSON.stringify({ address: config.advertiseAddress }));
-  const { entry } = await store.get(key);
-  if (entry === undefined) await store.create(key, value, { lease, cause: systemCause });
-  else await store.update(key, value, entry.modRevision, { lease, cause: systemCause });
+  for (const address of ownAddresses(parts)) {
+    const [key, value] = [prefix + address, utf8(JSON.stringify({ address }))];
+    const { entry } = await store.get(key);
+    if (entry === undefined) await store.create(key, value, { lease, cause: systemCause });
+    else await store.update(key, value, entry.modRevision, { lease, cause: systemCause });
+  }
   return lease;
+}
+
+function ownAddresses({ config }: EndpointsParts): readonly string[] {
+  const { advertiseAddress, secondaryAdvertiseAddress } = config;
+  return secondaryAdvertiseAddress === undefined ? [advertiseAddress] : [secondaryAdvertiseAddress, advertiseAddress];
 }
 
 async function announced(parts: EndpointsParts): Promise<string[]> {
@@ -108,7 +115,10 @@ async function announced(parts: EndpointsParts): Promise<string[]> {
   return addresses.filter((address) => withPort.test(address)).sort();
 }
 
-async function writeEndpoints(parts: EndpointsParts, addresses: readonly string[]): Promise<void> {
+async function writeEndpoints(parts: EndpointsParts, all: readonly string[]): Promise<void> {
+  const isIpv6 = parts.config.advertiseAddress.startsWith("[");
+  const addresses = all.filter((address) => address.startsWith("[") === isIpv6);
+  const secondary = isIpv6 ? all.filter((address) => !addresses.includes(address)) : [];
   // As upstream does, keep the last known servers rather than writing an empty list.
   if (addresses.length === 0) return;
   const pairs = addresses.map((address) => {
@@ -120,6 +130,7 @@ async function writeEndpoints(parts: EndpointsParts, addresses: readonly string[
     name: "kubernetes",
     namespace: "default",
     labels: { "endpointslice.kubernetes.io/skip-mirror": "true" },
+    ...(secondary.length > 0 && { annotations: { [ipv4ServersAnnotation]: secondary.join(",") } }),
   };
   const subsets = [...byPort].map(([port, group]) => ({
     addresses: group.map(({ ip }) => ({ ip })),
@@ -138,7 +149,7 @@ async function writeEndpoints(parts: EndpointsParts, addresses: readonly string[
       apiVersion: "discovery.k8s.io/v1",
       kind: "EndpointSlice",
       metadata: { name, namespace: "default", labels: { "kubernetes.io/service-name": "kubernetes" } },
-      addressType: "IPv4",
+      addressType: isIpv6 ? "IPv6" : "IPv4",
       endpoints: group.map(({ ip }) => ({ addresses: [ip], conditions: { ready: true } })),
       ports: [{ name: "https", port, protocol: "TCP" }],
     };
@@ -158,9 +169,16 @@ async function deleteOtherSlices(parts: EndpointsParts, wanted: ReadonlySet<stri
   }
 }
 
-/** Creates the object, or updates the given fields. */
+/** Creates the object, or updates the given fields and the annotations that `object` has. */
 async function put(parts: EndpointsParts, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
-  const isCurrent = (stored: KubeObject): boolean => fields.every((field) => jsonEqual(stored[field], object[field]));
+  const { annotations } = object.metadata;
+  const isCurrent = (stored: KubeObject): boolean =>
+    fields.every((field) => jsonEqual(stored[field], object[field])) && hasLabels(stored.metadata.annotations, annotations ?? {});
+  const updated = (stored: KubeObject): KubeObject => {
+    const next = fields.reduce((all, field) => withField(all, field, object[field]), stored);
+    if (annotations === undefined) return next;
+    return { ...next, metadata: { ...next.metadata, annotations: { ...next.metadata.annotations, ...annotations } } };
+  };
   const cached = parts.objects.cached(key);
   if (cached !== undefined && isCurrent(cached.object)) return;
   if ((await parts.objects.fresh(key)) === undefined) return ensure(parts, key, object);
@@ -171,6 +189,6 @@ async function put(parts: EndpointsParts, key: string, object: KubeObject, field
     (stored): Modification =>
       isCurrent(stored.object)
         ? { kind: "keep" }
-        : { kind: "write", object: fields.reduce((all, field) => withField(all, field, object[field]), stored.object) },
+        : { kind: "write", object: updated(stored.object) },
   );
 }

@@ -13,7 +13,7 @@ import {
   type PolicyRule,
   withField,
 } from "@keelson/rest";
-import { type IpRange, kubernetesIp } from "../allocation/ip-range.ts";
+import { type ServiceRanges, kubernetesIp } from "../allocation/ip-range.ts";
 import { type RepairLoopParts, restoreAllocations } from "../allocation/repair-loop.ts";
 import { ensureDefaultServiceCidr } from "../allocation/service-cidrs.ts";
 import { rulesIn } from "../auth/authorizer.ts";
@@ -25,7 +25,7 @@ export type SystemObjectsParts = RepairLoopParts & {
   readonly config: {
     readonly advertiseAddress: string;
     readonly hasLocalPathClass?: boolean;
-    readonly serviceIpRange: IpRange;
+    readonly serviceIpRanges: ServiceRanges;
   };
   readonly objects: ObjectStore;
 };
@@ -47,7 +47,7 @@ export async function bootstrapSystem(parts: SystemObjectsParts): Promise<void> 
     ...[...bootstrapClusterRoleBindings, ...bootstrapRoleBindings].map(
       (binding) => () => ensureBinding(parts, binding),
     ),
-    () => ensureDefaultServiceCidr(parts, parts.config.serviceIpRange),
+    () => ensureDefaultServiceCidr(parts, parts.config.serviceIpRanges),
     () => restoreAllocations(parts, [kubernetesService(parts)]),
     () => restoreAllocations(parts),
     () => ensure(parts, "/registry/services/specs/default/kubernetes", kubernetesService(parts)),
@@ -184,7 +184,7 @@ function priorityClass(name: string, value: number, description: string): KubeOb
 }
 
 function kubernetesService(parts: SystemObjectsParts): KubeObject {
-  const ip = kubernetesIp(parts.config.serviceIpRange);
+  const ip = kubernetesIp(parts.config.serviceIpRanges);
   const port = Number(parts.config.advertiseAddress.split(":").at(-1));
   return {
     apiVersion: "v1",
@@ -194,7 +194,7 @@ function kubernetesService(parts: SystemObjectsParts): KubeObject {
       clusterIP: ip,
       clusterIPs: [ip],
       internalTrafficPolicy: "Cluster",
-      ipFamilies: ["IPv4"],
+      ipFamilies: [`IPv${parts.config.serviceIpRanges[0].family}`],
       ipFamilyPolicy: "SingleStack",
       ports: [{ name: "https", port: 443, protocol: "TCP", targetPort: port }],
       sessionAffinity: "None",

@@ -62,6 +62,8 @@ export function serviceOf(gateway: Gateway, ports: readonly GatewayPort[]): Serv
     },
     spec: {
       type: "LoadBalancer",
+      // The family of the instances' endpoints, also where IPv6 is the primary one.
+      ipFamilies: ["IPv4"],
       ...(requested === undefined ? {} : { loadBalancerIP: requested }),
       ports: ports.map(({ name: portName, port }) => ({ name: portName, protocol: "TCP", port, targetPort: port })),
     },

@@ -100,9 +100,11 @@ function addressesOf(
   { name = "" }: ServicePort,
   isWanted: (endpoint: EndpointSlice["endpoints"][number]) => boolean,
 ): readonly string[] {
+  // A dual-stack Service lists each pod once per family.
+  const hasIpv4 = slices.some(({ addressType, endpoints }) => addressType === "IPv4" && endpoints?.some(isWanted));
   const addresses = slices.flatMap(({ addressType, endpoints, ports = [] }) => {
     const port = ports.find((one) => (one.name ?? "") === name)?.port;
-    if (port === undefined || addressType === "FQDN") return [];
+    if (port === undefined || addressType !== (hasIpv4 ? "IPv4" : "IPv6")) return [];
     return endpoints
       .filter(isWanted)
       .flatMap(({ addresses: all }) => all.slice(0, 1))

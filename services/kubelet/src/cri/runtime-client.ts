@@ -1,6 +1,6 @@
 // The kubelet's CRI client: typed calls with their timeouts, and the runtime's state grouped by pod. Sandboxes and
 // containers without pod labels belong to other programs and are left alone.
-import type { Init } from "@keelson/base";
+import { type Init, ipFamily } from "@keelson/base";
 import { RpcError, rpcStatus, type RpcChannel, type RpcMethod, type RpcStream } from "@keelson/ports";
 import {
   containerHashAnnotation,
@@ -31,8 +31,11 @@ export class RuntimeClient {
   readonly #details = new Map<string, RuntimeContainer>();
   readonly #addresses = new Map<string, readonly string[]>();
 
-  /** The second argument reads the termination message of an exited container. */
-  constructor(channel: RpcChannel, readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>) {
+  readonly #primaryFamily: 4 | 6 | undefined;
+
+  /** The second argument reads the termination message of an exited container. A pod's addresses start with `primaryFamily`. */
+  constructor(channel: RpcChannel, readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>, primaryFamily?: 4 | 6) {
+    this.#primaryFamily = primaryFamily;
     this.#channel = channel;
     this.#readTerminationMessage = readTerminationMessage;
   }
@@ -251,7 +254,10 @@ export class RuntimeClient {
     if (known !== undefined || !ready) return known ?? [];
     const answer = await this.#orGone(() => this.#call(RuntimeService.PodSandboxStatus, { podSandboxId }));
     const network = answer?.status?.network;
-    const ips = [network?.ip ?? "", ...(network?.additionalIps ?? []).map(({ ip }) => ip)].filter((ip) => ip !== "");
+    const isPrimary = (ip: string): number => Number(ipFamily(ip) === this.#primaryFamily);
+    const ips = [network?.ip ?? "", ...(network?.additionalIps ?? []).map(({ ip }) => ip)]
+      .filter((ip) => ip !== "")
+      .toSorted((a, b) => isPrimary(b) - isPrimary(a));
     if (ips.length > 0) this.#addresses.set(podSandboxId, ips);
     return ips;
   }

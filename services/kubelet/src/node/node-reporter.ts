@@ -6,7 +6,7 @@ import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { apiRetryMaxMs, apiRetryMinMs, newNodePollMs, newNodeMs, nodeStatusReportMs } from "../limits.ts";
 import {
-  newNode,
+  newNode, podCidrFields,
   nodeAnnotations,
   nodeLabels,
   nodeStatus,
@@ -111,7 +111,7 @@ export class NodeReporter {
     if (holds(labels, wanted.labels) && holds(annotations, wanted.annotations) && !lacksCidr) return node;
     const patch = {
       metadata: wanted,
-      ...(lacksCidr ? { spec: { podCIDR: description.podCidr, podCIDRs: [description.podCidr] } } : {}),
+      ...(lacksCidr ? { spec: podCidrFields(description.podCidr) } : {}),
     };
     const patched = await this.#options.client.patch<Node>(resources.nodes, description.name, patch, {
       type: "strategic",

@@ -1,6 +1,8 @@
 // The VXLAN overlay, for nodes outside this node's subnet. A node's tunnel endpoint (VTEP) has the first address of its
-// pod CIDR and a MAC address derived from it, so every node can compute the other endpoints without coordination.
+// pod CIDRs and a MAC address derived from the IPv4 one, so every node can compute the other endpoints without
+// coordination. IPv6 pod traffic uses the same tunnels.
 import type { Programs } from "@keelson/ports";
+import type { OtherNode } from "../node.ts";
 import { run } from "./run.ts";
 
 export const overlayLink = "keelson-vxlan";
@@ -10,9 +12,9 @@ const port = "8472";
 
 /** One node's VXLAN tunnel endpoint. */
 export type TunnelEndpoint = {
-  /** The node's IP address. */
+  /** The node's IPv4 address. */
   readonly address: string;
-  /** The first address of its pod CIDR, which no pod has. */
+  /** The first address of its IPv4 pod CIDR, which no pod has. */
   readonly first: string;
 };
 
@@ -27,8 +29,8 @@ type LinkEntry = {
  */
 export async function setOverlay(
   programs: Programs,
-  own: TunnelEndpoint & { readonly mtu: number },
-  others: readonly TunnelEndpoint[],
+  own: TunnelEndpoint & { readonly mtu: number; readonly firstIpv6: string | undefined },
+  others: readonly OtherNode[],
 ): Promise<void> {
   const hardwareAddress = hardwareAddressOf(own);
   const shown = await programs.run("ip", ["-json", "-details", "link", "show", overlayLink]);
@@ -44,12 +46,13 @@ export async function setOverlay(
     `link set ${overlayLink} mtu ${own.mtu - overlayBytes} up`,
     // The source address of the node's own traffic to remote pods, so that replies also use the overlay.
     `address replace ${own.first}/32 dev ${overlayLink}`,
+    ...(own.firstIpv6 === undefined ? [] : [`address replace ${own.firstIpv6}/128 dev ${overlayLink} nodad`]),
     ...others.map(
-      (end) => `neighbour replace ${end.first} lladdr ${hardwareAddressOf(end)} dev ${overlayLink} nud permanent`,
+      ({ first, tunnel }) => `neighbour replace ${first} lladdr ${hardwareAddressOf(tunnel)} dev ${overlayLink} nud permanent`,
     ),
   ];
   await run(programs, "ip", ["-batch", "-"], `${commands.join("\n")}\n`);
-  const ways = others.map((end) => `fdb replace ${hardwareAddressOf(end)} dev ${overlayLink} dst ${end.address}`);
+  const ways = others.map(({ tunnel: end }) => `fdb replace ${hardwareAddressOf(end)} dev ${overlayLink} dst ${end.address}`);
   await run(programs, "bridge", ["-batch", "-"], `${ways.join("\n")}\n`);
 }
 

@@ -3,11 +3,12 @@ import { expect, it } from "vitest";
 import type { OtherNode } from "../node.ts";
 import { routeChanges, wantedRoutes } from "./routes.ts";
 
-const own = "10.244.1.0/24";
+const own = ["10.244.1.0/24"];
 const near = (): boolean => false;
 
 function other(index: number, host: number): OtherNode {
-  return { podCidr: `10.244.${index}.0/24`, address: `172.30.0.${host}`, first: `10.244.${index}.0` };
+  const tunnel = { address: `172.30.0.${host}`, first: `10.244.${index}.0` };
+  return { ...tunnel, podCidr: `10.244.${index}.0/24`, tunnel };
 }
 
 it("lead to every other node, far ones through the overlay; free addresses of the own node lead nowhere", () => {

@@ -13,6 +13,7 @@ export type Routes = ReadonlyMap<string, string>;
 
 type RouteEntry = {
   readonly type?: string;
+  readonly table?: string;
   readonly dst: string;
   readonly gateway?: string;
   readonly dev?: string;
@@ -20,18 +21,19 @@ type RouteEntry = {
 };
 
 /**
- * One route per other node, through the overlay where `isOffLink` says so. Unassigned addresses of this node's pod CIDR are
- * unreachable; otherwise packets to them would loop through the default route.
+ * One route per pod CIDR of another node, through the overlay where `isOffLink` says so. Unassigned addresses of this
+ * node's pod CIDRs are unreachable; otherwise packets to them would loop through the default route.
  */
 export function wantedRoutes(
   others: readonly OtherNode[],
-  ownCidr: string,
+  ownCidrs: readonly string[],
   isOffLink: (node: OtherNode) => boolean,
 ): Routes {
-  const routes = new Map([[ownCidr, "unreachable"]]);
+  const routes = new Map(ownCidrs.map((cidr) => [cidr, "unreachable"]));
   for (const node of others) {
-    const way = isOffLink(node) ? `via ${node.first} dev ${overlayLink} onlink` : `via ${node.address}`;
-    if (!routes.has(node.podCidr)) routes.set(node.podCidr, way);
+    if (routes.has(node.podCidr)) continue;
+    if (isOffLink(node)) routes.set(node.podCidr, `via ${node.first} dev ${overlayLink} onlink`);
+    else if (node.address !== undefined) routes.set(node.podCidr, `via ${node.address}`);
   }
   return routes;
 }
@@ -51,11 +53,12 @@ export function routeChanges(present: Routes, wanted: Routes): readonly string[]
 }
 
 export async function presentRoutes(programs: Programs): Promise<Routes> {
-  const answer = await run(programs, "ip", ["-json", "-4", "route", "show", "proto", routeProtocol]);
+  // Only with `table all` does one listing have both families.
+  const answer = await run(programs, "ip", ["-json", "route", "show", "table", "all", "proto", routeProtocol]);
   const entries = JSON.parse(answer === "" ? "[]" : answer) as readonly RouteEntry[];
   return new Map(
-    entries.map(({ type, dst, gateway, dev, flags }) => [
-      dst.includes("/") ? dst : `${dst}/32`,
+    entries.filter(({ table = "main" }) => table === "main").map(({ type, dst, gateway, dev, flags }) => [
+      dst.includes("/") ? dst : `${dst}/${dst.includes(":") ? 128 : 32}`,
       type === "unreachable"
         ? "unreachable"
         : `via ${gateway ?? ""}${flags?.includes("onlink") === true ? ` dev ${dev ?? ""} onlink` : ""}`,

@@ -6,11 +6,11 @@ import type { Disk } from "@keelson/ports";
 import { cniNetworkName } from "../cni-config.ts";
 import { readFile } from "./whole-file.ts";
 
+/** A dual-stack sandbox is listed once for each family. */
 export type Sandbox = {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
-  /** IPv4. */
   readonly address: string;
 };
 
@@ -18,7 +18,7 @@ export class Sandboxes {
   readonly #disk: Disk;
   readonly #directory: string;
   /** By file name. A file belongs to one sandbox and does not change. */
-  readonly #byFile = new Map<string, Sandbox>();
+  readonly #byFile = new Map<string, readonly Sandbox[]>();
 
   /** The cache is the directory `results` beside `cniDataDir`, as in `/var/lib/cni`. */
   constructor(disk: Disk, cniDataDir: string) {
@@ -27,7 +27,7 @@ export class Sandboxes {
   }
 
   list(): readonly Sandbox[] {
-    return [...this.#byFile.values()];
+    return [...this.#byFile.values()].flat();
   }
 
   /** True if a sandbox was added or removed. */
@@ -64,14 +64,14 @@ type CachedResult = {
 };
 
 /** Undefined for a file that is still being written or has another format. */
-function parseResult(text: string): Sandbox | undefined {
+function parseResult(text: string): readonly Sandbox[] | undefined {
   try {
     const { cniArgs, result } = JSON.parse(text) as CachedResult;
     const args = new Map(cniArgs);
     const [namespace, name, uid = ""] = ["NAMESPACE", "NAME", "UID"].map((key) => args.get(`K8S_POD_${key}`));
-    const address = result.ips.map((ip) => ip.address.split("/")[0] ?? "").find((ip) => ipFamily(ip) === 4);
-    if (namespace === undefined || name === undefined || address === undefined) return undefined;
-    return { namespace, name, uid, address };
+    const addresses = result.ips.map((ip) => ip.address.split("/")[0] ?? "").filter((ip) => ipFamily(ip) !== undefined);
+    if (namespace === undefined || name === undefined || addresses.length === 0) return undefined;
+    return addresses.map((address) => ({ namespace, name, uid, address }));
   } catch {
     return undefined;
   }

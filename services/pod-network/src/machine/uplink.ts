@@ -5,8 +5,8 @@ import { run } from "./run.ts";
 export type Uplink = {
   readonly name: string;
   readonly mtu: number;
-  /** The node's address with its prefix length: `172.30.0.11/24`. */
-  readonly network: string;
+  /** The node's address, and the interface's IPv6 addresses, with their prefix lengths: `172.30.0.11/24`. */
+  readonly networks: readonly string[];
 };
 
 type LinkEntry = {
@@ -17,10 +17,12 @@ type LinkEntry = {
 
 /** The interface that has this address; undefined if there is none. */
 export async function findUplink(programs: Programs, address: string): Promise<Uplink | undefined> {
-  const links = JSON.parse(await run(programs, "ip", ["-json", "-4", "address", "show"])) as readonly LinkEntry[];
+  const links = JSON.parse(await run(programs, "ip", ["-json", "address", "show"])) as readonly LinkEntry[];
   for (const { ifname, mtu, addr_info: addresses = [] } of links) {
     const own = addresses.find(({ local }) => local === address);
-    if (own !== undefined) return { name: ifname, mtu, network: `${address}/${own.prefixlen ?? 32}` };
+    if (own === undefined) continue;
+    const all = [own, ...addresses.filter(({ local }) => local?.includes(":"))];
+    return { name: ifname, mtu, networks: all.map(({ local, prefixlen = 32 }) => `${local}/${prefixlen}`) };
   }
   return undefined;
 }

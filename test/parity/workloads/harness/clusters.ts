@@ -1,11 +1,12 @@
 // The two clusters behind one interface.
 import { basename, join } from "node:path";
 import { ensureImages } from "@keelson/images";
-import { machineNetwork } from "../../../../libs/local/src/machines/machine-network.ts";
+import { type IpFamilyName, machineNetwork } from "../../../../libs/local/src/machines/machine-network.ts";
 import { onNode } from "../../../../libs/local/src/machines/node-machine.ts";
 import { keelson, smallControlPlane, startLocalCluster } from "../../../e2e/local-cluster.ts";
 import { startUpstream } from "../../upstream/cluster.ts";
-import type { ClusterNode, Restart, Side } from "../scenario.ts";
+import type { ClusterNode, Restart } from "../scenario.ts";
+import type { Job } from "./isolation.ts";
 import { registryPort } from "./registry.ts";
 
 export type Cluster = {
@@ -25,14 +26,17 @@ export const nodes: readonly [ClusterNode, ClusterNode] = [
   { name: "node-2", address: network.nodeAddress(2) },
 ];
 
-export function startCluster(side: Side, directory: string): Promise<Cluster> {
-  return side === "upstream" ? upstreamCluster(directory) : keelsonCluster(directory);
+export function startCluster({ side, directory, dualStack }: Job): Promise<Cluster> {
+  const families: readonly IpFamilyName[] =
+    dualStack === undefined ? ["IPv4"] : dualStack === "IPv4" ? ["IPv4", "IPv6"] : ["IPv6", "IPv4"];
+  return side === "upstream" ? upstreamCluster(directory, families) : keelsonCluster(directory, families);
 }
 
-async function upstreamCluster(directory: string): Promise<Cluster> {
+async function upstreamCluster(directory: string, ipFamilies: readonly IpFamilyName[]): Promise<Cluster> {
   const images = await ensureImages(join(directory, "images"));
   const cluster = await startUpstream(directory, {
     nodes: nodes.length,
+    ipFamilies,
     cgroupRoot: `/${basename(directory)}`,
     imageArchives: images.map(({ archive }) => archive),
     registryMirror: `http://${network.gateway}:${registryPort}`,
@@ -52,7 +56,7 @@ async function upstreamCluster(directory: string): Promise<Cluster> {
   };
 }
 
-async function keelsonCluster(directory: string): Promise<Cluster> {
+async function keelsonCluster(directory: string, ipFamilies: readonly IpFamilyName[]): Promise<Cluster> {
   const mirror = `--registry-mirror=http://${network.gateway}:${registryPort}`;
   // Upstream has no load balancer; the scenarios write the addresses themselves.
   const flags = [
@@ -60,6 +64,7 @@ async function keelsonCluster(directory: string): Promise<Cluster> {
     `--nodes=${nodes.length}`,
     "--runtime=containerd",
     "--disable=load-balancer",
+    `--ip-families=${ipFamilies.join(",")}`,
     mirror,
   ];
   const cluster = await startLocalCluster(flags, directory);

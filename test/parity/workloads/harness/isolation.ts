@@ -7,11 +7,12 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { temporaryDirectory } from "../../../e2e/local-cluster.ts";
 import { bundledEnvironment } from "../../../suite/bundled-programs.ts";
-import type { Side } from "../scenario.ts";
+import type { Scenario, Side } from "../scenario.ts";
 import type { Outcome } from "./run-scenarios.ts";
 
 export type Job = {
   readonly side: Side;
+  readonly dualStack: Scenario["dualStack"];
   /** For the cluster's files. */
   readonly directory: string;
   readonly files: readonly string[];

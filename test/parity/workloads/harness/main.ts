@@ -24,7 +24,7 @@ const job = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as Job;
 const files = await loadScenarioFiles(job.files);
 const chosen = files.flatMap(({ scenarios }) => scenarios).filter(({ name }) => job.names.includes(name));
 const stopRegistry = await serveRegistry();
-const started = await startCluster(job.side, job.directory);
+const started = await startCluster(job);
 for (const signal of ["SIGTERM", "SIGINT"])
   process.on(signal, () => void started.stop().finally(() => process.exit(1)));
 try {

@@ -11,6 +11,9 @@ const masks: readonly (readonly [RegExp, string])[] = [
   // The addresses of the API server and of DNS are fixed.
   [/\b10\.96\.(?!0\.10?\b)\d+\.\d+\b/g, "<cluster-ip>"],
   [/\b172\.30\.0\.1[12]\b/g, "<node-ip>"],
+  [/\bfd00:10:244:\d+::[0-9a-f]+\b/g, "<pod-ipv6>"],
+  [/\bfd00:10:96::(?![1a]\b)[0-9a-f]+\b/g, "<cluster-ipv6>"],
+  [/\bfd00:172:30::1[12]\b/g, "<node-ipv6>"],
   [new RegExp(`(?<=[a-z0-9])-${generated}{6,10}\\b`, "g"), "-<hash>"],
   [new RegExp(`(?<=[a-z0-9>])-(?!https\\b)${generated}{5}\\b`, "g"), "-<random>"],
 ];

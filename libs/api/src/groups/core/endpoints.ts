@@ -64,3 +64,6 @@ function addressWarnings({ subsets = [] }: Endpoints): string[] {
     ),
   );
 }
+
+/** On the Endpoints `kubernetes`, if those are IPv6: the API servers' IPv4 addresses as `host:port`, separated by commas. */
+export const ipv4ServersAnnotation = "keelson.dev/ipv4-servers";

@@ -11,8 +11,8 @@ type PortRange = { readonly first: number; readonly last: number; readonly proto
 
 type Needs = {
   readonly ports: readonly PortRange[];
-  /** Undefined where no pod sends packets. */
-  readonly podSubnet: string | undefined;
+  /** One per family; none where no pod sends packets. */
+  readonly podSubnets: readonly string[];
 };
 
 /** Input findings are warnings: rules that name sources or services may already allow what is needed. */
@@ -22,7 +22,7 @@ export function checkFirewall({ firewall, hasNatsServer }: HostFacts, settings: 
     .flatMap(({ port, lastPort = port, protocols }) =>
       protocols.map((protocol) => ({ first: port, last: lastPort, protocol: protocol.toLowerCase() })),
     );
-  const needs = { ports, podSubnet: forwardsPodTraffic(settings) ? settings.cluster.podSubnet : undefined };
+  const needs = { ports, podSubnets: forwardsPodTraffic(settings) ? settings.cluster.podSubnet.split(",") : [] };
   const { ufw = "", firewalld, iptables = [], nftables = "" } = firewall;
   const hasUfw = /^Status: active/m.test(ufw);
   return [
@@ -33,15 +33,15 @@ export function checkFirewall({ firewall, hasNatsServer }: HostFacts, settings: 
   ];
 }
 
-function* checkUfw(status: string, { ports, podSubnet }: Needs): Iterable<Finding> {
+function* checkUfw(status: string, { ports, podSubnets }: Needs): Iterable<Finding> {
   if (/^Default: allow \(incoming\)/m.test(status)) return;
   const allowed = status.split("\n").filter((line) => line.includes(" ALLOW IN ") && !line.includes("(v6)"));
   const open = allowed.flatMap((line) => rangesIn(line.split(" ALLOW IN ")[0] ?? ""));
   const commands = [
     ...byProtocol(closedPorts(ports, open), ":").map(([protocol, list]) => `ufw allow ${list.join(",")}/${protocol}`),
-    ...(podSubnet === undefined || allowed.some((line) => line.includes(podSubnet))
-      ? []
-      : [`ufw allow from ${podSubnet}`]),
+    ...podSubnets
+      .filter((subnet) => !status.split("\n").some((line) => line.includes(" ALLOW IN ") && line.includes(subnet)))
+      .map((subnet) => `ufw allow from ${subnet}`),
   ];
   if (commands.length > 0)
     yield warning("Firewall", `ufw blocks traffic that the cluster needs. Allow it:${commandLines(commands)}`);
@@ -49,18 +49,19 @@ function* checkUfw(status: string, { ports, podSubnet }: Needs): Iterable<Findin
 
 function* checkFirewalld(
   facts: NonNullable<FirewallFacts["firewalld"]>,
-  { ports, podSubnet }: Needs,
+  { ports, podSubnets }: Needs,
 ): Iterable<Finding> {
   const { zone, listing, trusted } = facts;
   const field = (text: string, name: string): string => new RegExp(`^\\s*${name}:(.*)`, "m").exec(text)?.[1] ?? "";
   if (field(listing, "target").trim() === "ACCEPT") return;
   const closed = closedPorts(ports, rangesIn(field(listing, "ports")));
-  const dropsPods = podSubnet !== undefined && !field(trusted, "sources").split(" ").includes(podSubnet);
+  const untrusted = podSubnets.filter((subnet) => !field(trusted, "sources").split(" ").includes(subnet));
+  const dropsPods = untrusted.length > 0;
   if (closed.length === 0 && !dropsPods) return;
   const additions = closed.map((range) => `--add-port=${textOf(range, "-")}/${range.protocol}`);
   const commands = commandLines([
     ...(closed.length === 0 ? [] : [`firewall-cmd --permanent --zone=${zone} ${additions.join(" ")}`]),
-    ...(dropsPods ? [`firewall-cmd --permanent --zone=trusted --add-source=${podSubnet}`] : []),
+    ...untrusted.map((subnet) => `firewall-cmd --permanent --zone=trusted --add-source=${subnet}`),
     "firewall-cmd --reload",
   ]);
   yield dropsPods
@@ -70,10 +71,11 @@ function* checkFirewalld(
 
 function* checkIptables(
   listings: NonNullable<FirewallFacts["iptables"]>,
-  { ports, podSubnet }: Needs,
+  { ports, podSubnets }: Needs,
 ): Iterable<Finding> {
   for (const { command, listing } of listings) {
     if (!/^-P INPUT DROP|^-A INPUT -j (DROP|REJECT)/m.test(listing)) continue;
+    const podSubnet = podSubnets.find((subnet) => subnet.includes(":") === command.startsWith("ip6"));
     const accepted = [...listing.matchAll(/^-A INPUT .*-p (tcp|udp) .*--dports? (\S+) .*-j ACCEPT/gm)];
     const open = accepted.flatMap(([, protocol, list]) => rangesIn(`${list}/${protocol}`));
     const commands = [
@@ -92,12 +94,13 @@ function* checkIptables(
   }
 }
 
-function* checkNftables(ruleset: string, { ports, podSubnet }: Needs): Iterable<Finding> {
+function* checkNftables(ruleset: string, { ports, podSubnets }: Needs): Iterable<Finding> {
   const commands: string[] = [];
-  for (const [, table = "", body = ""] of ruleset.matchAll(/^table ((?:ip|inet) \S+) \{.*\n([^]*?)^\}/gm))
+  for (const [, table = "", body = ""] of ruleset.matchAll(/^table ((?:ip6?|inet) \S+) \{.*\n([^]*?)^\}/gm))
     for (const [, chain = "", rules = ""] of body.matchAll(/^\tchain (\S+) \{\n([^]*?)^\t\}/gm)) {
+      if (table.startsWith("ip6 ") && podSubnets.length < 2) continue;
       // These chains belong to iptables-nft, and are checked through the iptables listing.
-      if (table === "ip filter" && ["INPUT", "FORWARD"].includes(chain)) continue;
+      if (/^ip6? filter$/.test(table) && ["INPUT", "FORWARD"].includes(chain)) continue;
       const hook = /hook (input|forward) .*policy drop;/.exec(rules)?.[1];
       const insert = (match: string): number => commands.push(`nft insert rule ${table} ${chain} '${match} accept'`);
       if (hook === "input") {
@@ -107,15 +110,23 @@ function* checkNftables(ruleset: string, { ports, podSubnet }: Needs): Iterable<
         for (const [protocol, list] of byProtocol(closedPorts(ports, open), "-"))
           insert(`${protocol} dport { ${list.join(", ")} }`);
       }
-      if (hook === undefined || podSubnet === undefined || rules.includes(podSubnet)) continue;
-      insert(`ip saddr ${podSubnet}`);
-      if (hook === "forward") for (const match of [`ip daddr ${podSubnet}`, "ct status dnat"]) insert(match);
+      if (hook === undefined) continue;
+      const closed = podSubnets.filter(
+        (subnet) => ["inet", nftFamily(subnet)].includes(table.split(" ")[0] ?? "") && !rules.includes(subnet),
+      );
+      for (const side of hook === "forward" ? ["saddr", "daddr"] : ["saddr"])
+        for (const subnet of closed) insert(`${nftFamily(subnet)} ${side} ${subnet}`);
+      if (hook === "forward" && closed.length > 0) insert("ct status dnat");
     }
   if (commands.length > 0)
     yield warning(
       "Firewall",
       `nftables drops traffic by default. Allow the cluster's, and add the rules to nftables.conf:${commandLines(commands)}`,
     );
+}
+
+function nftFamily(subnet: string): string {
+  return subnet.includes(":") ? "ip6" : "ip";
 }
 
 /** Reads words such as `22`, `80,443/tcp` and `30000:32767/udp`. No protocol means both. */

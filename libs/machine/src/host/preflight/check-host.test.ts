@@ -153,6 +153,21 @@ function advice(firewall: FirewallFacts, own: Partial<MachineSettings> = { role:
   ]);
 }
 
+test("a dual-stack cluster needs an IPv6 address, and its firewall advice covers both families", () => {
+  const cluster = { ...settings.cluster, podSubnet: "10.244.0.0/16,fd00:10:244::/56" };
+  const ipv6Addresses = [{ address: "2001:db8::7", link: "eth0" }];
+  expect(findings({ settings: { cluster }, ipv6Addresses })).toEqual([]);
+  expect(findings({ settings: { cluster }, ipv6Addresses: [{ address: "2001:db8::7", link: "eth1" }] })).toEqual([
+    expect.stringMatching(/^ERROR IPv6Address: .* no global IPv6 address/),
+  ]);
+  const named = { cluster, ipv6Address: "2001:db8::8", ipv6AddressIsNamed: true };
+  expect(findings({ settings: named, ipv6Addresses }).join()).toContain("no interface has the address 2001:db8::8");
+  const firewall = { iptables: [{ command: "ip6tables", listing: "-P INPUT DROP\n" }] };
+  expect(findings({ settings: { cluster }, ipv6Addresses, firewall }).join()).toContain(
+    "ip6tables -I INPUT -s fd00:10:244::/56 -j ACCEPT",
+  );
+});
+
 test("ufw: the commands open what is closed, and nothing is said once they have run", () => {
   const active =
     "Status: active\nDefault: deny (incoming), allow (outgoing), deny (routed)\n\n10250  ALLOW IN  Anywhere\n";

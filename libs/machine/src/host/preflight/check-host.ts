@@ -3,8 +3,9 @@ import { ipFamily } from "@keelson/api";
 import { type Distribution, installAdvice } from "@keelson/components";
 import { isLoopback, machinePorts } from "../../ports.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
-import { addressIn } from "../../settings/subnets.ts";
+import { addressIn, isDualStack } from "../../settings/subnets.ts";
 import { isInSubnet, subnetOf } from "../host-address.ts";
+import { chooseIpv6Address } from "../ipv6-address.ts";
 import { checkContainers } from "./check-containers.ts";
 import { checkFirewall } from "./check-firewall.ts";
 import type { HostFacts, UnavailablePort } from "./facts.ts";
@@ -36,6 +37,7 @@ export function checkHost(facts: HostFacts, settings: MachineSettings): readonly
     ...checkResources(facts, settings),
     ...checkClock(facts),
     ...checkFloatingIp(facts, settings),
+    ...checkIpv6(facts, settings),
     ...checkFirewall(facts, settings),
   ];
 }
@@ -117,6 +119,21 @@ function* checkClock({ nowMs, isClockSynchronized, distribution }: HostFacts): I
     );
   else if (isClockSynchronized === false)
     yield warning("Clock", `the clock is not synchronised, and certificates and tokens depend on it: ${remedy}`);
+}
+
+function* checkIpv6({ addresses, ipv6Addresses = [] }: HostFacts, settings: MachineSettings): Iterable<Finding> {
+  const { ipv6Address, ipv6AddressIsNamed = false } = settings;
+  if (!isDualStack(settings.cluster)) {
+    if (ipv6AddressIsNamed) yield warning("IPv6Address", "--node-ipv6 has no effect: the cluster is not dual-stack");
+    return;
+  }
+  if (settings.runtime === "hollow") yield fatal("IPv6Address", "simulated containers have only IPv4 addresses");
+  const link = addresses.find(({ address }) => address === settings.address)?.link;
+  if (chooseIpv6Address(settings, { present: ipv6Addresses, link }) !== undefined) return;
+  const problem = ipv6AddressIsNamed
+    ? `no interface has the address ${ipv6Address}`
+    : `the interface of ${settings.address} has no global IPv6 address`;
+  yield fatal("IPv6Address", `the cluster is dual-stack, but ${problem}; add one, or name another with --node-ipv6`);
 }
 
 function checkFloatingIp(facts: HostFacts, settings: MachineSettings): readonly Finding[] {

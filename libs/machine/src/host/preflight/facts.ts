@@ -2,6 +2,7 @@
 import type { Distribution, IptablesListing, MissingProgram } from "@keelson/components";
 import type { Protocol } from "../../ports.ts";
 import type { HostAddress } from "../host-address.ts";
+import type { Ipv6Address } from "../ipv6-address.ts";
 
 export type HostFacts = {
   readonly distribution: Distribution;
@@ -21,6 +22,8 @@ export type HostFacts = {
   readonly hasIp: boolean;
   readonly hasArping: boolean;
   readonly addresses: readonly HostAddress[];
+  /** Gathered only for a dual-stack cluster. */
+  readonly ipv6Addresses?: readonly Ipv6Address[];
   readonly unavailablePorts: readonly UnavailablePort[];
   /** Undefined with simulated containers. */
   readonly containers: ContainerFacts | undefined;

@@ -12,7 +12,9 @@ import { findProgram } from "@keelson/supervisor";
 import type { MachineFiles } from "../../files.ts";
 import { hostsOf, isLoopback, listenersOf, machinePorts, type Protocol } from "../../ports.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
+import { isDualStack } from "../../settings/subnets.ts";
 import { readHostNetwork } from "../host-address.ts";
+import { readIpv6Addresses } from "../ipv6-address.ts";
 import { hostPrograms, outputOf } from "../host-programs.ts";
 import { askCriVersion } from "./ask-cri.ts";
 import type { ContainerFacts, FirewallFacts, HostFacts, UnavailablePort } from "./facts.ts";
@@ -27,7 +29,7 @@ export async function gatherFacts(files: MachineFiles, settings: MachineSettings
     findArping(hostPrograms),
     tryPorts(settings, hasNatsServer),
     settings.runtime === "containerd" ? containerFacts(settings) : undefined,
-    isLoopback(settings.address) ? {} : firewallFacts(link),
+    isLoopback(settings.address) ? {} : firewallFacts(link, isDualStack(settings.cluster)),
   ]);
   return {
     distribution: hostDistribution(),
@@ -43,6 +45,7 @@ export async function gatherFacts(files: MachineFiles, settings: MachineSettings
     hasIp: findProgram("ip") !== undefined,
     hasArping: arping !== undefined,
     addresses,
+    ...(isDualStack(settings.cluster) && { ipv6Addresses: readIpv6Addresses() }),
     unavailablePorts,
     containers,
     firewall,
@@ -105,17 +108,17 @@ async function containerFacts({ criSocket }: MachineSettings): Promise<Container
   };
 }
 
-async function firewallFacts(link: string | undefined): Promise<FirewallFacts> {
+async function firewallFacts(link: string | undefined, hasIpv6: boolean): Promise<FirewallFacts> {
   const [ufw, firewalld, nftables, iptables] = await Promise.all([
     outputOf("ufw", "status", "verbose"),
     firewalldFacts(link),
     outputOf("nft", "--terse", "list", "ruleset"),
-    listIptables(hostPrograms).catch((error: unknown) => {
+    Promise.all([listIptables(hostPrograms), hasIpv6 ? listIptables(hostPrograms, 6) : []]).catch((error: unknown) => {
       if (!(error instanceof AppError)) throw error;
       return undefined; // another program holds the xtables lock
     }),
   ]);
-  return { ufw, firewalld, nftables, iptables };
+  return { ufw, firewalld, nftables, iptables: iptables?.flat() };
 }
 
 async function firewalldFacts(link: string | undefined): Promise<FirewallFacts["firewalld"]> {

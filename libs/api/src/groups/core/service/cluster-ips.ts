@@ -1,5 +1,5 @@
 // The cluster IPs, IP families and node ports of a Service before allocation: which of them an update keeps, whether the
-// requested ones agree, and which families the Service gets. A cluster has IPv4 addresses only.
+// requested ones agree, and which families the Service gets.
 import type { Service, ServiceSpec } from "../../../gen/core-v1.ts";
 import { type Draft, draftOf, jsonEqual } from "../../../object/json.ts";
 import { ipProblems } from "../../../validation/addresses.ts";
@@ -10,8 +10,16 @@ const families = ["IPv4", "IPv6"];
 const policies = ["PreferDualStack", "RequireDualStack", "SingleStack"];
 const addressFields = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"] as const;
 
-/** The Service with all that is known before allocation. Nothing may be allocated if `problems` gets an entry. */
-export function prepareServiceAllocation(service: Service, old: Service | undefined, problems: Problems): Service {
+/**
+ * The Service with all that is known before allocation. Nothing may be allocated if `problems` gets an entry.
+ * `configured`: the families of the cluster's Service ranges, the primary one first.
+ */
+export function prepareServiceAllocation(
+  service: Service,
+  old: Service | undefined,
+  problems: Problems,
+  configured: readonly string[] = ["IPv4"],
+): Service {
   const spec = draftOf(service.spec ?? {});
   const was = old?.spec?.type === "ExternalName" ? undefined : old?.spec;
   if (was !== undefined) keepAllocated(spec, was);
@@ -29,9 +37,11 @@ export function prepareServiceAllocation(service: Service, old: Service | undefi
     const at = problems.at("spec");
     spec.ipFamilyPolicy ??= was?.ipFamilyPolicy ?? (needsNoAddress(spec) ? "RequireDualStack" : "SingleStack");
     validateRequest(spec, at);
-    if (problems.found.length === 0) selectFamilies(spec, was, at);
-    if (problems.found.length === 0 && was?.clusterIP !== undefined && spec.clusterIP !== was.clusterIP)
-      at.at("clusterIPs").index(0).invalid(spec.clusterIPs, "may not change once set");
+    if (problems.found.length === 0) {
+      if (was !== undefined) releaseSecondary(spec, was, at);
+      selectFamilies(spec, configured, at);
+    }
+    if (problems.found.length === 0 && was !== undefined) validateKept(spec, was, at);
   }
   return { ...service, spec };
 }
@@ -93,29 +103,48 @@ function validateRequest(spec: ServiceSpec, at: Problems): void {
   }
 }
 
-function selectFamilies(spec: Draft<ServiceSpec>, was: ServiceSpec | undefined, at: Problems): void {
-  const { clusterIPs = [], ipFamilyPolicy: policy } = spec;
-  let selected = spec.ipFamilies ?? [];
+/** Only a change of the policy to SingleStack releases the secondary address, and it needs no other change. */
+function releaseSecondary(spec: Draft<ServiceSpec>, was: ServiceSpec, at: Problems): void {
+  const policy = spec.ipFamilyPolicy;
+  for (const [field, what] of [
+    ["clusterIPs", "cluster IP"],
+    ["ipFamilies", "IP family"],
+  ] as const) {
+    const [now, before = []] = [spec[field], was[field]];
+    if (now === undefined || before.length < 2) continue;
+    if (policy === "SingleStack" && jsonEqual(now, before)) spec[field] = now.slice(0, 1);
+    else if (policy !== "SingleStack" && now.length === 1)
+      at.at("ipFamilyPolicy").invalid(policy, `must be 'SingleStack' to release the secondary ${what}`);
+  }
+}
+
+function selectFamilies(spec: Draft<ServiceSpec>, configured: readonly string[], at: Problems): void {
+  const { clusterIPs = [], ipFamilies = [], ipFamilyPolicy: policy } = spec;
   const policyAt = at.at("ipFamilyPolicy");
   if (policy === "SingleStack") {
-    if (jsonEqual(selected, was?.ipFamilies)) selected = selected.slice(0, 1);
     const needsBoth = "must be 'RequireDualStack' or 'PreferDualStack' when multiple";
     if (clusterIPs.length > 1) policyAt.invalid(policy, `${needsBoth} cluster IPs are specified`);
-    if (selected.length > 1) policyAt.invalid(policy, `${needsBoth} IP families are specified`);
+    if (ipFamilies.length > 1) policyAt.invalid(policy, `${needsBoth} IP families are specified`);
   }
-  for (const [index, address] of clusterIPs.entries())
-    if (index >= selected.length && familyOf(address) === "IPv6")
-      at.at("clusterIPs").index(index).invalid(clusterIPs, "IPv6 is not configured on this cluster");
+  const selected = [...ipFamilies];
+  for (const [index, address] of clusterIPs.entries()) {
+    if (index < ipFamilies.length || address === "None") continue;
+    const family = familyOf(address);
+    if (configured.includes(family)) selected.push(family);
+    else at.at("clusterIPs").index(index).invalid(clusterIPs, `${family} is not configured on this cluster`);
+  }
   if (at.found.length > 0) return;
 
-  const [primary = "IPv4"] = selected;
-  if (needsNoAddress(spec)) {
-    spec.ipFamilies =
-      policy === "SingleStack" ? [primary] : [primary, ...families.filter((other) => other !== primary)];
-    return;
-  }
-  if (policy === "RequireDualStack") policyAt.invalid(policy, "this cluster is not configured for dual-stack services");
-  if (selected.includes("IPv6"))
-    at.at("ipFamilies").index(selected.indexOf("IPv6")).invalid("IPv6", "not configured on this cluster");
-  spec.ipFamilies = [primary];
+  const available = needsNoAddress(spec) ? [...configured, ...families] : configured;
+  if (policy === "RequireDualStack" && available.length < 2)
+    policyAt.invalid(policy, "this cluster is not configured for dual-stack services");
+  for (const [index, family] of selected.entries())
+    if (!available.includes(family)) at.at("ipFamilies").index(index).invalid(family, "not configured on this cluster");
+  spec.ipFamilies = [...new Set([...selected, ...available])].slice(0, policy === "SingleStack" ? 1 : 2);
+}
+
+function validateKept({ clusterIPs = [] }: ServiceSpec, was: ServiceSpec, at: Problems): void {
+  const before = was.clusterIPs ?? (was.clusterIP === undefined ? [] : [was.clusterIP]);
+  const changed = clusterIPs.findIndex((address, index) => address !== (before[index] ?? address));
+  if (changed >= 0) at.at("clusterIPs").index(changed).invalid(clusterIPs, "may not change once set");
 }
