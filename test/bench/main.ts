@@ -12,6 +12,7 @@ import { proxy } from "./proxy.ts";
 import { scheduler } from "./scheduler.ts";
 import { storeSize } from "./store-size.ts";
 import { storeCpu } from "./store-cpu.ts";
+import { storeGo } from "./store-go.ts";
 import { store } from "./store.ts";
 
 const benches: Readonly<
@@ -36,6 +37,7 @@ const benches: Readonly<
   },
   store: { what: "the store against etcd: throughput, watchers, failover, as ratios", run: store },
   "store-cpu": { what: "CPU time per put, by member and thread", run: storeCpu },
+  "store-go": { what: "the store against etcd with mutual TLS and the official Go client: rates, memory", run: storeGo },
   "store-size": { what: "a million keys: memory, restart, pauses, reading everything", run: storeSize },
 };
 

@@ -1,11 +1,12 @@
 // Three members of etcd or of the store as bare processes on fixed ports, each in a data directory of its own.
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import { endProcess } from "../../end-process.ts";
-import { callOnce } from "./grpc-call.ts";
+import { callOnce, type TlsFiles } from "./grpc-call.ts";
 
 export type ServerKind = "etcd" | "keelson";
 
@@ -37,6 +38,10 @@ export type ClusterOptions = {
   readonly profileTo?: string | undefined;
   /** The peer's program (`etcd`, from PATH). */
   readonly etcd?: string | undefined;
+  /** With it, clients and peers use mutual TLS. */
+  readonly tls?: TlsFiles;
+  /** Another checkout to run the store from. */
+  readonly checkout?: string | undefined;
 };
 
 const allNames = ["m1", "m2", "m3"] as const;
@@ -44,7 +49,7 @@ const allNames = ["m1", "m2", "m3"] as const;
 const nodeFlags = ["--max-old-space-size=2048", "--max-semi-space-size=32", ownModulesFlag];
 const readyMs = 60_000;
 const stopMs = 10_000;
-const storeMain = new URL("../../../services/store/src/main.ts", import.meta.url).pathname;
+const thisCheckout = new URL("../../..", import.meta.url).pathname;
 
 export async function startCluster(options: ClusterOptions): Promise<BenchCluster> {
   const children = new Map<string, ChildProcess>();
@@ -67,7 +72,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   const leader = async (): Promise<Member> => {
     for (const member of members()) {
       try {
-        const status = await callOnce(member.clientPort, etcdserverpb.Maintenance.Status, {});
+        const status = await callOnce(member.clientPort, etcdserverpb.Maintenance.Status, {}, options.tls);
         if (status.leader !== 0n && status.leader === status.header?.memberId) return member;
       } catch {
         continue; // a member that is down does not lead
@@ -78,7 +83,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   };
   if (options.kind === "keelson") await ensureBundles();
   for (const name of names) start(name);
-  for (const name of names) await answering(clientPort(name), `${options.kind} ${name}`);
+  for (const name of names) await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
   return {
     kind: options.kind,
     get members() {
@@ -88,7 +93,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     kill: end,
     restart: async (name) => {
       start(name);
-      await answering(clientPort(name), `${options.kind} ${name}`);
+      await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
     },
     stop: async () => {
       await Promise.all(names.map((name) => end(name, "SIGTERM")));
@@ -101,7 +106,14 @@ function commandOf(
   name: string,
   { names, clientPort }: { readonly names: readonly string[]; readonly clientPort: (name: string) => number },
 ): [string, ...string[]] {
-  const url = (port: number): string => `http://127.0.0.1:${port}`;
+  const { tls, checkout = thisCheckout } = options;
+  const url = (port: number): string => `${tls === undefined ? "http" : "https"}://127.0.0.1:${port}`;
+  const secure = (side: string, { caFile, certFile, keyFile }: TlsFiles): string[] => [
+    `--${side}trusted-ca-file=${caFile}`,
+    `--${side}cert-file=${certFile}`,
+    `--${side}key-file=${keyFile}`,
+    `--${side}client-cert-auth`,
+  ];
   const flags = [
     ["--name", name],
     ["--data-dir", `${options.directory}/${name}`],
@@ -112,20 +124,21 @@ function commandOf(
     ["--initial-cluster", names.map((peer) => `${peer}=${url(clientPort(peer) + 1)}`).join(",")],
     ["--initial-cluster-token", `bench-${options.portBase}`],
     ["--quota-backend-bytes", String(8 * 1024 ** 3)],
+    tls === undefined ? [] : [...secure("", tls), ...secure("peer-", tls)],
   ].flat();
   if (options.kind === "etcd") return [options.etcd ?? "etcd", ...flags];
   const profile =
     options.profileTo === undefined
       ? []
       : ["--cpu-prof", `--cpu-prof-dir=${options.profileTo}`, `--cpu-prof-name=${name}.cpuprofile`];
-  return [process.execPath, ...nodeFlags, ...profile, storeMain, ...flags];
+  return [process.execPath, ...nodeFlags, ...profile, join(checkout, "services/store/src/main.ts"), ...flags];
 }
 
-async function answering(port: number, what: string): Promise<void> {
+async function answering(port: number, what: string, tls: TlsFiles | undefined): Promise<void> {
   const until = performance.now() + readyMs;
   for (;;) {
     try {
-      await callOnce(port, etcdserverpb.KV.Range, { key: new Uint8Array([1]) });
+      await callOnce(port, etcdserverpb.KV.Range, { key: new Uint8Array([1]) }, tls);
       return;
     } catch (error) {
       if (performance.now() > until) throw new Error(`${what} does not answer`, { cause: error });
@@ -145,4 +158,9 @@ export function cpuSeconds(pid: number): number {
 
 export function residentMb(pid: number): number {
   return Number(/^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
+}
+
+/** Resident memory without mapped files, such as the database and the program. */
+export function anonymousMb(pid: number): number {
+  return Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1] ?? 0) / 1024;
 }

@@ -1,6 +1,9 @@
 // One gRPC call over bare node:http2: enough for the benchmarks, with nothing in between that would cost time.
+import { readFileSync } from "node:fs";
 import { connect, constants, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
 import type { RpcMethod } from "@keelson/ports";
+
+export type TlsFiles = { readonly caFile: string; readonly certFile: string; readonly keyFile: string };
 
 /** A request body as gRPC sends it: flag, length, message. */
 export function framed(message: Uint8Array): Buffer {
@@ -11,8 +14,9 @@ export function framed(message: Uint8Array): Buffer {
 }
 
 /** A session that never throws on its own; calls on a dead one reject. */
-export function openSession(port: number): ClientHttp2Session {
-  const session = connect(`http://127.0.0.1:${port}`);
+export function openSession(port: number, tls?: TlsFiles): ClientHttp2Session {
+  const pems = tls && { ca: readFileSync(tls.caFile), cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) };
+  const session = connect(`${tls === undefined ? "http" : "https"}://127.0.0.1:${port}`, pems);
   session.on("error", () => session.destroy());
   return session;
 }
@@ -55,8 +59,9 @@ export async function callOnce<Request, Response>(
   port: number,
   method: RpcMethod<Request, Response>,
   request: Parameters<RpcMethod<Request, Response>["encodeRequest"]>[0],
+  tls?: TlsFiles,
 ): Promise<Response> {
-  const session = openSession(port);
+  const session = openSession(port, tls);
   try {
     const body = framed(method.encodeRequest(request));
     return method.decodeResponse(await callUnary(session, method.path, body, 5_000));
