@@ -37,7 +37,10 @@ const benches: Readonly<
   },
   store: { what: "the store against etcd: throughput, watchers, failover, as ratios", run: store },
   "store-cpu": { what: "CPU time per put, by member and thread", run: storeCpu },
-  "store-go": { what: "the store against etcd with mutual TLS and the official Go client: rates, memory", run: storeGo },
+  "store-go": {
+    what: "the store against etcd with mutual TLS and the official Go client: rates, memory",
+    run: storeGo,
+  },
   "store-size": { what: "a million keys: memory, restart, pauses, reading everything", run: storeSize },
 };
 

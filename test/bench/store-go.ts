@@ -121,10 +121,18 @@ function sampleMemory(contender: Contender): void {
 /** One certificate serves every member and the client. */
 async function writeCertificates(directory: string): Promise<TlsFiles> {
   const ca = await createCa("bench");
-  const own = await issueCertificate(ca, { commonName: "bench", addresses: ["127.0.0.1"], usage: ["server", "client"] });
+  const own = await issueCertificate(ca, {
+    commonName: "bench",
+    addresses: ["127.0.0.1"],
+    usage: ["server", "client"],
+  });
   const write = (name: string, text: string): string => {
     writeFileSync(join(directory, name), text, { mode: 0o600 });
     return join(directory, name);
   };
-  return { caFile: write("ca.crt", ca.certificate), certFile: write("tls.crt", own.certificate), keyFile: write("tls.key", own.key) };
+  return {
+    caFile: write("ca.crt", ca.certificate),
+    certFile: write("tls.crt", own.certificate),
+    keyFile: write("tls.key", own.key),
+  };
 }

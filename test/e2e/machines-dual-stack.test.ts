@@ -28,7 +28,9 @@ describe.skipIf(whyNoMachine() !== undefined).each([
   const get = async <T>(what: string): Promise<T> => JSON.parse(await lab.kubectl("cp-1", "get", what, "-ojson")) as T;
   const apply = (object: object): Promise<void> => lab.apply("cp-1", JSON.stringify(object));
   const inClient = async (script: string): Promise<string> =>
-    (await lab.run("cp-1", ["kubectl", `--kubeconfig=${adminKubeconfig}`, "exec", "client", "--", "sh", "-c", script])).out.trim();
+    (
+      await lab.run("cp-1", ["kubectl", `--kubeconfig=${adminKubeconfig}`, "exec", "client", "--", "sh", "-c", script])
+    ).out.trim();
   /** What each target answers, or `closed`. */
   const answers = (): Promise<string> =>
     inClient(targets.map((host) => `timeout 2 wget -qO- http://${joinHostPort(host, 80)} || echo closed`).join("; "));
@@ -40,12 +42,22 @@ describe.skipIf(whyNoMachine() !== undefined).each([
     for (const name of ["cp-1", other]) await lab.act("on", name);
     const both = (kind: "pods" | "services"): string => families.map((family) => ranges[family][kind]).join(",");
     const overlay = `--extra-args=pod-network.mode=${mode}`;
-    const init = ["init", "--json", `--pod-network-cidr=${both("pods")}`, `--service-cidr=${both("services")}`, overlay];
+    const init = [
+      "init",
+      "--json",
+      `--pod-network-cidr=${both("pods")}`,
+      `--service-cidr=${both("services")}`,
+      overlay,
+    ];
     const { join } = JSON.parse(outputOf(await lab.keelson("cp-1", ...init), init)) as { join: { worker: string } };
     outputOf(await lab.keelson(other, ...join.worker.split(" ").slice(1), overlay), ["join"]);
     const spec = { ipFamilyPolicy: "RequireDualStack", selector: { name: "server" }, ports: [{ port: 80 }] };
     const service = { apiVersion: "v1", kind: "Service", metadata: { name: "web" }, spec };
-    await apply({ apiVersion: "v1", kind: "List", items: [webPod("server", "cp-1"), webPod("client", other), service] });
+    await apply({
+      apiVersion: "v1",
+      kind: "List",
+      items: [webPod("server", "cp-1"), webPod("client", other), service],
+    });
     await lab.kubectl("cp-1", "wait", "--for=condition=Ready", "--timeout=120s", "pod/server", "pod/client");
     const podIps = (await get<Pod>("pod/server")).status?.podIPs?.map(({ ip }) => ip) ?? [];
     targets = [...podIps, ...((await get<Service>("service/web")).spec?.clusterIPs ?? [])];
@@ -63,14 +75,27 @@ describe.skipIf(whyNoMachine() !== undefined).each([
   }, 120_000);
 
   test("the worker knows the API server by its IPv4 address", async () => {
-    const { out } = await lab.run(other, ["find", "/var/lib/keelson", "-maxdepth", "2", "-name", "api-servers.json", "-exec", "cat", "{}", "+"]);
+    const { out } = await lab.run(other, [
+      "find",
+      "/var/lib/keelson",
+      "-maxdepth",
+      "2",
+      "-name",
+      "api-servers.json",
+      "-exec",
+      "cat",
+      "{}",
+      "+",
+    ]);
     expect(out).toContain(`${lab.address("cp-1")}:6443`);
     expect(out).not.toContain("fd00");
   });
 
   test("the ingress serves both addresses of the control plane", async () => {
     await lab.kubectl("cp-1", "create", "ingress", "web", "--rule=web.example/*=web:80");
-    const hosts = (await lab.kubectl("cp-1", "get", "node/cp-1", "-ojsonpath={.status.addresses[?(@.type=='InternalIP')].address}")).split(" ");
+    const hosts = (
+      await lab.kubectl("cp-1", "get", "node/cp-1", "-ojsonpath={.status.addresses[?(@.type=='InternalIP')].address}")
+    ).split(" ");
     expect(hosts.map(familyOf)).toEqual(families);
     for (const host of hosts) {
       const curl = ["curl", "-sg", "-m3", "--noproxy", "*", "-HHost: web.example", `http://${joinHostPort(host, 80)}/`];

@@ -7,7 +7,13 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { join } from "node:path";
 import { machineNetwork } from "../../libs/local/src/machines/machine-network.ts";
 import { ensureBridge } from "../../libs/local/src/machines/machine-bridge.ts";
-import { nodeAddresses, type NodeMachine, onNode, powerOff, powerOn } from "../../libs/local/src/machines/node-machine.ts";
+import {
+  nodeAddresses,
+  type NodeMachine,
+  onNode,
+  powerOff,
+  powerOn,
+} from "../../libs/local/src/machines/node-machine.ts";
 import { systemCommand } from "../../libs/local/src/machines/system-command.ts";
 
 const network = machineNetwork(0, process.env["KEELSON_MACHINES_IPV6"] === "1" ? ["IPv4", "IPv6"] : ["IPv4"]);

@@ -257,7 +257,15 @@ export { validateEndpointAddresses } from "./validation/special-address-validati
 export { isCidr, isSameAddress, isStrictlyWithin, specialRangeOf } from "./values/ip-address.ts";
 export { canonicalAddress } from "./values/ip-address.ts";
 export type { CidrRange, IpFamily } from "./values/ip-numbers.ts";
-export { addressBits, addressToNumber, formatCidr, isOneCidrPerFamily, joinHostPort, numberToAddress, parseCidr } from "./values/ip-numbers.ts";
+export {
+  addressBits,
+  addressToNumber,
+  formatCidr,
+  isOneCidrPerFamily,
+  joinHostPort,
+  numberToAddress,
+  parseCidr,
+} from "./values/ip-numbers.ts";
 
 // managed: managedFields and server-side apply
 export type { Applied, ApplyRequest } from "./managed/apply.ts";

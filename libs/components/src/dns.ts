@@ -23,5 +23,11 @@ export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
     "cluster-dns": options.serviceAddress,
     "cluster-domain": options.domain,
   };
-  return serviceProcess(instance, { service: "dns", kind: "dns", stage: 3, flags, address: joinHostPort(address, port) });
+  return serviceProcess(instance, {
+    service: "dns",
+    kind: "dns",
+    stage: 3,
+    flags,
+    address: joinHostPort(address, port),
+  });
 }

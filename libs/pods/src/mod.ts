@@ -65,7 +65,15 @@ export {
 export type { NodeFeatures } from "./node/node-features.ts";
 export { featureVerdict, mountsImages } from "./node/node-features.ts";
 export type { Machine, NodeDescription, RuntimeHealth } from "./node/node-object.ts";
-export { newNode, podCidrFields, nodeAnnotations, nodeLabels, nodeStatus, statusDiffers, statusPatch } from "./node/node-object.ts";
+export {
+  newNode,
+  podCidrFields,
+  nodeAnnotations,
+  nodeLabels,
+  nodeStatus,
+  statusDiffers,
+  statusPatch,
+} from "./node/node-object.ts";
 export type { PlanInput, PodAction, PodPlan } from "./plan/plan-pod.ts";
 export { planPod, planRemoval, startMs } from "./plan/plan-pod.ts";
 export { adoptedProbes } from "./probe/adopted-probes.ts";

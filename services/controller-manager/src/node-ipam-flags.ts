@@ -20,7 +20,13 @@ export const nodeIpamFlags = {
     help: "prefix length of each node's IPv4 pod CIDR",
   },
   "node-cidr-mask-size-ipv4": { kind: "int", default: 0, min: 0, max: 32, help: "overrides --node-cidr-mask-size" },
-  "node-cidr-mask-size-ipv6": { kind: "int", default: 64, min: 0, max: 128, help: "prefix length of each node's IPv6 pod CIDR" },
+  "node-cidr-mask-size-ipv6": {
+    kind: "int",
+    default: 64,
+    min: 0,
+    max: 128,
+    help: "prefix length of each node's IPv6 pod CIDR",
+  },
   "service-cluster-ip-range": text("CIDR ranges for Services, excluded from the nodes' pod CIDRs"),
 } as const satisfies FlagSpec;
 

@@ -140,7 +140,8 @@ class IngressServer implements IngressService {
     await this.#listen("https", httpsPort);
     const { secondaryAddress } = this.#config;
     if (secondaryAddress !== undefined)
-      for (const scheme of ["http", "https"] as const) await this.#listen(scheme, this.#portOf(scheme), secondaryAddress);
+      for (const scheme of ["http", "https"] as const)
+        await this.#listen(scheme, this.#portOf(scheme), secondaryAddress);
     this.#publisher = this.#publish();
     this.#keepClassAndStatuses();
     const prng = createPrng(toHex(entropy.bytes(8)));

@@ -29,7 +29,10 @@ export type HealthContext = { readonly nowMs: number; readonly isLeaving: boolea
 /** The health check node ports of Services. */
 export class ServiceHealth {
   /** By Service. */
-  readonly #checks = new Map<string, { readonly port: number; readonly hasIpv6: boolean; readonly endpoints: number }>();
+  readonly #checks = new Map<
+    string,
+    { readonly port: number; readonly hasIpv6: boolean; readonly endpoints: number }
+  >();
 
   /** True if ports were added or removed. */
   note(changes: ForwardChanges): boolean {
@@ -49,7 +52,10 @@ export class ServiceHealth {
   /** The handlers by address. `isHealthy` gives the health of the proxy itself. */
   responders(isHealthy: () => boolean): ReadonlyMap<string, Responder> {
     return new Map(
-      [...this.#checks].map(([service, { port, hasIpv6 }]) => [`${hasIpv6 ? "[::]" : "0.0.0.0"}:${port}`, () => this.#answer(service, isHealthy())]),
+      [...this.#checks].map(([service, { port, hasIpv6 }]) => [
+        `${hasIpv6 ? "[::]" : "0.0.0.0"}:${port}`,
+        () => this.#answer(service, isHealthy()),
+      ]),
     );
   }
 

@@ -37,7 +37,11 @@ const spec = {
   },
   "hostname-override": { kind: "string", default: undefined, help: "name of the Node (default: the hostname)" },
   "node-name": { kind: "string", default: undefined, help: "same as --hostname-override" },
-  "node-ip": { kind: "list", default: [], help: "IP addresses of the node; pods have the family of the first as their primary one" },
+  "node-ip": {
+    kind: "list",
+    default: [],
+    help: "IP addresses of the node; pods have the family of the first as their primary one",
+  },
   "node-labels": { kind: "list", default: [], help: "labels to register with, name=value" },
   "register-with-taints": { kind: "list", default: [], help: "taints to register with, key=value:effect" },
   "register-schedulable": { kind: "bool", default: true, help: "register the node as schedulable" },

@@ -116,7 +116,11 @@ class Kubelet implements KubeletService {
       preferredServer: randomness.below(64),
     });
     this.#channel = world.rpcClient.connect(config.runtimeEndpoint, undefined);
-    this.#runtime = new RuntimeClient(this.#channel, (status) => readTerminationMessage(world.files, status), ipFamily(config.nodeIps[0] ?? ""));
+    this.#runtime = new RuntimeClient(
+      this.#channel,
+      (status) => readTerminationMessage(world.files, status),
+      ipFamily(config.nodeIps[0] ?? ""),
+    );
     this.informers = createInformers({ client: this.#client, clock, prng: randomness.fork("informers"), logger });
     this.#pods = this.informers.of<Pod>(resources.pods, { fieldSelector: `spec.nodeName=${this.#nodeName}` });
     this.#cache = new RuntimeCache({
@@ -301,14 +305,22 @@ class Kubelet implements KubeletService {
       http: this.#world.httpClient,
     };
     if (serving !== undefined)
-      this.#api = await serveKubeletApi(options, { httpServer, address: joinHostPort(host, this.#config.port), tls: serving });
+      this.#api = await serveKubeletApi(options, {
+        httpServer,
+        address: joinHostPort(host, this.#config.port),
+        tls: serving,
+      });
     const { healthAddress, readOnlyPort } = this.#config;
     const plain = { httpServer, logger: telemetry.logger };
     if (healthAddress !== undefined && this.#parts?.sharesMachine === false)
       scope.run("health port", (own) => servePlainPort(plain, { address: healthAddress, handler: healthHandler }, own));
     if (readOnlyPort !== 0)
       scope.run("read-only port", (own) =>
-        servePlainPort(plain, { address: joinHostPort(host, readOnlyPort), handler: createReadOnlyHandler(options) }, own),
+        servePlainPort(
+          plain,
+          { address: joinHostPort(host, readOnlyPort), handler: createReadOnlyHandler(options) },
+          own,
+        ),
       );
   }
 

@@ -22,7 +22,12 @@ export function cniConfig({ podCidrs, mtu, dataDir }: CniOptions): string {
         type: "ptp",
         mtu,
         ipMasq: false,
-        ipam: { type: "host-local", dataDir, ranges: podCidrs.map((subnet) => [{ subnet }]), routes: podCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })) },
+        ipam: {
+          type: "host-local",
+          dataDir,
+          ranges: podCidrs.map((subnet) => [{ subnet }]),
+          routes: podCidrs.map((cidr) => ({ dst: cidr.includes(":") ? "::/0" : "0.0.0.0/0" })),
+        },
       },
       { type: "portmap", capabilities: { portMappings: true }, snat: true },
       { type: "bandwidth", capabilities: { bandwidth: true } },

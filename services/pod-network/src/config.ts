@@ -12,7 +12,11 @@ const spec = {
     default: undefined,
     help: "IPv4 address at which other nodes reach this machine (default: the Node's InternalIP)",
   },
-  "pod-cidr": { kind: "string", default: undefined, help: "pod CIDR, or one of each family, to use until the Node has spec.podCIDR" },
+  "pod-cidr": {
+    kind: "string",
+    default: undefined,
+    help: "pod CIDR, or one of each family, to use until the Node has spec.podCIDR",
+  },
   "cluster-cidr": {
     kind: "list",
     default: [],

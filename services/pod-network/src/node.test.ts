@@ -20,7 +20,9 @@ it("takes each family from dual-stack nodes, and leaves out those without pods o
   ];
   const tunnel = { address: "172.30.0.12", first: "10.244.2.0" };
   expect(otherNodes(nodes, "self", 4)).toEqual([{ ...tunnel, podCidr: "10.244.2.0/24", tunnel }]);
-  expect(otherNodes(nodes, "self", 6)).toEqual([{ address: "fd00::12", podCidr: "fd00:2::/64", first: "fd00:2::", tunnel }]);
+  expect(otherNodes(nodes, "self", 6)).toEqual([
+    { address: "fd00::12", podCidr: "fd00:2::/64", first: "fd00:2::", tunnel },
+  ]);
 });
 
 it("tells a new address from a heartbeat", () => {

@@ -41,7 +41,8 @@ export function otherNodes(nodes: readonly Node[], nodeName: string, family: IpF
   return nodes.flatMap((node) => {
     const [address, podCidrs] = [nodeAddress(node), podCidrsOf(node)];
     const podCidr = podCidrs?.[family];
-    if (node.metadata?.name === nodeName || address === undefined || podCidrs === undefined || podCidr === undefined) return [];
+    if (node.metadata?.name === nodeName || address === undefined || podCidrs === undefined || podCidr === undefined)
+      return [];
     const tunnel = { address, first: firstAddress(podCidrs[4]) };
     return [{ address: nodeAddress(node, family), podCidr, first: firstAddress(podCidr), tunnel }];
   });

@@ -39,7 +39,8 @@ export class PacketFilter {
     if (nowMs >= this.#lookAtMs) await this.#look(nowMs);
     if (nowMs >= this.#rewriteAtMs) this.#written = undefined;
     const present = this.#written;
-    const commands = present === undefined ? replaceTable(this.#table, wanted) : changeTable(this.#table, present, wanted);
+    const commands =
+      present === undefined ? replaceTable(this.#table, wanted) : changeTable(this.#table, present, wanted);
     if (commands === "") return;
     this.#written = undefined;
     await run(this.#programs, "nft", ["-f", "-"], commands);

@@ -61,13 +61,18 @@ export class PolicyView {
     if (this.#policies.size === 0) return { policies: [], pods: [], unselected: [] };
     const { pods, namespaces, services, slices } = (this.#subjects ??= this.#follow());
     if (![pods, namespaces, services, slices].every(({ synced }) => synced)) return undefined;
-    const policies = (this.#rules[family] ??= this.#policies.list().flatMap((policy) => rulesOfPolicy(policy, namespaces.list(), family)));
+    const policies = (this.#rules[family] ??= this.#policies
+      .list()
+      .flatMap((policy) => rulesOfPolicy(policy, namespaces.list(), family)));
     const addOns = addOnsOf(services.list(), slices.list(), family);
     const sandboxes = allSandboxes.filter(({ address }) => ipFamily(address) === family);
     const current = withOwnAddress(sandboxes);
     for (const { address } of sandboxes) this.#lastOwners.delete(address);
     for (const { address, uid } of current) this.#lastOwners.set(address, uid);
-    const byAddress = latestAtEachAddress(pods.list().filter((pod) => !this.#isKnownBySandbox(pod)), family);
+    const byAddress = latestAtEachAddress(
+      pods.list().filter((pod) => !this.#isKnownBySandbox(pod)),
+      family,
+    );
     const guarded = new Set(this.#policies.list().map(({ metadata }) => metadata.namespace));
     const unselected: string[] = [];
     for (const sandbox of current) {

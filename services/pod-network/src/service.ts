@@ -18,7 +18,18 @@ import { setRoutes, wantedRoutes } from "./machine/routes.ts";
 import { type Sandbox, Sandboxes } from "./machine/sandboxes.ts";
 import { removeTornFiles } from "./machine/torn-files.ts";
 import { findUplink, type Uplink } from "./machine/uplink.ts";
-import { differs, usedFieldsOfNode, firstAddress, listOf, nodeAddress, otherNodes, podCidrsAmong, podCidrsOf, type OtherNode, type PodCidrs } from "./node.ts";
+import {
+  differs,
+  usedFieldsOfNode,
+  firstAddress,
+  listOf,
+  nodeAddress,
+  otherNodes,
+  podCidrsAmong,
+  podCidrsOf,
+  type OtherNode,
+  type PodCidrs,
+} from "./node.ts";
 import { reportNetwork } from "./node-condition.ts";
 import { PacketFilter } from "./packet-filter.ts";
 import { PolicyView } from "./policy-view.ts";
@@ -136,7 +147,8 @@ class PodNetwork implements Service {
 
   /** This node's. */
   #podCidrs(): PodCidrs {
-    const podCidrs = podCidrsOf(this.#nodes.get(this.#nodeName)) ?? podCidrsAmong(this.#config.podCidr?.split(",") ?? []);
+    const podCidrs =
+      podCidrsOf(this.#nodes.get(this.#nodeName)) ?? podCidrsAmong(this.#config.podCidr?.split(",") ?? []);
     if (podCidrs === undefined) throw new AppError("node.no-pod-cidr", `node ${this.#nodeName} has no pod CIDR yet`);
     return podCidrs;
   }

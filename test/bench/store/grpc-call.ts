@@ -15,7 +15,11 @@ export function framed(message: Uint8Array): Buffer {
 
 /** A session that never throws on its own; calls on a dead one reject. */
 export function openSession(port: number, tls?: TlsFiles): ClientHttp2Session {
-  const pems = tls && { ca: readFileSync(tls.caFile), cert: readFileSync(tls.certFile), key: readFileSync(tls.keyFile) };
+  const pems = tls && {
+    ca: readFileSync(tls.caFile),
+    cert: readFileSync(tls.certFile),
+    key: readFileSync(tls.keyFile),
+  };
   const session = connect(`${tls === undefined ? "http" : "https"}://127.0.0.1:${port}`, pems);
   session.on("error", () => session.destroy());
   return session;

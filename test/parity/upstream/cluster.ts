@@ -4,7 +4,11 @@
 import { join } from "node:path";
 import { findProgram } from "@keelson/supervisor";
 import { ensureBridge, removeBridge } from "../../../libs/local/src/machines/machine-bridge.ts";
-import { type IpFamilyName, machineNetwork, type MachineNetwork } from "../../../libs/local/src/machines/machine-network.ts";
+import {
+  type IpFamilyName,
+  machineNetwork,
+  type MachineNetwork,
+} from "../../../libs/local/src/machines/machine-network.ts";
 import { nodeAddresses } from "../../../libs/local/src/machines/node-machine.ts";
 import { removeCgroups } from "../../../libs/local/src/machines/node-processes.ts";
 import { addOnPrograms, startAddOns } from "./add-ons.ts";

@@ -126,7 +126,10 @@ async function choose(flags: Flags): Promise<Chosen> {
 
 /** Calls `completed` for each scenario that completes, and prints the others. */
 async function runSide(side: Side, run: Run, completed: (outcome: Outcome) => void): Promise<void> {
-  const byCluster = Map.groupBy(run.chosen, ([name, file]) => file.scenarios.find((one) => one.name === name)?.dualStack);
+  const byCluster = Map.groupBy(
+    run.chosen,
+    ([name, file]) => file.scenarios.find((one) => one.name === name)?.dualStack,
+  );
   for (const [dualStack, own] of byCluster)
     await runOnCluster({ side, dualStack }, { ...run, chosen: new Map(own) }, completed);
 }

@@ -25,7 +25,11 @@ export const podForwardChain = "KEELSON-POD-FORWARD";
 /** For a machine of a cluster: what flannel and upstream's kube-proxy accept. */
 export function podForwardRules(podSubnet: string): ForwardRules {
   const mark = `-m mark --mark ${masqueradeMark}/${masqueradeMark}`;
-  return { chain: podForwardChain, family: podSubnet.includes(":") ? 6 : 4, matches: [`-s ${podSubnet}`, `-d ${podSubnet}`, mark, replies] };
+  return {
+    chain: podForwardChain,
+    family: podSubnet.includes(":") ? 6 : 4,
+    matches: [`-s ${podSubnet}`, `-d ${podSubnet}`, mark, replies],
+  };
 }
 
 /** For the bridge of `keelson up`: what its nodes send, and the replies. */
@@ -115,7 +119,11 @@ export type ForwardingKeeper = {
 };
 
 /** Reconciles the rules, of one family or of each, now and every few seconds. */
-export function keepForwarding(programs: Programs, rules: ForwardRules | readonly ForwardRules[], intervalMs = recheckMs): ForwardingKeeper {
+export function keepForwarding(
+  programs: Programs,
+  rules: ForwardRules | readonly ForwardRules[],
+  intervalMs = recheckMs,
+): ForwardingKeeper {
   let warnings: readonly string[] = [];
   let running: Promise<void> | undefined;
   const reconcile = (): void => {

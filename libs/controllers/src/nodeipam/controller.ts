@@ -83,7 +83,14 @@ function planBlocks(options: NodeIpamOptions, view: ObjectView, context: PlanCon
   if (given.size > known.length) return { steps: [], events, memory, wakeAtMs: context.nowMs, why: "" };
   const writes = lacking.flatMap((node) => {
     const block = given.get(uidOf(node));
-    return block === undefined ? [] : [write(node, families.map((one) => blockAt(one, block)))];
+    return block === undefined
+      ? []
+      : [
+          write(
+            node,
+            families.map((one) => blockAt(one, block)),
+          ),
+        ];
   });
   if (writes.length === 0) return { steps: [], events, memory, why: "" };
   return { steps: [writes], events, memory, why: `${writes.length} nodes had no pod CIDR` };

@@ -15,7 +15,8 @@ export function keepBridgeForwarded(network: MachineNetwork): ReturnType<typeof 
 
 /** Never rejects: a rule that is left behind names a link that no longer exists. */
 export async function removeBridgeForwarding(network: MachineNetwork): Promise<void> {
-  for (const { chain, family } of rulesOf(network)) await removeForwarding(systemPrograms, chain, family).catch(() => undefined);
+  for (const { chain, family } of rulesOf(network))
+    await removeForwarding(systemPrograms, chain, family).catch(() => undefined);
 }
 
 function rulesOf({ bridge, families }: MachineNetwork): readonly ReturnType<typeof bridgeForwardRules>[] {

@@ -45,7 +45,14 @@ export function machineNetwork(index: number, names: readonly IpFamilyName[] = [
   const families: MachineNetwork["families"] =
     ipv6 === undefined ? [ipv4] : names[0] === "IPv6" ? [ipv6, ipv4] : [ipv4, ipv6];
   const range = (first: number, last: number): string => `172.30.${index}.${first}-172.30.${index}.${last}`;
-  return { ...ipv4, bridge: `keelson${index}`, loadBalancerRange: range(100, 219), cloudLoadBalancerRange: range(220, 254), ipv6, families };
+  return {
+    ...ipv4,
+    bridge: `keelson${index}`,
+    loadBalancerRange: range(100, 219),
+    cloudLoadBalancerRange: range(220, 254),
+    ipv6,
+    families,
+  };
 }
 
 /** One value for each family, as flags take them: the primary one first, separated by a comma. */

@@ -85,7 +85,8 @@ export function chooseAddress(
   if (present !== undefined) return withAddress(settings, present);
   if (addressIsNamed === true || waitedMs < sameNetworkWaitMs) return undefined;
   const candidates = candidateAddresses(network).filter(
-    (one) => one.address !== cluster.floatingIp && !cluster.podSubnet.split(",").some((cidr) => isInSubnet(one.address, cidr)),
+    (one) =>
+      one.address !== cluster.floatingIp && !cluster.podSubnet.split(",").some((cidr) => isInSubnet(one.address, cidr)),
   );
   const onInterface = candidates.filter(({ link }) => link === addressInterface);
   const inSubnet = (one: HostAddress): boolean => isInSubnet(address, subnetOf(one));

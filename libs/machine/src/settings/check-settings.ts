@@ -57,7 +57,9 @@ function isRanges(text: string): boolean {
 }
 
 function* dualStackProblems({ podSubnet, serviceSubnet }: ClusterSettings): Iterable<string> {
-  const [pods = [], services = []] = [podSubnet, serviceSubnet].map((text) => text.split(",").flatMap((one) => parseCidr(one) ?? []));
+  const [pods = [], services = []] = [podSubnet, serviceSubnet].map((text) =>
+    text.split(",").flatMap((one) => parseCidr(one) ?? []),
+  );
   if (pods.length !== services.length || pods[0]?.family !== services[0]?.family)
     yield "--pod-network-cidr and --service-cidr must have the same IP families, in the same order";
   if (pods.some(({ family, prefixLength }) => family === 6 && (prefixLength < 48 || prefixLength > 64)))

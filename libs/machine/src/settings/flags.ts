@@ -107,8 +107,16 @@ export const initFlags = {
     default: [],
     help: "extra Subject Alternative Names (DNS names or addresses) for the API server certificate",
   },
-  "pod-network-cidr": { kind: "string", default: "10.244.0.0/16", help: "IP address range for pods; for dual stack one of each family, the primary one first" },
-  "service-cidr": { kind: "string", default: "10.96.0.0/16", help: "IP address range for Services; for dual stack one of each family, the primary one first" },
+  "pod-network-cidr": {
+    kind: "string",
+    default: "10.244.0.0/16",
+    help: "IP address range for pods; for dual stack one of each family, the primary one first",
+  },
+  "service-cidr": {
+    kind: "string",
+    default: "10.96.0.0/16",
+    help: "IP address range for Services; for dual stack one of each family, the primary one first",
+  },
   "service-dns-domain": { kind: "string", default: "cluster.local", help: "DNS domain for Services" },
   history: {
     kind: "duration",

@@ -78,7 +78,9 @@ function machineOf(node: Node, unreachable: ReadonlySet<string>): MachineStatus 
   return {
     name,
     role: isControlPlane(node) ? "control-plane" : "worker",
-    address: last?.address ?? node.status?.addresses?.find(({ type, address }) => type === "InternalIP" && !address.includes(":"))?.address,
+    address:
+      last?.address ??
+      node.status?.addresses?.find(({ type, address }) => type === "InternalIP" && !address.includes(":"))?.address,
     version: last?.version,
     node: readiness,
     report,

@@ -15,7 +15,11 @@ const name = "ip keelson-pods";
 /** Each cluster is tested with every 13th packet, starting at a different offset. */
 const packetsStep = 13;
 
-function tableOf(nodeName: "n1" | "n2", { policies, pods, namespaces, services, slices }: Cluster, family: 4 | 6 = 4): NftTable {
+function tableOf(
+  nodeName: "n1" | "n2",
+  { policies, pods, namespaces, services, slices }: Cluster,
+  family: 4 | 6 = 4,
+): NftTable {
   const own = (cidr: string): string => (family === 4 ? cidr : toIpv6(cidr));
   return podTable({
     nodeName,
@@ -35,12 +39,17 @@ function toIpv6(text: string): string {
 }
 
 it("has the same rules for IPv6 as for IPv4", () => {
-  const commands = (table: NftTable): string => replaceTable("TABLE", table).replace(/^add element TABLE inside .*\n/m, "");
+  const commands = (table: NftTable): string =>
+    replaceTable("TABLE", table).replace(/^add element TABLE inside .*\n/m, "");
   fc.assert(
     fc.property(arbitraryCluster, (cluster) => {
       // The blocks that are IPv6 already become IPv4, so that they stay foreign to the table.
-      const moved = JSON.stringify(cluster).replaceAll(/"[^"]*::[^"]*"|"[\d./]+"/g, (text) => (text.includes(":") ? '"0.0.0.0/0"' : toIpv6(text)));
-      const expected = toIpv6(commands(tableOf("n1", cluster))).replaceAll(/\bip /g, "ip6 ").replaceAll("ipv4_addr", "ipv6_addr");
+      const moved = JSON.stringify(cluster).replaceAll(/"[^"]*::[^"]*"|"[\d./]+"/g, (text) =>
+        text.includes(":") ? '"0.0.0.0/0"' : toIpv6(text),
+      );
+      const expected = toIpv6(commands(tableOf("n1", cluster)))
+        .replaceAll(/\bip /g, "ip6 ")
+        .replaceAll("ipv4_addr", "ipv6_addr");
       expect(commands(tableOf("n1", JSON.parse(moved) as Cluster, 6))).toBe(expected);
     }),
     { numRuns: 100, seed: 1 },

@@ -78,7 +78,10 @@ export function podTable(view: PodNetworkView): NftTable {
 }
 
 /** The base chain of one direction. Traffic of an isolated or unknown pod is dropped unless one of its policies accepts it. */
-function directionChain(direction: Direction, { ip, podCidr, policies }: { readonly ip: string; readonly podCidr: string; readonly policies: readonly string[] }): NftChain {
+function directionChain(
+  direction: Direction,
+  { ip, podCidr, policies }: { readonly ip: string; readonly podCidr: string; readonly policies: readonly string[] },
+): NftChain {
   const own = `${ip} ${direction === "ingress" ? "daddr" : "saddr"}`;
   return {
     hook: `type filter hook forward priority filter${direction === "ingress" ? " + 1" : ""}; policy accept;`,

@@ -46,7 +46,11 @@ export function policyPodOf(pod: Pod, family: Family = 4): PolicyPod | undefined
 }
 
 /** The add-ons: endpoints of Services without a selector that are not pods. */
-export function addOnsOf(services: readonly Service[], slices: readonly EndpointSlice[], family: Family = 4): readonly PolicyPod[] {
+export function addOnsOf(
+  services: readonly Service[],
+  slices: readonly EndpointSlice[],
+  family: Family = 4,
+): readonly PolicyPod[] {
   return slices.flatMap((slice) => {
     const { namespace = "", labels } = slice.metadata ?? {};
     const name = labels?.["kubernetes.io/service-name"];

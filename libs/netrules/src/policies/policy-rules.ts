@@ -49,7 +49,11 @@ export function isInGroup({ namespaces, selector }: PodGroup, pod: PolicyPod): b
 }
 
 /** Compiles a policy into one entry for each direction that it covers, for the table of one family. */
-export function rulesOfPolicy(policy: NetworkPolicy, namespaces: readonly Namespace[], family: Family = 4): readonly PolicyRules[] {
+export function rulesOfPolicy(
+  policy: NetworkPolicy,
+  namespaces: readonly Namespace[],
+  family: Family = 4,
+): readonly PolicyRules[] {
   const { ingress = [], egress = [], podSelector, policyTypes } = policy.spec ?? {};
   const types = policyTypes ?? (egress.length > 0 ? ["Ingress", "Egress"] : ["Ingress"]);
   const spoken: PolicyRules[] = [];

@@ -13,7 +13,10 @@ export function parseServiceRanges(text: string): ServiceRanges | undefined {
   const parts = text.split(",");
   const ranges = parts
     .flatMap((part) => parseCidr(part.trim()) ?? [])
-    .filter(({ family, prefixLength }) => prefixLength >= prefixLengths[family].min && prefixLength <= prefixLengths[family].max);
+    .filter(
+      ({ family, prefixLength }) =>
+        prefixLength >= prefixLengths[family].min && prefixLength <= prefixLengths[family].max,
+    );
   const [primary, ...others] = ranges;
   const families = new Set(ranges.map(({ family }) => family));
   return primary !== undefined && families.size === parts.length ? [primary, ...others] : undefined;

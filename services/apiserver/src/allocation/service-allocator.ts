@@ -54,7 +54,12 @@ export class ServiceAllocator {
   /** `old` is undefined on create. */
   async allocate(object: KubeObject, old: KubeObject | undefined, dryRun: boolean): Promise<Outcome<KubeObject>> {
     const problems = new Problems();
-    const prepared = prepareServiceAllocation(object as Service, old as Service | undefined, problems, this.#options.families);
+    const prepared = prepareServiceAllocation(
+      object as Service,
+      old as Service | undefined,
+      problems,
+      this.#options.families,
+    );
     if (problems.found.length === 0) return this.#allocate(prepared, old, dryRun);
     return { ok: false, status: invalid({ group: "", kind: "Service" }, object.metadata.name ?? "", problems.found) };
   }

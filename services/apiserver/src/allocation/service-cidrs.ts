@@ -1,6 +1,14 @@
 // The ranges that cluster IPs are allocated from: those of the ServiceCIDR objects, of which `kubernetes` is created from
 // --service-cluster-ip-range.
-import { type CidrRange, type FailureStatus, formatCidr, internalError, jsonEqual, type KubeObject, parseCidr } from "@keelson/api";
+import {
+  type CidrRange,
+  type FailureStatus,
+  formatCidr,
+  internalError,
+  jsonEqual,
+  type KubeObject,
+  parseCidr,
+} from "@keelson/api";
 import { child, strings, withField } from "@keelson/rest";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemCause, type SystemWriteParts } from "../storage/system-writes.ts";
@@ -43,7 +51,9 @@ export async function ensureDefaultServiceCidr(parts: SystemWriteParts, flagRang
 }
 
 function isAmong(range: CidrRange, ranges: readonly CidrRange[]): boolean {
-  return ranges.some(({ family, first, last }) => family === range.family && first === range.first && last === range.last);
+  return ranges.some(
+    ({ family, first, last }) => family === range.family && first === range.first && last === range.last,
+  );
 }
 
 function rangesOf(cidr: KubeObject): CidrRange[] {

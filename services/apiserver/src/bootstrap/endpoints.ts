@@ -173,7 +173,8 @@ async function deleteOtherSlices(parts: EndpointsParts, wanted: ReadonlySet<stri
 async function put(parts: EndpointsParts, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
   const { annotations } = object.metadata;
   const isCurrent = (stored: KubeObject): boolean =>
-    fields.every((field) => jsonEqual(stored[field], object[field])) && hasLabels(stored.metadata.annotations, annotations ?? {});
+    fields.every((field) => jsonEqual(stored[field], object[field])) &&
+    hasLabels(stored.metadata.annotations, annotations ?? {});
   const updated = (stored: KubeObject): KubeObject => {
     const next = fields.reduce((all, field) => withField(all, field, object[field]), stored);
     if (annotations === undefined) return next;
@@ -187,8 +188,6 @@ async function put(parts: EndpointsParts, key: string, object: KubeObject, field
     key,
     { cause: systemCause, dryRun: false, missing: gone, exhausted: gone },
     (stored): Modification =>
-      isCurrent(stored.object)
-        ? { kind: "keep" }
-        : { kind: "write", object: updated(stored.object) },
+      isCurrent(stored.object) ? { kind: "keep" } : { kind: "write", object: updated(stored.object) },
   );
 }

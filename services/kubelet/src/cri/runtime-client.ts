@@ -34,7 +34,11 @@ export class RuntimeClient {
   readonly #primaryFamily: 4 | 6 | undefined;
 
   /** The second argument reads the termination message of an exited container. A pod's addresses start with `primaryFamily`. */
-  constructor(channel: RpcChannel, readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>, primaryFamily?: 4 | 6) {
+  constructor(
+    channel: RpcChannel,
+    readTerminationMessage: (status: criv1.ContainerStatus) => Promise<string>,
+    primaryFamily?: 4 | 6,
+  ) {
     this.#primaryFamily = primaryFamily;
     this.#channel = channel;
     this.#readTerminationMessage = readTerminationMessage;

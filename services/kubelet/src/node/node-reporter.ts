@@ -6,7 +6,8 @@ import type { Clock, Logger, Scope } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import { apiRetryMaxMs, apiRetryMinMs, newNodePollMs, newNodeMs, nodeStatusReportMs } from "../limits.ts";
 import {
-  newNode, podCidrFields,
+  newNode,
+  podCidrFields,
   nodeAnnotations,
   nodeLabels,
   nodeStatus,

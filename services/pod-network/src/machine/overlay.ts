@@ -48,11 +48,14 @@ export async function setOverlay(
     `address replace ${own.first}/32 dev ${overlayLink}`,
     ...(own.firstIpv6 === undefined ? [] : [`address replace ${own.firstIpv6}/128 dev ${overlayLink} nodad`]),
     ...others.map(
-      ({ first, tunnel }) => `neighbour replace ${first} lladdr ${hardwareAddressOf(tunnel)} dev ${overlayLink} nud permanent`,
+      ({ first, tunnel }) =>
+        `neighbour replace ${first} lladdr ${hardwareAddressOf(tunnel)} dev ${overlayLink} nud permanent`,
     ),
   ];
   await run(programs, "ip", ["-batch", "-"], `${commands.join("\n")}\n`);
-  const ways = others.map(({ tunnel: end }) => `fdb replace ${hardwareAddressOf(end)} dev ${overlayLink} dst ${end.address}`);
+  const ways = others.map(
+    ({ tunnel: end }) => `fdb replace ${hardwareAddressOf(end)} dev ${overlayLink} dst ${end.address}`,
+  );
   await run(programs, "bridge", ["-batch", "-"], `${ways.join("\n")}\n`);
 }
 

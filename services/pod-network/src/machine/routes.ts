@@ -57,12 +57,14 @@ export async function presentRoutes(programs: Programs): Promise<Routes> {
   const answer = await run(programs, "ip", ["-json", "route", "show", "table", "all", "proto", routeProtocol]);
   const entries = JSON.parse(answer === "" ? "[]" : answer) as readonly RouteEntry[];
   return new Map(
-    entries.filter(({ table = "main" }) => table === "main").map(({ type, dst, gateway, dev, flags }) => [
-      dst.includes("/") ? dst : `${dst}/${dst.includes(":") ? 128 : 32}`,
-      type === "unreachable"
-        ? "unreachable"
-        : `via ${gateway ?? ""}${flags?.includes("onlink") === true ? ` dev ${dev ?? ""} onlink` : ""}`,
-    ]),
+    entries
+      .filter(({ table = "main" }) => table === "main")
+      .map(({ type, dst, gateway, dev, flags }) => [
+        dst.includes("/") ? dst : `${dst}/${dst.includes(":") ? 128 : 32}`,
+        type === "unreachable"
+          ? "unreachable"
+          : `via ${gateway ?? ""}${flags?.includes("onlink") === true ? ` dev ${dev ?? ""} onlink` : ""}`,
+      ]),
   );
 }
 

@@ -11,7 +11,11 @@ const block = (cidr: string, ...except: readonly string[]): object => ({ ipBlock
 export const scenarios: readonly Scenario[] = (["ingress", "egress"] as const).flatMap((side) =>
   eitherFirst(`network policy ${side}`, async (t) => {
     const start = (name: string, nodeName: string) => dualPod(t, name, { nodeName });
-    const [server, near, far] = await Promise.all([start("server", "node-1"), start("near", "node-1"), start("far", "node-2")]);
+    const [server, near, far] = await Promise.all([
+      start("server", "node-1"),
+      start("near", "node-1"),
+      start("far", "node-2"),
+    ]);
     const selector = { name: side === "ingress" ? "server" : "far" };
     const service = await createService(t, "web", { ipFamilyPolicy: "RequireDualStack", selector });
     /** By name: the pod that connects, and where to. */
@@ -30,7 +34,12 @@ export const scenarios: readonly Scenario[] = (["ingress", "egress"] as const).f
       return probes.filter((_, i) => ran[i]?.code === 0).map(([name]) => name);
     };
     const observe = (name: string, isOpen: RegExp): Promise<void> =>
-      settle(t, name, probes.map(([probe]) => probe).filter((probe) => isOpen.test(probe)), open);
+      settle(
+        t,
+        name,
+        probes.map(([probe]) => probe).filter((probe) => isOpen.test(probe)),
+        open,
+      );
     const policy = (...rules: readonly object[]): NetworkPolicySpec => ({
       podSelector: { matchLabels: { name: "server" } },
       policyTypes: [side === "ingress" ? "Ingress" : "Egress"],

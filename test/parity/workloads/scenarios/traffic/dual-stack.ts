@@ -12,7 +12,10 @@ import { each, settle } from "./support/settle.ts";
 const both: ServiceSpec = { ipFamilyPolicy: "RequireDualStack" };
 const toServer: ServiceSpec = { ...both, selector: { name: "server" } };
 const nodeIp = (node: number, family: string): string =>
-  ofFamily(machineNetwork(0, families).families.map(({ nodeAddress }) => nodeAddress(node)), family);
+  ofFamily(
+    machineNetwork(0, families).families.map(({ nodeAddress }) => nodeAddress(node)),
+    family,
+  );
 const inBoth = <T>(value: T): Record<string, T> => ({ IPv4: value, IPv6: value });
 
 /** The allocation of a Service that was written, or why it was rejected. */
@@ -29,7 +32,10 @@ async function seenAs(t: Context, pod: string, host: string): Promise<string> {
 }
 
 function fetchFromHost(address: string, path = "/"): Promise<string> {
-  return fetch(`http://${address}${path}`, { signal: AbortSignal.timeout(3_000), headers: { connection: "close" } }).then(
+  return fetch(`http://${address}${path}`, {
+    signal: AbortSignal.timeout(3_000),
+    headers: { connection: "close" },
+  }).then(
     async (response) => (await response.text()).trim(),
     () => "failed",
   );
@@ -68,7 +74,10 @@ export const scenarios: readonly Scenario[] = [
       t.observe(name, [status?.podIP, status?.podIPs, status?.hostIP, status?.hostIPs]);
     }
     t.observe("downward API", await t.sh("own", "echo $V0 $V1 $V2 $V3 $KUBERNETES_SERVICE_HOST $KUBERNETES_PORT"));
-    t.observe("hosts and name server", await t.sh("own", "grep own /etc/hosts | sort; grep nameserver /etc/resolv.conf"));
+    t.observe(
+      "hosts and name server",
+      await t.sh("own", "grep own /etc/hosts | sort; grep nameserver /etc/resolv.conf"),
+    );
     t.observe("node", (await t.get("Node", "node-1")).status?.addresses);
     t.observe("ServiceCIDR", (await t.get("ServiceCIDR", "kubernetes"))["spec"]);
     t.observe("API Service", await allocation(t.api.call("GET", "/api/v1/namespaces/default/services/kubernetes")));
@@ -88,7 +97,10 @@ export const scenarios: readonly Scenario[] = [
     await dualPod(t, "server");
     const change = (spec: object): Promise<unknown> => allocation(t.patch("Service", "web", { spec }));
     const slices = async (name: string, count: number): Promise<void> => {
-      const all = await t.untilAll("EndpointSlice", (found) => found.length === count && found.every(({ endpoints }) => endpoints?.length === 1));
+      const all = await t.untilAll(
+        "EndpointSlice",
+        (found) => found.length === count && found.every(({ endpoints }) => endpoints?.length === 1),
+      );
       t.observe(name, all.map(({ addressType, endpoints }) => `${addressType} ${endpoints[0]?.addresses[0]}`).sort());
     };
     await slices("slices of one family", 1);
@@ -100,7 +112,10 @@ export const scenarios: readonly Scenario[] = [
     t.observe("one address, still dual", await replace("clusterIPs", clusterIPs.slice(0, 1)));
     t.observe("one family, still dual", await replace("ipFamilies", ipFamilies.slice(0, 1)));
     t.observe("families swapped", await replace("ipFamilies", ipFamilies.toReversed()));
-    t.observe("another second address", await replace("clusterIPs/1", primary === "IPv4" ? "fd00:10:96::30" : "10.96.0.30"));
+    t.observe(
+      "another second address",
+      await replace("clusterIPs/1", primary === "IPv4" ? "fd00:10:96::30" : "10.96.0.30"),
+    );
     const bare = { metadata: { name: "web" }, spec: { selector: { name: "server" }, ports: first?.ports } };
     const replaced = t.api.call<Service>("PUT", t.path("Service", "web"), bare);
     t.observe("replaced without addresses", await allocation(replaced));
@@ -123,8 +138,16 @@ export const scenarios: readonly Scenario[] = [
     const at = (one: Service, family: string): string => joinHostPort(clusterIp(one, family), 80);
     const nodePort = ({ spec }: Service, node: number, family: string): string =>
       joinHostPort(nodeIp(node, family), spec?.ports?.[0]?.nodePort ?? 0);
-    await observe("a pod sees a pod's address", true, async (family) => (await seenAs(t, "client", joinHostPort(podIp(server, family), 80))) === podIp(client, family));
-    await observe("also through a cluster IP", true, async (family) => (await seenAs(t, "client", at(service, family))) === podIp(client, family));
+    await observe(
+      "a pod sees a pod's address",
+      true,
+      async (family) => (await seenAs(t, "client", joinHostPort(podIp(server, family), 80))) === podIp(client, family),
+    );
+    await observe(
+      "also through a cluster IP",
+      true,
+      async (family) => (await seenAs(t, "client", at(service, family))) === podIp(client, family),
+    );
     await observe("hairpin", "server", (family) => fetchFrom(t, "server", at(service, family)));
     await observe("affinity", "server", (family) => fetchFrom(t, "client", at(sticky, family)));
     await observe("no endpoints", "refused", (family) => fetchFrom(t, "client", at(empty, family)));
@@ -136,9 +159,15 @@ export const scenarios: readonly Scenario[] = [
     await observe("local policy without an endpoint", "failed", (family) => fetchFromHost(nodePort(local, 2, family)));
     const proxied = (path: string): Promise<string> => t.api.text(`${path}/proxy/`).then((text) => text.trim());
     t.observe("API proxy to a pod", await proxied(t.path("Pod", "server:80")));
-    await observe("API proxy to a Service", "server", (family) => proxied(t.path("Service", `${family.toLowerCase()}:http`)));
-    const endpoints = (family: string) => t.until("Endpoints", family.toLowerCase(), ({ subsets }) => subsets?.[0]?.addresses);
-    t.observe("Endpoints", await each(families, async (family) => (await endpoints(family)).subsets?.[0]?.addresses?.[0]?.ip));
+    await observe("API proxy to a Service", "server", (family) =>
+      proxied(t.path("Service", `${family.toLowerCase()}:http`)),
+    );
+    const endpoints = (family: string) =>
+      t.until("Endpoints", family.toLowerCase(), ({ subsets }) => subsets?.[0]?.addresses);
+    t.observe(
+      "Endpoints",
+      await each(families, async (family) => (await endpoints(family)).subsets?.[0]?.addresses?.[0]?.ip),
+    );
   }),
 
   ...eitherFirst("DNS records", async (t) => {
@@ -150,17 +179,33 @@ export const scenarios: readonly Scenario[] = [
     const resolver = new Resolver({ timeout: 2_000, tries: 2 });
     resolver.setServers([joinHostPort(host, port)]);
     const answers = (asked: Promise<readonly string[]>): Promise<readonly string[]> =>
-      asked.then((found) => found.toSorted(), (error: unknown) => [(error as { code: string }).code]);
+      asked.then(
+        (found) => found.toSorted(),
+        (error: unknown) => [(error as { code: string }).code],
+      );
     const addresses = (name: string): Promise<Record<string, readonly string[]>> =>
       each(["A", "AAAA"], (type) => {
         const full = `${name}.${t.namespace}.${name.startsWith("fd00") ? "pod" : "svc"}.cluster.local`;
         return answers(type === "A" ? resolver.resolve4(full) : resolver.resolve6(full));
       });
-    await settle(t, "headless", { A: [podIp(server, "IPv4")], AAAA: [podIp(server, "IPv6")] }, () => addresses("headless"));
+    await settle(t, "headless", { A: [podIp(server, "IPv4")], AAAA: [podIp(server, "IPv6")] }, () =>
+      addresses("headless"),
+    );
     for (const name of ["web", "ipv6", "one.headless", "fd00-10-244-1--5"]) t.observe(name, await addresses(name));
-    t.observe("reverse of a Service", await each(families, (family) => answers(resolver.reverse(clusterIp(service, family)))));
+    t.observe(
+      "reverse of a Service",
+      await each(families, (family) => answers(resolver.reverse(clusterIp(service, family)))),
+    );
     const names = (family: string) => answers(resolver.reverse(podIp(server, family)));
-    t.observe("reverse of a pod", await each(families, async (family) => (await names(family)).find((name) => name.startsWith("one."))));
-    t.observe("SRV", await resolver.resolveSrv(`_http._tcp.headless.${t.namespace}.svc.cluster.local`).then((all) => all.map(({ name }) => name)));
+    t.observe(
+      "reverse of a pod",
+      await each(families, async (family) => (await names(family)).find((name) => name.startsWith("one."))),
+    );
+    t.observe(
+      "SRV",
+      await resolver
+        .resolveSrv(`_http._tcp.headless.${t.namespace}.svc.cluster.local`)
+        .then((all) => all.map(({ name }) => name)),
+    );
   }),
 ];
