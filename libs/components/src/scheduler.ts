@@ -2,9 +2,25 @@
 import type { ProcessSpec } from "@keelson/supervisor";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess } from "./instance.ts";
 
-export type SchedulerOptions = { readonly kubeconfig: string; readonly eventLog: EventLogAccess | undefined };
+export type SchedulerOptions = {
+  readonly kubeconfig: string;
+  readonly eventLog: EventLogAccess | undefined;
+  /** A KubeSchedulerConfiguration. */
+  readonly configFile?: string | undefined;
+  /** Absent or 0: no descheduler. */
+  readonly deschedulerIntervalMs?: number | undefined;
+};
 
-export function schedulerSpec(instance: Instance, { kubeconfig, eventLog }: SchedulerOptions): ProcessSpec {
-  const flags = { kubeconfig, "leader-elect": true, ...eventLogFlags(eventLog) };
+export function schedulerSpec(
+  instance: Instance,
+  { kubeconfig, eventLog, configFile, deschedulerIntervalMs }: SchedulerOptions,
+): ProcessSpec {
+  const flags = {
+    kubeconfig,
+    config: configFile,
+    "descheduler-interval": deschedulerIntervalMs ? `${deschedulerIntervalMs}ms` : undefined,
+    "leader-elect": true,
+    ...eventLogFlags(eventLog),
+  };
   return serviceProcess(instance, { service: "scheduler", kind: "scheduler", stage: 2, flags });
 }

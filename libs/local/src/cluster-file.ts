@@ -79,6 +79,8 @@ const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   "nats-servers": "natsServers",
   apiservers: "apiservers",
   schedulers: "schedulers",
+  "scheduler-config": "schedulerConfig",
+  "descheduler-interval": "deschedulerIntervalMs",
   "controller-managers": "controllerManagers",
   nodes: "nodes",
   history: "historyMs",

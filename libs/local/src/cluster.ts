@@ -33,6 +33,7 @@ import { ensureBridge } from "./machines/machine-bridge.ts";
 import { createNodeControl } from "./machines/node-control.ts";
 import { powerOffAll, powerOnAll, type RealNodes, realNodesOf } from "./machines/real-nodes.ts";
 import type { UpRequest } from "./options.ts";
+import { checkSchedulerConfig } from "./scheduler-config.ts";
 import { processTable } from "./process-table.ts";
 import { writeNatsConfigs } from "./write-nats-configs.ts";
 
@@ -59,11 +60,13 @@ export type StartHooks = {
 export async function startCluster(request: UpRequest, dataDir: string, hooks: StartHooks): Promise<RunningCluster> {
   const layout = layoutOf(dataDir);
   const warnings: string[] = [];
+  await checkSchedulerConfig(request.cluster.schedulerConfig);
   const identity = loadOrCreateIdentity(layout.clusterFile, request, () => {
     const { note, ...choice } = chooseRuntime(request);
     if (note !== undefined) warnings.push(note);
     return choice;
   });
+  warnings.push(...(await checkSchedulerConfig(identity.options.schedulerConfig)));
   const left = await clearCluster(dataDir);
   if (left.length > 0) hooks.onStep(`stopped leftover processes of an earlier run: ${left.join(", ")}`);
   await requireFreePorts(identity);

@@ -1,5 +1,6 @@
 // The options of `keelson up`, and their defaults. They are stored in the data directory on the first start, and reused
 // on later starts.
+import { resolve } from "node:path";
 import { disableFlag, disableProblems } from "@keelson/components/disable";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
@@ -29,6 +30,16 @@ export const upFlags = {
   },
   apiservers: { kind: "int", default: 2, min: 1, max: 5, help: "number of API servers" },
   schedulers: { kind: "int", default: 2, min: 1, max: 5, help: "number of schedulers; one is the leader" },
+  "scheduler-config": {
+    kind: "string",
+    default: undefined,
+    help: "KubeSchedulerConfiguration file, read again at every start; empty returns to the default",
+  },
+  "descheduler-interval": {
+    kind: "duration",
+    default: 0,
+    help: "how often to evict pods that would be placed better; 0 turns the descheduler off",
+  },
   "controller-managers": {
     kind: "int",
     default: 2,
@@ -93,6 +104,9 @@ export type ClusterOptions = {
   readonly natsServers: number;
   readonly apiservers: number;
   readonly schedulers: number;
+  /** Absolute path of a KubeSchedulerConfiguration. */
+  readonly schedulerConfig?: string | undefined;
+  readonly deschedulerIntervalMs?: number | undefined;
   readonly controllerManagers: number;
   readonly nodes: number;
   readonly runtime: NodeRuntime;
@@ -157,6 +171,8 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         natsServers: values["nats-servers"],
         apiservers: values.apiservers,
         schedulers: values.schedulers,
+        deschedulerIntervalMs: values["descheduler-interval"],
+        schedulerConfig: values["scheduler-config"] ? resolve(values["scheduler-config"]) : undefined,
         controllerManagers: values["controller-managers"],
         nodes: values.nodes,
         runtime: "hollow",

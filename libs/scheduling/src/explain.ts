@@ -1,6 +1,10 @@
 // Runs one scheduling cycle on plain objects and keeps every intermediate result, for `keelson replay`. Unlike a real
 // cycle, it evaluates every filter on every node.
 import {
+  type CSIDriver,
+  type CSINode,
+  type CSIStorageCapacity,
+  type VolumeAttachment,
   classOfClaim,
   classOfVolume,
   hasLabels,
@@ -29,6 +33,10 @@ export type ClusterObjects = {
   readonly claims: readonly PersistentVolumeClaim[];
   readonly volumes: readonly PersistentVolume[];
   readonly storageClasses: readonly StorageClass[];
+  readonly csiNodes?: readonly CSINode[];
+  readonly csiDrivers?: readonly CSIDriver[];
+  readonly capacities?: readonly CSIStorageCapacity[];
+  readonly attachments?: readonly VolumeAttachment[];
 };
 
 export type NodeVerdict = {
@@ -104,8 +112,23 @@ function cacheOf(objects: ClusterObjects, subject: Pod): ClusterCache {
   return cache;
 }
 
-function volumesOf({ claims, volumes, storageClasses }: ClusterObjects): VolumeView {
+function volumesOf(objects: ClusterObjects): VolumeView {
+  const {
+    claims,
+    volumes,
+    storageClasses,
+    csiNodes = [],
+    csiDrivers = [],
+    capacities = [],
+    attachments = [],
+  } = objects;
   return {
+    csi: {
+      node: (name) => csiNodes.find((node) => keyOf(node) === name),
+      driver: (name) => csiDrivers.find((driver) => keyOf(driver) === name),
+      capacities: (name) => capacities.filter(({ storageClassName }) => storageClassName === name),
+      attachments: (name) => attachments.filter(({ spec }) => spec.nodeName === name),
+    },
     claim: (key) => claims.find((claim) => keyOf(claim) === key),
     volume: (name) => volumes.find((volume) => keyOf(volume) === name),
     storageClass: (name) => storageClasses.find((storageClass) => keyOf(storageClass) === name),

@@ -4,7 +4,7 @@
 export const sampleNodesMin = 100;
 /** Beyond this many nodes the sample stops growing, so the cost per pod is constant. */
 export const sampleGrowsUntil = 5_000;
-/** Maximum number of preemption candidate nodes for one pod. */
+/** Preemption candidate nodes for one pod, unless the profile sets the number. */
 export const preemptionCandidatesMax = 100;
 /** Per-node reasons kept to explain a decision; the counts in the message cover all nodes. */
 export const explainedNodesMax = 20;
@@ -27,3 +27,5 @@ export const rejectionsKeptMax = 10_000;
 export const topologiesMax = 64;
 export const groupsMax = 256;
 export const countsMax = 1_024;
+/** A pod is moved for utilization only if its new node ends up this much emptier than its old one was. */
+export const utilizationGainMin = 0.1;

@@ -45,7 +45,7 @@ export class PodClass {
   /** How many nodes have each verdict. */
   #nodes: number[] = [0, 0];
   /** By slot: the weighted sum of the scores that need no normalization. */
-  #fixed = new Int32Array(0);
+  #fixed = new Float64Array(0);
   /** Whether every node has been evaluated once; `#changed` lists those that changed since. */
   #isComplete = false;
   #changed: number[] = [];

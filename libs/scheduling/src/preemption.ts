@@ -28,10 +28,15 @@ export type PreemptionInput = {
 
 /** Finds a node and the victims to evict from it. */
 export function planPreemption(input: PreemptionInput): Preemption {
+  return choosePreemption(input, preemptionCandidates(input));
+}
+
+/** Chooses among the candidates, which extenders may have changed. */
+export function choosePreemption(input: PreemptionInput, candidates: readonly Candidate[]): Preemption {
   const { view, pod, rejections } = input;
   if (pod.pod.spec?.preemptionPolicy === "Never") return { kind: "none", message: preemptionNeverMessage };
   let best: Candidate | undefined;
-  for (const candidate of findCandidates(input))
+  for (const candidate of candidates)
     if (best === undefined || compareCandidates(candidate, best) < 0) best = candidate;
   if (best === undefined) {
     let helpful = 0;
@@ -47,9 +52,11 @@ export function planPreemption(input: PreemptionInput): Preemption {
   };
 }
 
-function findCandidates(input: PreemptionInput): Candidate[] {
+/** The nodes on which evicting pods would make room, each with its victims. */
+export function preemptionCandidates(input: PreemptionInput): readonly Candidate[] {
   const { view, pod, rejections, profile, budgets } = input;
   const candidates: Candidate[] = [];
+  if (pod.pod.spec?.preemptionPolicy === "Never") return candidates;
   if (!view.anyPodBelow(pod.priority) || rejections.counts.keys().every(({ resolvable }) => !resolvable))
     return candidates;
   const podClass = classOf(pod, view, profile);
@@ -58,7 +65,9 @@ function findCandidates(input: PreemptionInput): Candidate[] {
   // A node's result can be cached until the node changes, unless it depends on other nodes or on a nomination.
   const isCacheable = !hasCrossNodeFilters(input) && view.promises.nodeOf(pod.key) === undefined;
   const { order, size } = view.slots;
-  for (let i = 0; i < size && candidates.length < preemptionCandidatesMax; i++) {
+  const { percentage = 0, absolute = preemptionCandidatesMax } = profile.preemptionCandidates ?? {};
+  const enough = Math.max(1, absolute, Math.floor((size * percentage) / 100));
+  for (let i = 0; i < size && candidates.length < enough; i++) {
     const slot = order[i] as number;
     if (isCacheable && victims.isUseless(slot)) continue;
     const node = view.at(slot);

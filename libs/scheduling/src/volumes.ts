@@ -10,6 +10,7 @@ import {
   type Node,
   type PersistentVolume,
   type PersistentVolumeClaim,
+  labelsMatch,
   meets,
   nodeMatchesTerm,
 } from "@keelson/api";
@@ -28,6 +29,7 @@ export type VolumePlan = {
 export type VolumeProblem =
   | "node(s) didn't match PersistentVolume's node affinity"
   | "node(s) didn't find available persistent volumes to bind"
+  | "node(s) did not have enough free storage"
   | "node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)";
 
 /** Plans the pod's claims on `node`. All claims must exist. */
@@ -57,8 +59,9 @@ export function planVolumes(pod: PodInfo, node: Node, view: ClusterView): Volume
       const isReserved = volume.spec?.claimRef?.uid === claim.metadata.uid;
       if (isReserved) awaited.push(claim);
       else reserve.push({ claim, volume });
-    } else if (canProvision(claim, node, view)) provision.push(claim);
-    else return "node(s) didn't find available persistent volumes to bind";
+    } else if (!canProvision(claim, node, view)) return "node(s) didn't find available persistent volumes to bind";
+    else if (hasCapacity(claim, node, view)) provision.push(claim);
+    else return "node(s) did not have enough free storage";
   }
   return { reserve, provision, awaited };
 }
@@ -84,4 +87,16 @@ function canProvision(claim: PersistentVolumeClaim, node: Node, { volumes }: Clu
       (term.matchLabelExpressions ?? []).every(({ key, values }) => meets(labels, { key, operator: "In", values })),
     )
   );
+}
+
+/** Whether the driver reports room for the claim near the node. True for drivers that do not report capacity. */
+function hasCapacity(claim: PersistentVolumeClaim, node: Node, { volumes }: ClusterView): boolean {
+  const className = classOfClaim(claim) ?? "";
+  const driver = volumes.csi?.driver(volumes.storageClass(className)?.provisioner ?? "");
+  if (driver?.spec?.storageCapacity !== true) return true;
+  return (volumes.csi?.capacities(className) ?? []).some(({ maximumVolumeSize, capacity, nodeTopology }) => {
+    const sizeMax = maximumVolumeSize ?? capacity;
+    if (sizeMax === undefined || !labelsMatch(nodeTopology, node.metadata.labels ?? {})) return false;
+    return compareQuantity(quantityOf(sizeMax), sizeOf(claim)) >= 0;
+  });
 }

@@ -232,24 +232,27 @@ function spreadScores(pod: PodInfo, feasible: readonly NodeState[], { cache, nod
     pod.ownerUid === undefined && selectors.length === 0
       ? []
       : ["kubernetes.io/hostname", "topology.kubernetes.io/zone"];
+  const soft = pod.spread.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway");
+  const hasKeys = ({ labels }: NodeState): boolean => soft.every(({ topologyKey }) => topologyKey in labels);
+  const allowed = nodes.filter((node) => matchesNodeAffinity(pod, node));
   const rules = states
-    ? pod.spread
-        .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === "ScheduleAnyway")
-        .map((constraint) => ({
-          key: constraint.topologyKey,
-          maxSkew: constraint.maxSkew,
-          counts: countPods(
-            nodes.filter((node) => countsFor(pod, constraint, node)),
-            constraint.topologyKey,
-            matcherOf(pod, constraint),
-          ),
-        }))
-    : byDefault.map((key, i) => ({ key, maxSkew: i === 0 ? 3 : 5, counts: countPods(nodes, key, isLike) }));
+    ? soft.map((constraint) => ({
+        key: constraint.topologyKey,
+        maxSkew: constraint.maxSkew,
+        counts: countPods(
+          nodes.filter((node) => hasKeys(node) && countsFor(pod, constraint, node)),
+          constraint.topologyKey,
+          matcherOf(pod, constraint),
+        ),
+      }))
+    : byDefault.map((key, i) => ({ key, maxSkew: i === 0 ? 3 : 5, counts: countPods(allowed, key, isLike) }));
   if (rules.length === 0) return undefined;
   const raw = feasible.map(({ labels }) => {
     let sum = 0;
     for (const { key, maxSkew, counts } of rules) {
-      const domains = new Set(feasible.map((node) => node.labels[key]).filter((domain) => domain !== undefined));
+      const domains = new Set(
+        feasible.filter(hasKeys).map((node) => (!states && key === byDefault[0] ? node.name : node.labels[key])),
+      );
       const domain = labels[key];
       if (domain !== undefined) sum = sum + (counts.get(domain) ?? 0) * Math.log(domains.size + 2) + (maxSkew - 1);
     }
@@ -285,7 +288,7 @@ function affinityScores(pod: PodInfo, feasible: readonly NodeState[], { cache, n
     Object.entries(labels).reduce((sum, [key, value]) => sum + (sums.get(`${key}=${value}`) ?? 0), 0),
   );
   const [smallest, range] = [Math.min(...raw), Math.max(...raw) - Math.min(...raw)];
-  return raw.map((value) => (range === 0 ? 0 : Math.floor((100 * (value - smallest)) / range)));
+  return raw.map((value) => (range === 0 ? 0 : Math.floor(100 * ((value - smallest) / range))));
 }
 
 function imageScores({ pod }: PodInfo, feasible: readonly NodeState[], { nodes }: World) {
@@ -297,7 +300,7 @@ function imageScores({ pod }: PodInfo, feasible: readonly NodeState[], { nodes }
   return feasible.map((node) => {
     const bytes = images.reduce((sum, image) => {
       const share = nodes.filter((other) => other.images.has(image)).length / nodes.length;
-      return sum + (node.images.get(image) ?? 0) * share;
+      return sum + Math.floor((node.images.get(image) ?? 0) * share);
     }, 0);
     return Math.floor((100 * (Math.min(Math.max(bytes, least), most) - least)) / (most - least));
   });

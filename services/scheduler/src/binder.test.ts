@@ -29,7 +29,6 @@ function bind(answers: Answers): {
     client,
     clock: { monoMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => undefined }), soon: () => undefined },
     events: { record: (note: EventNote) => void events.push(`${note.reason}: ${note.message}`) },
-    component: "default-scheduler",
     authority: undefined,
   };
   return { outcome: bindPod(world, podInfo(pod), "node-1", {}).then(({ kind }) => kind), events, bodies };

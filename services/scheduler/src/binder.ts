@@ -4,6 +4,7 @@ import { AppError } from "@keelson/base";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient, Authority, EventRecorder, RequestCause } from "@keelson/control";
 import type { PodInfo } from "@keelson/scheduling";
+import type { Extender } from "./extender.ts";
 
 export type BindOutcome =
   | { readonly kind: "bound" }
@@ -15,10 +16,14 @@ export type BinderWorld = {
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly events: EventRecorder;
-  readonly component: string;
   /** Sent with every write; undefined if leader election is disabled. */
   readonly authority: Authority | undefined;
 };
+
+/** The profile that a pod asks for. It is also the source of the pod's Events. */
+export function schedulerNameOf(pod: Pod): string {
+  return pod.spec?.schedulerName ?? "default-scheduler";
+}
 
 /** False once leadership may have been lost. */
 export function mayAct({ authority }: BinderWorld): boolean {
@@ -53,6 +58,24 @@ export async function bindPod(
   }
 }
 
+/** Has an extender bind the pod. It may have done so even if it reports a failure. */
+export async function bindByExtender(
+  world: BinderWorld,
+  info: PodInfo,
+  node: string,
+  extender: Extender,
+): Promise<BindOutcome> {
+  try {
+    await extender.bind(info, node);
+    return bound(world, info, node);
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    const outcome = await readBindingOutcome(world, info, node, error.message);
+    if (outcome.kind === "failed") recordFailure(world, info, error.message);
+    return outcome;
+  }
+}
+
 /** Reads the pod to find the outcome of a binding that conflicted or got no response. */
 async function readBindingOutcome(
   world: BinderWorld,
@@ -81,9 +104,13 @@ async function readBindingOutcome(
 function bound(world: BinderWorld, info: PodInfo, node: string): BindOutcome {
   world.events.record(
     podEvent(info, "Normal", "Scheduled", `Successfully assigned ${info.key} to ${node}`),
-    world.component,
+    schedulerNameOf(info.pod),
   );
   return { kind: "bound" };
+}
+
+export function recordFailure(world: BinderWorld, info: PodInfo, message: string): void {
+  world.events.record(podEvent(info, "Warning", "FailedScheduling", message), schedulerNameOf(info.pod));
 }
 
 /**
@@ -96,7 +123,7 @@ export async function reportUnschedulable(
   message: string,
   nominatedNode: string,
 ): Promise<void> {
-  world.events.record(podEvent(info, "Warning", "FailedScheduling", message), world.component);
+  recordFailure(world, info, message);
   const before = info.pod.status?.conditions?.find((condition) => condition.type === "PodScheduled");
   const sameNomination = (info.pod.status?.nominatedNodeName ?? "") === nominatedNode;
   if (before?.status === "False" && before.message === message && before.reason === "Unschedulable" && sameNomination)
@@ -129,7 +156,7 @@ export async function evictVictims(
       type: "DisruptionTarget",
       status: "True",
       reason: "PreemptionByScheduler",
-      message: `${world.component}: preempting to accommodate a higher priority pod`,
+      message: `${schedulerNameOf(preemptor.pod)}: preempting to accommodate a higher priority pod`,
       lastTransitionTime: now,
     };
     await patchStatus(world, victim, { conditions: [condition] });
@@ -140,7 +167,7 @@ export async function evictVictims(
     if (outcome.ok) {
       world.events.record(
         podEvent(victim, "Normal", "Preempted", `Preempted by pod ${preemptor.uid} on node ${node}`),
-        world.component,
+        schedulerNameOf(preemptor.pod),
       );
     } else if (outcome.status.code !== 404 && outcome.status.code !== 409) {
       throw new AppError("scheduler.preemption-refused", outcome.status.message, { retryable: true });
@@ -161,7 +188,7 @@ async function patchStatus(world: BinderWorld, info: PodInfo, status: unknown): 
   }
 }
 
-function podEvent(info: PodInfo, type: EventNote["type"], reason: string, message: string): EventNote {
+export function podEvent(info: PodInfo, type: EventNote["type"], reason: string, message: string): EventNote {
   return {
     type,
     reason,

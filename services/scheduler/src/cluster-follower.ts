@@ -21,13 +21,14 @@ import {
 } from "@keelson/scheduling";
 import type { Clock } from "@keelson/ports";
 import type { Informers } from "@keelson/control";
+import { schedulerNameOf } from "./binder.ts";
 import { VolumeFollower } from "./volume-follower.ts";
 
 export type ClusterFollowerOptions = {
   readonly informers: Informers;
   readonly queue: SchedulingQueue;
   readonly clock: Clock;
-  readonly schedulerName: string;
+  readonly schedulerNames: readonly string[];
   /** Called when a pod may have become schedulable. */
   readonly wake: () => void;
 };
@@ -130,7 +131,7 @@ export class ClusterFollower {
   #isOurs(pod: Pod): boolean {
     if (typeof pod.metadata?.deletionTimestamp === "string") return false;
     if ((pod.spec?.schedulingGates ?? []).length > 0) return false;
-    return (pod.spec?.schedulerName ?? "default-scheduler") === this.#options.schedulerName;
+    return this.#options.schedulerNames.includes(schedulerNameOf(pod));
   }
 }
 

@@ -10,3 +10,12 @@ export const turnMsMax = 50;
 export const reportsInFlightMax = 32;
 /** Longest sleep of the idle scheduling loop. */
 export const idleWaitMaxMs = 30_000;
+/** Largest response of an extender, which may repeat every Node that it was sent. */
+export const extenderResponseBytesMax = 64 * 1024 * 1024;
+/** Evictions in one pass of the descheduler. */
+export const evictionsPerPassMax = 50;
+/** How long a pass waits for an evicted pod's replacement before it goes on to other owners, and how often it looks. */
+export const replacementWaitMs = 60_000;
+export const replacementPollMs = 250;
+/** An owner's newer pods are not evicted for this long after its last eviction. */
+export const replacementProtectedMs = 3_600_000;

@@ -43,16 +43,16 @@ test("a pod that is recreated while its predecessor's binding hangs is scheduled
   const informers = createInformers({ client: api, clock, prng: createPrng("i"), logger: silentTelemetry.logger });
   const queue = new SchedulingQueue(new Map(defaultProfile.filters.map((plugin) => [plugin.name, plugin.helpedBy])));
   const wake = (): void => loop.wake();
-  const follower = new ClusterFollower({ informers, queue, clock, schedulerName: "default-scheduler", wake });
+  const follower = new ClusterFollower({ informers, queue, clock, schedulerNames: ["default-scheduler"], wake });
   informers.of(resources.poddisruptionbudgets);
   const loop: SchedulingLoop = new SchedulingLoop({
-    binder: { client, clock, events: { record: () => undefined }, component: "s", authority: undefined },
+    binder: { client, clock, events: { record: () => undefined }, authority: undefined },
     clock,
     telemetry: silentTelemetry,
     informers,
     follower,
     queue,
-    profile: defaultProfile,
+    profiles: [defaultProfile],
     prng: createPrng("s"),
     decisions: createDecisionLog(),
     metrics: createSchedulerMetrics(silentTelemetry.metrics, queue),

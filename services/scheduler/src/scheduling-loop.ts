@@ -1,13 +1,15 @@
 // The leader's loop: pop a pod, choose a node, assume the pod there, and bind it in the background. Scheduling cycles
 // run one at a time; bindings run concurrently up to a limit. After a failed binding the pod is forgotten by the cache
-// and requeued.
-import { resources, type Pod, type PodDisruptionBudget } from "@keelson/api";
-import { AppError, AssertionFailure, messageOf, type Prng } from "@keelson/base";
+// and requeued. Pods that need extenders have their cycles one after another beside the loop, so a slow extender delays
+// no other pod.
+import { AppError, assert, AssertionFailure, messageOf, type Prng } from "@keelson/base";
 import type { Clock, Scope, Telemetry } from "@keelson/ports";
 import { untilStopped } from "@keelson/process";
 import type { DecisionLog, Informers } from "@keelson/control";
 import {
-  planPreemption,
+  feasibleNodes,
+  type PodInfo,
+  withVerdict,
   planVolumes,
   schedulePod,
   unschedulableMessage,
@@ -17,10 +19,21 @@ import {
   type SchedulingQueue,
   type VolumePlan,
 } from "@keelson/scheduling";
-import { bindPod, evictVictims, mayAct, reportUnschedulable, type BinderWorld } from "./binder.ts";
+import {
+  bindByExtender,
+  bindPod,
+  mayAct,
+  recordFailure,
+  schedulerNameOf,
+  reportUnschedulable,
+  type BinderWorld,
+} from "./binder.ts";
 import type { ClusterFollower } from "./cluster-follower.ts";
+import type { Extender } from "./extender.ts";
+import { askAboutNodes } from "./extenders.ts";
 import { bindingsInFlightMax, cyclesPerTurnMax, idleWaitMaxMs, reportsInFlightMax, turnMsMax } from "./limits.ts";
 import type { SchedulerMetrics } from "./metrics.ts";
+import { preempt, type Unschedulable } from "./preemptor.ts";
 import { prepareVolumes } from "./volume-binder.ts";
 
 export type SchedulingLoopOptions = {
@@ -30,7 +43,8 @@ export type SchedulingLoopOptions = {
   readonly informers: Informers;
   readonly follower: ClusterFollower;
   readonly queue: SchedulingQueue;
-  readonly profile: SchedulingProfile;
+  readonly profiles: readonly SchedulingProfile[];
+  readonly extenders?: readonly Extender[];
   readonly prng: Prng;
   readonly decisions: DecisionLog;
   readonly metrics: SchedulerMetrics;
@@ -41,10 +55,11 @@ type VolumeWork = {
   readonly volumes: VolumePlan;
   readonly traceparent: string | undefined;
 };
-type Unschedulable = Decision & { readonly kind: "unschedulable" };
 
 export class SchedulingLoop {
   readonly #options: SchedulingLoopOptions;
+  /** Settles when the last pod that waits for extenders has had its cycle. */
+  #extended: Promise<void> = Promise.resolve();
   #bindings = 0;
   #reports = 0;
   #wake: (() => void) | undefined;
@@ -74,7 +89,8 @@ export class SchedulingLoop {
         sinceMs = clock.monoMs();
         continue;
       }
-      this.#tryScheduleOne(queued, scope);
+      if (this.#extendersOf(queued.info).length === 0) this.#tryScheduleOne(queued, scope);
+      else scope.run("extenders", () => this.#scheduleExtended(queued, scope));
       if (++turns < cyclesPerTurnMax && clock.monoMs() - sinceMs < turnMsMax) continue;
       await new Promise<void>((resolve) => clock.soon(resolve));
       turns = 0;
@@ -106,9 +122,9 @@ export class SchedulingLoop {
   }
 
   /** An error on one pod must not stop the others from being scheduled. */
-  #tryScheduleOne(queued: QueuedPod, scope: Scope): void {
+  #tryScheduleOne(queued: QueuedPod, scope: Scope, profile = this.#profileOf(queued.info)): void {
     try {
-      this.#scheduleOne(queued, scope);
+      this.#scheduleOne(queued, scope, profile);
     } catch (error) {
       if (error instanceof AssertionFailure) throw error; // the process state can no longer be trusted
       const { clock, queue, telemetry } = this.#options;
@@ -117,8 +133,52 @@ export class SchedulingLoop {
     }
   }
 
-  #scheduleOne(queued: QueuedPod, scope: Scope): void {
-    const { clock, follower, profile, prng, metrics, queue, telemetry } = this.#options;
+  #profileOf({ pod }: PodInfo): SchedulingProfile {
+    const name = schedulerNameOf(pod);
+    const profile = this.#options.profiles.find(({ schedulerName }) => schedulerName === name);
+    assert(profile !== undefined, "only pods of a known profile are queued", { name });
+    return profile;
+  }
+
+  #extendersOf(info: PodInfo): readonly Extender[] {
+    return this.#options.extenders?.filter((extender) => extender.isInterestedIn(info)) ?? [];
+  }
+
+  /** The same for both halves of a cycle with extenders, so that they sample the same nodes. */
+  #prngOf({ info, attempts }: QueuedPod): Prng {
+    return this.#options.prng.fork(`${info.uid}/${attempts}`);
+  }
+
+  async #scheduleExtended(queued: QueuedPod, scope: Scope): Promise<void> {
+    const { binder, clock, follower, queue, telemetry } = this.#options;
+    const [previous, own] = [this.#extended, Promise.withResolvers<void>()];
+    this.#extended = own.promise;
+    const current = (): PodInfo | undefined =>
+      scope.stopped || !mayAct(binder) ? undefined : queue.deciding(queued.info);
+    let isDecided = false;
+    try {
+      await previous;
+      const pod = current();
+      if (pod === undefined) return;
+      const profile = this.#profileOf(pod);
+      follower.cache.forget(pod);
+      const nodes = feasibleNodes({ view: follower.cache, pod, prng: this.#prngOf(queued), profile });
+      const verdict = await askAboutNodes({ extenders: this.#extendersOf(pod), pod, logger: telemetry.logger }, nodes);
+      const info = current();
+      isDecided = info !== undefined;
+      if (info !== undefined) this.#tryScheduleOne({ ...queued, info }, scope, withVerdict(profile, verdict));
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      recordFailure(binder, queued.info, error.message);
+    } finally {
+      if (!isDecided) queue.retryLater(queued.info, clock.monoMs());
+      own.resolve();
+      this.wake();
+    }
+  }
+
+  #scheduleOne(queued: QueuedPod, scope: Scope, profile: SchedulingProfile): void {
+    const { clock, follower, metrics, queue, telemetry } = this.#options;
     const { info } = queued;
     follower.cache.forget(info); // it may still be assumed from waiting for its volumes
     const startedMs = clock.monoMs();
@@ -127,7 +187,7 @@ export class SchedulingLoop {
     const decision = schedulePod({
       view: follower.cache,
       pod: info,
-      prng: prng.fork(`${info.uid}/${queued.attempts}`),
+      prng: this.#prngOf(queued),
       profile,
     });
     metrics.decided(decision.kind, clock.monoMs() - startedMs);
@@ -201,11 +261,11 @@ export class SchedulingLoop {
     const { info } = queued;
     const startedMs = clock.monoMs();
     const parentRevision = Number(info.pod.metadata?.resourceVersion ?? 0);
-    const outcome = await bindPod(binder, info, node, {
-      traceparent,
-      parentRevision: parentRevision > 0 ? parentRevision : undefined,
-      why,
-    });
+    const cause = { traceparent, parentRevision: parentRevision > 0 ? parentRevision : undefined, why };
+    const extender = this.#extendersOf(info).find(({ options }) => options.bindVerb !== undefined);
+    const outcome = await (extender === undefined
+      ? bindPod(binder, info, node, cause)
+      : bindByExtender(binder, info, node, extender));
     metrics.bound(outcome.kind, clock.monoMs() - startedMs, clock.monoMs() - queued.addedMs);
     if (outcome.kind === "bound") return queue.done(info);
     telemetry.logger.log("warn", "binding failed", { pod: info.key, node, reason: outcome.message });
@@ -216,56 +276,20 @@ export class SchedulingLoop {
   }
 
   async #report(queued: QueuedPod, decision: Unschedulable): Promise<void> {
-    const { binder, clock, queue, telemetry } = this.#options;
+    const { binder, clock, follower, informers, queue, telemetry } = this.#options;
     const { info } = queued;
+    const [profile, extenders, isPending] = [this.#profileOf(info), this.#extendersOf(info), () => queue.has(info.key)];
+    const world = { binder, cache: follower.cache, informers, logger: telemetry.logger, profile, extenders, isPending };
     try {
-      const { message, nominated } = await this.#preempt(queued, decision);
+      const { message, nominated } = await preempt({ ...world, pod: info }, decision);
       await reportUnschedulable(binder, info, message, nominated);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       telemetry.logger.log("warn", "cannot report an unschedulable pod", { pod: info.key, reason: messageOf(error) });
+      if (error.code === "scheduler.extender") recordFailure(binder, info, error.message);
       // Possibly no victim was deleted, so no event would requeue the pod.
       queue.onEvent("pod-removed", clock.monoMs());
     }
-  }
-
-  async #preempt(
-    queued: QueuedPod,
-    decision: Unschedulable,
-  ): Promise<{ readonly message: string; readonly nominated: string }> {
-    const { binder, follower, informers, profile, telemetry } = this.#options;
-    const { info } = queued;
-    const say = (preemption: string | undefined): string =>
-      unschedulableMessage(decision.nodes, decision.rejections, preemption);
-    const nominated = info.pod.status?.nominatedNodeName ?? "";
-    // Do not wait for a nominated node that can no longer help, for example because its kubelet died.
-    const helps = nominated !== "" && decision.rejections.get(nominated)?.resolvable === true;
-    if (helps && this.#victimsTerminating(nominated, info.priority)) {
-      return { message: say("not eligible due to terminating pod on the nominated node."), nominated };
-    }
-    const budgets = informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets).list();
-    const preemption = planPreemption({
-      view: follower.cache,
-      pod: info,
-      rejections: decision.rejections,
-      profile,
-      budgets,
-    });
-    if (preemption.kind === "none") {
-      follower.cache.promises.withdraw(info.key);
-      return { message: say(preemption.message), nominated: "" };
-    }
-    follower.cache.promises.promise(info, preemption.node);
-    telemetry.logger.log("info", "preempting", { pod: info.key, node: preemption.node, why: preemption.why });
-    await evictVictims(binder, preemption.victims, info, preemption.node);
-    return { message: say(undefined), nominated: preemption.node };
-  }
-
-  #victimsTerminating(node: string, priority: number): boolean {
-    const state = this.#options.follower.cache.node(node);
-    return [...(state?.pods.values() ?? [])].some(
-      (other) => other.terminating && other.priority < priority && isVictim(other.pod),
-    );
   }
 
   #remember(queued: QueuedPod, decision: Decision): void {
@@ -283,11 +307,4 @@ export class SchedulingLoop {
     });
     telemetry.logger.log("debug", "decided", { pod: queued.info.key, attempts: queued.attempts, why });
   }
-}
-
-/** Whether the pod was preempted, rather than terminating for another reason, which could take indefinitely. */
-function isVictim({ status }: Pod): boolean {
-  return (status?.conditions ?? []).some(
-    ({ type, reason }) => type === "DisruptionTarget" && reason === "PreemptionByScheduler",
-  );
 }

@@ -1,10 +1,20 @@
 // The scheduler service: keeps its cache current at all times, and schedules while it is the leader.
 import { resources, type PodDisruptionBudget } from "@keelson/api";
 import { createPrng, productVersion } from "@keelson/base";
-import { createDecisionLog, createLeaderService, type LeaderService, type LeaderWorld } from "@keelson/control";
-import { defaultProfile, SchedulingQueue, type SchedulingProfile } from "@keelson/scheduling";
+import {
+  createDecisionLog,
+  createLeaderService,
+  type LeaderService,
+  type LeaderTools,
+  type LeaderWorld,
+} from "@keelson/control";
+import type { Scope } from "@keelson/ports";
+import { defaultProfile, type PodInfo, type SchedulingProfile, SchedulingQueue } from "@keelson/scheduling";
+import { schedulerNameOf } from "./binder.ts";
 import { ClusterFollower } from "./cluster-follower.ts";
 import type { SchedulerConfig } from "./config.ts";
+import { Descheduler } from "./descheduler.ts";
+import { Extender } from "./extender.ts";
 import { createSchedulerMetrics } from "./metrics.ts";
 import { SchedulingLoop } from "./scheduling-loop.ts";
 
@@ -13,35 +23,51 @@ export type SchedulerService = LeaderService;
 
 /** A scheduler that campaigns for leadership and schedules while it has it. */
 export function createSchedulerService(world: SchedulerWorld, config: SchedulerConfig): SchedulerService {
+  const userAgent = `keelson-scheduler/${productVersion}`;
+  return createLeaderService(world, config, userAgent, (tools) => prepareScheduler(world, config, tools));
+}
+
+/** Declares the informers, and returns the leader's work. */
+export function prepareScheduler(
+  world: Pick<SchedulerWorld, "clock" | "httpClient" | "scope" | "telemetry">,
+  config: SchedulerConfig,
+  { client, informers, recorder: events, authority }: Omit<LeaderTools, "prng">,
+): (term: Scope) => Promise<void> {
   const { clock, telemetry } = world;
-  return createLeaderService(world, config, `keelson-scheduler/${productVersion}`, (tools) => {
-    const { client, informers, recorder: events, authority } = tools;
-    const profile: SchedulingProfile = {
-      ...defaultProfile,
-      schedulerName: config.schedulerName,
-      percentageOfNodesToScore: config.percentageOfNodesToScore,
-    };
-    const queue = new SchedulingQueue(new Map(profile.filters.map((plugin) => [plugin.name, plugin.helpedBy])));
-    const follower = new ClusterFollower({
-      informers,
-      queue,
-      clock,
-      schedulerName: config.schedulerName,
-      wake: () => loop.wake(),
-    });
-    informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets);
-    const loop = new SchedulingLoop({
-      binder: { client, clock, events, component: config.schedulerName, authority },
-      clock,
-      telemetry,
-      informers,
-      follower,
-      queue,
-      profile,
-      prng: createPrng(config.seed),
-      decisions: createDecisionLog(),
-      metrics: createSchedulerMetrics(telemetry.metrics, queue),
-    });
-    return (term) => loop.run(term);
+  const { schedulerName, percentageOfNodesToScore, file } = config;
+  const profiles = file?.profiles ?? [{ ...defaultProfile, schedulerName, percentageOfNodesToScore }];
+  const extenders = (file?.extenders ?? []).map((options) => new Extender(options, world));
+  for (const extender of extenders) world.scope.onStop(() => extender.close());
+  const hints = new Map(defaultProfile.filters.map((plugin) => [plugin.name, plugin.helpedBy]));
+  const queue = new SchedulingQueue(hints, file?.backoff);
+  const schedulerNames = profiles.map((profile) => profile.schedulerName);
+  const follower = new ClusterFollower({ informers, queue, clock, schedulerNames, wake: () => loop.wake() });
+  informers.of<PodDisruptionBudget>(resources.poddisruptionbudgets);
+  const [binder, prng] = [{ client, clock, events, authority }, createPrng(config.seed)];
+  const loop = new SchedulingLoop({
+    binder,
+    clock,
+    telemetry,
+    informers,
+    follower,
+    queue,
+    profiles,
+    extenders,
+    prng,
+    decisions: createDecisionLog(),
+    metrics: createSchedulerMetrics(telemetry.metrics, queue),
   });
+  if (config.descheduler === undefined) return (term) => loop.run(term);
+  const profileOf = (pod: PodInfo): SchedulingProfile | undefined =>
+    extenders.some((extender) => extender.isInterestedIn(pod))
+      ? undefined
+      : profiles[schedulerNames.indexOf(schedulerNameOf(pod.pod))];
+  const descheduler = new Descheduler(
+    { ...binder, cache: follower.cache, informers, telemetry, prng: prng.fork("descheduler"), profileOf },
+    config.descheduler,
+  );
+  return (term) => {
+    term.run("descheduler", (scope) => descheduler.run(scope));
+    return loop.run(term);
+  };
 }

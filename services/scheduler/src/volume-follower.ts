@@ -11,17 +11,18 @@ import {
   type StorageClass,
 } from "@keelson/api";
 import type { Informer, Informers } from "@keelson/control";
-import type { VolumeView } from "@keelson/scheduling";
+import type { CsiView, VolumeView } from "@keelson/scheduling";
 import type { VolumeRevisions } from "./volume-binder.ts";
 
 export type VolumeCallbacks = {
   /** Something about this claim changed. */
   readonly onClaim: (key: ObjectKey) => void;
-  /** A volume or storage class was added or changed, which may help any pod with an unbound claim. */
+  /** A volume, a storage class or the report of a CSI driver changed, which may help any pod with a claim. */
   readonly onVolume: () => void;
 };
 
 export class VolumeFollower implements VolumeView {
+  readonly csi: CsiView;
   readonly #claims: Informer<PersistentVolumeClaim>;
   readonly #volumes: Informer<PersistentVolume>;
   readonly #classes: Informer<StorageClass>;
@@ -29,6 +30,7 @@ export class VolumeFollower implements VolumeView {
   readonly #taken = new Map<string, ObjectKey>();
 
   constructor(informers: Informers, news: VolumeCallbacks) {
+    this.csi = followCsi(informers, news.onVolume);
     this.#claims = informers.of(resources.persistentvolumeclaims);
     this.#volumes = informers.of(resources.persistentvolumes, {
       indexes: {
@@ -81,6 +83,25 @@ export class VolumeFollower implements VolumeView {
   giveBack(volume: PersistentVolume): void {
     this.#taken.delete(keyOf(volume));
   }
+}
+
+function followCsi(informers: Informers, onChange: () => void): CsiView {
+  const nodes = informers.of(resources.csinodes);
+  const drivers = informers.of(resources.csidrivers);
+  const capacities = informers.of(resources.csistoragecapacities, {
+    indexes: { class: ({ storageClassName }) => [storageClassName] },
+  });
+  const attachments = informers.of(resources.volumeattachments, { indexes: { node: ({ spec }) => [spec.nodeName] } });
+  for (const informer of [nodes, drivers, capacities]) informer.onChange(onChange);
+  attachments.onChange(({ kind }) => {
+    if (kind === "deleted") onChange();
+  });
+  return {
+    node: (name) => nodes.get(name),
+    driver: (name) => drivers.get(name),
+    capacities: (storageClass) => capacities.by("class", storageClass),
+    attachments: (node) => attachments.by("node", node),
+  };
 }
 
 function claimKeyOf(ref: { readonly namespace?: string | undefined; readonly name?: string | undefined }): ObjectKey {

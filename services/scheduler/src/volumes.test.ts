@@ -92,17 +92,17 @@ beforeEach(async () => {
   const informers = createInformers({ client: api, clock, prng: createPrng("i"), logger: silentTelemetry.logger });
   const queue = new SchedulingQueue(new Map(defaultProfile.filters.map((plugin) => [plugin.name, plugin.helpedBy])));
   const wake = (): void => loop.wake();
-  const follower = new ClusterFollower({ informers, queue, clock, schedulerName: "default-scheduler", wake });
+  const follower = new ClusterFollower({ informers, queue, clock, schedulerNames: ["default-scheduler"], wake });
   informers.of(resources.poddisruptionbudgets);
   const decisions = createDecisionLog();
   const loop: SchedulingLoop = new SchedulingLoop({
-    binder: { client: api, clock, events: recorder, component: "s", authority: undefined },
+    binder: { client: api, clock, events: recorder, authority: undefined },
     clock,
     telemetry: silentTelemetry,
     informers,
     follower,
     queue,
-    profile: defaultProfile,
+    profiles: [defaultProfile],
     prng: createPrng("s"),
     decisions,
     metrics: createSchedulerMetrics(silentTelemetry.metrics, queue),

@@ -48,17 +48,17 @@ export async function runInProcess(
     informers,
     queue,
     clock,
-    schedulerName: "default-scheduler",
+    schedulerNames: ["default-scheduler"],
     wake: () => loop.wake(),
   });
   const loop: SchedulingLoop = new SchedulingLoop({
-    binder: { client, clock, events: { record: () => undefined }, component: "bench", authority: undefined },
+    binder: { client, clock, events: { record: () => undefined }, authority: undefined },
     clock,
     telemetry,
     informers,
     follower,
     queue,
-    profile,
+    profiles: [profile],
     prng: createPrng("bench"),
     decisions: createDecisionLog(),
     metrics: {

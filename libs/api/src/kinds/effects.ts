@@ -85,7 +85,7 @@ const effects: Readonly<Record<string, Effect>> = {
   "priorityclasses.scheduling.k8s.io": apiserver,
   "csidrivers.storage.k8s.io": noDrivers,
   "csinodes.storage.k8s.io": noDrivers,
-  "csistoragecapacities.storage.k8s.io": noDrivers,
+  "csistoragecapacities.storage.k8s.io": scheduler,
   "storageclasses.storage.k8s.io": controllers,
   "volumeattachments.storage.k8s.io": noDrivers,
   "volumeattributesclasses.storage.k8s.io": noDrivers,

@@ -19,6 +19,7 @@ const schedulerResources = [
   "pods", "minions", "namespaces", "services/specs", "replicasets", "controllers", "statefulsets",
   "persistentvolumes", "persistentvolumeclaims", "storageclasses", "csinodes", "csidrivers", "csistoragecapacities",
   "poddisruptionbudgets", "priorityclasses", "resourceclaims", "resourceslices", "deviceclasses", "leases",
+  "volumeattachments", "devicetaintrules",
 ]; // prettier-ignore
 
 /** Everything built in except secrets. */

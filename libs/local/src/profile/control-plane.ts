@@ -77,6 +77,8 @@ export function scheduler(input: ProfileInput, index: number): ProcessSpec {
   const healthPort = ports.schedulerHealth(input.identity.options, index);
   return schedulerSpec(onLoopback(input, `scheduler-${index}`, healthPort), {
     kubeconfig: kubeconfigOf(input, "scheduler"),
+    configFile: input.identity.options.schedulerConfig,
+    deschedulerIntervalMs: input.identity.options.deschedulerIntervalMs,
     eventLog: eventLogAccess(input, "scheduler"),
   });
 }

@@ -309,7 +309,10 @@ const componentRoles: readonly BootstrapRole[] = [
       on(read, "core", "namespaces"),
       on(read, "resource.k8s.io", "deviceclasses resourceslices resourceclaims"),
       on("get list patch update watch", "resource.k8s.io", "resourceclaims resourceclaims/status"),
+      on(read, "resource.k8s.io", "devicetaintrules"),
       on("update", "core", "pods/finalizers"),
+      // For the descheduler. The scheduler may delete pods anyway.
+      on("create", "core", "pods/eviction"),
       on(readWrite, "coordination.k8s.io", "leasecandidates"),
     ],
   },

@@ -10,15 +10,12 @@ export type DeclaredTerm = {
   readonly id: string;
   readonly owner: PodInfo;
   readonly term: PodAffinityTerm;
-  /** Weight of the preference; undefined for required anti-affinity. */
-  readonly weight: number | undefined;
+  /** Weight of the preference; "required" for required affinity, undefined for required anti-affinity. */
+  readonly weight: number | "required" | undefined;
 };
 
-/** A required affinity term also scores as a weak preference (upstream's hardPodAffinityWeight). */
-const requiredTermWeight = 1;
-
 export function declaredTerms(owner: PodInfo): readonly DeclaredTerm[] {
-  const stated = (term: PodAffinityTerm, weight: number | undefined): DeclaredTerm => ({
+  const stated = (term: PodAffinityTerm, weight: DeclaredTerm["weight"]): DeclaredTerm => ({
     id: JSON.stringify([weight, owner.namespace, term, ownValues(owner, term)]),
     owner,
     term,
@@ -26,7 +23,7 @@ export function declaredTerms(owner: PodInfo): readonly DeclaredTerm[] {
   });
   return [
     ...owner.requiredAntiAffinity.map((term) => stated(term, undefined)),
-    ...owner.requiredAffinity.map((term) => stated(term, requiredTermWeight)),
+    ...owner.requiredAffinity.map((term) => stated(term, "required")),
     ...owner.preferredAffinity.map(({ weight, term }) => stated(term, weight)),
     ...owner.preferredAntiAffinity.map(({ weight, term }) => stated(term, -weight)),
   ];

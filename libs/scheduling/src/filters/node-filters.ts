@@ -1,5 +1,5 @@
 // Filters that depend on one node only: its name, spec.unschedulable, labels, taints and host ports.
-import { hasLabels, nodeMatchesTerm, tolerates, untolerated } from "@keelson/api";
+import { hasLabels, nodeMatchesTerm, type NodeSelectorTerm, tolerates, untolerated } from "@keelson/api";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import type { NodeView } from "../cluster/node-state.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
@@ -46,20 +46,25 @@ export const taintToleration: FilterPlugin = {
 /** The pod's node affinity names other nodes. */
 export const elsewhere = reject("NodeAffinity", "node(s) didn't satisfy plugin(s) [NodeAffinity]", false);
 
-/** `spec.nodeSelector` and required node affinity. */
-export const nodeAffinity: FilterPlugin = {
-  name: "NodeAffinity",
-  helpedBy: ["node-added", "node-changed"],
-  ofNode: (pod) => {
-    if (pod.nodeSelector === undefined && pod.requiredNodeTerms === undefined) return undefined;
-    const rejection = reject("NodeAffinity", "node(s) didn't match Pod's node affinity/selector", false);
-    const named = namedNodes(pod);
-    return (node) => {
-      if (named !== undefined && !named.has(node.name)) return elsewhere;
-      return matchesNodeAffinity(pod, node) ? undefined : rejection;
-    };
-  },
-};
+const notEnforced = reject("NodeAffinity", "node(s) didn't match scheduler-enforced node affinity", false);
+
+/** `spec.nodeSelector` and required node affinity. `added` are the terms that the profile requires of every pod. */
+export function nodeAffinity(added: readonly NodeSelectorTerm[] | undefined): FilterPlugin {
+  return {
+    name: "NodeAffinity",
+    helpedBy: ["node-added", "node-changed"],
+    ofNode: (pod) => {
+      if ((added ?? pod.nodeSelector ?? pod.requiredNodeTerms) === undefined) return undefined;
+      const rejection = reject("NodeAffinity", "node(s) didn't match Pod's node affinity/selector", false);
+      const named = namedNodes(pod);
+      return (node) => {
+        if (named !== undefined && !named.has(node.name)) return elsewhere;
+        if (added?.some((term) => nodeMatchesTerm(node.node, term)) === false) return notEnforced;
+        return matchesNodeAffinity(pod, node) ? undefined : rejection;
+      };
+    },
+  };
+}
 
 /** True when selector and required affinity of the pod allow the node. */
 export function matchesNodeAffinity({ nodeSelector, requiredNodeTerms }: NodeChoice, node: NodeView): boolean {

@@ -3,14 +3,24 @@ import type { Amounts } from "../cluster/amounts.ts";
 import type { NodeView } from "../cluster/node-state.ts";
 import type { FilterPlugin, Rejection } from "../framework.ts";
 
-export const nodeResourcesFit: FilterPlugin = {
-  name: "NodeResourcesFit",
-  helpedBy: ["node-added", "node-changed", "pod-removed", "pod-changed"],
-  ofNode:
-    ({ request }) =>
-    (node) =>
-      shortage(request, node),
-};
+/** Extended resources that are not checked: by name, or by the part before the slash. */
+export type IgnoredResources = { readonly names: readonly string[]; readonly groups: readonly string[] };
+
+export function nodeResourcesFit({ names, groups }: IgnoredResources): FilterPlugin {
+  const isIgnored = (name: string): boolean =>
+    name.includes("/") && (names.includes(name) || groups.includes(name.slice(0, name.indexOf("/"))));
+  return {
+    name: "NodeResourcesFit",
+    helpedBy: ["node-added", "node-changed", "pod-removed", "pod-changed"],
+    ofNode: ({ request }) => {
+      const checked =
+        request.scalars.size === 0
+          ? request
+          : { ...request, scalars: new Map([...request.scalars].filter(([name]) => !isIgnored(name))) };
+      return (node) => shortage(checked, node);
+    },
+  };
+}
 
 function shortage(request: Amounts, node: NodeView): Rejection | undefined {
   const reasons: string[] = [];

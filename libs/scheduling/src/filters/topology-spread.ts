@@ -1,10 +1,17 @@
 // The PodTopologySpread filter: scheduling a pod must not put a topology domain more than maxSkew above the emptiest
 // one. Domains are counted over the nodes that are eligible for the pod.
-import { type LabelSelector, type TopologySpreadConstraint, labelsMatch, type Labels, untolerated } from "@keelson/api";
+import {
+  hasLabels,
+  type LabelSelector,
+  type TopologySpreadConstraint,
+  labelsMatch,
+  type Labels,
+  untolerated,
+} from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { NodeGroup } from "../cluster/node-group.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
-import { podsIn } from "../cluster/pod-set.ts";
+import { type PodSet, podsIn, podsOf } from "../cluster/pod-set.ts";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import { reject, type FilterPlugin } from "../framework.ts";
 import { matchesNodeAffinity } from "./node-filters.ts";
@@ -13,46 +20,87 @@ const name = "PodTopologySpread";
 const missing = reject(name, "node(s) didn't match pod topology spread constraints (missing required label)", false);
 const skewed = reject(name, "node(s) didn't match pod topology spread constraints", true);
 
-export const podTopologySpread: FilterPlugin = {
-  name,
-  helpedBy: ["node-added", "node-changed", "pod-removed", "pod-placed", "pod-changed"],
-  ofCluster: (pod, view) => {
-    const hard = pod.spread.filter((constraint) => constraint.whenUnsatisfiable === "DoNotSchedule");
-    if (hard.length === 0) return undefined;
-    const keys = hard.map(({ topologyKey }) => topologyKey);
-    const rules = hard.map((constraint) => {
-      const { counts, group, selector } = spreadPods(pod, constraint, view, keys);
-      const fewest = group.domains >= (constraint.minDomains ?? 1) ? counts.fewest(group.domains) : 0;
-      const self = labelsMatch(selector, pod.labels) ? 1 : 0;
-      return { counts, most: constraint.maxSkew + fewest - self };
-    });
-    return (slot) => {
-      for (const { counts, most } of rules) {
-        if (counts.domainOf(slot) < 0) return missing;
-        if (counts.at(slot) > most) return skewed;
-      }
-      return undefined;
-    };
-  },
-};
+/** `defaults` apply to pods that have no constraints of their own. */
+export function podTopologySpread(defaults: readonly TopologySpreadConstraint[]): FilterPlugin {
+  return {
+    name,
+    helpedBy: ["node-added", "node-changed", "pod-removed", "pod-placed", "pod-changed"],
+    ofCluster: (pod, view) => {
+      if (pod.spread.length + defaults.length === 0) return undefined;
+      const hard = spreadRules(pod, view, { when: "DoNotSchedule", defaults });
+      if (hard.length === 0) return undefined;
+      const keys = hard.map(({ constraint }) => constraint.topologyKey);
+      const rules = hard.map((rule) => {
+        const { counts, group } = spreadPods(pod, rule, view, keys);
+        const fewest = group.domains >= (rule.constraint.minDomains ?? 1) ? counts.fewest(group.domains) : 0;
+        return { counts, most: rule.constraint.maxSkew + fewest - rule.peers.weigh(pod) };
+      });
+      return (slot) => {
+        for (const { counts, most } of rules) {
+          if (counts.domainOf(slot) < 0) return missing;
+          if (counts.at(slot) > most) return skewed;
+        }
+        return undefined;
+      };
+    },
+  };
+}
 
-type SpreadPods = {
-  readonly counts: DomainCounts;
-  /** The eligible nodes. */
-  readonly group: NodeGroup;
-  readonly selector: LabelSelector | undefined;
+/** The pods that a constraint counts. Terminating pods never count. */
+export type Peers = {
+  readonly key: string;
+  readonly among: readonly PodSet[];
+  readonly weigh: (pod: PodInfo) => number;
 };
+export type SpreadRule = { readonly constraint: TopologySpreadConstraint; readonly peers: Peers };
 
-/** Counts matching pods by domain, excluding terminating ones. `keys` are the labels that eligible nodes need. */
+/** The pod's constraints of one kind, or the defaults if it has none at all. */
+export function spreadRules(
+  pod: PodInfo,
+  view: ClusterView,
+  { when, defaults }: { readonly when: string; readonly defaults: readonly TopologySpreadConstraint[] },
+): readonly SpreadRule[] {
+  const isOwn = pod.spread.length > 0;
+  return (isOwn ? pod.spread : defaults).flatMap((constraint) => {
+    if (constraint.whenUnsatisfiable !== when) return [];
+    const peers = isOwn ? selectedPeers(pod, constraint) : defaultPeers(pod, view);
+    return peers === undefined ? [] : [{ constraint, peers }];
+  });
+}
+
+function selectedPeers({ namespace, labels }: PodInfo, constraint: TopologySpreadConstraint): Peers {
+  const selector = spreadSelector(constraint, labels);
+  return {
+    key: JSON.stringify([namespace, selector]),
+    among: [podsIn(namespace)],
+    weigh: (other) =>
+      other.namespace === namespace && !other.terminating && labelsMatch(selector, other.labels) ? 1 : 0,
+  };
+}
+
+/** The pods of the same controller and the same Services; undefined if the pod has neither. */
+export function defaultPeers({ namespace, ownerUid, labels }: PodInfo, view: ClusterView): Peers | undefined {
+  const selectors = view.serviceSelectors(namespace, labels);
+  if (ownerUid === undefined && selectors.length === 0) return undefined;
+  return {
+    key: JSON.stringify([namespace, ownerUid, selectors]),
+    among: [ownerUid === undefined ? podsIn(namespace) : podsOf(ownerUid)],
+    weigh: (other) => {
+      if (other.namespace !== namespace || other.terminating) return 0;
+      if (ownerUid !== undefined && other.ownerUid !== ownerUid) return 0;
+      return selectors.every((selector) => hasLabels(other.labels, selector)) ? 1 : 0;
+    },
+  };
+}
+
+/** Counts the peers by domain, on the eligible nodes (`group`). `keys` are the labels that eligible nodes need. */
 export function spreadPods(
   pod: PodInfo,
-  constraint: TopologySpreadConstraint,
+  { constraint, peers }: SpreadRule,
   view: ClusterView,
-  keys: readonly string[] = [],
-): SpreadPods {
+  keys: readonly string[],
+): { readonly counts: DomainCounts; readonly group: NodeGroup } {
   const { topologyKey } = constraint;
-  const { namespace } = pod;
-  const selector = spreadSelector(constraint, pod.labels);
   const honorsAffinity = (constraint.nodeAffinityPolicy ?? "Honor") === "Honor";
   const honorsTaints = (constraint.nodeTaintsPolicy ?? "Ignore") === "Honor";
   const key = JSON.stringify([
@@ -66,15 +114,7 @@ export function spreadPods(
     if (honorsAffinity && !matchesNodeAffinity(pod, node)) return false;
     return !honorsTaints || untolerated(node.taints, pod.tolerations, ["NoSchedule", "NoExecute"]) === undefined;
   });
-  const counts = view.count({
-    key: `spread ${key} ${JSON.stringify([namespace, selector])}`,
-    topologyKey,
-    among: [podsIn(namespace)],
-    weigh: (other) =>
-      other.namespace === namespace && !other.terminating && labelsMatch(selector, other.labels) ? 1 : 0,
-    group,
-  });
-  return { counts, group, selector };
+  return { counts: view.count({ ...peers, key: `spread ${key} ${peers.key}`, topologyKey, group }), group };
 }
 
 /** The constraint's selector, narrowed by `matchLabelKeys` to the pod's own values. */

@@ -38,6 +38,9 @@ type Due = { readonly entry: Entry; readonly dueMs: number };
 /** By plug-in, the events that requeue the pods that it rejected (queueing hints). */
 export type QueueingHints = ReadonlyMap<string, readonly ClusterEvent[]>;
 
+/** The first backoff of a pod, and the longest. */
+export type Backoff = { readonly minMs: number; readonly maxMs: number };
+
 export class SchedulingQueue {
   readonly #entries = new Map<ObjectKey, Entry>();
   /** Both heaps may hold stale entries, which are skipped; `#dropStaleEntries` bounds their number. */
@@ -47,9 +50,11 @@ export class SchedulingQueue {
   /** Entries of pods that have PersistentVolumeClaims. */
   readonly #claiming = new Set<Entry>();
   readonly #hints: QueueingHints;
+  readonly #backoff: Backoff;
   #order = 0;
 
-  constructor(help: QueueingHints) {
+  constructor(help: QueueingHints, backoff: Backoff = { minMs: podBackoffMinMs, maxMs: podBackoffMaxMs }) {
+    this.#backoff = backoff;
     this.#hints = help;
   }
 
@@ -67,6 +72,12 @@ export class SchedulingQueue {
     for (const { place } of this.#entries.values())
       if (place.kind !== "deciding" && place.kind !== "expecting") counts[place.kind]++;
     return counts;
+  }
+
+  /** The current version of a popped pod; undefined if it has left the queue since. */
+  deciding(pod: PodInfo): PodInfo | undefined {
+    const entry = this.#entryOf(pod);
+    return entry?.place.kind === "deciding" ? entry.info : undefined;
   }
 
   /** Adds a pod, or updates one that is already queued. */
@@ -130,7 +141,7 @@ export class SchedulingQueue {
     const entry = this.#entryOf(pod);
     if (entry?.place.kind !== "deciding") return;
     entry.queuedMs = nowMs;
-    this.#move(entry, { kind: "backoff", dueMs: nowMs + backoffMs(entry.attempts) });
+    this.#move(entry, { kind: "backoff", dueMs: nowMs + backoffMs(entry.attempts, this.#backoff) });
   }
 
   /** Parks a pod that is assumed on a node and waits for its volumes, until one of its claims changes. */
@@ -166,7 +177,7 @@ export class SchedulingQueue {
 
   /** Requeues the pod after its remaining backoff. */
   #requeue(entry: Entry, sinceMs: number, nowMs: number): void {
-    const dueMs = sinceMs + backoffMs(entry.attempts);
+    const dueMs = sinceMs + backoffMs(entry.attempts, this.#backoff);
     this.#move(entry, dueMs <= nowMs ? { kind: "active" } : { kind: "backoff", dueMs });
   }
 
@@ -237,8 +248,8 @@ function dueOf(place: SubQueue): number | undefined {
   return "dueMs" in place ? place.dueMs : undefined;
 }
 
-function backoffMs(attempts: number): number {
-  return Math.min(podBackoffMaxMs, podBackoffMinMs * 2 ** Math.max(0, attempts - 1));
+function backoffMs(attempts: number, { minMs, maxMs }: Backoff): number {
+  return Math.min(maxMs, minMs * 2 ** Math.max(0, attempts - 1));
 }
 
 function byPriority(a: Entry, b: Entry): number {

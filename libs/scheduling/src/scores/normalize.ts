@@ -23,6 +23,6 @@ export function normalizeRange(raw: Float64Array): Float64Array {
   }
   const range = largest - smallest;
   if (range === 0) return raw.fill(0);
-  for (let i = 0; i < raw.length; i++) raw[i] = Math.floor((nodeScoreMax * ((raw[i] as number) - smallest)) / range);
+  for (let i = 0; i < raw.length; i++) raw[i] = Math.floor(nodeScoreMax * (((raw[i] as number) - smallest) / range));
   return raw;
 }

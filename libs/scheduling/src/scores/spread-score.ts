@@ -1,61 +1,69 @@
 // The PodTopologySpread score. A pod without constraints gets the default ones (hostname and zone) if a Service selects
 // it or a controller owns it.
-import { hasLabels } from "@keelson/api";
+import type { TopologySpreadConstraint } from "@keelson/api";
 import type { ClusterView } from "../cluster/cluster-view.ts";
 import type { DomainCounts } from "../cluster/pod-counts.ts";
-import { podsIn, podsOf } from "../cluster/pod-set.ts";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import type { ScorePlugin } from "../framework.ts";
-import { spreadPods } from "../filters/topology-spread.ts";
+import { defaultPeers, spreadPods, spreadRules } from "../filters/topology-spread.ts";
 import { nodeScoreMax } from "../limits.ts";
 
 const hostLabel = "kubernetes.io/hostname";
-const zoneLabel = "topology.kubernetes.io/zone";
+const systemDefaults: readonly TopologySpreadConstraint[] = [
+  { topologyKey: hostLabel, maxSkew: 3, whenUnsatisfiable: "ScheduleAnyway" },
+  { topologyKey: "topology.kubernetes.io/zone", maxSkew: 5, whenUnsatisfiable: "ScheduleAnyway" },
+];
 
-type Rule = { readonly maxSkew: number; readonly counts: DomainCounts };
+type Rule = { readonly constraint: TopologySpreadConstraint; readonly counts: DomainCounts };
 
-export const spread: ScorePlugin = {
-  name: "PodTopologySpread",
-  weight: 2,
-  ofCluster: (pod, nodes, view) => {
-    const states = pod.spread.length > 0;
-    const rules = states ? ownRules(pod, view) : defaultRules(pod, view);
-    if (rules.length === 0) return undefined;
-    const raw = view.room.take(nodes.length);
-    const sums = view.room.take(nodes.length);
-    for (const { counts, maxSkew } of rules) {
-      const domainWeight = Math.log(counts.read(nodes, sums) + 2);
-      for (let i = 0; i < nodes.length; i++) {
-        const sum = sums[i] as number;
-        // Nodes that lack a topology key of the pod's explicit constraints are not scored.
-        if (sum >= 0 || states) raw[i] = (raw[i] as number) + sum * domainWeight + (maxSkew - 1);
+/** `defaults` replace the system defaults. */
+export function spreadScore(defaults: readonly TopologySpreadConstraint[] | undefined): ScorePlugin {
+  return {
+    name: "PodTopologySpread",
+    weight: 2,
+    ofCluster: (pod, nodes, view) => {
+      const isSystem = pod.spread.length === 0 && defaults === undefined;
+      const rules = isSystem ? systemRules(pod, view) : statedRules(pod, view, defaults ?? []);
+      if (rules.length === 0) return undefined;
+      // Nodes that lack a topology key are not scored, except by the system defaults.
+      const hasKeys = (slot: number): boolean => rules.every(({ counts }) => counts.domainOf(slot) >= 0);
+      const scored = isSystem || rules.length === 1 || nodes.every(hasKeys) ? nodes : nodes.filter(hasKeys);
+      const raw = view.room.take(nodes.length);
+      const sums = view.room.take(nodes.length);
+      for (const { counts, constraint } of rules) {
+        let domains = counts.read(scored, sums);
+        if (scored !== nodes) counts.read(nodes, sums);
+        if (isSystem && constraint.topologyKey === hostLabel) domains = nodes.length;
+        // The nodes without a zone count as one more zone.
+        else if (isSystem && domains > 0 && sums.includes(Number.NaN)) domains++;
+        const [domainWeight, slack] = [Math.log(domains + 2), constraint.maxSkew - 1];
+        for (let i = 0; i < nodes.length; i++) {
+          const sum = sums[i] as number;
+          if (sum >= 0 || !isSystem) raw[i] = (raw[i] as number) + sum * domainWeight + slack;
+        }
       }
-    }
-    return reverseRange(raw);
-  },
-};
-
-function ownRules(pod: PodInfo, view: ClusterView): readonly Rule[] {
-  return pod.spread
-    .filter((constraint) => constraint.whenUnsatisfiable === "ScheduleAnyway")
-    .map((constraint) => ({ maxSkew: constraint.maxSkew, counts: spreadPods(pod, constraint, view).counts }));
+      return reverseRange(raw);
+    },
+  };
 }
 
-function defaultRules(pod: PodInfo, view: ClusterView): readonly Rule[] {
-  const { namespace, ownerUid } = pod;
-  const selectors = view.serviceSelectors(namespace, pod.labels);
-  if (ownerUid === undefined && selectors.length === 0) return [];
-  const weigh = (other: PodInfo): number => {
-    if (other.namespace !== namespace || other.terminating) return 0;
-    if (ownerUid !== undefined && other.ownerUid !== ownerUid) return 0;
-    return selectors.every((selector) => hasLabels(other.labels, selector)) ? 1 : 0;
-  };
-  const among = [ownerUid === undefined ? podsIn(namespace) : podsOf(ownerUid)];
-  const kind = JSON.stringify([namespace, ownerUid, selectors]);
-  const rule = (topologyKey: string, maxSkew: number): Rule => {
-    return { maxSkew, counts: view.count({ key: `like ${topologyKey} ${kind}`, topologyKey, among, weigh }) };
-  };
-  return [rule(hostLabel, 3), rule(zoneLabel, 5)];
+function statedRules(pod: PodInfo, view: ClusterView, defaults: readonly TopologySpreadConstraint[]): readonly Rule[] {
+  const rules = spreadRules(pod, view, { when: "ScheduleAnyway", defaults });
+  const keys = rules.map(({ constraint }) => constraint.topologyKey);
+  return rules.map((rule) => ({ constraint: rule.constraint, counts: spreadPods(pod, rule, view, keys).counts }));
+}
+
+function systemRules(pod: PodInfo, view: ClusterView): readonly Rule[] {
+  const peers = defaultPeers(pod, view);
+  if (peers === undefined) return [];
+  const isAnywhere = pod.nodeSelector === undefined && pod.requiredNodeTerms === undefined;
+  return systemDefaults.map((constraint) => {
+    const { topologyKey } = constraint;
+    const counts = isAnywhere
+      ? view.count({ key: `like ${topologyKey} ${peers.key}`, topologyKey, among: peers.among, weigh: peers.weigh })
+      : spreadPods(pod, { constraint, peers }, view, []).counts;
+    return { constraint, counts };
+  });
 }
 
 /** The smallest value becomes 100. NaN entries get 0 and are ignored. */

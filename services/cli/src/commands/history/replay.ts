@@ -119,6 +119,10 @@ async function clusterAt(connection: Connection, until: number): Promise<Cluster
     claims: await list("persistentvolumeclaims"),
     volumes: await list("persistentvolumes"),
     storageClasses: await list("storageclasses"),
+    csiNodes: await list("csinodes"),
+    csiDrivers: await list("csidrivers"),
+    capacities: await list("csistoragecapacities"),
+    attachments: await list("volumeattachments"),
   };
 }
 
