@@ -71,7 +71,7 @@ export const updateAttemptsMax = 32;
 /** Names tried for generateName. */
 export const generateNameAttemptsMax = 8;
 /** Lists longer than this are encoded while they are sent, in chunks of the size below. */
-export const listObjectsAtOnce = 1_000;
+export const listObjectsAtOnce = 128;
 export const listChunkBytes = 256 * 1024;
 /** Objects that a selector examines before yielding to the event loop. */
 export const selectedPerTurn = 1_000;

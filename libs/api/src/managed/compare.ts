@@ -7,10 +7,12 @@ import { emptyFieldSet, fieldSet, type FieldSet, isEmptyFieldSet, ownedLeaf, uni
 /** Paths that exist only after the write or hold another value, and paths that are gone. */
 export type Comparison = { readonly touched: FieldSet; readonly removed: FieldSet };
 
+const unchanged: Comparison = { touched: emptyFieldSet, removed: emptyFieldSet };
+
 /** Compares two values at the same schema position. */
 export function compareFields(before: unknown, after: unknown, position: SchemaPosition): Comparison {
   // Most of an object is unchanged, and comparing values is far cheaper than splitting them into parts.
-  if (jsonEqual(before, after)) return { touched: emptyFieldSet, removed: emptyFieldSet };
+  if (jsonEqual(before, after)) return unchanged;
   const [old, now] = [partsOf(before, position), partsOf(after, position)];
   if (old === undefined || now === undefined) {
     const below = now === undefined ? emptyFieldSet : allPaths({ value: after, position });
@@ -25,6 +27,7 @@ export function compareFields(before: unknown, after: unknown, position: SchemaP
       if (part.position.field?.dropZero !== true || !isZero(part.value)) touched.push([element, allPaths(part)]);
     } else {
       const inner = compareFields(previous.value, part.value, part.position);
+      if (inner === unchanged) continue;
       touched.push([element, inner.touched]);
       removed.push([element, inner.removed]);
     }

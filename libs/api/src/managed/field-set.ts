@@ -33,6 +33,7 @@ export function unionFields(a: FieldSet, b: FieldSet): FieldSet {
 
 /** The paths of `a` that are not in `b`; `a` itself when they share none. */
 export function differenceFields(a: FieldSet, b: FieldSet): FieldSet {
+  if (isEmptyFieldSet(b)) return a;
   let changed = a.self && b.self;
   const children: [string, FieldSet][] = [];
   for (const [element, child] of a.children) {
@@ -55,10 +56,10 @@ export function intersectFields(a: FieldSet, b: FieldSet): FieldSet {
 
 /** `a` without the given elements at its top. */
 export function withoutElements(a: FieldSet, elements: readonly string[]): FieldSet {
-  return fieldSet(
-    a.self,
-    [...a.children].filter(([element]) => !elements.includes(element)),
-  );
+  if (!elements.some((element) => a.children.has(element))) return a;
+  const children = new Map(a.children);
+  for (const element of elements) children.delete(element);
+  return { self: a.self, children };
 }
 
 export function equalFields(a: FieldSet, b: FieldSet): boolean {

@@ -4,18 +4,18 @@
 import { emptyObject, isJsonObject, type JsonObject } from "../object/json.ts";
 import { emptyFieldSet, type FieldSet, ownedLeaf } from "./field-set.ts";
 
-/** Total characters of all signatures; beyond it the intern table is reset. */
-const signatureCharactersMax = 256 * 1024;
+/** Total characters of the elements of all interned nodes; beyond it the intern table is reset. */
+const internedCharactersMax = 128 * 1024;
 
 class SharedSet implements FieldSet {
-  static #made = 0;
-  readonly id = SharedSet.#made++;
+  readonly hash: number;
   readonly self: boolean;
   readonly children: ReadonlyMap<string, SharedSet>;
   readonly json: JsonObject;
 
   /** `children` are in order. */
-  constructor(self: boolean, children: readonly (readonly [string, SharedSet])[]) {
+  constructor(self: boolean, children: readonly (readonly [string, SharedSet])[], hash: number) {
+    this.hash = hash;
     this.self = self;
     this.children = new Map(children);
     // List item keys are mostly unique, so avoid making V8 create a hidden class for each.
@@ -27,8 +27,8 @@ class SharedSet implements FieldSet {
   }
 }
 
-const leaf = new SharedSet(true, []);
-const recent = { bySignature: new Map<string, SharedSet>(), characters: 0 };
+const leaf = new SharedSet(true, [], 1);
+const recent = { byHash: new Map<number, SharedSet>(), characters: 0 };
 /** Caches sets by their JSON object, since entries pass unchanged from one version of an object to the next. */
 const known = new WeakMap<object, FieldSet>();
 
@@ -62,28 +62,38 @@ function hasElements(json: JsonObject): boolean {
   return false;
 }
 
-/** Interns a node, identified by its elements and the ids of its children. */
+/** Interns a node. Of two nodes with the same hash, the table keeps the later one. */
 function shared(set: FieldSet): SharedSet {
   if (set instanceof SharedSet) return set;
   if (set.self && set.children.size === 0) return leaf;
   const children: [string, SharedSet][] = [];
-  let signature = set.self ? "." : "";
+  let hash = set.self ? 1 : 0;
   for (const [element, below] of set.children) {
     const child = shared(below);
     children.push([element, child]);
-    signature += `${child.id} ${element.length} ${element}`;
+    // A sum does not depend on the order of the elements. The mask keeps it a small integer.
+    hash = (hash + hashOf(element, child.hash)) & 0x3fffffff;
   }
-  const same = recent.bySignature.get(signature);
-  if (same !== undefined) return same;
-  if (recent.characters > signatureCharactersMax) {
-    recent.bySignature.clear();
+  const same = recent.byHash.get(hash);
+  const isSame =
+    same?.self === set.self &&
+    same.children.size === children.length &&
+    children.every(([element, child]) => same.children.get(element) === child);
+  if (isSame) return same;
+  if (recent.characters > internedCharactersMax) {
+    recent.byHash.clear();
     recent.characters = 0;
   }
-  const made = new SharedSet(
-    set.self,
-    children.sort(([a], [b]) => (a < b ? -1 : 1)),
-  );
-  recent.bySignature.set(signature, made);
-  recent.characters += signature.length;
+  children.sort(([a], [b]) => (a < b ? -1 : 1));
+  const made = new SharedSet(set.self, children, hash);
+  recent.byHash.set(hash, made);
+  for (const [element] of children) recent.characters += element.length;
   return made;
+}
+
+/** FNV-1a, with the high bits folded into the low ones. */
+function hashOf(text: string, seed: number): number {
+  let hash = Math.imul(seed, 0x9e3779b1);
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return hash ^ (hash >>> 15);
 }

@@ -24,6 +24,8 @@ const keyDefaults: Readonly<Record<string, unknown>> = { protocol: "TCP" };
 /** `k:{"name":"c"}` of an item. */
 export function keyElement(item: unknown, keys: readonly string[]): string {
   const fields = isJsonObject(item) ? item : {};
-  const pairs = [...keys].sort().map((key) => [key, fields[key] ?? keyDefaults[key] ?? null]);
-  return `k:${JSON.stringify(Object.fromEntries(pairs))}`;
+  let pairs = "";
+  for (const key of keys.length > 1 ? keys.toSorted() : keys)
+    pairs += `${pairs === "" ? "" : ","}${JSON.stringify(key)}:${JSON.stringify(fields[key] ?? keyDefaults[key] ?? null)}`;
+  return `k:{${pairs}}`;
 }

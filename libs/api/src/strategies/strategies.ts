@@ -3,6 +3,7 @@
 import { conform } from "../decode/conform.ts";
 import { builtinStrategies } from "../groups/builtin-strategies.ts";
 import type { Kind } from "../kinds/kind.ts";
+import { stripped } from "../managed/track.ts";
 import { draftOf } from "../object/json.ts";
 import type { KubeObject } from "../object/kube-object.ts";
 import { definition } from "../schema/schema.ts";
@@ -117,8 +118,11 @@ function validateObject(object: KubeObject, { kind, spec }: Rules, problems: Pro
 
 function changed(object: KubeObject, change: AnyStrategy["defaults"]): KubeObject {
   if (change === undefined) return object;
-  const draft = draftOf(object);
+  // managedFields are half of an object, no strategy changes them, and their field sets are shared between objects.
+  const { managedFields } = object.metadata;
+  const draft = draftOf(managedFields === undefined ? object : stripped(object));
   change(draft);
+  if (managedFields !== undefined) Object.assign(draft.metadata, { managedFields });
   return draft as KubeObject;
 }
 

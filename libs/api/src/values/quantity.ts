@@ -13,6 +13,7 @@ export const quantityPatternMessage =
 
 const quantityTextLengthMax = 128;
 const nano = 1_000_000_000n;
+const powersOfTen = Array.from({ length: 28 }, (_, power) => 10n ** BigInt(power));
 const maxNanos = (2n ** 63n - 1n) * nano;
 const decimalSuffixes: Readonly<Record<string, number>> = {
   n: -9,
@@ -41,7 +42,7 @@ export function parseQuantity(text: string): Quantity | undefined {
   const power = exponent === undefined ? decimalSuffixes[decimal ?? ""] : Number(exponent);
   if (power === undefined || Math.abs(power) > 200) return undefined;
   const digits =
-    BigInt(whole + fraction) * (binary === undefined ? 1n : 1024n ** BigInt(binarySuffixes.indexOf(binary)));
+    BigInt(whole + fraction) * (binary === undefined ? 1n : 1n << BigInt(10 * binarySuffixes.indexOf(binary)));
   const magnitude = scaleToNanos(digits, (binary === undefined ? power : 0) - fraction.length);
   const capped = magnitude > maxNanos ? maxNanos : magnitude;
   const format = binary !== undefined ? "BinarySI" : exponent !== undefined ? "DecimalExponent" : "DecimalSI";
@@ -51,7 +52,7 @@ export function parseQuantity(text: string): Quantity | undefined {
 /** `digits * 10^power` in billionths, rounded up. */
 function scaleToNanos(digits: bigint, power: number): bigint {
   const shift = power + 9;
-  if (shift >= 0) return digits * 10n ** BigInt(shift);
+  if (shift >= 0) return digits * (powersOfTen[shift] ?? 10n ** BigInt(shift));
   const divisor = 10n ** BigInt(-shift);
   return (digits + divisor - 1n) / divisor;
 }
@@ -89,6 +90,8 @@ function formatDecimal(nanos: bigint, format: QuantityFormat): string {
 
 /** Canonicalizes a quantity's text; undefined if it is invalid. */
 export function canonicalQuantity(text: string): string | undefined {
+  // Nearly all quantities are such a text: below 1,000, so that no larger suffix fits.
+  if (/^[1-9]\d{0,2}(?:[mkMGT]|[KMGT]i)?$/.test(text)) return text;
   const quantity = parseQuantity(text);
   return quantity === undefined ? undefined : formatQuantity(quantity);
 }

@@ -59,8 +59,9 @@ function* attributesFor(user: UserInfo, wanted: UserInfo): Iterable<Attributes> 
 
 function extraOf(headers: HttpHeaders): Record<string, readonly string[]> {
   const extra: Record<string, readonly string[]> = Object.create(null) as Record<string, readonly string[]>;
-  for (const [name, value] of Object.entries(headers)) {
-    if (name.startsWith("impersonate-extra-")) extra[decodeKey(name.slice("impersonate-extra-".length))] = split(value);
+  for (const name of Object.keys(headers)) {
+    if (name.startsWith("impersonate-extra-"))
+      extra[decodeKey(name.slice("impersonate-extra-".length))] = split(headers[name]);
   }
   return extra;
 }

@@ -72,6 +72,7 @@ export class ObjectStore {
   cachedBelow(prefix: string): readonly KubeObject[] {
     const from = utf8(prefix);
     const { objects } = this.#cache.collection(resourceOfKey(from));
+    if (objects.size === 0) return [];
     return [...objects.range(from, prefixEnd(from))].map(([, { kept }]) => kept);
   }
 
