@@ -3,9 +3,11 @@
 /** Pods created or deleted by one plan. */
 export const burstReplicas = 500;
 /**
- * A ReplicaSet plan visits every pod, so a very large one changes this share per plan to keep the cost per pod flat.
+ * Scaling down ranks every pod, so a very large ReplicaSet changes this share per plan to keep the cost per pod flat.
  */
 export const burstFraction = 1 / 40;
+/** From this many pods on, a ReplicaSet is planned from the pods that changed. */
+export const censusPodsMin = 256;
 /** Quarantine before a pod whose node does not exist is deleted, counted from the pod's last update. */
 export const orphanQuarantineMs = 40_000;
 /** A pod status this recent may come from a kubelet whose node heartbeat is about to arrive. */

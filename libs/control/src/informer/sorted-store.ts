@@ -1,14 +1,11 @@
 // A map of objects that lists them in key order. The order is maintained incrementally, because a controller may list
-// ten thousand pods after every change, and few changes add or remove a key.
+// ten thousand pods after every few changes.
 import type { ObjectKey } from "@keelson/api";
 
 export class SortedStore<T> {
   readonly #objects = new Map<ObjectKey, T>();
-  /** Sorted. May include deleted keys, and lacks those added since the last list. */
-  #keys: readonly ObjectKey[] = [];
-  readonly #added = new Set<ObjectKey>();
-  #hasGaps = false;
-  #list: readonly T[] | undefined;
+  /** The last list with its keys, and the keys that changed since. Undefined until a list is asked for. */
+  #listed: Listed<T> | undefined;
 
   get size(): number {
     return this.#objects.size;
@@ -27,39 +24,59 @@ export class SortedStore<T> {
   }
 
   set(key: ObjectKey, object: T): void {
-    if (!this.#objects.has(key)) this.#added.add(key);
     this.#objects.set(key, object);
-    this.#list = undefined;
+    this.#note(key);
   }
 
   delete(key: ObjectKey): void {
-    if (!this.#objects.delete(key)) return;
-    if (!this.#added.delete(key)) this.#hasGaps = true;
-    this.#list = undefined;
+    if (this.#objects.delete(key)) this.#note(key);
   }
 
   /** In key order; the same array until something changes. */
   list(): readonly T[] {
-    if (this.#list !== undefined) return this.#list;
-    if (this.#hasGaps) this.#keys = this.#keys.filter((key) => this.#objects.has(key) && !this.#added.has(key));
-    this.#hasGaps = false;
-    if (this.#added.size > 0) this.#keys = merged(this.#keys, [...this.#added].sort(byBytes));
-    this.#added.clear();
-    return (this.#list = this.#keys.map((key) => this.#objects.get(key) as T));
+    const before = this.#listed ?? { keys: [], objects: [], changed: new Set(this.#objects.keys()) };
+    this.#listed = before.changed.size === 0 ? before : this.#merged(before);
+    return this.#listed.objects;
+  }
+
+  /** Once an eighth of a list is outdated, it is dropped, so that it does not retain old objects. */
+  #note(key: ObjectKey): void {
+    const listed = this.#listed;
+    if (listed !== undefined && listed.changed.add(key).size > listed.keys.length / 8) this.#listed = undefined;
+  }
+
+  /** Unchanged entries are copied without being read. */
+  #merged(before: Listed<T>): Listed<T> {
+    const keys: ObjectKey[] = [];
+    const objects: T[] = [];
+    let at = 0;
+    const copyTo = (end: number): void => {
+      for (; at < end; at++) {
+        keys.push(before.keys[at] as ObjectKey);
+        objects.push(before.objects[at] as T);
+      }
+    };
+    for (const key of [...before.changed].sort()) {
+      copyTo(positionOf(key, before.keys, at));
+      if (before.keys[at] === key) at++;
+      if (!this.#objects.has(key)) continue;
+      keys.push(key);
+      objects.push(this.#objects.get(key) as T);
+    }
+    copyTo(before.keys.length);
+    return { keys, objects, changed: new Set() };
   }
 }
 
-function byBytes(a: ObjectKey, b: ObjectKey): number {
-  return a < b ? -1 : a > b ? 1 : 0;
-}
+type Listed<T> = { readonly keys: readonly ObjectKey[]; readonly objects: readonly T[]; readonly changed: Set<ObjectKey> };
 
-function merged(a: readonly ObjectKey[], b: readonly ObjectKey[]): readonly ObjectKey[] {
-  const all: ObjectKey[] = [];
-  let at = 0;
-  for (const key of b) {
-    while (at < a.length && (a[at] as ObjectKey) < key) all.push(a[at++] as ObjectKey);
-    all.push(key);
+/** The first position from `from` on whose key is not less than `key`. */
+function positionOf(key: ObjectKey, keys: readonly ObjectKey[], from: number): number {
+  let [low, high] = [from, keys.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((keys[middle] as ObjectKey) < key) low = middle + 1;
+    else high = middle;
   }
-  while (at < a.length) all.push(a[at++] as ObjectKey);
-  return all;
+  return low;
 }

@@ -16,15 +16,14 @@ import {
   type ReplicationController,
   type ResourceType,
   formatTime,
-  hasLabels,
 } from "@keelson/api";
-import { burstReplicas, burstFraction } from "../limits.ts";
-import { candidatesOf } from "../shared/indexes.ts";
+import { burstReplicas, burstFraction, censusPodsMin } from "../limits.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
 import { createPod, deletePod, podFromTemplate, slowStart, type PodMaker } from "../shared/pod-from-template.ts";
-import { availableAtMs, isActive, isReady, isStopping, isTerminating } from "../shared/pods.ts";
+import { availableAtMs, isActive, isTerminating } from "../shared/pods.ts";
 import { rejectionBackoffEndMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
+import { type Census, countPods, type PodCounts, takeCensus } from "./census.ts";
 import { podsToDelete } from "./ranking.ts";
 
 /** Reconciles one ReplicaSet. */
@@ -48,8 +47,13 @@ export function planReplicationController(view: ObjectView, key: ObjectKey, cont
   };
 }
 
-/** Plan memory which records that pod creation has succeeded, so that the next plan can skip slow start. */
-const creationSucceeded = "pod creation has succeeded";
+/** What one plan passes to the next. */
+type Memory = {
+  /** Pod creation has succeeded, so slow start can be skipped. */
+  readonly hasCreated: boolean;
+  /** Kept only for large ReplicaSets, because it retains old versions of pods. */
+  readonly census: Census | undefined;
+};
 
 type Subject = {
   readonly type: ResourceType<ReplicaSet> | ResourceType<ReplicationController>;
@@ -60,52 +64,68 @@ type Subject = {
 
 function planReplicas(view: ObjectView, subject: Subject): Plan {
   const { owner, context } = subject;
+  const before = context.memory as Memory | undefined;
+  const pods = view.by(resources.pods, "owner", owner.metadata.uid ?? "");
+  const census = takeCensus(owner, { pods, nowMs: context.nowMs, previous: before?.census });
+  const { creates = false, ...plan } = planFromCensus(view, subject, { census, hasCreated: before?.hasCreated });
+  const memory: Memory = { hasCreated: creates, census: pods.length < censusPodsMin ? undefined : census };
+  return creates || memory.census !== undefined ? { ...plan, memory } : plan;
+}
+
+function planFromCensus(
+  view: ObjectView,
+  subject: Subject,
+  { census, hasCreated }: { readonly census: Census; readonly hasCreated: boolean | undefined },
+): Plan & { readonly creates?: boolean } {
+  const { owner, context } = subject;
   const type = subject.type as ResourceType<ReplicaSet>;
+  const orphans = view.by(resources.pods, "orphans", owner.metadata.namespace ?? "").filter(isActive);
   const claims = claim({
     ownerType: type,
     owner,
     selector: owner.spec?.selector,
     type: resources.pods,
-    candidates: candidatesOf(view, resources.pods, owner).filter(
-      (pod) => isActive(pod) || controllerReferenceOf(pod) !== undefined,
-    ),
+    candidates: [...census.unsettled, ...orphans],
   });
-  const active = claims.mine.filter(isActive);
+  const counts = countPods(owner, claims.mine, { from: census.settled, sign: 1 });
+  const { active } = counts;
   const wanted = owner.spec?.replicas ?? 1;
-  const { status: counted, wakeAtMs } = nextStatus(owner, active, context);
+  const counted = nextStatus(owner, { counts, available: census.settled.ready }, context);
   const isReplicaSet = type.kind === resources.replicasets.kind;
-  const status = isReplicaSet ? { ...counted, terminatingReplicas: claims.mine.filter(isStopping).length } : counted;
+  const status = isReplicaSet ? { ...counted, terminatingReplicas: counts.terminating } : counted;
+  const wakeAtMs = nextAvailableMs(owner, claims.mine);
   const rest = { ...withStatus(statusUpdate(type, owner, status)), ...earliest(wakeAtMs) };
   if (isTerminating(owner)) return { steps: [], ...rest, why: "is being deleted: creates no pods" };
   if (claims.actions.length > 0)
     return { steps: [claims.actions], ...rest, why: `${claims.actions.length} pods to adopt or release` };
-  const missing = wanted - active.length;
+  const missing = wanted - active;
   const againMs = missing > 0 ? rejectionBackoffEndMs(claims.mine) : undefined;
   if (againMs !== undefined && againMs > context.nowMs) {
     const why =
       rest.status === undefined ? "" : `its pods are rejected by their nodes: retrying at ${formatTime(againMs)}`;
     return { steps: [], ...rest, ...earliest(wakeAtMs, againMs), why };
   }
-  const burst = Math.max(burstReplicas, Math.floor(active.length * burstFraction));
+  const burst = Math.max(burstReplicas, Math.floor(active * burstFraction));
   if (missing > 0) {
     const count = Math.min(missing, burst);
     const actions = creations(subject, count);
     // Skip slow start if the previous batch succeeded.
-    const skipsSlowStart = context.memory === creationSucceeded && context.failure === undefined;
+    const skipsSlowStart = hasCreated === true && context.failure === undefined;
     return {
       steps: skipsSlowStart ? [actions] : slowStart(actions),
       ...rest,
-      memory: creationSucceeded,
-      why: `${wanted} replicas wanted, ${active.length} there: create ${count}`,
+      creates: true,
+      why: `${wanted} replicas wanted, ${active} there: create ${count}`,
     };
   }
   if (missing < 0) {
     const count = Math.min(-missing, burst);
-    const related = siblings(view, owner, active);
-    const actions = podsToDelete(active, related, { count, nowMs: context.nowMs }).map((pod) =>
+    // Nothing is to be adopted or released here, so all of these are its own.
+    const own = census.pods.filter(isActive);
+    const actions = podsToDelete(own, siblings(view, owner, own), { count, nowMs: context.nowMs }).map((pod) =>
       deletePod(type, owner, pod),
     );
-    return { steps: [actions], ...rest, why: `${wanted} replicas wanted, ${active.length} there: delete ${count}` };
+    return { steps: [actions], ...rest, why: `${wanted} replicas wanted, ${active} there: delete ${count}` };
   }
   return {
     steps: [],
@@ -134,32 +154,30 @@ function siblings(view: ObjectView, owner: ReplicaSet, own: readonly Pod[]): rea
     .flatMap((sibling) => view.by(resources.pods, "owner", sibling.metadata.uid ?? "").filter(isActive));
 }
 
+/** When the first of these pods becomes available. */
+function nextAvailableMs(owner: ReplicaSet, unsettled: readonly Pod[]): number | undefined {
+  let firstMs: number | undefined;
+  for (const pod of unsettled.filter(isActive)) {
+    const atMs = availableAtMs(pod, owner.spec?.minReadySeconds ?? 0);
+    if (atMs !== undefined) firstMs = Math.min(firstMs ?? atMs, atMs);
+  }
+  return firstMs;
+}
+
 function nextStatus(
   owner: ReplicaSet,
-  active: readonly Pod[],
+  { counts, available }: { readonly counts: PodCounts; readonly available: number },
   context: PlanContext,
-): { status: ReplicaSetStatus; wakeAtMs: number | undefined } {
-  const { nowMs } = context;
-  const minReadySeconds = owner.spec?.minReadySeconds ?? 0;
-  const templateLabels = owner.spec?.template?.metadata?.labels ?? {};
-  let available = 0;
-  let wakeAtMs: number | undefined;
-  for (const pod of active) {
-    const atMs = availableAtMs(pod, minReadySeconds);
-    if (atMs === undefined) continue;
-    if (atMs <= nowMs) available++;
-    else wakeAtMs = Math.min(wakeAtMs ?? Infinity, atMs);
-  }
+): ReplicaSetStatus {
   const conditions = nextConditions(owner, context);
-  const status: ReplicaSetStatus = {
-    replicas: active.length,
-    ...positive("fullyLabeledReplicas", active.filter((pod) => hasLabels(pod.metadata.labels, templateLabels)).length),
-    ...positive("readyReplicas", active.filter(isReady).length),
+  return {
+    replicas: counts.active,
+    ...positive("fullyLabeledReplicas", counts.fullyLabeled),
+    ...positive("readyReplicas", counts.ready),
     ...positive("availableReplicas", available),
     observedGeneration: owner.metadata.generation ?? 0,
     ...(conditions.length === 0 ? {} : { conditions }),
   };
-  return { status, wakeAtMs };
 }
 
 function nextConditions(owner: ReplicaSet, { failure, nowMs }: PlanContext): readonly ReplicaSetCondition[] {

@@ -1,7 +1,6 @@
 // Ranks pods for scale-down, least useful first, in upstream's order.
-import type { ContainerStatus, Pod } from "@keelson/api";
-import { createdMs, isReady, podCondition } from "../shared/pods.ts";
-import { parseTime } from "@keelson/api";
+import { type ContainerStatus, parseTime, type Pod } from "@keelson/api";
+import { isReady, podCondition } from "../shared/pods.ts";
 
 const deletionCostAnnotation = "controller.kubernetes.io/pod-deletion-cost";
 const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };
@@ -18,27 +17,45 @@ export function podsToDelete(
     const node = pod.spec?.nodeName ?? "";
     if (node !== "") perNode.set(node, (perNode.get(node) ?? 0) + 1);
   }
-  const facts = active.map((pod) => ({ pod, rank: perNode.get(pod.spec?.nodeName ?? "") ?? 0 }));
-  facts.sort((a, b) => compare(a, b, request.nowMs));
-  return facts.slice(0, request.count).map(({ pod }) => pod);
+  const ageOf = ageClasses(request.nowMs);
+  // Pods that tie on everything but the UID are grouped, so that only the groups at the front need sorting.
+  const groups = new Map<string, { readonly rank: Rank; readonly pods: Pod[] }>();
+  for (const pod of active) {
+    const rank = rankOf(pod, perNode.get(pod.spec?.nodeName ?? "") ?? 0, ageOf);
+    const key = rank.join();
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { rank, pods: [pod] });
+    else group.pods.push(pod);
+  }
+  const chosen: Pod[] = [];
+  for (const { pods } of [...groups.values()].sort((a, b) => compare(a.rank, b.rank))) {
+    if (chosen.length >= request.count) break;
+    for (const pod of firstByUid(pods, request.count - chosen.length)) chosen.push(pod);
+  }
+  return chosen;
 }
 
-type Ranked = { readonly pod: Pod; readonly rank: number };
+/** Criteria by priority; the pod with the lower number goes first. */
+type Rank = readonly number[];
 
-/** Negative: `a` goes first. */
-function compare(a: Ranked, b: Ranked, nowMs: number): number {
-  return (
-    bound(a.pod) - bound(b.pod) ||
-    (phaseRank[a.pod.status?.phase ?? ""] ?? 0) - (phaseRank[b.pod.status?.phase ?? ""] ?? 0) ||
-    Number(isReady(a.pod)) - Number(isReady(b.pod)) ||
-    deletionCost(a.pod) - deletionCost(b.pod) ||
-    b.rank - a.rank ||
-    ageClass(readySince(a.pod), nowMs) - ageClass(readySince(b.pod), nowMs) ||
-    restarts(b.pod.status?.containerStatuses) - restarts(a.pod.status?.containerStatuses) ||
-    restarts(sidecarStatuses(b.pod)) - restarts(sidecarStatuses(a.pod)) ||
-    ageClass(createdMs(a.pod), nowMs) - ageClass(createdMs(b.pod), nowMs) ||
-    byUid(a.pod, b.pod)
-  );
+function rankOf(pod: Pod, onItsNode: number, ageOf: (time: string | undefined) => number): Rank {
+  const ready = isReady(pod);
+  return [
+    bound(pod),
+    phaseRank[pod.status?.phase ?? ""] ?? 0,
+    Number(ready),
+    deletionCost(pod),
+    -onItsNode,
+    ageOf(ready ? podCondition(pod, "Ready")?.lastTransitionTime : undefined),
+    -restarts(pod.status?.containerStatuses),
+    -restarts(sidecarStatuses(pod)),
+    ageOf(pod.metadata.creationTimestamp),
+  ];
+}
+
+function compare(a: Rank, b: Rank): number {
+  const at = a.findIndex((value, index) => value !== b[index]);
+  return (a[at] ?? 0) - (b[at] ?? 0);
 }
 
 function bound(pod: Pod): number {
@@ -59,13 +76,33 @@ function sidecarStatuses({ spec, status }: Pod): readonly ContainerStatus[] {
   return (status?.initContainerStatuses ?? []).filter(({ name }) => sidecars.some((one) => one.name === name));
 }
 
-function readySince(pod: Pod): number {
-  return isReady(pod) ? (parseTime(podCondition(pod, "Ready")?.lastTransitionTime) ?? 0) : 0;
+/**
+ * Ages compare by order of magnitude, so that among equals it is not always the newest that goes. Many pods have the
+ * same timestamps, so each is parsed once.
+ */
+function ageClasses(nowMs: number): (time: string | undefined) => number {
+  const known = new Map<string | undefined, number>();
+  return (time) => {
+    let age = known.get(time);
+    if (age === undefined) {
+      age = Math.floor(Math.log2(Math.max(1, (nowMs - (parseTime(time) ?? 0)) / 1000)));
+      known.set(time, age);
+    }
+    return age;
+  };
 }
 
-/** Ages compare by order of magnitude, so that among equals it is not always the newest that goes. */
-function ageClass(sinceMs: number, nowMs: number): number {
-  return Math.floor(Math.log2(Math.max(1, (nowMs - sinceMs) / 1000)));
+/** The `count` pods with the lowest UIDs, in order. At most twice as many are sorted at a time. */
+function firstByUid(pods: readonly Pod[], count: number): readonly Pod[] {
+  let kept: Pod[] = [];
+  let last: Pod | undefined;
+  for (const pod of pods) {
+    if (last !== undefined && byUid(pod, last) >= 0) continue;
+    if (kept.push(pod) < 2 * count) continue;
+    kept = kept.sort(byUid).slice(0, count);
+    last = kept.at(-1);
+  }
+  return kept.sort(byUid).slice(0, count);
 }
 
 function byUid(a: Pod, b: Pod): number {

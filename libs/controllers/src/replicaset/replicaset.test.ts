@@ -1,7 +1,9 @@
 // Proves which pods a ReplicaSet counts, adopts, makes and deletes, in which order, and what it reports.
 import { resources, type Plan, type PlanContext, type Pod, type ReplicaSet } from "@keelson/api";
+import { createPrng } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
+import { censusPodsMin } from "../limits.ts";
 import { orphanPods } from "../shared/indexes.ts";
 import { controllerReference } from "../shared/owners.ts";
 import { slowStart } from "../shared/pod-from-template.ts";
@@ -275,4 +277,66 @@ it("pods that nodes refuse are replaced later each time", () => {
   const waiting = planFor(refused("a", 60), refused("b", 30), refused("c", 3));
   expect([creates(waiting), waiting.wakeAtMs]).toEqual([0, noon + 1000]);
   expect(creates(planFor(refused("a", 60), refused("b", 30), refused("c", 4)))).toBe(1);
+});
+
+describe("a large ReplicaSet", () => {
+  const names = Array.from({ length: 2 * censusPodsMin }, (_, index) => `p${index}`);
+
+  it.each([1, 2])("gets the same plans from what changed as from all its pods (seed %i)", (seed) => {
+    const prng = createPrng(seed);
+    const anyPod = (name: string): Pod => {
+      const made = pod(name, {
+        owned: prng.chance(0.999),
+        ready: prng.chance(0.7),
+        readySeconds: prng.below(60) - 30,
+        deleting: prng.chance(0.1),
+        phase: prng.pick(["Running", "Running", "Running", "Pending", "Failed"]),
+        labels: prng.chance(0.001) ? {} : prng.pick([labels, { ...labels, tier: "a" }]),
+      });
+      return prng.chance(0.05) ? { ...made, status: { ...made.status, reason: "OutOfcpu" } } : made;
+    };
+    const pods = new Map(names.map((name) => [name, anyPod(name)]));
+    let set = replicaSet(400);
+    let memory: unknown;
+    for (let step = 0; step < 60; step++) {
+      for (let change = prng.below(12); change > 0; change--) {
+        const name = prng.pick(names);
+        if (prng.chance(0.2)) pods.delete(name);
+        else pods.set(name, anyPod(name));
+      }
+      if (prng.chance(0.2)) {
+        const template = { metadata: { labels: prng.pick([labels, { ...labels, tier: "a" }]) } };
+        set = replicaSet(prng.below(500), { minReadySeconds: prng.pick([0, 20]), template });
+      }
+      const view = tableView([set, ...pods.values()], { indexes: [orphanPods] });
+      const [fresh, next] = [undefined, memory].map((given) =>
+        planReplicaSet(view, "d/web", contextAt(noon + step * 1000, { memory: given })),
+      );
+      // Only slow start depends on the previous plan.
+      const outcome = (one: Plan | undefined): unknown => [one?.status, one?.wakeAtMs, one?.why, one?.steps.flat().length];
+      expect(outcome(next)).toEqual(outcome(fresh));
+      memory = next?.memory;
+      expect(memory).toBeDefined();
+    }
+  });
+
+  it("does not read the pods that did not change", () => {
+    const read = new Set<string>();
+    const pods = names.map((name) => {
+      const { status, ...rest } = pod(name, { ready: true });
+      return Object.defineProperty(rest, "status", { get: () => read.add(name) && status }) as Pod;
+    });
+    const { memory } = plan([replicaSet(pods.length), ...pods]);
+    read.clear();
+    const next = plan([replicaSet(pods.length), ...pods.with(7, pod("p7"))], { memory });
+    expect([...read]).toEqual(["p7"]);
+    expect(next.why).toBe(`${pods.length - 1} of ${pods.length} replicas ready`);
+  });
+
+  it("deletes the first pods of the whole ranking", () => {
+    const prng = createPrng("ranking");
+    const pods = names.map((name) => pod(name, { ready: prng.chance(0.9), restarts: prng.below(2) }));
+    const first = (count: number): readonly Pod[] => podsToDelete(pods, pods, { count, nowMs: noon });
+    for (const count of [1, 5, 40, 100]) expect(first(count)).toEqual(first(pods.length - 1).slice(0, count));
+  });
 });

@@ -9,7 +9,7 @@ const longestPauseMs = 300_000;
 const rejectedPodKeptMs = 10_000;
 
 /** The kubelet failed the pod with a reason of its own, such as OutOfcpu or SysctlForbidden, before it had a container. */
-function isRejected({ status }: Pod): boolean {
+export function isRejected({ status }: Pod): boolean {
   if (status?.phase !== "Failed" || (status.reason ?? "") === "") return false;
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   return containers.every(({ containerID = "" }) => containerID === "");
@@ -22,7 +22,7 @@ export function rejectionBackoffEndMs(pods: readonly Pod[]): number | undefined 
   const refused = pods.filter(isRejected);
   if (refused.length === 0) return undefined;
   const pauseMs = Math.min(longestPauseMs, firstPauseMs * 2 ** Math.min(refused.length - 1, 10));
-  return Math.max(...refused.map(createdMs)) + pauseMs;
+  return refused.reduce((latest, pod) => Math.max(latest, createdMs(pod)), 0) + pauseMs;
 }
 
 /** When a finished pod may be replaced by one of the same name; undefined for immediately. */
