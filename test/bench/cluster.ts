@@ -5,12 +5,15 @@ import { existsSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type LocalCluster, onPath, smallControlPlane, startLocalCluster } from "../e2e/local-cluster.ts";
+import { type LocalCluster, onPath, smallControlPlane, startLocalCluster, temporaryDirectory } from "../e2e/local-cluster.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
+import { untilReady } from "./cluster/deployment.ts";
 import { startKwok } from "./cluster/kwok.ts";
 import { readySince } from "./cluster/ready-nodes.ts";
 import { quantile, readRequests, type Requests, since } from "./cluster/requests.ts";
 import { cpuSeconds, residentMb } from "./store/cluster.ts";
+import { compareWithUpstream } from "./upstream/compare.ts";
+import { scaleUp } from "./upstream/scenarios.ts";
 
 const options = {
   pods: { type: "string", default: "10000" },
@@ -25,11 +28,13 @@ const options = {
   up: { type: "string", default: "" },
   /** Directory for CPU profiles of every process. */
   "cpu-prof": { type: "string" },
+  /** Also report the CPU time of the longest turn of each process's event loop. */
+  turns: { type: "boolean", default: false },
+  /** Instead compare with upstream's control plane from PATH, for this many rounds. */
+  upstream: { type: "string" },
 } as const;
 
-const deployment = "/apis/apps/v1/namespaces/default/deployments/web";
-const lookMs = 200;
-const patienceMs = 1_800_000;
+const turnProbe = new URL("cluster/turn-probe.ts", import.meta.url).href;
 /** Nodes and leases are made before the measurement; what follows them has ended by then. */
 const settleMs = 5_000;
 
@@ -38,6 +43,11 @@ export async function cluster(args: readonly string[]): Promise<void> {
   const [pods, nodes] = [Number(values.pods), Number(values.nodes)];
   const profiles = values["cpu-prof"];
   if (profiles !== undefined) process.env["NODE_OPTIONS"] = `--cpu-prof --cpu-prof-dir=${profiles}`;
+  if (values.upstream !== undefined) return compareWithUpstream(Number(values.upstream), scaleUp({ nodes, pods }));
+  if (values.turns) {
+    process.env["KEELSON_BENCH_TURNS"] = temporaryDirectory("turns");
+    process.env["NODE_OPTIONS"] = `${process.env["NODE_OPTIONS"] ?? ""} --import=${turnProbe}`;
+  }
   const flags = [
     "--port-base=27800",
     "--runtime=hollow",
@@ -99,6 +109,11 @@ async function measure(
   const stayed = [...nodesBefore].filter(([name, time]) => nodesAfter.get(name) === time).length;
   print(`${stayed} of ${nodesBefore.size} nodes stayed Ready meanwhile`);
   report(spent, requests, pods);
+  const turns = process.env["KEELSON_BENCH_TURNS"];
+  if (turns === undefined) return;
+  print(`\n${"process".padEnd(22)} ${"longest turn, CPU ms".padStart(23)}`);
+  for (const { name, pid } of processes.filter(({ pid }) => existsSync(`${turns}/${pid}`)))
+    print(`${name.padEnd(22)} ${readFileSync(`${turns}/${pid}`, "utf8").padStart(23)}`);
 }
 
 /** The cluster is back when it has made one more pod run. */
@@ -119,17 +134,6 @@ async function restart(stopped: LocalCluster, pods: number): Promise<void> {
   }));
   report(spent, await readRequests(servers), pods);
   for (const server of servers) server.close();
-}
-
-async function untilReady(client: ApiClient, pods: number, startedMs: number): Promise<void> {
-  for (let ready = 0; ready < pods; await sleep(lookMs)) {
-    const { status, body } = await client.ask("GET", deployment);
-    if (status !== 200) throw new Error(`${deployment}: ${status}`);
-    const now = (JSON.parse(String(body)) as { status?: { readyReplicas?: number } }).status?.readyReplicas ?? 0;
-    const elapsedMs = performance.now() - startedMs;
-    if (elapsedMs > patienceMs) throw new Error(`only ${now} of ${pods} pods are ready after ${elapsedMs / 1000} s`);
-    ready = now;
-  }
 }
 
 type Spent = { readonly name: string; readonly cpu: number; readonly memoryMb: number };

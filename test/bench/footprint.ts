@@ -7,20 +7,24 @@ import { eventually, keelson, type LocalCluster, startLocalCluster, temporaryDir
 import { memoryOf, usageOf } from "./footprint/process-usage.ts";
 import { type Phase, StartPhases } from "./footprint/start-phases.ts";
 import { positionOf, storeOf, writesBetween } from "./footprint/store-writes.ts";
+import { compareWithUpstream } from "./upstream/compare.ts";
+import { idle } from "./upstream/scenarios.ts";
 
 const flags = {
   objects: { kind: "int", default: 0, min: 0, max: 1_000_000, help: "ConfigMaps of 500 bytes that the cluster holds" },
   settle: { kind: "int", default: 20, min: 0, max: 600, help: "seconds before the window begins" },
   window: { kind: "int", default: 60, min: 1, max: 600, help: "seconds that are measured" },
+  upstream: { kind: "int", default: 0, min: 0, max: 20, help: "instead compare with upstream, for this many rounds" },
 } as const satisfies FlagSpec;
 
 const objectsAtOnce = 64;
 
-/** `footprint [--objects N] [--settle S] [--window S]`; further flags are those of `keelson up`. */
+/** `footprint [--objects N] [--settle S] [--window S] [--upstream ROUNDS]`; further flags are those of `keelson up`. */
 export async function footprint(args: readonly string[]): Promise<void> {
   const isOwn = (word: string): boolean => Object.keys(flags).some((name) => word.startsWith(`--${name}=`));
   const parsed = parseFlags(flags, { argv: args.filter(isOwn) });
   if (!parsed.ok) throw new RangeError(parsed.problems.join("; "));
+  if (parsed.values.upstream > 0) return compareWithUpstream(parsed.values.upstream, idle(parsed.values));
   const dataDir = temporaryDirectory("footprint");
   const phases = new StartPhases(dataDir);
   const began = performance.now();

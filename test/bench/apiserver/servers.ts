@@ -16,6 +16,7 @@ export type BenchServer = {
   readonly kubeconfig: string;
   readonly client: ApiClient;
   readonly storeUrl: string;
+  readonly pids: { readonly server: number; readonly store: number };
   /** CPU seconds of API server and store so far. */
   readonly cpu: () => number;
   /** Resident memory of the API server alone. */
@@ -67,13 +68,14 @@ export async function startServer(
     await stop();
     throw error;
   }
-  const pids = [child.pid as number, ...store.members.map(({ pid }) => pid)];
+  const pids = { server: child.pid as number, store: store.members[0]?.pid ?? 0 };
   return {
     kind,
     kubeconfig: join(directory, "kubeconfig"),
     client,
     storeUrl: `http://127.0.0.1:${store.members[0]?.clientPort}`,
-    cpu: () => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0),
+    pids,
+    cpu: () => cpuSeconds(pids.server) + cpuSeconds(pids.store),
     memoryMb: () => residentMb(child.pid as number),
     stop,
   };

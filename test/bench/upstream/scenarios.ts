@@ -1,0 +1,69 @@
+// What both control planes are measured on: being idle, and scaling a Deployment on the same simulated nodes.
+import { spawn } from "node:child_process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ownModulesFlag } from "@keelson/supervisor";
+import { eventually } from "../../e2e/local-cluster.ts";
+import { endProcess } from "../../end-process.ts";
+import type { ApiClient } from "../apiserver/client.ts";
+import { render, stopMs } from "../apiserver/servers.ts";
+import { deploymentPath, untilReady } from "../cluster/deployment.ts";
+import { readySince } from "../cluster/ready-nodes.ts";
+import { cpuSecondsOf, memoryMbOf, type Scenario } from "./compare.ts";
+
+const hollowMain = new URL("../../../services/hollow/src/main.ts", import.meta.url).pathname;
+const nodesReadyMs = 600_000;
+const settleMs = 5_000;
+
+/** Without nodes. */
+export function idle({ settle, window }: { readonly settle: number; readonly window: number }): Scenario {
+  return async (plane, startSeconds) => {
+    const startCpu = cpuSecondsOf(plane);
+    await sleep(settle * 1000);
+    const before = cpuSecondsOf(plane);
+    await sleep(window * 1000);
+    return {
+      "first start, seconds": startSeconds,
+      "first start, CPU seconds": startCpu,
+      "idle, % of one core": ((cpuSecondsOf(plane) - before) / window) * 100,
+      "idle, MB": memoryMbOf(plane),
+    };
+  };
+}
+
+/** The process that simulates the nodes is not counted. */
+export function scaleUp({ nodes, pods }: { readonly nodes: number; readonly pods: number }): Scenario {
+  return async (plane) => {
+    const { client, kubeconfig } = plane;
+    const flags = render({ kubeconfig, nodes, "node-lease-duration": 100 });
+    const fleet = spawn(process.execPath, [ownModulesFlag, hollowMain, ...flags], { stdio: "ignore" });
+    try {
+      const areReady = async (): Promise<boolean> => {
+        await sleep(nodes);
+        if (fleet.exitCode !== null) throw new Error(`the simulated nodes exited with ${fleet.exitCode}`);
+        return (await readySince(client)).size === nodes;
+      };
+      await eventually("Ready nodes", areReady, nodesReadyMs);
+      await sleep(settleMs);
+      const [beganMs, before] = [performance.now(), cpuSecondsOf(plane)];
+      await createDeployment(client, pods);
+      await untilReady(client, pods, beganMs);
+      return {
+        "pods per second": (pods * 1000) / (performance.now() - beganMs),
+        "CPU ms per pod": ((cpuSecondsOf(plane) - before) * 1000) / pods,
+        "MB when the last pod is ready": memoryMbOf(plane),
+      };
+    } finally {
+      await endProcess(fleet, "SIGTERM", stopMs);
+    }
+  };
+}
+
+async function createDeployment(client: ApiClient, replicas: number): Promise<void> {
+  const labels = { app: "web" };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: "web" }] } };
+  const { status, body } = await client.ask("POST", deploymentPath.replace(/\/web$/, ""), {
+    metadata: { name: "web" },
+    spec: { replicas, selector: { matchLabels: labels }, template },
+  });
+  if (status !== 201) throw new Error(`the Deployment was not created: ${String(body)}`);
+}
