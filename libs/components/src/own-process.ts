@@ -12,6 +12,9 @@ import {
 
 const servicesDirectory = fileURLToPath(new URL("../../../services", import.meta.url));
 
+/** By default V8 lets the young generation of a busy process grow to 128 MB, more than most of them need in all. */
+export const heapFlags: readonly string[] = ["--max-old-space-size=2048", "--max-semi-space-size=8"];
+
 /** The data directory that owns the process, and where its log goes. */
 export type ProcessHome = {
   readonly layout: Pick<Layout, "dataDir" | "log">;
@@ -41,7 +44,7 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
     command,
     args: [
       ...words,
-      "--max-old-space-size=2048",
+      ...heapFlags,
       ...nodeFlags,
       ownModulesFlag,
       join(servicesDirectory, service, "src", `main${sourceEnding}`),

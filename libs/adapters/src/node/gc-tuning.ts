@@ -5,9 +5,9 @@ import { type HeapSample, busySampleMs, HeapPolicy, type HeapSize } from "./heap
 
 const buffersApart = "--no-external-memory-accounted-in-global-limit";
 const flagsOf: Readonly<Record<HeapSize, readonly string[]>> = {
-  // Four times the live size is the largest growth that V8 would choose by itself.
-  small: ["--heap-growing-percent=300", "--no-memory-reducer-favors-memory", buffersApart],
-  medium: ["--heap-growing-percent=0", "--memory-reducer-favors-memory", buffersApart],
+  // Left to itself, V8 lets a busy heap grow to four times its live size.
+  small: ["--heap-growing-percent=100", "--no-memory-reducer-favors-memory", buffersApart],
+  medium: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", buffersApart],
   large: ["--heap-growing-percent=50", "--memory-reducer-favors-memory", "--external-memory-accounted-in-global-limit"],
 };
 
