@@ -5,7 +5,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { type LocalCluster, onPath, smallControlPlane, startLocalCluster, temporaryDirectory } from "../e2e/local-cluster.ts";
+import {
+  type LocalCluster,
+  onPath,
+  smallControlPlane,
+  startLocalCluster,
+  temporaryDirectory,
+} from "../e2e/local-cluster.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
 import { untilReady } from "./cluster/deployment.ts";
 import { startKwok } from "./cluster/kwok.ts";

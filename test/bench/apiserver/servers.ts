@@ -51,9 +51,7 @@ export async function startServer(
   const flags = render({ ...usualFlags(directory, port, store), ...more });
   const profile = profileTo === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profileTo}`];
   const [command, ...args] =
-    kind === "keelson"
-      ? [process.execPath, ...heapFlags, ...profile, main, ...flags]
-      : ["kube-apiserver", ...flags];
+    kind === "keelson" ? [process.execPath, ...heapFlags, ...profile, main, ...flags] : ["kube-apiserver", ...flags];
   const log = openSync(join(directory, "apiserver.log"), "a");
   const child = spawn(command as string, args, { stdio: ["ignore", log, log] });
   closeSync(log);

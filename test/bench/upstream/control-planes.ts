@@ -65,9 +65,15 @@ async function startUpstream(): Promise<ControlPlane> {
     "enable-admission-plugins": "NodeRestriction",
   });
   const { kubeconfig } = server;
-  const shared = { kubeconfig, "bind-address": "127.0.0.1", "kube-api-qps": 10_000, "kube-api-burst": 10_000,
+  const shared = {
+    kubeconfig,
+    "bind-address": "127.0.0.1",
+    "kube-api-qps": 10_000,
+    "kube-api-burst": 10_000,
     // With the defaults, both exit when the load delays a renewal by ten seconds.
-    "leader-elect-lease-duration": "120s", "leader-elect-renew-deadline": "100s" };
+    "leader-elect-lease-duration": "120s",
+    "leader-elect-renew-deadline": "100s",
+  };
   const flagsOf = {
     "kube-controller-manager": {
       ...shared,

@@ -122,7 +122,7 @@ class ControlLoop {
           isStatusUpdate: isStatusUpdate(change),
         };
         for (const key of trigger.keys(change, informers)) this.#enqueue(key, cause);
-      }),
+      }, scope),
     );
     scope.onStop(() => {
       forget();

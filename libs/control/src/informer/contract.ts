@@ -32,8 +32,11 @@ export interface Informer<T extends ObjectLike> {
   /**
    * Calls the handler synchronously after each change. Existing objects are replayed first, least recently changed
    * first, so that a new leader starts with what has waited longest. Returns a function that unsubscribes.
+   *
+   * With `replayScope`, a long replay continues there in batches. The handler may then see an object's replay after a
+   * later change of it, so it must use changes only to learn what to look at.
    */
-  onChange(handler: (change: Change<T>) => void): () => void;
+  onChange(handler: (change: Change<T>) => void, replayScope?: Scope): () => void;
   /** Resolves when `revision` has been reached. */
   reached(revision: number): Promise<void>;
   /** Resolves once `check` is true; it is evaluated now and after every change. */

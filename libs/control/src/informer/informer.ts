@@ -8,8 +8,10 @@ import {
   type ObjectLike,
   type ResourceType,
 } from "@keelson/api";
+import type { Scope } from "@keelson/ports";
 import { dropManagedFields } from "../client/managed-fields.ts";
 import type { Informer, InformerOptions } from "./contract.ts";
+import { objectsPerTurn } from "./limits.ts";
 import { ObjectStore } from "./store.ts";
 
 export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
@@ -75,9 +77,19 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
     return this.#store.by(index, value);
   }
 
-  onChange(handler: (change: Change<T>) => void): () => void {
-    for (const change of this.#present()) handler(change);
+  onChange(handler: (change: Change<T>) => void, replayScope?: Scope): () => void {
+    const present = this.#present();
+    const atOnce = replayScope === undefined ? present.length : objectsPerTurn;
+    for (const change of present.slice(0, atOnce)) handler(change);
     this.#handlers.add(handler);
+    if (present.length > atOnce)
+      replayScope?.run("replay", async (scope) => {
+        for (let at = atOnce; at < present.length; at += atOnce) {
+          await scope.sleep(0);
+          if (scope.stopped || !this.#handlers.has(handler)) return;
+          for (const change of present.slice(at, at + atOnce)) handler(change);
+        }
+      });
     return () => void this.#handlers.delete(handler);
   }
 
@@ -88,6 +100,15 @@ export class ResourceInformer<T extends ObjectLike> implements Informer<T> {
   until(check: () => boolean): Promise<void> {
     if (check()) return Promise.resolve();
     return new Promise((resolve) => void this.#waiting.push({ check, resolve }));
+  }
+
+  /** Stores a long first list in batches, which leaves little for `replace`. Nothing acts on an unsynced informer. */
+  async preload(items: readonly T[], revision: number, scope: Scope): Promise<void> {
+    for (let end = objectsPerTurn; end < items.length && !this.#synced && !scope.stopped; end += objectsPerTurn) {
+      for (const item of items.slice(end - objectsPerTurn, end))
+        this.#notify(this.#store.put(keyOf(item), item, { revision }));
+      await scope.sleep(0);
+    }
   }
 
   /** Replaces the contents with a complete list at `revision`. The items must already be transformed. */

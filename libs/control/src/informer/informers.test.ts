@@ -9,6 +9,7 @@ import type { ResourceFeed } from "@keelson/feeds";
 import { createScope } from "@keelson/process";
 import type { Informers } from "./contract.ts";
 import { createInformers, type FeedHooks } from "./informers.ts";
+import { objectsPerTurn } from "./limits.ts";
 import { logResource, objectKeyOf, storageKey } from "./storage-key.ts";
 
 const silent: Logger = { log: () => undefined, with: () => silent };
@@ -50,6 +51,32 @@ function map(name: string, value = "1", namespace = "a"): ConfigMap {
 }
 
 describe("informers on the watch", () => {
+  it("load and replay many objects in batches, each object once", async () => {
+    const { clock, api, scope, informers } = world();
+    const count = 2 * objectsPerTurn + 1;
+    for (let index = 0; index < count; index++) await api.create(maps, map(`m${index}`));
+    const informer = informers.of(maps);
+    const loaded: string[] = [];
+    let sizeInNextTurn: number | undefined;
+    informer.onChange(({ key }) => {
+      if (loaded.push(key) === 1) clock.after(0, () => (sizeInNextTurn = informer.size));
+    });
+    informers.start(scope);
+    await clock.advance(10);
+    expect([sizeInNextTurn, loaded.length, informer.size, informer.synced]).toEqual([
+      objectsPerTurn,
+      count,
+      count,
+      true,
+    ]);
+    const replayed: string[] = [];
+    informer.onChange(({ key }) => replayed.push(key), scope);
+    expect(replayed).toHaveLength(objectsPerTurn);
+    await clock.advance(10);
+    expect(replayed.toSorted()).toEqual(loaded.toSorted());
+    await scope.stop();
+  });
+
   it("list once and then know every change, with indexes", async () => {
     const { clock, api, scope, informers } = world();
     await api.create(maps, map("x"));

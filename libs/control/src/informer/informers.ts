@@ -224,6 +224,7 @@ class SharedInformers implements Informers {
           // The previous watch may have been ahead of a server that lists from a stale cache.
           if (outcome.object.revision >= informer.revision) {
             this.#unserved.delete(informer);
+            await informer.preload(outcome.object.items, outcome.object.revision, scope);
             informer.replace(outcome.object.items, outcome.object.revision);
             return outcome.object.revision;
           }

@@ -23,3 +23,5 @@ export const unservedRetryMs = 15_000;
 
 /** How long a repair watch waits for further events of the same revision. */
 export const revisionPauseMs = 5;
+/** Objects of a first list or a replay that are handled before other work, such as renewing a Lease, gets a turn. */
+export const objectsPerTurn = 1_000;

@@ -68,7 +68,11 @@ export class SortedStore<T> {
   }
 }
 
-type Listed<T> = { readonly keys: readonly ObjectKey[]; readonly objects: readonly T[]; readonly changed: Set<ObjectKey> };
+type Listed<T> = {
+  readonly keys: readonly ObjectKey[];
+  readonly objects: readonly T[];
+  readonly changed: Set<ObjectKey>;
+};
 
 /** The first position from `from` on whose key is not less than `key`. */
 function positionOf(key: ObjectKey, keys: readonly ObjectKey[], from: number): number {

@@ -28,7 +28,11 @@ const none: PodCounts = { active: 0, fullyLabeled: 0, ready: 0, terminating: 0 }
 /** `pods` are those that `owner` controls. The result is the same with or without `previous`. */
 export function takeCensus(
   owner: ReplicaSet,
-  { pods, nowMs, previous }: { readonly pods: readonly Pod[]; readonly nowMs: number; readonly previous?: Census | undefined },
+  {
+    pods,
+    nowMs,
+    previous,
+  }: { readonly pods: readonly Pod[]; readonly nowMs: number; readonly previous?: Census | undefined },
 ): Census {
   const { selector, template, minReadySeconds = 0 } = owner.spec ?? {};
   const basis = [selector, template?.metadata?.labels, minReadySeconds];

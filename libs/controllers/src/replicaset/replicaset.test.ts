@@ -313,7 +313,12 @@ describe("a large ReplicaSet", () => {
         planReplicaSet(view, "d/web", contextAt(noon + step * 1000, { memory: given })),
       );
       // Only slow start depends on the previous plan.
-      const outcome = (one: Plan | undefined): unknown => [one?.status, one?.wakeAtMs, one?.why, one?.steps.flat().length];
+      const outcome = (one: Plan | undefined): unknown => [
+        one?.status,
+        one?.wakeAtMs,
+        one?.why,
+        one?.steps.flat().length,
+      ];
       expect(outcome(next)).toEqual(outcome(fresh));
       memory = next?.memory;
       expect(memory).toBeDefined();
