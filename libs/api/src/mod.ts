@@ -231,6 +231,8 @@ export { nodeNetworkSigner, nodeNetworkUsers } from "./tokens/node-network-users
 
 // volumes: matching claims to volumes, and default classes
 export { isFullyBound, volumeAnnotations } from "./volumes/annotations.ts";
+export type { CsiVolumeId, Sha256Hex } from "./volumes/csi-names.ts";
+export { csiVolumeName, parseCsiVolumeName, volumeAttachmentName } from "./volumes/csi-names.ts";
 export { defaultClass } from "./volumes/default-class.ts";
 export { localPath } from "./volumes/local-path.ts";
 export type { VolumeSearch } from "./volumes/volume-matching.ts";

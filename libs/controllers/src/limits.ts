@@ -36,3 +36,6 @@ export const unknownKindRecheckMs = 60_000;
 export const loadBalancerNodesMax = 32;
 /** A Service that waits for an address gets its Event again, before the last one expires. */
 export const pendingEventEveryMs = 1_800_000;
+
+/** How long a node that is not ready has to unmount a volume before it is detached anyway, as upstream. */
+export const forceDetachMs = 6 * 60_000;

@@ -1,4 +1,5 @@
 // The controllers: pure plans, and the specs with which the reconcile loop runs them.
+export { attachDetachController } from "./attachdetach/controller.ts";
 export type { AutoscalerOptions } from "./autoscaling/plan.ts";
 export { horizontalPodAutoscaler } from "./autoscaling/controller.ts";
 export { tokenCleaner } from "./bootstrap/cleaner.ts";

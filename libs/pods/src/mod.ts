@@ -159,3 +159,8 @@ export type { StorageUsage } from "./pressure/storage-limits.ts";
 export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
 export * from "./deprecated.ts";
 export type { PodCredential } from "./volumes/volume-files.ts";
+export type { ExpansionProgress } from "./csi/expansion.ts";
+export { awaitsNodeExpansion, expansionStatus, storageBytes, wasExpandedElsewhere } from "./csi/expansion.ts";
+export type { CsiCapabilities, CsiSource } from "./csi/source.ts";
+export { inlineCsiSource, lifecycleProblem, podInfoAttributes, takesFsGroup, volumeCapability } from "./csi/source.ts";
+export type { VolumeStats, VolumeUsage } from "./stats/usage.ts";

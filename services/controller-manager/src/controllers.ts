@@ -1,7 +1,8 @@
 // The list of controllers, and the resources that the namespace controller and the garbage collector cover.
-import { resourceId, resources, type ControllerSpec, type ResourceType } from "@keelson/api";
+import { resourceId, resources, type ControllerSpec, type Sha256Hex, type ResourceType } from "@keelson/api";
 import {
   addOnCleaner,
+  attachDetachController,
   bootstrapSigner,
   certificateApprover,
   certificateRequestCleaner,
@@ -62,6 +63,8 @@ export type ControllerSettings = {
   readonly nodeIpam: NodeIpamOptions | undefined;
   /** If undefined, the bootstrap signer does not run. */
   readonly hmacSha256: HmacSha256 | undefined;
+  /** If undefined, the attach-detach controller does not run. */
+  readonly sha256?: Sha256Hex | undefined;
 };
 
 /** Controller factories by name, called at startup. A factory returns undefined if its flags disable it. */
@@ -85,6 +88,7 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   endpointslice: () => endpointSliceController,
   endpointslicemirroring: () => endpointSliceMirroringController,
   "persistentvolume-binder": () => persistentVolumeBinder,
+  "persistentvolume-attach-detach": ({ sha256 }) => (sha256 === undefined ? undefined : attachDetachController(sha256)),
   "persistentvolume-protection": () => volumeProtectionController,
   "persistentvolumeclaim-protection": () => claimProtectionController,
   "ephemeral-volume": () => ephemeralVolumeController,

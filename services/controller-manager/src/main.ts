@@ -2,7 +2,7 @@
 import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createCertificateAuthority } from "@keelson/adapters/identity";
 import { runLeader } from "@keelson/adapters/leader";
-import { createNodeSecrets } from "@keelson/adapters/node";
+import { createNodeSecrets, sha256Hex } from "@keelson/adapters/node";
 import { LiveFiles, watchCertificates } from "@keelson/process";
 import { controllerManagerHelp, parseControllerManagerConfig } from "./config.ts";
 import { createControllerManagerService } from "./service.ts";
@@ -25,6 +25,6 @@ await runLeader({
       }),
     );
     const { hmacSha256 } = createNodeCiphers();
-    return createControllerManagerService({ ...world, rootCa: () => root.current.ca, authorities, hmacSha256 }, config);
+    return createControllerManagerService({ ...world, rootCa: () => root.current.ca, authorities, hmacSha256, sha256: sha256Hex }, config);
   },
 });

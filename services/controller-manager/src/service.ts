@@ -15,7 +15,7 @@ import type { HmacSha256 } from "@keelson/controllers";
 import type { CertificateAuthority } from "@keelson/ports";
 import { AccessReviews } from "./access-reviews.ts";
 import type { ControllerManagerConfig } from "./config.ts";
-import { createControllers, createAllResourceControllers } from "./controllers.ts";
+import { createControllers, createAllResourceControllers, type ControllerSettings } from "./controllers.ts";
 import { CustomResources } from "./custom-resources.ts";
 import { migratorName, runMigrations } from "./storage-version-migrator.ts";
 
@@ -26,6 +26,8 @@ export type ControllerManagerWorld = LeaderWorld & {
   readonly authorities?: ReadonlyMap<string, CertificateAuthority>;
   /** If undefined, the bootstrap signer does not run. */
   readonly hmacSha256?: HmacSha256;
+  /** Names VolumeAttachments. */
+  readonly sha256?: ControllerSettings["sha256"];
 };
 export type ControllerManagerService = LeaderService;
 
@@ -46,6 +48,7 @@ export function createControllerManagerService(
       disabledAddOns: config.disabledAddOns,
       nodeIpam: config.nodeIpam,
       hmacSha256: world.hmacSha256,
+      sha256: world.sha256,
     });
     declare(tools.informers, controllers);
     const migrations = config.controllers.includes(migratorName)

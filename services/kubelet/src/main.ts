@@ -11,6 +11,7 @@ import {
   createNodeSecrets,
   readTextFile,
   runMain,
+  sha256Hex,
 } from "@keelson/adapters/node";
 import { createPrng, toHex } from "@keelson/base";
 import { openCredentials } from "./certificates/credentials.ts";
@@ -51,6 +52,7 @@ await runMain({
         files,
         programs: createNodePrograms(),
         newPodKey,
+        sha256: sha256Hex,
         machine,
       },
       config,

@@ -1,5 +1,5 @@
 // The kubelet as a service: adopts what the runtime holds, registers the node, follows the pods bound to it.
-import { ipFamily, joinHostPort, resources, type Node, type Pod } from "@keelson/api";
+import { ipFamily, joinHostPort, resources, type Node, type Pod, type Sha256Hex } from "@keelson/api";
 import { AssertionFailure, createPrng, messageOf, productVersion, toHex } from "@keelson/base";
 import type {
   Clock,
@@ -66,6 +66,7 @@ export type KubeletWorld = {
   readonly programs: Programs;
   /** Generates the keys of pod certificates. Simulated nodes need none. */
   readonly newPodKey?: NewPodKey;
+  readonly sha256: Sha256Hex;
   readonly machine: Machine;
 };
 
@@ -282,6 +283,7 @@ class Kubelet implements KubeletService {
       cache: this.#cache,
       client: this.#client,
       informers: this.informers,
+      node: () => this.#node,
       pods: () => this.#manager?.pods() ?? [],
       evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
       pressureChanged: () => this.#reporter.wake(),

@@ -1,5 +1,6 @@
 // How each service of the cluster is started on a simulated host: the real services over simulated ports, with the
 // flags that a real cluster gives them.
+import { hash } from "node:crypto";
 import { text, toHex, utf8 } from "@keelson/base";
 import type { EventBus, HttpClientRequest } from "@keelson/ports";
 import { parseKubeconfig } from "@keelson/control";
@@ -139,6 +140,7 @@ export function bootKubelet(wiring: Wiring, life: Life, runtimeAddress: string):
       ...world,
       files,
       programs,
+      sha256: (text) => hash("sha256", text, "hex"),
       serving: undefined,
       httpServer: createSimHttpServer({ network, process }),
       rpcClient: createSimRpcClient({ network, process }),

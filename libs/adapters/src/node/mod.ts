@@ -23,3 +23,4 @@ export { createYoungCollection } from "./young-collection.ts";
 export { readTextFile } from "./text-file.ts";
 export { writeWhole } from "./whole-file.ts";
 export * from "../deprecated.ts";
+export { sha256Hex } from "./sha256.ts";

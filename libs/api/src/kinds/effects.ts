@@ -14,7 +14,6 @@ const scheduler: Effect = { by: "keelson-scheduler" };
 const kubelet: Effect = { by: "keelson-kubelet" };
 const proxy: Effect = { by: "keelson-proxy" };
 const clients: Effect = { by: "programs that read it" };
-const noDrivers: Effect = { missing: "CSI volumes are not attached or mounted" };
 const noDevices: Effect = { missing: "devices are not allocated to pods" };
 
 /** By resource and group. */
@@ -83,12 +82,12 @@ const effects: Readonly<Record<string, Effect>> = {
   "resourceclaimtemplates.resource.k8s.io": noDevices,
   "resourceslices.resource.k8s.io": noDevices,
   "priorityclasses.scheduling.k8s.io": apiserver,
-  "csidrivers.storage.k8s.io": noDrivers,
-  "csinodes.storage.k8s.io": noDrivers,
+  "csidrivers.storage.k8s.io": kubelet,
+  "csinodes.storage.k8s.io": scheduler,
   "csistoragecapacities.storage.k8s.io": scheduler,
   "storageclasses.storage.k8s.io": controllers,
-  "volumeattachments.storage.k8s.io": noDrivers,
-  "volumeattributesclasses.storage.k8s.io": noDrivers,
+  "volumeattachments.storage.k8s.io": kubelet,
+  "volumeattributesclasses.storage.k8s.io": clients,
   "storageversionmigrations.storagemigration.k8s.io": controllers,
 };
 

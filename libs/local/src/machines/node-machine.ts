@@ -56,12 +56,22 @@ const ownFolders = [
 /** Where network add-ons keep files of one node: the plug-ins, and the state of Flannel, Calico and Cilium. */
 const networkAddOnFolders = ["/opt/cni/bin", "/run/flannel", "/run/calico", "/run/cilium", "/var/lib/calico"] as const;
 
-/** $1: name, $2: data directory, $3: run directory; then the folders. */
+/**
+ * $1: name, $2: data directory, $3: run directory; then the folders. /var/lib is the node's own, since drivers keep their state
+ * there. The directories that the host has in it stay visible, unless the node has files under the same name.
+ */
 const setupScript = `
 set -e
 name=$1 data=$2 run=$3
 shift 3
 hostname "$name"
+mkdir -p "$data/var/lib" "$run/var-lib"
+mount --bind "$data/var/lib" "$run/var-lib"
+for shared in /var/lib/*; do
+  own="$run/var-lib/\${shared##*/}"
+  if [ -d "$shared" ] && mkdir -p "$own" && [ -z "$(ls -A "$own")" ]; then mount --rbind "$shared" "$own"; fi
+done
+mount --move "$run/var-lib" /var/lib
 mount --make-rshared /
 mkdir -p /run/containerd /run/netns /run/keelson-pod-network
 mount --bind "$run/containerd" /run/containerd

@@ -119,6 +119,7 @@ export type ContainerConfigInput = {
   readonly imageRef: string;
   readonly variables: ReadonlyMap<string, string>;
   readonly mounts: readonly Init<criv1.Mount>[];
+  readonly devices?: readonly Init<criv1.Device>[] | undefined;
   readonly memoryCapacityBytes: number;
   /** ID of the container whose PID namespace this one joins. */
   readonly targetId?: string | undefined;
@@ -141,6 +142,7 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
     workingDir: container.workingDir ?? "",
     envs: [...variables].map(([key, value]) => ({ key, value })),
     mounts: input.mounts,
+    devices: input.devices ?? [],
     labels: {
       [podNameLabel]: pod.metadata?.name ?? "",
       [podNamespaceLabel]: pod.metadata?.namespace ?? "",

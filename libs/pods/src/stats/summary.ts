@@ -1,10 +1,10 @@
 // `/stats/summary` of a kubelet: the document that metrics collectors and eviction tools read, in upstream's fields.
 import { formatTime } from "@keelson/api";
-import type { ContainerUsage, FilesystemUsage, Usage, UsageReport } from "./usage.ts";
+import type { ContainerUsage, FilesystemUsage, Usage, UsageReport, VolumeUsage } from "./usage.ts";
 
 export type StatsSummary = { readonly node: object; readonly pods: readonly object[] };
 
-export function statsSummary({ node, containers }: UsageReport): StatsSummary {
+export function statsSummary({ node, containers, volumes = [] }: UsageReport): StatsSummary {
   const pods = Map.groupBy(containers, ({ pod }) => pod.uid);
   return {
     node: {
@@ -14,7 +14,7 @@ export function statsSummary({ node, containers }: UsageReport): StatsSummary {
       fs: space(node.disk, node.disk.capacityBytes - node.disk.availableBytes, node.atMs),
       runtime: { imageFs: space(node.images, node.images.usedBytes, node.atMs) },
     },
-    pods: [...pods.values()].map(podStats),
+    pods: [...pods].map(([uid, own]) => ({ ...podStats(own), ...volumeStats(volumes.filter(({ podUid }) => podUid === uid)) })),
   };
 }
 
@@ -35,6 +35,14 @@ function podStats(containers: readonly ContainerUsage[]): object {
       usedBytes: containers.reduce((total, { writtenBytes }) => total + writtenBytes, 0),
     },
   };
+}
+
+function volumeStats(volumes: readonly VolumeUsage[]): object {
+  const volume = volumes.map(({ atMs, claim, podUid: _, ...amounts }) => {
+    const [namespace, name] = claim?.split("/") ?? [];
+    return { time: formatTime(atMs), ...amounts, ...(claim === undefined ? {} : { pvcRef: { name, namespace } }) };
+  });
+  return volume.length === 0 ? {} : { volume };
 }
 
 /** A pod uses what its containers use. */

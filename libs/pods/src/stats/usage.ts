@@ -38,7 +38,23 @@ export type NodeUsage = Usage & {
   readonly images: FilesystemUsage & { readonly usedBytes: number };
 };
 
+export type VolumeStats = FilesystemUsage & {
+  readonly atMs: number;
+  readonly usedBytes: number;
+  readonly inodesUsed: number;
+};
+
+/** A volume of a pod, as its CSI driver measures it. */
+export type VolumeUsage = VolumeStats & {
+  readonly podUid: string;
+  /** The volume's name in the pod. */
+  readonly name: string;
+  /** `namespace/name`; undefined for an inline volume. */
+  readonly claim: string | undefined;
+};
+
 export type UsageReport = {
   readonly node: NodeUsage;
   readonly containers: readonly ContainerUsage[];
+  readonly volumes?: readonly VolumeUsage[];
 };

@@ -32,8 +32,6 @@ export type MountInput = {
 
 export function containerMounts(input: MountInput): MountPlans {
   const { container, pod } = input;
-  if ((container.volumeDevices ?? []).length > 0)
-    return { ok: false, message: `volumeDevices of container ${container.name} are not supported by this node` };
   const mounts: MountPlan[] = [];
   for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
     const volume = pod.spec?.volumes?.find(({ name }) => name === mount.name);
@@ -44,7 +42,7 @@ export function containerMounts(input: MountInput): MountPlans {
     const recursive = recursiveReadOnly(mount, input.recursiveReadOnly);
     if (typeof recursive === "string")
       return { ok: false, message: `failed to resolve recursive read-only mode: ${recursive}` };
-    const { configMap, secret, downwardAPI, projected, image, persistentVolumeClaim } = volume;
+    const { configMap, secret, downwardAPI, projected, image, persistentVolumeClaim, csi } = volume;
     // Volumes that the kubelet writes are read-only, since an update would overwrite a container's changes.
     const isManaged = [configMap, secret, downwardAPI, projected, image].some((source) => source !== undefined);
     mounts.push({
@@ -52,7 +50,7 @@ export function containerMounts(input: MountInput): MountPlans {
       index,
       containerPath: mount.mountPath.startsWith("/") ? mount.mountPath : `/${mount.mountPath}`,
       subPath,
-      readOnly: mount.readOnly === true || isManaged || persistentVolumeClaim?.readOnly === true,
+      readOnly: mount.readOnly === true || isManaged || (persistentVolumeClaim ?? csi)?.readOnly === true,
       recursive,
       propagation: propagations[mount.mountPropagation ?? "None"] ?? "private",
     });

@@ -5,12 +5,14 @@ import {
   parseQuantity,
   quantityValue,
   volumeAnnotations,
+  type CSIVolumeSource,
   type HostPathVolumeSource,
   type PersistentVolume,
   type Pod,
   type Volume,
 } from "@keelson/api";
 import { podMemoryLimitBytes, type Allocatable } from "../config/resource-value.ts";
+import { persistentCsiSource, type CsiSource } from "../csi/source.ts";
 import { filesSource, type FilesSource } from "./volume-files.ts";
 
 export type VolumeSetup =
@@ -30,8 +32,12 @@ export type VolumeSetup =
       readonly owned: boolean;
       /** Mode of the directory if it has to be created; default 0o755. */
       readonly mode?: number;
+      /** It is a raw block volume, for `volumeDevices`. */
+      readonly isBlock?: boolean;
     }
   | { readonly kind: "claim"; readonly name: string; readonly ephemeral: boolean }
+  | { readonly kind: "csi"; readonly source: CsiSource }
+  | { readonly kind: "inline-csi"; readonly source: CSIVolumeSource }
   /** The runtime mounts it. */
   | { readonly kind: "image" }
   | { readonly kind: "refused"; readonly message: string };
@@ -60,6 +66,7 @@ export function volumeSetup(pod: Pod, volume: Volume, allocatable: Allocatable):
     return { kind: "own", directory: "empty-dir", memory, sizeBytes, files: undefined };
   }
   if (volume.image !== undefined) return { kind: "image" };
+  if (volume.csi !== undefined) return { kind: "inline-csi", source: volume.csi };
   if (hostPath !== undefined) return hostPathSetup(hostPath);
   if (persistentVolumeClaim !== undefined)
     return { kind: "claim", name: persistentVolumeClaim.claimName, ephemeral: false };
@@ -68,8 +75,12 @@ export function volumeSetup(pod: Pod, volume: Volume, allocatable: Allocatable):
   return { kind: "refused", message: `volume type ${field ?? "(none)"} is not supported by this node` };
 }
 
-/** Plans a bound PersistentVolume. Only volumes that are directories on the node are supported. */
-export function persistentVolumeSetup({ metadata, spec }: PersistentVolume): VolumeSetup {
+/** Plans a bound PersistentVolume. `readOnly` is the pod's setting for its claim. */
+export function persistentVolumeSetup(volume: PersistentVolume, readOnly = false): VolumeSetup {
+  const { metadata, spec } = volume;
+  if (spec?.csi !== undefined) return { kind: "csi", source: persistentCsiSource(volume, spec.csi, readOnly) };
+  if (spec?.volumeMode === "Block" && spec.local !== undefined)
+    return { kind: "path", path: spec.local.path, type: "BlockDevice", owned: false, isBlock: true };
   if (spec?.volumeMode === "Block")
     return {
       kind: "refused",

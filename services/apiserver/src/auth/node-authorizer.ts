@@ -1,5 +1,5 @@
 // The Node authorizer. A kubelet has the permissions of the system:node role, limited to the Secrets, ConfigMaps,
-// claims, volumes and tokens used by pods bound to its node, and to its own pods, Node, Lease and CSINode.
+// claims, volumes and tokens used by pods bound to its node, and to its own pods, Node, Lease, CSINode and VolumeAttachments.
 import { startsWithBytes, utf8 } from "@keelson/base";
 import { type KubeObject, localPath } from "@keelson/api";
 import { type Attributes, bootstrapClusterRoles, child, type Decision, items, ruleAllows, textAt } from "@keelson/rest";
@@ -55,7 +55,7 @@ function graphDenial(attributes: Attributes, node: string, cache: WatchCache): s
       const used = somePodOn(cache, node, attributes.namespace, (pod) =>
         uses(pod, attributes.resource, attributes.name),
       );
-      return used ? undefined : noRelationship(node, attributes.name);
+      return used || (attributes.resource === "secrets" && isVolumeSecret(cache, node, attributes)) ? undefined : noRelationship(node, attributes.name);
     }
     case "persistentvolumes.": {
       if (reads) return undefined;
@@ -85,6 +85,11 @@ function graphDenial(attributes: Attributes, node: string, cache: WatchCache): s
       return attributes.verb === "create" || attributes.name === node
         ? undefined
         : "can only access node lease with the same name as the requesting node";
+    case "volumeattachments.storage.k8s.io": {
+      const key = utf8(`/registry/volumeattachments/${attributes.name}`);
+      const attachment = cache.collection("volumeattachments").objects.get(key);
+      return attachment === undefined || isOn(attachment.object, node) ? undefined : noRelationship(node, attributes.name);
+    }
     case "csinodes.storage.k8s.io":
       return attributes.verb === "create" || attributes.name === node
         ? undefined
@@ -105,6 +110,33 @@ function somePodOn(cache: WatchCache, node: string, namespace: string, is: (pod:
   return pods.some((pod) => startsWithBytes(pod.key, prefix) && isOn(pod.object, node) && is(pod.object));
 }
 
+/** Whether a CSI volume that is bound to a claim of one of the node's pods names the Secret for a call on the node. */
+function isVolumeSecret(cache: WatchCache, node: string, { namespace, name }: Attributes): boolean {
+  const stored = (resource: string, key: string): KubeObject | undefined =>
+    cache.collection(resource).objects.get(utf8(`/registry/${resource}/${key}`))?.object;
+  const namesSecret = (claimKey: string): boolean => {
+    const claim = stored("persistentvolumeclaims", claimKey);
+    const spec = child(stored("persistentvolumes", textAt(child(claim, "spec"), "volumeName")), "spec");
+    // A user can put any volume's name into a claim; only the volume's side shows the binding.
+    if (claim === undefined || textAt(child(spec, "claimRef"), "uid") !== claim.metadata.uid) return false;
+    return ["nodeStageSecretRef", "nodePublishSecretRef", "nodeExpandSecretRef"]
+      .map((field) => child(child(spec, "csi"), field))
+      .some((reference) => textAt(reference, "namespace") === namespace && textAt(reference, "name") === name);
+  };
+  const pods = cache.collection("pods").onNode(node);
+  return pods.some(({ object: pod }) => isOn(pod, node) && claimKeysOf(pod).some(namesSecret));
+}
+
+function claimKeysOf(pod: KubeObject): readonly string[] {
+  return items(child(pod, "spec"), "volumes").flatMap((volume) => {
+    const name =
+      child(volume, "ephemeral") === undefined
+        ? textAt(child(volume, "persistentVolumeClaim"), "claimName")
+        : `${pod.metadata.name ?? ""}-${textAt(volume, "name")}`;
+    return name === "" ? [] : `${pod.metadata.namespace ?? ""}/${name}`;
+  });
+}
+
 function isOn(pod: KubeObject, node: string): boolean {
   return textAt(child(pod, "spec"), "nodeName") === node;
 }
@@ -114,6 +146,7 @@ export function uses(pod: KubeObject, resource: string, name?: string): boolean 
   const spec = child(pod, "spec");
   const is = (text: string): boolean => (name === undefined ? text !== "" : text === name);
   for (const volume of items(spec, "volumes")) {
+    if (resource === "secrets" && is(textAt(child(child(volume, "csi"), "nodePublishSecretRef"), "name"))) return true;
     const sources = [volume, ...items(child(volume, "projected"), "sources")];
     for (const source of sources) {
       if (

@@ -1,6 +1,6 @@
 // The kubelet components that differ between real and simulated nodes. A real node has volumes, a network and resource
 // pressure; on a simulated one the runtime stands in for all of them.
-import { resources, type Pod, type Service } from "@keelson/api";
+import { resources, type Node, type Pod, type Service, type Sha256Hex } from "@keelson/api";
 import {
   imageNameProblem,
   noDns,
@@ -31,6 +31,7 @@ import { SystemdSlices } from "../cgroups/systemd-slices.ts";
 import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
+import { CsiVolumes } from "../csi/csi-volumes.ts";
 import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import type { Prober } from "../prober/contract.ts";
@@ -149,6 +150,8 @@ export type RealNodeWorld = {
   readonly files: FileTree;
   readonly programs: Programs;
   readonly newPodKey?: NewPodKey;
+  readonly sha256: Sha256Hex;
+  readonly node: () => Node | undefined;
   readonly http: HttpClient;
   readonly net: NetProbe;
   readonly rpc: RpcClient;
@@ -193,7 +196,8 @@ export function realNode(world: RealNodeWorld): NodeParts {
     onChange: world.pressureChanged,
   });
   const localVolumes = `${config.rootDir}/local-volumes`;
-  const handlers = new Map<string, PluginHandler>();
+  const csi = new CsiVolumes({ ...world, prng: world.randomness, logger, root: config.rootDir });
+  const handlers = new Map<string, PluginHandler>([["CSIPlugin", csi.drivers]]);
   const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
   const groups = { files, logger, programs: world.programs, cgroupRoot: config.cgroupRoot, pods: world.pods };
   return {
@@ -205,6 +209,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     localVolumes,
     volumes: new DiskVolumes({
       ...world,
+      csi,
       prng: world.randomness,
       logger,
       root: config.rootDir,
@@ -221,10 +226,11 @@ export function realNode(world: RealNodeWorld): NodeParts {
     nodeDns: () => nodeDns(files, config.resolvConf),
     capacity: storageCapacity(files, config.rootDir, logger),
     pressure: () => pressure.now,
-    usage: () => meter.measure(),
+    usage: async () => ({ ...(await meter.measure()), volumes: csi.usage() }),
     sharesMachine: false,
     start: (scope) => {
       scope.run("plug-ins", (own) => plugins.follow(own));
+      scope.run("csi", (own) => csi.follow(own));
       scope.run("node pressure", (own) => pressure.follow(own));
       const storage = { ...world, meter, logger, rootDir: config.rootDir, logRoot: config.podLogsDir };
       scope.run("storage limits", (own) => enforceStorageLimits(storage, own));

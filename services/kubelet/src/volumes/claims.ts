@@ -1,4 +1,4 @@
-// Resolves a PersistentVolumeClaim to its path on this node. Error messages are upstream's.
+// Resolves a PersistentVolumeClaim to its volume. Error messages are upstream's.
 import {
   resources,
   volumeAnnotations,
@@ -9,12 +9,12 @@ import {
 import { persistentVolumeSetup, type VolumeSetup } from "@keelson/pods";
 import type { ApiClient } from "@keelson/control";
 
-type Place = VolumeSetup & { readonly kind: "path" };
+type Place = VolumeSetup & { readonly kind: "path" | "csi" };
 
 export async function setupOfClaim(
   { client }: { readonly client: ApiClient },
   pod: Pod,
-  { name, ephemeral, isInUse }: VolumeSetup & { readonly kind: "claim"; readonly isInUse: boolean },
+  { name, ephemeral, isInUse, readOnly }: VolumeSetup & { readonly kind: "claim"; readonly isInUse: boolean; readonly readOnly: boolean },
 ): Promise<Place | string> {
   const namespace = pod.metadata?.namespace ?? "";
   const refuse = (why: string): string => `error processing PVC ${namespace}/${name}: ${why}`;
@@ -38,7 +38,7 @@ export async function setupOfClaim(
   const volume = await client.get<PersistentVolume>(resources.persistentvolumes, volumeName);
   if (!volume.ok) return refuse(`failed to fetch PV ${volumeName} from API server: ${volume.status.message}`);
   if (volume.object.spec?.claimRef?.uid !== metadata.uid) return refuse(`PV ${volumeName} is bound to another claim`);
-  const place = persistentVolumeSetup(volume.object);
-  if (place.kind === "path") return place;
+  const place = persistentVolumeSetup(volume.object, readOnly);
+  if (place.kind === "path" || place.kind === "csi") return place;
   return place.kind === "refused" ? place.message : refuse("it cannot be served by this node");
 }

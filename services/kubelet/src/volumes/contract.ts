@@ -4,8 +4,8 @@ import type { Container, FileKeySelector, Pod } from "@keelson/api";
 import type { NodeFeatures } from "@keelson/pods";
 import type { criv1 } from "@keelson/wire";
 
-/** The message of a `FailedMount` Event, in upstream's wording. */
-export type VolumeProblem = { readonly message: string };
+/** The message of a `FailedMount` Event, in upstream's wording. With `isPending`, a driver is at work, and there is no Event. */
+export type VolumeProblem = { readonly message: string; readonly isPending?: boolean };
 
 export type ContainerMountsRequest = {
   readonly pod: Pod;
@@ -20,7 +20,7 @@ export type ContainerMountsRequest = {
 };
 
 export type ContainerMounts =
-  | { readonly ok: true; readonly mounts: readonly Init<criv1.Mount>[] }
+  | { readonly ok: true; readonly mounts: readonly Init<criv1.Mount>[]; readonly devices?: readonly Init<criv1.Device>[] }
   | { readonly ok: false; readonly message: string };
 
 export interface PodVolumes {

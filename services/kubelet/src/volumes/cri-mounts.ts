@@ -3,6 +3,7 @@
 import { AppError, utf8, text, type Init } from "@keelson/base";
 import {
   containerDirectory,
+  containerMounts,
   hostsFile,
   hostsFilePath,
   subPathDirectory,
@@ -12,11 +13,13 @@ import {
 } from "@keelson/pods";
 import type { FileTree } from "@keelson/ports";
 import { criv1 } from "@keelson/wire";
-import type { ContainerMountsRequest } from "./contract.ts";
+import type { ContainerMounts, ContainerMountsRequest } from "./contract.ts";
 import { makeDirectories } from "./directories.ts";
 import type { Mounts } from "./mounts.ts";
 
 type World = { readonly files: FileTree; readonly mounts: Mounts; readonly podPath: string };
+/** Where a volume is on this machine. */
+export type Place = { readonly path: string; readonly isBlock?: boolean | undefined };
 type Part = { readonly container: string; readonly place: string; readonly plan: MountPlan };
 
 const propagations: Readonly<Record<Propagation, number>> = {
@@ -25,8 +28,40 @@ const propagations: Readonly<Record<Propagation, number>> = {
   bidirectional: criv1.MountPropagation.PROPAGATION_BIDIRECTIONAL,
 };
 
+/** Throws AppError if a file cannot be written. */
+export async function mountsAndDevices(
+  world: World & { readonly places: ReadonlyMap<string, Place>; readonly clusterDomain: string },
+  request: ContainerMountsRequest,
+): Promise<ContainerMounts> {
+  const { pod, container, variables, features } = request;
+  const refuse = (message: string): ContainerMounts => ({ ok: false, message });
+  const recursiveReadOnly = features?.recursiveReadOnlyMounts === true;
+  const plans = containerMounts({ pod, container, variables, recursiveReadOnly });
+  if (!plans.ok) return plans;
+  const mounts = [];
+  for (const plan of plans.mounts) {
+    const place = world.places.get(plan.volume);
+    if (place?.isBlock === true)
+      return refuse(`volume ${plan.volume} has volumeMode Block, but is specified in volumeMounts`);
+    const made =
+      place === undefined
+        ? imageMountOf(request, plan)
+        : await mountOf(world, { container: container.name, place: place.path, plan });
+    if (typeof made === "string") return refuse(made);
+    mounts.push(made);
+  }
+  const devices = [];
+  for (const { name, devicePath } of container.volumeDevices ?? []) {
+    const place = world.places.get(name);
+    if (place?.isBlock !== true) return refuse(`volume ${name} has volumeMode Filesystem, but is specified in volumeDevices`);
+    const claim = pod.spec?.volumes?.find((volume) => volume.name === name)?.persistentVolumeClaim;
+    devices.push({ containerPath: devicePath, hostPath: place.path, permissions: claim?.readOnly === true ? "r" : "mrw" });
+  }
+  return { ok: true, mounts: [...mounts, ...(await systemMounts(world, request, world.clusterDomain))], devices };
+}
+
 /** The mount, or why there can be none. */
-export async function mountOf(world: World, part: Part): Promise<Init<criv1.Mount> | string> {
+async function mountOf(world: World, part: Part): Promise<Init<criv1.Mount> | string> {
   const { plan, place } = part;
   const hostPath = plan.subPath === "" ? place : await subPath(world, part);
   if (hostPath === undefined)
@@ -41,7 +76,7 @@ export async function mountOf(world: World, part: Part): Promise<Init<criv1.Moun
 }
 
 /** The mount of a volume that has no directory, or why there can be none. */
-export function imageMountOf(
+function imageMountOf(
   { container, features, images }: ContainerMountsRequest,
   plan: MountPlan,
 ): Init<criv1.Mount> | string {
@@ -82,7 +117,7 @@ async function subPath(
 }
 
 /** What every container gets beside its volumes. */
-export async function systemMounts(
+async function systemMounts(
   { files, podPath }: World,
   { pod, container, attempt, podIps }: ContainerMountsRequest,
   clusterDomain: string,

@@ -1,46 +1,36 @@
 // Manages pod volumes on disk. Every step first inspects what exists, so the same call sets up a new pod, resumes after
 // a killed kubelet, and updates files. The disk is the only source of truth.
-import type {
-  FileKeySelector,
-  Pod,
-  PodCertificateProjection,
-  ServiceAccountTokenProjection,
-  Volume,
-} from "@keelson/api";
-import { AppError, text, type Prng } from "@keelson/base";
+import type { FileKeySelector, Pod, Volume } from "@keelson/api";
+import { AppError, type Prng } from "@keelson/base";
 import {
-  containerMounts,
   mountProblem,
   podDirectory,
   podsDirectory,
   usedVolumes,
   volumeDirectory,
-  volumeFiles,
   volumeSetup,
   wantedAllocation,
   type Allocatable,
-  type FilesSource,
-  type PodCredential,
-  type VolumeFiles,
+  type CsiSource,
   type VolumeSetup,
 } from "@keelson/pods";
 import type { Clock, FileTree, Logger, Programs, Scope, Timer } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
+import type { CsiVolumes } from "../csi/csi-volumes.ts";
 import { volumeRetryMs, volumeWaitMs } from "../limits.ts";
 import { Semaphore } from "../pods/semaphore.ts";
-import { replaceFiles } from "./atomic-files.ts";
 import { setupOfClaim } from "./claims.ts";
 import type { ContainerMounts, ContainerMountsRequest, PodVolumes, VolumeProblem } from "./contract.ts";
-import { imageMountOf, mountOf, systemMounts } from "./cri-mounts.ts";
+import { mountsAndDevices, type Place } from "./cri-mounts.ts";
 import { makeDirectories } from "./directories.ts";
 import { readEnvFile } from "./env-files.ts";
 import { checkHostPath } from "./host-path.ts";
 import { Mounts } from "./mounts.ts";
 import type { UsedObjects } from "./objects.ts";
+import { hasRun, setUpOwn } from "./own-volumes.ts";
 import { applyFsGroup } from "./ownership.ts";
 import { PodCertificates, type PodCertificatesWorld } from "./pod-certificates.ts";
-import { sourceObjects } from "./source-objects.ts";
-import { PodTokens, type TokenAnswer } from "./pod-tokens.ts";
+import { PodTokens } from "./pod-tokens.ts";
 import { TrustBundles } from "./trust-bundles.ts";
 
 export type DiskVolumesWorld = PodCertificatesWorld & {
@@ -48,6 +38,7 @@ export type DiskVolumesWorld = PodCertificatesWorld & {
   readonly programs: Programs;
   readonly client: ApiClient;
   readonly objects: UsedObjects;
+  readonly csi: CsiVolumes;
   readonly clock: Clock;
   readonly prng: Prng;
   readonly logger: Logger;
@@ -62,20 +53,19 @@ export type DiskVolumesWorld = PodCertificatesWorld & {
   readonly onProblem: (pod: Pod, problem: VolumeProblem) => void;
 };
 
-type Own = VolumeSetup & { readonly kind: "own" };
-
 type Known = {
   pod: Pod;
   readonly tokens: PodTokens;
   readonly certificates: PodCertificates;
-  /** Where each volume is on this machine. */
-  readonly places: Map<string, string>;
+  readonly places: Map<string, Place>;
   /** Serializes the operations on one pod. */
   readonly turns: Semaphore;
   /** Its containers may start, or have. */
   ready: boolean;
   refresh: Timer | undefined;
 };
+
+const pending = "its CSI driver has not published it yet";
 
 export class DiskVolumes implements PodVolumes {
   readonly #world: DiskVolumesWorld;
@@ -88,6 +78,7 @@ export class DiskVolumes implements PodVolumes {
     this.#mounts = new Mounts(world);
     this.#trustBundles = new TrustBundles(world, (uid) => this.#update(uid));
     world.objects.onChange((uid) => this.#update(uid));
+    world.csi.onPublished((uid) => this.#update(uid));
   }
 
   prepare(pod: Pod): Promise<VolumeProblem | undefined> {
@@ -108,7 +99,7 @@ export class DiskVolumes implements PodVolumes {
     this.#world.scope.run("adopt volumes", async () => {
       const problem = await this.prepare(pod);
       known.ready = true;
-      if (problem !== undefined) this.#world.onProblem(pod, problem);
+      this.#report(pod, problem);
     });
   }
 
@@ -117,7 +108,7 @@ export class DiskVolumes implements PodVolumes {
       pod,
       tokens: new PodTokens(this.#world),
       certificates: new PodCertificates(this.#world, (message) => this.#world.onProblem(pod, { message })),
-      places: new Map<string, string>(),
+      places: new Map<string, Place>(),
       turns: new Semaphore(1),
       ready: false,
       refresh: undefined,
@@ -134,49 +125,28 @@ export class DiskVolumes implements PodVolumes {
     await makeDirectories(this.#world.files, `${podPath}/volumes`);
     for (const volume of usedVolumes(pod)) {
       const found = await this.#setUp(known, volume, podPath);
-      if (found !== undefined) problem ??= mountProblem(volume.name, found);
+      if (found !== undefined && (problem === undefined || problem.isPending === true))
+        problem = { ...mountProblem(volume.name, found), ...(found === pending ? { isPending: true } : {}) };
     }
     this.#planRefresh(known, problem);
     return problem;
   }
 
   async mounts(request: ContainerMountsRequest): Promise<ContainerMounts> {
+    const uid = uidOf(request.pod);
+    const places = this.#pods.get(uid)?.places ?? new Map<string, Place>();
     try {
-      return await this.#mountsOf(request);
+      const podPath = await this.#pathOf(uid);
+      return await mountsAndDevices({ ...this.#world, mounts: this.#mounts, podPath, places }, request);
     } catch (error) {
       if (error instanceof AppError) return { ok: false, message: error.message };
       throw error;
     }
   }
 
-  async #mountsOf(request: ContainerMountsRequest): Promise<ContainerMounts> {
-    const { pod, container, variables } = request;
-    const known = this.#pods.get(uidOf(pod));
-    const plans = containerMounts({
-      pod,
-      container,
-      variables,
-      recursiveReadOnly: request.features?.recursiveReadOnlyMounts === true,
-    });
-    if (!plans.ok) return plans;
-    const podPath = await this.#pathOf(uidOf(pod));
-    const world = { files: this.#world.files, mounts: this.#mounts, podPath };
-    const mounts = [];
-    for (const plan of plans.mounts) {
-      const place = known?.places.get(plan.volume);
-      const made =
-        place === undefined
-          ? imageMountOf(request, plan)
-          : await mountOf(world, { container: container.name, place, plan });
-      if (typeof made === "string") return { ok: false, message: made };
-      mounts.push(made);
-    }
-    return { ok: true, mounts: [...mounts, ...(await systemMounts(world, request, this.#world.clusterDomain))] };
-  }
-
   async envFile(pod: Pod, { volumeName, path }: FileKeySelector): Promise<string | undefined> {
     const place = this.#pods.get(uidOf(pod))?.places.get(volumeName);
-    return place === undefined ? undefined : await readEnvFile(this.#world.files, place, path);
+    return place === undefined ? undefined : await readEnvFile(this.#world.files, place.path, path);
   }
 
   changed(pod: Pod): void {
@@ -191,8 +161,7 @@ export class DiskVolumes implements PodVolumes {
 
   async retire(uid: string): Promise<void> {
     await this.#forget(uid, async () => {
-      const podPath = await this.#pathOf(uid);
-      for (const part of ["volume-subpaths", "volumes"]) await this.#clear(`${podPath}/${part}`);
+      await this.#clear(`${await this.#pathOf(uid)}/volumes`);
     });
   }
 
@@ -232,14 +201,20 @@ export class DiskVolumes implements PodVolumes {
   }
 
   async #forget(uid: string, remove: () => Promise<void>): Promise<void> {
+    const tearDown = async (): Promise<void> => {
+      // A subPath keeps its volume busy, and only the driver may unmount a CSI volume.
+      await this.#clear(`${await this.#pathOf(uid)}/volume-subpaths`);
+      await this.#world.csi.release(uid);
+      await remove();
+    };
     const known = this.#pods.get(uid);
-    if (known === undefined) return await remove();
+    if (known === undefined) return await tearDown();
     this.#pods.delete(uid);
     known.refresh?.cancel();
     this.#world.objects.release(uid);
     await known.turns.withPermit(async () => {
       this.#trustBundles.release(uid);
-      await remove();
+      await tearDown();
     });
   }
 
@@ -255,21 +230,36 @@ export class DiskVolumes implements PodVolumes {
           return undefined;
         case "own": {
           const directory = volumeDirectory(podPath, setup.directory, volume.name);
-          known.places.set(volume.name, directory);
-          return await this.#setUpOwn(known, setup, directory);
+          known.places.set(volume.name, { path: directory });
+          const world = { ...this.#world, mounts: this.#mounts, trustBundles: this.#trustBundles };
+          return await setUpOwn(world, known, setup, directory);
         }
         case "path":
           return await this.#usePath(known, volume, setup);
+        case "csi":
+          return await this.#useCsi(known, volume, setup.source);
+        case "inline-csi":
+          return await this.#useCsi(known, volume, this.#world.csi.sourceOf(pod, volume, setup.source));
         case "claim": {
           const isInUse = known.places.has(volume.name) || hasRun(pod);
-          const place = await setupOfClaim(this.#world, pod, { ...setup, isInUse });
-          return typeof place === "string" ? place : await this.#usePath(known, volume, place);
+          const readOnly = volume.persistentVolumeClaim?.readOnly === true;
+          const bound = await setupOfClaim(this.#world, pod, { ...setup, isInUse, readOnly });
+          if (typeof bound === "string") return bound;
+          if (bound.kind === "csi") return await this.#useCsi(known, volume, bound.source);
+          return await this.#usePath(known, volume, bound);
         }
       }
     } catch (error) {
       if (error instanceof AppError) return error.message;
       throw error;
     }
+  }
+
+  async #useCsi({ pod, places }: Known, volume: Volume, source: CsiSource): Promise<string | undefined> {
+    const path = await this.#world.csi.want(pod, volume.name, source);
+    if (path === undefined) return pending;
+    places.set(volume.name, { path, isBlock: source.isBlock });
+    return undefined;
   }
 
   async #usePath(
@@ -285,75 +275,8 @@ export class DiskVolumes implements PodVolumes {
     const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
     if (setup.owned && gid !== undefined && !isReadOnly && !places.has(volume.name))
       await applyFsGroup(files, setup.path, { gid, policy });
-    places.set(volume.name, setup.path);
+    places.set(volume.name, setup);
     return undefined;
-  }
-
-  async #setUpOwn(known: Known, setup: Own, directory: string): Promise<string | undefined> {
-    const gid = known.pod.spec?.securityContext?.fsGroup;
-    const [wanted] = await Promise.all([
-      setup.files === undefined ? undefined : this.#filesOf(known, setup.files, directory),
-      this.#makeOwn(known.pod, setup, directory),
-    ]);
-    if (typeof wanted === "string") return wanted;
-    if (wanted !== undefined) await replaceFiles(this.#world, directory, wanted, gid);
-    return undefined;
-  }
-
-  /** Once a container has run, the mode of an existing emptyDir is its own business. */
-  async #makeOwn(pod: Pod, setup: Own, directory: string): Promise<void> {
-    const { files } = this.#world;
-    const gid = pod.spec?.securityContext?.fsGroup;
-    let isNew = (await files.look(directory)) === undefined;
-    await makeDirectories(files, directory);
-    if (setup.memory && !(await this.#mounts.table()).some(({ target }) => target === directory)) {
-      await this.#mounts.tmpfs(directory, setup.sizeBytes);
-      isNew = true;
-    }
-    if (!isNew && setup.files === undefined && hasRun(pod)) return;
-    const mode = 0o777 | (setup.memory ? 0o1000 : 0) | (gid === undefined ? 0 : 0o2000);
-    if (isNew || (await files.look(directory))?.mode !== mode) await files.change(directory, { gid, mode });
-  }
-
-  /** The files as they are to be now, or what is missing. */
-  async #filesOf(known: Known, source: FilesSource, directory: string): Promise<VolumeFiles | string> {
-    const { pod, tokens } = known;
-    const answers = new Map<string, TokenAnswer>();
-    const ask = async (request: ServiceAccountTokenProjection): Promise<void> => {
-      answers.set(request.path, await tokens.get(pod, request, () => this.#fileOnDisk(directory, request.path)));
-    };
-    const [references] = await Promise.all([
-      sourceObjects(this.#world.objects, pod, source),
-      ...source.sources.map(({ serviceAccountToken }) =>
-        serviceAccountToken === undefined ? undefined : ask(serviceAccountToken),
-      ),
-    ]);
-    const credentials = new Map<PodCertificateProjection, PodCredential>();
-    const volume = { directory, read: (path: string) => this.#fileOnDisk(directory, path) };
-    for (const { podCertificate } of source.sources)
-      if (podCertificate !== undefined)
-        credentials.set(podCertificate, await known.certificates.get(pod, podCertificate, volume));
-    const hasBundles = source.sources.some(({ clusterTrustBundle }) => clusterTrustBundle !== undefined);
-    const result = volumeFiles({
-      credentials,
-      trustBundles: hasBundles ? await this.#trustBundles.read(uidOf(pod)) : [],
-      pod,
-      source,
-      references,
-      token: ({ path }) => answers.get(path) ?? { problem: "not asked for" },
-      allocatable: this.#world.allocatable(),
-    });
-    return result.ok ? result.files : result.message;
-  }
-
-  async #fileOnDisk(directory: string, path: string): Promise<string | undefined> {
-    const { files } = this.#world;
-    try {
-      return text(await files.read(`${directory}/${await files.readLink(`${directory}/..data`)}/${path}`));
-    } catch (error) {
-      if (error instanceof AppError) return undefined; // a new pod
-      throw error;
-    }
   }
 
   /** Updates a pod's volumes after an object, label or token changed, or as a retry. */
@@ -363,15 +286,20 @@ export class DiskVolumes implements PodVolumes {
     this.#world.scope.run("update volumes", () =>
       known.turns.withPermit(async () => {
         if (this.#pods.get(uid) !== known) return;
+        const placed = known.places.size;
         const problem = await this.#setUpAll(known);
-        if (known.ready) {
-          if (problem !== undefined) this.#world.onProblem(known.pod, problem);
-        } else if (problem === undefined) {
+        if (known.ready) this.#report(known.pod, problem);
+        // An adopted pod counts as ready, but a container may be waiting for a volume.
+        if (problem === undefined && (!known.ready || known.places.size > placed)) {
           known.ready = true;
           this.#world.onUnblocked(uid);
         }
       }),
     );
+  }
+
+  #report(pod: Pod, problem: VolumeProblem | undefined): void {
+    if (problem !== undefined && problem.isPending !== true) this.#world.onProblem(pod, problem);
   }
 
   #planRefresh(known: Known, problem: VolumeProblem | undefined): void {
@@ -389,8 +317,3 @@ function uidOf(pod: Pod): string {
   return pod.metadata?.uid ?? "";
 }
 
-/** Whether a container of the pod has been created, possibly before the node restarted. */
-function hasRun({ status }: Pod): boolean {
-  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  return statuses.some(({ containerID = "" }) => containerID !== "");
-}

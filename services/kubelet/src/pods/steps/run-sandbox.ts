@@ -38,7 +38,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
   const problem = await world.volumes.prepare(pod);
   if (problem !== undefined) {
     const { message } = problem;
-    note(world, host, "Warning", "FailedMount", message);
+    if (problem.isPending !== true) note(world, host, "Warning", "FailedMount", message);
     return host.setMemory(
       sandboxFailed(host.memory(), { reason: "FailedMount", message, nowMs: world.clock.wallMs() }),
     );

@@ -102,7 +102,7 @@ async function variablesAndMounts(
   world: ExecutorWorld,
   host: ExecutorHost,
   { container, attempt }: Start,
-): Promise<Pick<ContainerConfigInput, "variables" | "mounts"> | string> {
+): Promise<Pick<ContainerConfigInput, "variables" | "mounts" | "devices"> | string> {
   const { pod } = host;
   const { hostIps, volumes } = world;
   const references = await fetchReferences(world, pod, container);
@@ -129,7 +129,7 @@ async function variablesAndMounts(
   );
   const features = await world.features();
   const mounts = await volumes.mounts({ pod, container, attempt, variables, podIps, images, features });
-  return mounts.ok ? { variables, mounts: mounts.mounts } : mounts.message;
+  return mounts.ok ? { variables, mounts: mounts.mounts, devices: mounts.devices } : mounts.message;
 }
 
 type Hooked = { readonly container: Container; readonly hook: LifecycleHandler; readonly id: string };
