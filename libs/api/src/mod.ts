@@ -296,3 +296,4 @@ export {
   takesLoadBalancerTraffic,
 } from "./groups/core/service/load-balancer.ts";
 export { cloudNode } from "./groups/core/cloud-node.ts";
+export { isExtendedResource } from "./validation/resources.ts";

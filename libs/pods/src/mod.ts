@@ -164,3 +164,6 @@ export { awaitsNodeExpansion, expansionStatus, storageBytes, wasExpandedElsewher
 export type { CsiCapabilities, CsiSource } from "./csi/source.ts";
 export { inlineCsiSource, lifecycleProblem, podInfoAttributes, takesFsGroup, volumeCapability } from "./csi/source.ts";
 export type { VolumeStats, VolumeUsage } from "./stats/usage.ts";
+export type { DeviceAssignment } from "./devices/assignment.ts";
+export { chooseDevices, deviceChoice, extendedLimits } from "./devices/assignment.ts";
+export { withDevices } from "./devices/container-config.ts";

@@ -25,6 +25,9 @@ await runLeader({
       }),
     );
     const { hmacSha256 } = createNodeCiphers();
-    return createControllerManagerService({ ...world, rootCa: () => root.current.ca, authorities, hmacSha256, sha256: sha256Hex }, config);
+    return createControllerManagerService(
+      { ...world, rootCa: () => root.current.ca, authorities, hmacSha256, sha256: sha256Hex },
+      config,
+    );
   },
 });

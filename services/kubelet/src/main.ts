@@ -1,7 +1,7 @@
 // Entry point of keelson-kubelet.
 import { readFileSync } from "node:fs";
 import { arch, cpus, hostname, platform, release, totalmem } from "node:os";
-import { createExternalGrpcClient } from "@keelson/adapters/grpc-js";
+import { createExternalGrpcClient, createGrpcJsServer } from "@keelson/adapters/grpc-js";
 import { createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { createOwnCertificates, newPodKey } from "@keelson/adapters/own-certificates";
 import {
@@ -48,6 +48,7 @@ await runMain({
         httpClient,
         httpServer: createNodeHttpServer(),
         rpcClient: createExternalGrpcClient(),
+        rpcServer: createGrpcJsServer(),
         netProbe: createNodeNetProbe(),
         files,
         programs: createNodePrograms(),

@@ -16,6 +16,7 @@ import type {
   Programs,
   RpcChannel,
   RpcClient,
+  RpcServer,
   Telemetry,
 } from "@keelson/ports";
 import type { CgroupDriver } from "@keelson/pods";
@@ -60,6 +61,8 @@ export type KubeletWorld = {
   readonly serving: HttpListenOptions["tls"];
   readonly disk: Disk;
   readonly rpcClient: RpcClient;
+  /** Serves the sockets of device plug-ins. Simulated nodes need none. */
+  readonly rpcServer?: RpcServer;
   readonly netProbe: NetProbe;
   /** The file system that holds pod volumes. */
   readonly files: FileTree;
@@ -249,6 +252,7 @@ class Kubelet implements KubeletService {
       scope,
       objects,
       allocatable,
+      work: new Semaphore(podsAtWorkMax),
       pulls: new Semaphore(parallelPullsMax),
       nodeName: this.#nodeName,
       hostIp: this.#hostIps[0] ?? "",
@@ -261,8 +265,7 @@ class Kubelet implements KubeletService {
       allowedUnsafeSysctls: this.#config.allowedUnsafeSysctls,
       memoryCapacityBytes: machine.memoryBytes,
     };
-    const work = new Semaphore(podsAtWorkMax);
-    const pods = { executor, cache: this.#cache, work, runtimeName, hostIps: this.#hostIps, node: () => this.#node };
+    const pods = { executor, cache: this.#cache, runtimeName, hostIps: this.#hostIps, node: () => this.#node };
     return new PodManager(pods, this.#pods);
   }
 
@@ -286,7 +289,7 @@ class Kubelet implements KubeletService {
       node: () => this.#node,
       pods: () => this.#manager?.pods() ?? [],
       evict: (uid, verdict) => this.#manager?.evict(uid, verdict),
-      pressureChanged: () => this.#reporter.wake(),
+      statusChanged: () => this.#reporter.wake(),
     });
   }
 
@@ -337,6 +340,7 @@ class Kubelet implements KubeletService {
       health: this.#health,
       podsMax,
       capacity: { ...(await this.#parts?.capacity()), ...capacity },
+      devices: await this.#parts?.devices.counts(),
       thresholds: this.#parts?.thresholds ?? {},
       labels,
       taints,

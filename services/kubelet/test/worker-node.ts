@@ -12,6 +12,7 @@ import {
 import { createScope } from "@keelson/process";
 import type { criv1 } from "@keelson/wire";
 import { noCgroups } from "../src/cgroups/contract.ts";
+import { noDevices } from "../src/devices/contract.ts";
 import { PodWorker, type WorkerWorld } from "../src/pods/pod-worker.ts";
 import { Semaphore } from "../src/pods/semaphore.ts";
 import type { ContainerMountsRequest } from "../src/volumes/contract.ts";
@@ -142,6 +143,8 @@ export class WorkerNode {
       telemetry: this.#telemetry,
       events: { record: nothing },
       scope,
+      work: new Semaphore(1),
+      devices: noDevices,
       volumes: {
         prepare: nothing,
         adopt: nothing,
@@ -168,7 +171,6 @@ export class WorkerNode {
     return {
       executor,
       cache: { get, refresh: nothing },
-      work: new Semaphore(1),
       runtimeName: "test",
       hostIps: [],
       admit: nothing,

@@ -5,6 +5,8 @@ import { externalApis } from "@keelson/wire/descriptors";
 import { createGrpcJsClient } from "./client.ts";
 import { ProtoDefinitions } from "./definitions.ts";
 
+export { createGrpcJsServer } from "./server.ts";
+
 /** A client for CRI, KMS v2 and gRPC health checks. A call names its method by path; protobufjs encodes its messages. */
 export function createExternalGrpcClient(): RpcClient {
   const client = createGrpcJsClient();

@@ -10,9 +10,9 @@ it("no kind is forgotten: who acts on its objects stands in effects.ts", () => {
 
 it("says of kinds without an effect what is missing", () => {
   const kindOf = (resource: string) => builtinKinds.byResource("storage.k8s.io", "v1", resource);
-  const driver = kindOf("csidrivers");
+  const driver = builtinKinds.byResource("resource.k8s.io", "v1", "deviceclasses");
   expect(driver === undefined ? "" : effectWarning(driver)).toMatch(
-    /^csidrivers\.storage\.k8s\.io: this CSIDriver is stored/,
+    /^deviceclasses\.resource\.k8s\.io: this DeviceClass is stored/,
   );
   const storageClass = kindOf("storageclasses");
   expect(storageClass === undefined ? "" : effectWarning(storageClass)).toBeUndefined();

@@ -38,7 +38,9 @@ export function attachDetachController(sha256: Sha256Hex): ControllerSpec {
       ),
       trigger(resources.nodes, namesOfNode),
       trigger(resources.csidrivers, (change, view) =>
-        view.list(resources.persistentvolumes).flatMap((one) => (one.spec?.csi?.driver === change.key ? nameOf(one) : [])),
+        view
+          .list(resources.persistentvolumes)
+          .flatMap((one) => (one.spec?.csi?.driver === change.key ? nameOf(one) : [])),
       ),
     ],
     plan: (view, key, context) => planAttachments(view, key, { ...context, sha256 }),
@@ -55,7 +57,9 @@ function namesOf(view: ObjectView, persistentVolume = ""): readonly string[] {
 }
 
 function namesOfPod(view: ObjectView, pod: Pod): readonly string[] {
-  return claimsOf(pod).flatMap((key) => namesOf(view, view.get(resources.persistentvolumeclaims, key)?.spec?.volumeName));
+  return claimsOf(pod).flatMap((key) =>
+    namesOf(view, view.get(resources.persistentvolumeclaims, key)?.spec?.volumeName),
+  );
 }
 
 function namesOfNode(change: Change<Node>, view: ObjectView): readonly string[] {

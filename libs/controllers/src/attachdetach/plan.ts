@@ -159,7 +159,9 @@ function planDetach(
   const steps: Action[][] = [];
   if (node !== undefined && isListed) steps.push([listing(node, volume, false)]);
   if (attachment !== undefined && !isTerminating(attachment))
-    steps.push([{ verb: "delete", type: resources.volumeattachments, key: keyOf(attachment), uid: attachment.metadata.uid }]);
+    steps.push([
+      { verb: "delete", type: resources.volumeattachments, key: keyOf(attachment), uid: attachment.metadata.uid },
+    ]);
   const why = `no pod on ${nodeName} needs the volume`;
   // The kubelet of a deleted Node may still be running.
   const mayBeMounted = node === undefined || (isListed && node.status?.volumesInUse?.includes(volume.name) === true);

@@ -63,7 +63,12 @@ export function expansionStatus(
       const type = "NodeResizeError";
       const lastTransitionTime =
         conditions.find((one) => one.type === type)?.lastTransitionTime ?? formatTime(progress.nowMs);
-      const error = { type, status: "True", lastTransitionTime, message: `failed to expand pvc with ${progress.message}` };
+      const error = {
+        type,
+        status: "True",
+        lastTransitionTime,
+        message: `failed to expand pvc with ${progress.message}`,
+      };
       const storage = progress.isFinal ? "NodeResizeInfeasible" : "NodeResizeInProgress";
       return {
         ...status,

@@ -41,6 +41,8 @@ export type NodeDescription = {
   readonly podsMax: number;
   /** Overrides of the machine's capacity. */
   readonly capacity: Readonly<Record<string, string>>;
+  /** The resources of device plug-ins. */
+  readonly devices?: ReadonlyMap<string, { readonly total: number; readonly healthy: number }> | undefined;
   /** Hard eviction thresholds. What they keep free is not allocatable. */
   readonly thresholds?: Thresholds;
   readonly labels: Readonly<Record<string, string>>;
@@ -110,6 +112,8 @@ export function nodeLabels({ name, machine, labels }: NodeDescription): Readonly
 /** The status to report; conditions keep their transition times while they do not change. */
 export function nodeStatus(description: NodeDescription, previous: Node | undefined, nowMs: number): NodeStatus {
   const { machine, health, podsMax, pressure } = description;
+  const devices = (count: "total" | "healthy") =>
+    Object.fromEntries([...(description.devices ?? [])].map(([name, counts]) => [name, String(counts[count])]));
   const capacity = {
     ...extendedResources(previous),
     cpu: String(machine.cpus),
@@ -119,10 +123,11 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
     "hugepages-2Mi": "0",
     pods: String(podsMax),
     ...description.capacity,
+    ...devices("total"),
   };
   return {
     capacity,
-    allocatable: allocatableOf(capacity, description.thresholds ?? {}),
+    allocatable: { ...allocatableOf(capacity, description.thresholds ?? {}), ...devices("healthy") },
     addresses: nodeAddresses(description, previous),
     conditions: conditions({ health, pressure }, previous, nowMs),
     daemonEndpoints: { kubeletEndpoint: { Port: description.port } },

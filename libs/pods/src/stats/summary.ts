@@ -14,7 +14,10 @@ export function statsSummary({ node, containers, volumes = [] }: UsageReport): S
       fs: space(node.disk, node.disk.capacityBytes - node.disk.availableBytes, node.atMs),
       runtime: { imageFs: space(node.images, node.images.usedBytes, node.atMs) },
     },
-    pods: [...pods].map(([uid, own]) => ({ ...podStats(own), ...volumeStats(volumes.filter(({ podUid }) => podUid === uid)) })),
+    pods: [...pods].map(([uid, own]) => ({
+      ...podStats(own),
+      ...volumeStats(volumes.filter(({ podUid }) => podUid === uid)),
+    })),
   };
 }
 
@@ -38,7 +41,8 @@ function podStats(containers: readonly ContainerUsage[]): object {
 }
 
 function volumeStats(volumes: readonly VolumeUsage[]): object {
-  const volume = volumes.map(({ atMs, claim, podUid: _, ...amounts }) => {
+  const volume = volumes.map((usage) => {
+    const { atMs, claim, podUid: _, ...amounts } = usage;
     const [namespace, name] = claim?.split("/") ?? [];
     return { time: formatTime(atMs), ...amounts, ...(claim === undefined ? {} : { pvcRef: { name, namespace } }) };
   });

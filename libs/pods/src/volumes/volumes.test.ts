@@ -29,13 +29,13 @@ describe("volumes", () => {
   });
   it.each([
     [{ nfs: { server: "s", path: "/" } }, "volume type nfs is not supported by this node"],
-    [{ csi: { driver: "d" } }, "volume type csi is not supported by this node"],
+    [{ rbd: { image: "i", monitors: [] } }, "volume type rbd is not supported by this node"],
     [{ emptyDir: { medium: "HugePages" } }, 'emptyDir.medium "HugePages" is not supported by this node'],
     [{ hostPath: { path: "/a/../etc" } }, "invalid HostPath `/a/../etc`: must not contain '..'"],
   ])("%j is refused: %s", (source, message) =>
     expect(volumeSetup(pod, { name: "v", ...source }, {})).toEqual({ kind: "refused", message }),
   );
-  it("behind a claim are directories of the machine, or refused", () => {
+  it("behind a claim are directories or devices of the machine, or refused", () => {
     const volume = (spec: object) => persistentVolumeSetup({ metadata: { name: "pv" }, spec });
     const claimed = { accessModes: ["ReadWriteOnce"], capacity: { storage: "1Gi" }, claimRef: { name: "c" } };
     expect(volume({ ...claimed, local: { path: "/mnt/a" } })).toMatchObject({
@@ -43,11 +43,14 @@ describe("volumes", () => {
       path: "/mnt/a",
       owned: true,
     });
-    expect(volume({ ...claimed, csi: { driver: "d", volumeHandle: "h" } })).toEqual({
+    expect(volume({ ...claimed, nfs: { server: "s", path: "/" } })).toEqual({
       kind: "refused",
-      message: "type csi of PersistentVolume pv is not supported by this node",
+      message: "type nfs of PersistentVolume pv is not supported by this node",
     });
-    expect(volume({ ...claimed, volumeMode: "Block", local: { path: "/dev/x" } })).toMatchObject({ kind: "refused" });
+    expect(volume({ ...claimed, volumeMode: "Block", local: { path: "/dev/x" } })).toMatchObject({
+      type: "BlockDevice",
+      isBlock: true,
+    });
   });
 });
 

@@ -55,7 +55,9 @@ function graphDenial(attributes: Attributes, node: string, cache: WatchCache): s
       const used = somePodOn(cache, node, attributes.namespace, (pod) =>
         uses(pod, attributes.resource, attributes.name),
       );
-      return used || (attributes.resource === "secrets" && isVolumeSecret(cache, node, attributes)) ? undefined : noRelationship(node, attributes.name);
+      return used || (attributes.resource === "secrets" && isVolumeSecret(cache, node, attributes))
+        ? undefined
+        : noRelationship(node, attributes.name);
     }
     case "persistentvolumes.": {
       if (reads) return undefined;
@@ -88,7 +90,9 @@ function graphDenial(attributes: Attributes, node: string, cache: WatchCache): s
     case "volumeattachments.storage.k8s.io": {
       const key = utf8(`/registry/volumeattachments/${attributes.name}`);
       const attachment = cache.collection("volumeattachments").objects.get(key);
-      return attachment === undefined || isOn(attachment.object, node) ? undefined : noRelationship(node, attributes.name);
+      return attachment === undefined || isOn(attachment.object, node)
+        ? undefined
+        : noRelationship(node, attributes.name);
     }
     case "csinodes.storage.k8s.io":
       return attributes.verb === "create" || attributes.name === node

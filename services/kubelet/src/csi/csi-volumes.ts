@@ -102,7 +102,9 @@ export class CsiVolumes {
 
   async #logFailure(step: Promise<unknown>): Promise<void> {
     await step.catch((error: unknown) =>
-      this.#world.logger.log("warn", "failed to report the node's CSI state; will retry", { reason: failureText(error) }),
+      this.#world.logger.log("warn", "failed to report the node's CSI state; will retry", {
+        reason: failureText(error),
+      }),
     );
   }
 }

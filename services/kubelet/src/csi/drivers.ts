@@ -88,7 +88,8 @@ export class CsiDrivers implements PluginHandler {
     const { client, clock } = this.#world;
     let periodSeconds: number | undefined;
     try {
-      periodSeconds = objectIfFound(await client.get(resources.csidrivers, name))?.spec.nodeAllocatableUpdatePeriodSeconds;
+      periodSeconds = objectIfFound(await client.get(resources.csidrivers, name))?.spec
+        .nodeAllocatableUpdatePeriodSeconds;
       if (periodSeconds === undefined) return;
       const { maxVolumesPerNode } = await driver.call(csi.Node.NodeGetInfo, {});
       if (maxVolumesPerNode === driver.info.maxVolumesPerNode) return;
@@ -108,7 +109,10 @@ export class CsiDrivers implements PluginHandler {
       const node = objectOf(await client.get(resources.nodes, nodeName));
       if (added !== undefined) checkTopology(node, added[1].info);
       await this.#writeNode(node, drivers);
-      await this.#writeCsiNode(node, [...drivers].map(([name, { info }]) => entryOf(name, info)));
+      await this.#writeCsiNode(
+        node,
+        [...drivers].map(([name, { info }]) => entryOf(name, info)),
+      );
       if (added !== undefined) this.#drivers.set(...added);
       this.#describedUid = node.metadata.uid;
     });
@@ -132,7 +136,12 @@ export class CsiDrivers implements PluginHandler {
     const ownerReferences = [{ apiVersion: "v1", kind: "Node", name, uid: node.metadata.uid ?? "" }];
     let stored = objectIfFound(await client.get(resources.csinodes, name));
     if (stored === undefined) {
-      const object: CSINode = { apiVersion: "storage.k8s.io/v1", kind: "CSINode", metadata: { name, ownerReferences }, spec: { drivers } };
+      const object: CSINode = {
+        apiVersion: "storage.k8s.io/v1",
+        kind: "CSINode",
+        metadata: { name, ownerReferences },
+        spec: { drivers },
+      };
       return void objectOf(await client.create(resources.csinodes, object));
     }
     // An entry's node ID and topology keys are immutable, so one that has changed is removed first.
@@ -141,7 +150,11 @@ export class CsiDrivers implements PluginHandler {
     const isChanged = (entry: CSINodeDriver): boolean =>
       present.some((other) => other.name === entry.name && !jsonEqual(identity(other), identity(entry)));
     for (const entries of [drivers.filter((entry) => !isChanged(entry)), drivers]) {
-      const next: CSINode = { ...stored, metadata: { ...stored.metadata, ownerReferences }, spec: { drivers: entries } };
+      const next: CSINode = {
+        ...stored,
+        metadata: { ...stored.metadata, ownerReferences },
+        spec: { drivers: entries },
+      };
       if (!jsonEqual(stored, next)) stored = objectOf(await client.update(resources.csinodes, next));
     }
   }
@@ -155,12 +168,16 @@ function checkTopology({ metadata }: Node, info: csi.NodeGetInfoResponse): void 
   for (const [key, value] of segmentsOf(info)) {
     const present = metadata.labels?.[key] ?? value;
     if (present !== value)
-      throw csiError(`detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${present}"`);
+      throw csiError(
+        `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${present}"`,
+      );
   }
 }
 
 function entryOf(name: string, info: csi.NodeGetInfoResponse): CSINodeDriver {
-  const topologyKeys = segmentsOf(info).map(([key]) => key).sort();
+  const topologyKeys = segmentsOf(info)
+    .map(([key]) => key)
+    .sort();
   const count = Math.min(info.maxVolumesPerNode, int32Max);
   return { name, nodeID: info.nodeId, topologyKeys, ...(count > 0 ? { allocatable: { count } } : {}) };
 }

@@ -1,13 +1,23 @@
 // Carries out the node's part of a claim's expansion. Every step can be repeated after a restart.
 import { jsonEqual, resources, type PersistentVolumeClaim } from "@keelson/api";
-import { awaitsNodeExpansion, expansionStatus, storageBytes, wasExpandedElsewhere, type ExpansionProgress } from "@keelson/pods";
+import {
+  awaitsNodeExpansion,
+  expansionStatus,
+  storageBytes,
+  wasExpandedElsewhere,
+  type ExpansionProgress,
+} from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { failureText } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import { expandVolume, type Call } from "./node-calls.ts";
 import { objectOf } from "./world.ts";
 
-const finalStatuses: ReadonlySet<number> = new Set([rpcStatus.invalidArgument, rpcStatus.outOfRange, rpcStatus.notFound]);
+const finalStatuses: ReadonlySet<number> = new Set([
+  rpcStatus.invalidArgument,
+  rpcStatus.outOfRange,
+  rpcStatus.notFound,
+]);
 
 /**
  * Grows the file system at `path` if the claim waits for that. `knownBytes` is the result of the last call, if any. Returns the
@@ -25,7 +35,9 @@ export async function expandIfPending(call: Call, path: string, knownBytes: numb
   const report = async (progress: ExpansionProgress): Promise<void> => {
     const status = expansionStatus(claim, progress);
     if (jsonEqual(status, claim.status)) return;
-    claim = objectOf(await client.update(resources.persistentvolumeclaims, { ...claim, status }, { subresource: "status" }));
+    claim = objectOf(
+      await client.update(resources.persistentvolumeclaims, { ...claim, status }, { subresource: "status" }),
+    );
   };
   const capacity = objectOf(await client.get(resources.persistentvolumes, source.name)).spec?.capacity;
   await report({ kind: "started" });

@@ -30,7 +30,10 @@ export async function stageVolume(call: Call, publishContext: Strings): Promise<
 
 export async function publishVolume(
   call: Call,
-  { spec, ...own }: { readonly spec: CSIDriverSpec | undefined; readonly targetPath: string; readonly publishContext: Strings },
+  {
+    spec,
+    ...own
+  }: { readonly spec: CSIDriverSpec | undefined; readonly targetPath: string; readonly publishContext: Strings },
 ): Promise<void> {
   const { driver, pod, source } = call;
   const tokens = await tokensOf(call, spec);
@@ -71,13 +74,19 @@ export async function measureVolume(call: Call, volumePath: string): Promise<Vol
 }
 
 function commonFields({ driver, pod, source, stagingTargetPath }: Call) {
-  return { volumeId: source.volumeHandle, stagingTargetPath, volumeCapability: volumeCapability(source, pod, driver.can) };
+  return {
+    volumeId: source.volumeHandle,
+    stagingTargetPath,
+    volumeCapability: volumeCapability(source, pod, driver.can),
+  };
 }
 
 async function secretData({ client }: CsiWorld, key: ObjectKey | undefined): Promise<Strings> {
   if (key === undefined) return {};
   const { data = {} } = objectOf(await client.get(resources.secrets, key));
-  return Object.fromEntries(Object.entries(data).map(([name, value]) => [name, text(decodeBase64Loose(value) ?? emptyBytes)]));
+  return Object.fromEntries(
+    Object.entries(data).map(([name, value]) => [name, text(decodeBase64Loose(value) ?? emptyBytes)]),
+  );
 }
 
 async function tokensOf({ pod, tokens }: Use, spec: CSIDriverSpec | undefined): Promise<Strings> {

@@ -41,13 +41,15 @@ export class VolumeRecords {
 
   staging({ driverName, volumeHandle, specVolID, volumeMode }: VolumeRecord): Location {
     const directory = `${this.#plugin}/${driverName}/${this.#world.sha256(volumeHandle)}`;
-    const path = volumeMode === "Block" ? `${this.#plugin}/volumeDevices/staging/${specVolID}` : `${directory}/globalmount`;
+    const path =
+      volumeMode === "Block" ? `${this.#plugin}/volumeDevices/staging/${specVolID}` : `${directory}/globalmount`;
     return { directory, path };
   }
 
   target({ specVolID, volumeMode }: VolumeRecord, podUid: string): Location {
     const directory = volumeDirectory(podDirectory(this.#world.root, podUid), "csi", specVolID);
-    const path = volumeMode === "Block" ? `${this.#plugin}/volumeDevices/publish/${specVolID}/${podUid}` : `${directory}/mount`;
+    const path =
+      volumeMode === "Block" ? `${this.#plugin}/volumeDevices/publish/${specVolID}/${podUid}` : `${directory}/mount`;
     return { directory, path };
   }
 

@@ -131,7 +131,10 @@ export class VolumeMounter {
   }
 
   /** The attachment's metadata, or undefined. The order of the steps is explained in the attach-detach controller. */
-  async #attachment({ source }: Use, { attachmentID }: VolumeRecord): Promise<Readonly<Record<string, string>> | undefined> {
+  async #attachment(
+    { source }: Use,
+    { attachmentID }: VolumeRecord,
+  ): Promise<Readonly<Record<string, string>> | undefined> {
     this.isInUse = true;
     const { status } = await this.#world.inUse.report();
     const isListed = status?.volumesAttached?.some(({ name }) => name === csiVolumeName(source)) === true;
@@ -159,7 +162,11 @@ export class VolumeMounter {
 
   /** Writes the record before `call`. If a first attempt is certain to have failed, there is nothing to undo later. */
   async #recorded(
-    { key, location, record }: { readonly key: string | undefined; readonly location: Location; readonly record: VolumeRecord },
+    {
+      key,
+      location,
+      record,
+    }: { readonly key: string | undefined; readonly location: Location; readonly record: VolumeRecord },
     call: () => Promise<void>,
   ): Promise<void> {
     const { records } = this.#world;

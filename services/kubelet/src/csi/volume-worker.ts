@@ -77,7 +77,13 @@ export class VolumeWorker {
     if (consumer === undefined) return;
     const { promise, resolve } = Promise.withResolvers<string | undefined>();
     if (consumer.leaving === undefined)
-      Object.assign(consumer, { path: undefined, publishAtMs: 0, expandAtMs: never, measureAtMs: never, pauseMs: retryMinMs });
+      Object.assign(consumer, {
+        path: undefined,
+        publishAtMs: 0,
+        expandAtMs: never,
+        measureAtMs: never,
+        pauseMs: retryMinMs,
+      });
     (consumer.leaving ??= []).push(resolve);
     this.#wake?.();
     const forget = this.#world.scope.onStop(() => resolve("the kubelet is stopping"));
@@ -100,7 +106,7 @@ export class VolumeWorker {
   /** `onEnd` is called synchronously with the decision to end, so that no pod is added in between. */
   async run(scope: Scope, onEnd: () => void): Promise<void> {
     const { clock } = this.#world;
-    for (let pauseMs = retryMinMs; !scope.stopped; ) {
+    for (let pauseMs = retryMinMs; !scope.stopped;) {
       if (this.#consumers.size === 0) {
         const isUnstaged = await this.#unstage(pauseMs === retryMaxMs);
         if (this.#consumers.size > 0) continue;
@@ -159,7 +165,13 @@ export class VolumeWorker {
     // A pod that has its volume is not told that the driver is slow to register after a kubelet restart.
     if ((outcome === undefined || consumer.path !== undefined) && !isOverdue) return;
     const why = outcome ?? "the volume is not attached to this node yet";
-    note(this.#world, use, "Warning", "FailedMount", `MountVolume.SetUp failed for volume "${use.source.name}" : ${why}`);
+    note(
+      this.#world,
+      use,
+      "Warning",
+      "FailedMount",
+      `MountVolume.SetUp failed for volume "${use.source.name}" : ${why}`,
+    );
   }
 
   async #unpublish(uid: string, consumer: Consumer): Promise<void> {

@@ -2,12 +2,15 @@
 // pressure; on a simulated one the runtime stands in for all of them.
 import { resources, type Node, type Pod, type Service, type Sha256Hex } from "@keelson/api";
 import {
+  activeContainers,
   imageNameProblem,
+  isTerminalPhase,
   noDns,
   unsupportedReason,
   type Allocatable,
   type CgroupDriver,
   type DnsSettings,
+  type Machine,
   type NodeFeatures,
   type Thresholds,
   type UsageReport,
@@ -21,6 +24,7 @@ import type {
   NewPodKey,
   Programs,
   RpcClient,
+  RpcServer,
   Scope,
   Telemetry,
 } from "@keelson/ports";
@@ -32,6 +36,9 @@ import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { CsiVolumes } from "../csi/csi-volumes.ts";
+import { noDevices, type PodDevices } from "../devices/contract.ts";
+import { DeviceManager } from "../devices/device-manager.ts";
+import { serveDeviceSockets } from "../devices/sockets.ts";
 import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import type { Prober } from "../prober/contract.ts";
@@ -58,6 +65,7 @@ import { storageCapacity } from "./storage-capacity.ts";
 
 export type NodeParts = {
   readonly volumes: PodVolumes;
+  readonly devices: PodDevices;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
@@ -101,6 +109,7 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
   });
   return {
     volumes: createSimulatedVolumes({ ...world, onUnblocked: world.volumesChanged }),
+    devices: noDevices,
     cgroups: noCgroups,
     unsupportedReason: () => undefined,
     features: () =>
@@ -155,13 +164,16 @@ export type RealNodeWorld = {
   readonly http: HttpClient;
   readonly net: NetProbe;
   readonly rpc: RpcClient;
+  readonly rpcServer?: RpcServer;
+  readonly machine: Machine;
   readonly randomness: ConstructorParameters<typeof DiskVolumes>[0]["prng"];
   readonly allocatable: () => Allocatable;
   readonly pods: () => readonly Pod[];
   readonly evict: (uid: string, verdict: Verdict) => void;
   /** Signals that something a pod's volumes were waiting for may now exist. */
   readonly volumesChanged: (uid: string) => void;
-  readonly pressureChanged: () => void;
+  /** Has the Node's status reported now. */
+  readonly statusChanged: () => void;
 };
 
 export function realNode(world: RealNodeWorld): NodeParts {
@@ -193,15 +205,29 @@ export function realNode(world: RealNodeWorld): NodeParts {
     pods: world.pods,
     evict: (pod, verdict) => world.evict(pod.metadata?.uid ?? "", verdict),
     freeImages: () => collector.free(),
-    onChange: world.pressureChanged,
+    onChange: world.statusChanged,
   });
   const localVolumes = `${config.rootDir}/local-volumes`;
   const csi = new CsiVolumes({ ...world, prng: world.randomness, logger, root: config.rootDir });
-  const handlers = new Map<string, PluginHandler>([["CSIPlugin", csi.drivers]]);
+  const devices = new DeviceManager({
+    ...world,
+    logger,
+    root: config.rootDir,
+    bootId: world.machine.bootId,
+    onChange: world.statusChanged,
+    isActive: (uid) =>
+      activeContainers(cache.get(uid)).length > 0 ||
+      world.pods().some(({ metadata, status }) => metadata?.uid === uid && !isTerminalPhase(status?.phase)),
+  });
+  const handlers = new Map<string, PluginHandler>([
+    ["CSIPlugin", csi.drivers],
+    ["DevicePlugin", devices],
+  ]);
   const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
   const groups = { files, logger, programs: world.programs, cgroupRoot: config.cgroupRoot, pods: world.pods };
   return {
     cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
+    devices,
     unsupportedReason,
     imageNameProblem,
     features: nodeFeatures(world),
@@ -231,6 +257,10 @@ export function realNode(world: RealNodeWorld): NodeParts {
     start: (scope) => {
       scope.run("plug-ins", (own) => plugins.follow(own));
       scope.run("csi", (own) => csi.follow(own));
+      const { rpcServer } = world;
+      const sockets = { ...world, devices, logger, root: config.rootDir };
+      if (rpcServer !== undefined)
+        scope.run("device sockets", (own) => serveDeviceSockets({ ...sockets, rpcServer }, own));
       scope.run("node pressure", (own) => pressure.follow(own));
       const storage = { ...world, meter, logger, rootDir: config.rootDir, logRoot: config.podLogsDir };
       scope.run("storage limits", (own) => enforceStorageLimits(storage, own));

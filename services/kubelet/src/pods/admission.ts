@@ -68,7 +68,10 @@ export class PodAdmission {
 
 /** Undefined: the node can run the pod beside the others. */
 export function admissionVerdict(pod: Pod, others: readonly Pod[], node: Node): Verdict | undefined {
-  const state = new NodeState(node);
+  // A pod waits for devices that are unhealthy or whose plug-in is restarting, so all of them count here.
+  const devices = Object.entries(node.status?.capacity ?? {}).filter(([name]) => name.includes("/"));
+  const allocatable = { ...node.status?.allocatable, ...Object.fromEntries(devices) };
+  const state = new NodeState({ ...node, status: { ...node.status, allocatable } });
   for (const other of others) if (!isTerminalPhase(other.status?.phase)) state.add(podInfo(other));
   const info = podInfo(pod);
   const lack = shortage(info, state);

@@ -5,6 +5,7 @@ import type { Allocatable, DnsSettings, NodeFeatures, PodMemory, RuntimePod, San
 import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
+import type { PodDevices } from "../devices/contract.ts";
 import type { Prober } from "../prober/contract.ts";
 import type { LastClients } from "../prober/drain.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
@@ -20,7 +21,10 @@ export type ExecutorWorld = {
   readonly events: EventRecorder;
   readonly scope: Scope;
   readonly pulls: Semaphore;
+  /** Limits the pods whose actions run at one time. An action holds a permit. */
+  readonly work: Semaphore;
   readonly volumes: PodVolumes;
+  readonly devices: PodDevices;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;

@@ -35,7 +35,6 @@ import {
 import { describeFailure } from "../cri/rpc-errors.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import { apiRetryMaxMs, mirrorWaitMs } from "../limits.ts";
-import type { Semaphore } from "./semaphore.ts";
 import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
@@ -47,7 +46,6 @@ import { ownConditions, StatusWriter } from "./status-writer.ts";
 export type WorkerWorld = {
   readonly executor: ExecutorWorld;
   readonly cache: RuntimeCache;
-  readonly work: Semaphore;
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   /** Admits a new pod, or returns the reason for rejecting it. */
@@ -177,7 +175,7 @@ export class PodWorker implements ExecutorHost {
         this.#report(this.#pod);
       }
       if (plan.actions.length > 0) {
-        await this.#world.work.withPermit(() => this.#execute(plan.actions, scope));
+        await this.#world.executor.work.withPermit(() => this.#execute(plan.actions, scope));
         await this.#refreshRuntime();
         continue;
       }

@@ -14,7 +14,12 @@ type Place = VolumeSetup & { readonly kind: "path" | "csi" };
 export async function setupOfClaim(
   { client }: { readonly client: ApiClient },
   pod: Pod,
-  { name, ephemeral, isInUse, readOnly }: VolumeSetup & { readonly kind: "claim"; readonly isInUse: boolean; readonly readOnly: boolean },
+  {
+    name,
+    ephemeral,
+    isInUse,
+    readOnly,
+  }: VolumeSetup & { readonly kind: "claim"; readonly isInUse: boolean; readonly readOnly: boolean },
 ): Promise<Place | string> {
   const namespace = pod.metadata?.namespace ?? "";
   const refuse = (why: string): string => `error processing PVC ${namespace}/${name}: ${why}`;

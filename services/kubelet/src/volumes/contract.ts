@@ -20,7 +20,11 @@ export type ContainerMountsRequest = {
 };
 
 export type ContainerMounts =
-  | { readonly ok: true; readonly mounts: readonly Init<criv1.Mount>[]; readonly devices?: readonly Init<criv1.Device>[] }
+  | {
+      readonly ok: true;
+      readonly mounts: readonly Init<criv1.Mount>[];
+      readonly devices?: readonly Init<criv1.Device>[];
+    }
   | { readonly ok: false; readonly message: string };
 
 export interface PodVolumes {

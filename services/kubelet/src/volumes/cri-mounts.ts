@@ -53,9 +53,14 @@ export async function mountsAndDevices(
   const devices = [];
   for (const { name, devicePath } of container.volumeDevices ?? []) {
     const place = world.places.get(name);
-    if (place?.isBlock !== true) return refuse(`volume ${name} has volumeMode Filesystem, but is specified in volumeDevices`);
+    if (place?.isBlock !== true)
+      return refuse(`volume ${name} has volumeMode Filesystem, but is specified in volumeDevices`);
     const claim = pod.spec?.volumes?.find((volume) => volume.name === name)?.persistentVolumeClaim;
-    devices.push({ containerPath: devicePath, hostPath: place.path, permissions: claim?.readOnly === true ? "r" : "mrw" });
+    devices.push({
+      containerPath: devicePath,
+      hostPath: place.path,
+      permissions: claim?.readOnly === true ? "r" : "mrw",
+    });
   }
   return { ok: true, mounts: [...mounts, ...(await systemMounts(world, request, world.clusterDomain))], devices };
 }

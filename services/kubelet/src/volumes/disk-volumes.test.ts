@@ -5,6 +5,8 @@ import { createPrng, encodeBase64, encodeBase64Url, text, utf8 } from "@keelson/
 import { volumeImageName } from "@keelson/pods";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, createMemoryMachine, createVirtualClock, silentTelemetry } from "@keelson/sim";
+import { withoutPlugins } from "../../test/plugin-node.ts";
+import { CsiVolumes } from "../csi/csi-volumes.ts";
 import { DiskVolumes } from "./disk-volumes.ts";
 import { UsedObjects } from "./objects.ts";
 
@@ -39,6 +41,7 @@ async function setUp() {
       ...world,
       ...machine,
       objects: new UsedObjects(world),
+      csi: new CsiVolumes({ ...world, ...machine, ...withoutPlugins, root }),
       root,
       clusterDomain: "cluster.local",
       allocatable: () => ({ memory: "4Gi" }),
@@ -274,6 +277,7 @@ test("an image volume is handed to a runtime that can mount it, read-only and wi
     await volumes.mounts({ pod, container, attempt: 0, variables: new Map(), podIps: [], images, features }),
   ).toEqual({
     ok: true,
+    devices: [],
     mounts: [{ containerPath: "/m", readonly: true, image: { image: "sha256:1" }, imageSubPath: "small" }],
   });
 });

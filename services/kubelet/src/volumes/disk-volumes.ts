@@ -316,4 +316,3 @@ export class DiskVolumes implements PodVolumes {
 function uidOf(pod: Pod): string {
   return pod.metadata?.uid ?? "";
 }
-

@@ -8,6 +8,7 @@ import {
   containerStarted,
   containerUser,
   environmentOf,
+  extendedLimits,
   imageState,
   isStatic,
   postStartBegan,
@@ -19,6 +20,7 @@ import {
   startFailed,
   targetContainer,
   volumeImages,
+  withDevices,
   type ContainerConfigInput,
   type PodAction,
 } from "@keelson/pods";
@@ -40,11 +42,13 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   };
   const insecure = securityProblem(pod, container);
   if (insecure !== undefined) return fail("CreateContainerConfigError", insecure);
-  const inputs = await variablesAndMounts(world, host, action).catch((error: unknown) => {
-    if (error instanceof AppError) return error.message;
-    throw error;
-  });
+  const inputs = await variablesAndMounts(world, host, action).catch(problemOf);
   if (typeof inputs === "string") return fail("CreateContainerConfigError", inputs);
+  const devices =
+    extendedLimits(container).length === 0
+      ? []
+      : await world.work.withoutPermit(() => world.devices.prepare(pod, container)).catch(problemOf);
+  if (typeof devices === "string") return fail("CreateContainerConfigError", devices);
   const imageUser = needsImageUser(pod, container)
     ? await world.runtime.imageUser(imageRef)
     : { uid: undefined, username: "" };
@@ -72,7 +76,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const span = spanOf(world, host, "start container", container);
   let created: string;
   try {
-    created = await world.runtime.createContainer(action.sandboxId, config, sandbox);
+    created = await world.runtime.createContainer(action.sandboxId, withDevices(config, devices), sandbox);
   } catch (error) {
     span.end(error);
     return fail("CreateContainerError", messageOf(error));
@@ -95,6 +99,11 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   if (hook === undefined) return;
   host.setMemory(postStartBegan(host.memory(), { id: created, name: container.name }));
   world.scope.run("post start", () => postStart(world, host, { container, hook, id: created }));
+}
+
+function problemOf(error: unknown): string {
+  if (error instanceof AppError) return error.message;
+  throw error;
 }
 
 /** A string says what is missing. Throws AppError if the API or a file cannot be read. */
