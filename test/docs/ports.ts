@@ -12,7 +12,9 @@ export function withPorts(page: string): string {
 
 function section(): string {
   const sorted = listeners.toSorted((a, b) => a.port - b.port);
-  const open = sorted.flatMap((one) => (one.from === undefined ? [] : `${row(one)} ${one.from} |`));
+  const open = sorted.flatMap((one) =>
+    one.from === undefined ? [] : `${row(one)} ${one.from}${one.isOptional === true ? " (optional)" : ""} |`,
+  );
   const local = sorted.filter(({ from }) => from === undefined).map(row);
   return `A firewall must allow these ports, and replies to outgoing connections. \`npm run docs\` generates both tables.
 

@@ -32,4 +32,4 @@ export { createPrng } from "./prng.ts";
 export type { Init } from "./init.ts";
 export { byteString, OrderedMap } from "./ordered-map.ts";
 export { lengthOfVarint, putVarint, readVarint } from "./varint.ts";
-export { productVersion } from "./version.ts";
+export { kubernetesGitVersion, productVersion } from "./version.ts";

@@ -37,3 +37,4 @@ export { simulatedFleetSpec, simulatedRuntimeSpec } from "./simulated-runtime.ts
 export { storeSpec } from "./store.ts";
 export { disableFlag, disableProblems, partsByKind, withoutDisabled } from "./disable.ts";
 export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-folder.ts";
+export { findMetricsDatabase, type MetricsDatabase, type MonitoringOptions, withMonitoring } from "./monitoring.ts";

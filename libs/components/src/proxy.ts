@@ -6,6 +6,8 @@ export type ProxyOptions = {
   readonly kubeconfig: string;
   readonly nodeName: string;
   readonly clusterCidr: string;
+  /** `host:port`; by default on loopback. */
+  readonly metricsAddress?: string;
   /** Ports of the machines that no Service may take over. */
   readonly reservedPorts?: readonly number[];
 };
@@ -15,6 +17,7 @@ export function proxySpec(instance: Instance, options: ProxyOptions): ProcessSpe
   const flags = {
     kubeconfig,
     "hostname-override": nodeName,
+    "metrics-bind-address": options.metricsAddress,
     "cluster-cidr": clusterCidr,
     "reserved-ports": reservedPorts?.join(","),
   };

@@ -5,7 +5,15 @@ import { AppError } from "@keelson/base";
 import { logPlace, type ProcessKind, type ProcessState } from "@keelson/supervisor";
 
 /** Those that accept client certificates or use a NATS seed, dependencies first. */
-const order: readonly ProcessKind[] = ["nats", "store", "apiserver", "scheduler", "controller-manager", "node"];
+const order: readonly ProcessKind[] = [
+  "nats",
+  "store",
+  "apiserver",
+  "scheduler",
+  "controller-manager",
+  "node",
+  "metrics-database",
+];
 const readyLimitMs = 180_000;
 const pollMs = 100;
 

@@ -51,3 +51,4 @@ export { createLeadership } from "./leadership/leader-elector.ts";
 export type { Publication, PublishedPort, Publisher, PublisherWorld } from "./publishing/publisher.ts";
 export { externalIpsAnnotation, publishedSlices } from "./publishing/lost-instances.ts";
 export { publish } from "./publishing/publisher.ts";
+export { meterHttpClient } from "./client/metered-http.ts";

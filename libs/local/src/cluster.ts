@@ -19,7 +19,7 @@ import {
   type Supervisor,
 } from "@keelson/supervisor";
 import { certificateWarnings, keepRenewed } from "@keelson/pki";
-import { findNatsServer, tellNatsServers, watchManifests } from "@keelson/components";
+import { findMetricsDatabase, findNatsServer, tellNatsServers, watchManifests } from "@keelson/components";
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
@@ -81,7 +81,14 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   warnings.push(...prepared.warnings);
   const nodes = await prepareNodes(identity, layout, request, hooks);
   const { realNodes } = nodes;
-  const specs = processTable({ identity, layout, natsServer, otlpEndpoint: request.otlpEndpoint, realNodes });
+  const specs = processTable({
+    identity,
+    layout,
+    natsServer,
+    metricsDatabase: findMetricsDatabase(),
+    otlpEndpoint: request.otlpEndpoint,
+    realNodes,
+  });
   const supervisor = createSupervisor(specs, layout.processesFile);
   const loadBalancer = identity.options.storeOnly
     ? undefined

@@ -25,6 +25,7 @@ export const ports = {
   ingressHttp: (options: ClusterOptions, index: number): number => options.portBase + 84 + index,
   ingressHttps: (options: ClusterOptions, index: number): number => options.portBase + 86 + index,
   ingressHealth: (options: ClusterOptions, index: number): number => options.portBase + 88 + index,
+  metricsDatabase: (options: ClusterOptions): number => options.portBase + 99,
   runtimeHealth: (options: ClusterOptions): number => options.portBase + 80,
   nodeHealth: (options: ClusterOptions, index: number): number => options.portBase + 100 + index,
   nodeServing: (options: ClusterOptions, index: number): number => options.portBase + 150 + index,
@@ -41,6 +42,7 @@ export function portsInUse(options: ClusterOptions): readonly { readonly port: n
   used.push({ port: ports.loadBalancer(options), user: "load balancer" });
   each(options.apiservers, "apiserver", ports.apiserver, ports.apiserverHealth);
   each(options.natsServers, "nats", ports.natsClient, ports.natsRoute, ports.natsMonitor);
+  used.push({ port: ports.metricsDatabase(options), user: "metrics-database" });
   each(options.schedulers, "scheduler", ports.schedulerHealth);
   each(options.controllerManagers, "controller-manager", ports.controllerManagerHealth);
   if (options.cloudProvider === "local") each(1, "cloud-controller-manager", ports.cloudControllerManagerHealth);

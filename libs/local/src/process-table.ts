@@ -1,5 +1,5 @@
 // The processes of a local cluster, in the order in which `keelson status` lists them.
-import { withoutDisabled } from "@keelson/components";
+import { withMonitoring, withoutDisabled } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
 import {
   apiserver,
@@ -10,6 +10,7 @@ import {
   storeMember,
 } from "./profile/control-plane.ts";
 import { numbered, type ProfileInput } from "./profile/input.ts";
+import { monitoringOf } from "./profile/monitoring.ts";
 import { addOns, realNodes } from "./profile/real-nodes.ts";
 import { simulatedNodes } from "./profile/simulated-nodes.ts";
 
@@ -17,7 +18,7 @@ export function processTable(input: ProfileInput): readonly ProcessSpec[] {
   const { options } = input.identity;
   const store = numbered(options.storeMembers, (i) => storeMember(input, i));
   if (options.storeOnly) return store;
-  return [
+  const specs = [
     ...natsServers(input),
     ...store,
     ...numbered(options.apiservers, (i) => apiserver(input, i)),
@@ -26,6 +27,7 @@ export function processTable(input: ProfileInput): readonly ProcessSpec[] {
     ...cloudControllerManagers(input),
     ...withoutDisabled(nodes(input), options.disabled),
   ];
+  return withMonitoring(specs, monitoringOf(input));
 }
 
 function nodes(input: ProfileInput): readonly ProcessSpec[] {

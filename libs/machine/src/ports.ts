@@ -27,6 +27,7 @@ export const machinePorts = {
   proxyHealthz: 10_256,
   proxyMetrics: 10_249,
   podNetworkHealth: 10_245,
+  metricsDatabase: 10_090,
   runtimeHealth: 10_244,
   dns: 10_053,
   dnsHealth: 10_054,
@@ -51,6 +52,8 @@ export type Listener = {
   readonly binds: readonly ("advertised" | "any" | "loopback" | "rules")[];
   /** Who must reach it; absent where only the machine itself does. */
   readonly from?: string;
+  /** The cluster works without it, so no firewall command opens it. */
+  readonly isOptional?: boolean;
   /** It only listens with this runtime, or where nats-server is installed. */
   readonly needs?: MachineSettings["runtime"] | "nats-server";
   /** Process and flag by which `--extra-args` moves it. */
@@ -64,6 +67,12 @@ const controlPlanes = { on: "control planes", protocols: tcp, binds: ["advertise
 const everyMachine = { on: "every machine", protocols: tcp, binds: ["any"] } as const;
 const proxied = { ...everyMachine, needs: "containerd" } as const;
 const localOnControlPlanes = { ...controlPlanes, binds: ["loopback"] } as const;
+const scraped = {
+  ...controlPlanes,
+  binds: ["advertised", "loopback"],
+  from: "metrics collectors",
+  isOptional: true,
+} as const;
 const local = { ...everyMachine, binds: ["loopback"] } as const;
 const ports = machinePorts;
 
@@ -167,20 +176,22 @@ export const listeners: readonly Listener[] = [
   { ...local, port: ports.proxyHealth, purpose: "kube-proxy readiness", needs: "containerd" },
   { ...local, port: ports.kubeletHealth, purpose: "kubelet health" },
   {
-    ...local,
+    ...proxied,
     port: ports.proxyMetrics,
     purpose: "kube-proxy metrics",
-    needs: "containerd",
+    from: "metrics collectors",
+    isOptional: true,
     flag: ["kube-proxy", "metrics-bind-address"],
   },
   { ...localOnControlPlanes, port: ports.storeMetrics, purpose: "store metrics" },
   { ...localOnControlPlanes, port: ports.apiserverHealth, purpose: "API server health" },
-  { ...localOnControlPlanes, port: ports.dnsHealth, purpose: "cluster DNS health" },
+  { ...scraped, port: ports.dnsHealth, purpose: "cluster DNS metrics; health on loopback" },
+  { ...localOnControlPlanes, port: ports.metricsDatabase, purpose: "metrics database, if one is installed" },
   { ...localOnControlPlanes, port: ports.ingressHealth, purpose: "Ingress health" },
   { ...localOnControlPlanes, port: ports.natsClient, purpose: "event log clients", needs: "nats-server" },
   { ...localOnControlPlanes, port: ports.natsMonitor, purpose: "event log monitoring", needs: "nats-server" },
-  { ...localOnControlPlanes, port: ports.schedulerHealth, purpose: "scheduler health" },
-  { ...localOnControlPlanes, port: ports.controllerManagerHealth, purpose: "controller manager health" },
+  { ...scraped, port: ports.schedulerHealth, purpose: "scheduler metrics; health on loopback" },
+  { ...scraped, port: ports.controllerManagerHealth, purpose: "controller manager metrics; health on loopback" },
 ];
 
 /** The listeners of one machine, with the numbers that its settings give them. */

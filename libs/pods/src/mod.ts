@@ -148,6 +148,10 @@ export { isMirror, isStatic, mirrorOf, mirrors, staticPod } from "./static-pod.t
 export { resizeRetryMs, terminationFileBytesMax } from "./limits.ts";
 export type { TerminationMessageInput } from "./status/termination-message.ts";
 export { fallsBackToLogs, terminationMessage } from "./status/termination-message.ts";
+export { cadvisorMetrics, type ContainerDetails, type PodDetails } from "./stats/cadvisor-metrics.ts";
+export { metricFamily } from "./stats/exposition.ts";
+export { cgroupStatsFiles, parseCgroupStats, parseNetDev } from "./stats/kernel-stats.ts";
+export { RecentUsage, type RecentUsageDocument, type UsagePoint, workloadsOf } from "./stats/recent-usage.ts";
 export { resourceMetrics } from "./stats/resource-metrics.ts";
 export type { StatsSummary } from "./stats/summary.ts";
 export { statsSummary } from "./stats/summary.ts";

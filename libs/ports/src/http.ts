@@ -22,6 +22,8 @@ export interface HttpRequest {
         readonly organizations: readonly string[];
         /** The certificate's SHA-256, in hex. */
         readonly fingerprint?: string;
+        /** When it expires. */
+        readonly endsMs?: number;
       }
     | undefined;
   /** Reads the whole body; rejects with AppError `http.body-too-large` beyond `maxBytes`. */

@@ -26,14 +26,20 @@ export interface SpanOptions {
 
 export interface Counter {
   add(value: number, labels?: Readonly<Record<string, string>>): void;
+  /** `add` for one series, which is looked up once instead of at each call. */
+  bind?(labels: Readonly<Record<string, string>>): (value: number) => void;
 }
 
 export interface Gauge {
   set(value: number, labels?: Readonly<Record<string, string>>): void;
+  /** Removes every series. For a gauge about objects that can be deleted, which `onCollect` then sets again. */
+  clear?(): void;
 }
 
 export interface Histogram {
   record(value: number, labels?: Readonly<Record<string, string>>): void;
+  /** `record` for one series, which is looked up once instead of at each call. */
+  bind?(labels: Readonly<Record<string, string>>): (value: number) => void;
   /** Exposes a series with no observations, so that a rate covers its first one. */
   declare?(labels?: Readonly<Record<string, string>>): void;
 }

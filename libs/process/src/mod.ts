@@ -9,3 +9,4 @@ export { LivePair, LiveTls, usualTls, watchCertificates } from "./tls/live-tls.t
 export { untilStopped, within } from "./within.ts";
 export { LiveFiles } from "./tls/live-files.ts";
 export { findArping, type VirtualIp, VirtualIps } from "./virtual-ips.ts";
+export { healthCheckMetrics, type HealthCheckResult } from "./health-check-metrics.ts";

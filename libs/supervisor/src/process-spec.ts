@@ -12,6 +12,7 @@ export type ProcessKind =
   | "proxy"
   | "dns"
   | "ingress"
+  | "metrics-database"
   | "node";
 
 /** Where no host is given, loopback is meant. */
@@ -28,6 +29,8 @@ export type ProcessSpec = {
   readonly command: string;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
+  /** Texts by path, written before each start. */
+  readonly configFiles?: Readonly<Record<string, string>>;
   /** Where it serves, for display: host:port or a URL. */
   readonly address: string;
   readonly logFile: string;

@@ -1,5 +1,8 @@
 // One child process: started, probed, and restarted with back-off when it exits, unless it was stopped on purpose.
 import type { ChildProcess } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { messageOf } from "@keelson/base";
 import { journalTagOf, fatalMessage, spawnLogged } from "./logs/process-output.ts";
 import { probe } from "./probes.ts";
 import type { ProcessSpec, ProcessState } from "./process-spec.ts";
@@ -118,6 +121,7 @@ export class SupervisedProcess {
 
   #spawn(): void {
     const startedAt = performance.now();
+    writeConfigFiles(this.spec);
     // A separate process group, so that Ctrl-C reaches only the supervisor, which stops its children in order.
     const child = spawnLogged(this.spec, this.spec, true);
     this.#child = child;
@@ -197,5 +201,17 @@ export class SupervisedProcess {
         resolve();
       };
     });
+  }
+}
+
+/** A failure must not end the supervisor. The process then reads the previous file, or exits and is restarted. */
+function writeConfigFiles({ configFiles = {} }: ProcessSpec): void {
+  for (const [path, text] of Object.entries(configFiles)) {
+    try {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, text, { mode: 0o600 });
+    } catch (error) {
+      process.stderr.write(`cannot write ${path}: ${messageOf(error)}\n`);
+    }
   }
 }

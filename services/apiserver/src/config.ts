@@ -12,6 +12,7 @@ import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
 import { parseRuntimeConfig, type RuntimeConfig } from "./catalog/runtime-config.ts";
 import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
 import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
+import { type MonitoringConfig, monitoringConfigOf, monitoringFlags } from "./monitoring/flags.ts";
 import type { TlsFiles } from "./tls-files.ts";
 
 const noEffect = "it has no effect in keelson-apiserver";
@@ -173,6 +174,7 @@ const spec = {
   ...auditFlags,
   ...authFlags,
   ...fairnessFlags,
+  ...monitoringFlags,
   "kubelet-preferred-address-types": {
     kind: "list",
     default: [],
@@ -244,6 +246,7 @@ export type ApiserverConfig = {
   readonly aggregation: AggregationConfig;
   /** Read from the files in `aggregation` by the entry point. Its `ca` is the front-proxy CA. */
   readonly frontProxyTls: Partial<TlsMaterial> | undefined;
+  readonly monitoring: MonitoringConfig;
   readonly kubeletTlsFiles: TlsFiles;
   /** Read from `kubeletTlsFiles` by the entry point. */
   readonly kubeletTls: ClientTls | undefined;
@@ -288,6 +291,7 @@ export function parseApiserverConfig(
     );
   else checkAdvertised(values, range, problems);
   aggregationConfigOf(values, problems);
+  monitoringConfigOf(values, problems);
   const ports = parsePorts(values["service-node-port-range"]);
   if (ports === undefined)
     problems.push(`--service-node-port-range must be FROM-TO, not "${values["service-node-port-range"]}"`);
@@ -363,6 +367,7 @@ function configOf(
     nodePorts,
     aggregation: aggregationConfigOf(values, []),
     frontProxyTls: undefined,
+    monitoring: monitoringConfigOf(values, []),
     kubeletTlsFiles: {
       certificate: values["kubelet-client-certificate"],
       key: values["kubelet-client-key"],

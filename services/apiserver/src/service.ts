@@ -19,8 +19,11 @@ import { runFlowControlController } from "./fairness/conditions.ts";
 import { createHandler } from "./filters/handler.ts";
 import { createRequestMetrics } from "./filters/request-metrics.ts";
 import { followHistory } from "./history/source.ts";
+import { runRelay } from "./monitoring/component-relay.ts";
+import { runComponentServices } from "./monitoring/component-services.ts";
 import { runQuotaController } from "./quota/run-controller.ts";
 import { warmDocuments } from "./routes/non-resource.ts";
+import type { ApiServer } from "./server.ts";
 import { runCompactor } from "./storage/compaction.ts";
 import { StoreHealth } from "./storage/store-health.ts";
 import type { ApiserverWorld } from "./world.ts";
@@ -93,6 +96,7 @@ export function createApiserverService(
         world.scope.run("compaction", (scope) => runCompactor(compaction, scope));
       }
       endpoints = startEndpointReconciler(running.server, world.scope);
+      publishComponentMetrics(running.server, secrets.serving);
     },
     stop: async () => {
       await endpoints?.withdraw();
@@ -108,6 +112,17 @@ export function createApiserverService(
       ...(storeHealth.answers ? [] : ["the store is not responding"]),
     ],
   };
+}
+
+function publishComponentMetrics(server: ApiServer, tls: TlsMaterial): void {
+  const { scope } = server.world;
+  const { components } = server.config.monitoring;
+  if (components.length === 0) return;
+  const host = server.config.advertiseAddress.replace(/:\d+$/, "");
+  for (const component of components.filter((one) => one.host !== ""))
+    scope.run("component metrics", (own) => runRelay(server, { component, host, tls }, own));
+  const publication = { components, ip: host.replace(/^\[|\]$/g, "") };
+  scope.run("component services", (own) => runComponentServices(server, publication, own));
 }
 
 /** The store may come up after this server. */

@@ -1,4 +1,5 @@
 // The Kubernetes version that this server reports.
+import { kubernetesGitVersion } from "@keelson/base";
 import type { Build } from "./world.ts";
 
 /** kubectl adapts its behaviour to it. */
@@ -9,7 +10,7 @@ export const kubernetesVersion = {
   emulationMinor: "37",
   minCompatibilityMajor: "1",
   minCompatibilityMinor: "36",
-  gitVersion: "v1.37.3",
+  gitVersion: kubernetesGitVersion,
 } as const;
 
 /** The /version document. Clients require every field, so what is not known is empty. */

@@ -4,6 +4,8 @@ import type { Metrics } from "@keelson/ports";
 export type ProxyMetrics = {
   /** A write that took `seconds`, and ended at `wallMs`. */
   written(seconds: number, wallMs: number): void;
+  /** Changes were in effect `seconds` after the proxy first tried to write them. */
+  programmed(seconds: number): void;
   failed(): void;
   changed(services: number): void;
 };
@@ -14,6 +16,11 @@ export function createProxyMetrics(metrics: Metrics): ProxyMetrics {
   const duration = metrics.histogram(
     "kubeproxy_sync_proxy_rules_duration_seconds",
     "Latency of syncing the proxy rules, in seconds.",
+    durationBuckets,
+  );
+  const programming = metrics.histogram(
+    "kubeproxy_network_programming_duration_seconds",
+    "Time until a change that the proxy has seen is in its rules, including retries.",
     durationBuckets,
   );
   const last = metrics.gauge(
@@ -33,6 +40,7 @@ export function createProxyMetrics(metrics: Metrics): ProxyMetrics {
       duration.record(seconds);
       last.set(wallMs / 1000);
     },
+    programmed: (seconds) => programming.record(seconds),
     failed: () => failures.add(1),
     changed: (services) => changes.add(services),
   };

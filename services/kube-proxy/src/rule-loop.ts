@@ -91,6 +91,7 @@ export class RuleLoop {
       await forwarder.write();
       written();
       if (changes.size > 0) metrics.written((clock.monoMs() - startMs) / 1000, clock.wallMs());
+      if (this.#waitingSinceMs !== undefined) metrics.programmed((clock.monoMs() - this.#waitingSinceMs) / 1000);
       this.#waitingSinceMs = undefined;
       this.#writtenMs = clock.wallMs();
       if (this.#problem !== undefined) logger.log("info", "rules written", { mode: forwarder.mode });

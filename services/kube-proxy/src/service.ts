@@ -3,6 +3,7 @@ import { createPrng, productVersion, toHex } from "@keelson/base";
 import type { Clock, Entropy, HttpClient, HttpServer, OwnedScope, Programs, Telemetry } from "@keelson/ports";
 import {
   createApiClient,
+  meterHttpClient,
   createEventRecorder,
   createInformers,
   type ApiClient,
@@ -61,7 +62,7 @@ class Proxy implements Service {
     this.#world = world;
     this.#config = config;
     this.#client = createApiClient({
-      http: world.httpClient,
+      http: meterHttpClient(world.httpClient, world.telemetry.metrics, clock),
       clock,
       config: world.api,
       userAgent: `keelson-proxy/${productVersion}`,

@@ -112,3 +112,7 @@ export const featuresFreshMs = 60_000;
 export const mirrorWaitMs = 60_000;
 /** How often a changed static pod checks whether its previous version has stopped. */
 export const predecessorPollMs = 250;
+
+/** The usage that `/stats/recent` serves: the interval between samples, and how long they are kept. */
+export const recentUsageEveryMs = 10_000;
+export const recentUsageKeptMs = 15 * 60_000;

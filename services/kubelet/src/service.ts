@@ -1,6 +1,6 @@
 // The kubelet as a service: adopts what the runtime holds, registers the node, follows the pods bound to it.
 import { ipFamily, joinHostPort, resources, type Node, type Pod, type Sha256Hex } from "@keelson/api";
-import { AssertionFailure, createPrng, messageOf, productVersion, toHex } from "@keelson/base";
+import { assert, AssertionFailure, createPrng, messageOf, productVersion, toHex } from "@keelson/base";
 import type {
   Clock,
   Disk,
@@ -24,6 +24,7 @@ import {
   createApiClient,
   createEventRecorder,
   createInformers,
+  meterHttpClient,
   type ApiClient,
   type ClientConfig,
   type Informer,
@@ -39,6 +40,8 @@ import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
 import { nodeImagesMax, podsAtWorkMax, parallelPullsMax, runtimeRetryMs } from "./limits.ts";
+import { KubeletMetrics } from "./metrics/kubelet-metrics.ts";
+import { NodeMetrics } from "./metrics/node-metrics.ts";
 import { realNode, simulatedNode, type NodeParts, type RealNodeWorld } from "./node/node-parts.ts";
 import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
@@ -91,6 +94,7 @@ class Kubelet implements KubeletService {
   readonly #nodeName: string;
   readonly #hostIps: readonly string[];
   readonly #client: ApiClient;
+  readonly #metrics: KubeletMetrics;
   readonly #channel: RpcChannel;
   readonly #runtime: RuntimeClient;
   readonly #cache: RuntimeCache;
@@ -113,13 +117,14 @@ class Kubelet implements KubeletService {
     this.#nodeName = nodeNameOf(config, world.machine);
     this.#hostIps = config.nodeIps.length > 0 ? config.nodeIps : ["127.0.0.1"];
     this.#client = createApiClient({
-      http: world.httpClient,
+      http: meterHttpClient(world.httpClient, telemetry.metrics, clock),
       clock,
       config: world.api,
       userAgent: `keelson-kubelet/${productVersion}`,
       preferredServer: randomness.below(64),
     });
-    this.#channel = world.rpcClient.connect(config.runtimeEndpoint, undefined);
+    this.#metrics = new KubeletMetrics(telemetry.metrics, clock);
+    this.#channel = this.#metrics.meterRuntime(world.rpcClient.connect(config.runtimeEndpoint, undefined));
     this.#runtime = new RuntimeClient(
       this.#channel,
       (status) => readTerminationMessage(world.files, status),
@@ -131,6 +136,7 @@ class Kubelet implements KubeletService {
       client: this.#runtime,
       clock,
       logger,
+      metrics: this.#metrics,
       onChange: (uid) => this.#manager?.runtimeChanged(uid),
     });
     this.#reporter = new NodeReporter({
@@ -178,7 +184,8 @@ class Kubelet implements KubeletService {
     });
     this.#manager = this.#createManager(runtimeName, cgroupDriver);
     await retryUntilDone(this.#world, "list the runtime", () => this.#cache.relist());
-    await retryUntilDone(this.#world, "serve the kubelet's API", () => this.#serveApi());
+    const nodeMetrics = this.#createNodeMetrics(cgroupDriver);
+    await retryUntilDone(this.#world, "serve the kubelet's API", () => this.#serveApi(nodeMetrics));
     if (scope.stopped) return;
     this.#reporter.start(scope);
     const lease = {
@@ -195,6 +202,7 @@ class Kubelet implements KubeletService {
     this.#parts?.start(scope);
     this.informers.start(scope);
     this.#cache.start(scope);
+    if (this.#api !== undefined) scope.run("recent usage", (own) => nodeMetrics.follow(own));
     // Until both are known, a running pod would be taken for an orphan.
     await Promise.all([this.informers.synced(), staticPodsRead]);
     if (scope.stopped) return;
@@ -253,6 +261,7 @@ class Kubelet implements KubeletService {
       objects,
       allocatable,
       work: new Semaphore(podsAtWorkMax),
+      metrics: this.#metrics,
       pulls: new Semaphore(parallelPullsMax),
       nodeName: this.#nodeName,
       hostIp: this.#hostIps[0] ?? "",
@@ -293,7 +302,23 @@ class Kubelet implements KubeletService {
     });
   }
 
-  async #serveApi(): Promise<void> {
+  #createNodeMetrics(driver: CgroupDriver): NodeMetrics {
+    const parts = this.#parts;
+    assert(parts !== undefined, "the node's parts exist before its metrics");
+    return new NodeMetrics({
+      ...this.#world,
+      files: parts.sharesMachine ? undefined : this.#world.files,
+      cgroups: { driver, root: this.#config.cgroupRoot },
+      metrics: this.#metrics,
+      nodeName: this.#nodeName,
+      pods: () => this.#manager?.pods() ?? [],
+      runtimePod: (uid) => this.#cache.get(uid),
+      usage: parts.usage,
+      isReady: () => this.notReady().length === 0,
+    });
+  }
+
+  async #serveApi(nodeMetrics: NodeMetrics): Promise<void> {
     const { clock, disk, httpServer, scope, serving, telemetry } = this.#world;
     const host = this.#config.address === "" ? (this.#hostIps[0] ?? "") : this.#config.address;
     const options = {
@@ -306,6 +331,7 @@ class Kubelet implements KubeletService {
       pods: () => this.#manager?.pods() ?? [],
       runtimePod: (uid: string) => this.#cache.get(uid),
       usage: this.#parts?.usage,
+      nodeMetrics,
       runtime: this.#runtime,
       http: this.#world.httpClient,
     };

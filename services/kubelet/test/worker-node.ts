@@ -13,6 +13,7 @@ import { createScope } from "@keelson/process";
 import type { criv1 } from "@keelson/wire";
 import { noCgroups } from "../src/cgroups/contract.ts";
 import { noDevices } from "../src/devices/contract.ts";
+import { KubeletMetrics } from "../src/metrics/kubelet-metrics.ts";
 import { PodWorker, type WorkerWorld } from "../src/pods/pod-worker.ts";
 import { Semaphore } from "../src/pods/semaphore.ts";
 import type { ContainerMountsRequest } from "../src/volumes/contract.ts";
@@ -141,12 +142,13 @@ export class WorkerNode {
       },
       clock: this.clock,
       telemetry: this.#telemetry,
+      metrics: new KubeletMetrics(this.#telemetry.metrics, this.clock),
       events: { record: nothing },
       scope,
       work: new Semaphore(1),
       devices: noDevices,
       volumes: {
-        prepare: nothing,
+        prepare: () => Promise.resolve(undefined),
         adopt: nothing,
         changed: nothing,
         retire: nothing,

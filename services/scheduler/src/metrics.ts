@@ -19,6 +19,11 @@ export function createSchedulerMetrics(metrics: Metrics, queue: SchedulingQueue)
     "Scheduling algorithm latency in seconds.",
     seconds,
   );
+  const attempt = metrics.histogram(
+    "scheduler_scheduling_attempt_duration_seconds",
+    "Latency of an attempt to schedule a pod, without its binding, by result.",
+    seconds,
+  );
   const binding = metrics.histogram("scheduler_binding_duration_seconds", "Binding latency in seconds.", seconds);
   const total = metrics.histogram(
     "scheduler_pod_scheduling_sli_duration_seconds",
@@ -31,7 +36,9 @@ export function createSchedulerMetrics(metrics: Metrics, queue: SchedulingQueue)
   });
   return {
     decided: (kind, tookMs) => {
-      attempts.add(1, { result: kind === "placed" ? "scheduled" : "unschedulable" });
+      const labels = { result: kind === "placed" ? "scheduled" : "unschedulable" };
+      attempts.add(1, labels);
+      attempt.record(tookMs / 1000, labels);
       decision.record(tookMs / 1000);
     },
     bound: (kind, tookMs, sinceAddedMs) => {

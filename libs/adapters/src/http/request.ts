@@ -68,13 +68,15 @@ function certificateOf(socket: TLSSocket): Shown {
   const commonName = subject?.["CN"];
   if (subject === undefined || commonName === undefined) return none;
   const organizations = subject["O"] ?? [];
+  const endsMs = Date.parse(certificate.valid_to);
   return {
     certificate: {
+      endsMs,
       commonName: Array.isArray(commonName) ? (commonName.at(-1) ?? "") : commonName,
       organizations: Array.isArray(organizations) ? organizations : [organizations],
       fingerprint: certificate.fingerprint256.replaceAll(":", "").toLowerCase(),
     },
-    endsMs: Date.parse(certificate.valid_to),
+    endsMs,
   };
 }
 

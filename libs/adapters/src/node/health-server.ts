@@ -1,8 +1,9 @@
-// Serves `/livez`, `/readyz` and `/metrics` over plain HTTP, for probes and Prometheus, and `/lifeline`, a response
+// Serves `/livez`, `/readyz`, `/metrics` and `/metrics/slis` over plain HTTP, for probes and Prometheus, and `/lifeline`, a response
 // that stays open as long as the process lives.
 import type { ServerResponse } from "node:http";
 import { AppError, messageOf } from "@keelson/base";
 import type { Telemetry } from "@keelson/ports";
+import { healthCheckMetrics } from "@keelson/process";
 import { createServer } from "../http/node-http.ts";
 
 /** The lifeline's path. It sends the boot id and, with `?beats`, heartbeats. */
@@ -43,7 +44,16 @@ export async function serveHealth(
     if (request.method !== "GET") reply(405, "method not allowed\n");
     else if (path === "/livez" || path === "/healthz") reply(200, "ok");
     else if (path === "/metrics") reply(200, telemetry.metrics.expose());
-    else if (path === "/readyz") {
+    else if (path === "/metrics/slis") {
+      const isReady = notReady().length === 0;
+      reply(
+        200,
+        healthCheckMetrics([
+          { name: "ping", type: "livez", ok: true },
+          { name: "ready", type: "readyz", ok: isReady },
+        ]),
+      );
+    } else if (path === "/readyz") {
       const reasons = notReady();
       reply(reasons.length === 0 ? 200 : 503, reasons.length === 0 ? "ok" : `${reasons.join("\n")}\n`);
     } else if (path === lifelinePath && boot !== undefined) {

@@ -1,7 +1,7 @@
 // Limits of telemetry. None of them ever makes a request wait.
 
 /** Series of one metric. Further ones are counted under `overflow="true"` in counters and gauges, and dropped in histograms. */
-export const seriesMax = 2_000;
+export const seriesMax = 5_000;
 
 /** Spans, and log records, that wait for export. Further ones are dropped. */
 export const exportQueueMax = 2_048;

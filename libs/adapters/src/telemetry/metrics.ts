@@ -42,7 +42,7 @@ export function createMetrics(): MetricsRegistry {
 
 class NumberInstrument {
   readonly #description: { readonly name: string; readonly help: string; readonly type: "counter" | "gauge" };
-  readonly #table = new SeriesTable<number>(() => 0);
+  #table = new SeriesTable<number>(() => 0);
 
   constructor(name: string, help: string, type: "counter" | "gauge") {
     this.#description = { name, help, type };
@@ -52,8 +52,17 @@ class NumberInstrument {
     (this.#table.get(labels) ?? this.#table.overflow()).value += value;
   }
 
+  bind(labels: Labels): (value: number) => void {
+    const series = this.#table.get(labels) ?? this.#table.overflow();
+    return (value) => void (series.value += value);
+  }
+
   set(value: number, labels?: Labels): void {
     (this.#table.get(labels) ?? this.#table.overflow()).value = value;
+  }
+
+  clear(): void {
+    this.#table = new SeriesTable<number>(() => 0);
   }
 
   /** A counter that has no series yet reads as 0, and a 0 without labels is left out beside other series. */
@@ -75,7 +84,15 @@ class HistogramInstrument {
   }
 
   record(value: number, labels?: Labels): void {
+    this.#observe(this.#table.get(labels)?.value, value);
+  }
+
+  bind(labels: Labels): (value: number) => void {
     const distribution = this.#table.get(labels)?.value;
+    return (value) => this.#observe(distribution, value);
+  }
+
+  #observe(distribution: Distribution | undefined, value: number): void {
     if (distribution === undefined) return;
     const { bounds } = this.#description;
     let bucket = 0;

@@ -2,6 +2,7 @@
 // Prometheus' client libraries, so that existing dashboards for Node.js work.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { constants, monitorEventLoopDelay, PerformanceObserver } from "node:perf_hooks";
+import { kubernetesGitVersion, productVersion } from "@keelson/base";
 import type { Metrics } from "@keelson/ports";
 import { eventLoopSampleMs } from "./limits.ts";
 
@@ -16,12 +17,19 @@ const gcKinds: Readonly<Record<number, string>> = {
 
 /** Returns the function that stops the sampling. */
 export function registerProcessMetrics(metrics: Metrics): () => void {
+  registerVersion(metrics);
   registerUsage(metrics);
   registerKernelMetrics(metrics);
   const stops = [observeGarbageCollection(metrics), observeEventLoop(metrics)];
   return () => {
     for (const stop of stops) stop();
   };
+}
+
+function registerVersion(metrics: Metrics): void {
+  const [major = "", minor = ""] = kubernetesGitVersion.slice(1).split(".");
+  const labels = { git_version: kubernetesGitVersion, major, minor, keelson_version: productVersion };
+  metrics.gauge("kubernetes_build_info", "Always 1; the labels are the versions.").set(1, labels);
 }
 
 function registerUsage(metrics: Metrics): void {

@@ -41,6 +41,7 @@ import { PendingNames } from "./pending-names.ts";
 import { Pacing } from "./pacing.ts";
 import { Expectations } from "./expectations.ts";
 import { untilStopped } from "@keelson/process";
+import { queueMetrics } from "./queue-metrics.ts";
 import { type KeyCause, type QueueItem, WorkQueue } from "./work-queue.ts";
 
 export type ControlLoopWorld = {
@@ -102,7 +103,11 @@ class ControlLoop {
     this.#world = world;
     this.#spec = spec;
     this.#prng = world.prng.fork(spec.name);
-    this.#queue = new WorkQueue(world.clock, this.#prng.fork("queue"));
+    this.#queue = new WorkQueue(
+      world.clock,
+      this.#prng.fork("queue"),
+      queueMetrics(world.telemetry.metrics, spec.name),
+    );
     const { client, recorder, authority } = world;
     this.#executor = { client, recorder, component: spec.component, authority };
     this.#expectations = new Expectations(world.informers, world.clock, resourcesOf(spec));

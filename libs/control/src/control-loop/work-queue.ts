@@ -22,11 +22,15 @@ export type QueueItem = { readonly key: ObjectKey; readonly cause: KeyCause; rea
 
 export type BackoffTerms = { readonly baseMs: number; readonly maxMs: number };
 
+export type QueueObserver = { added(): void; taken(waitedMs: number): void };
+
 export class WorkQueue {
   readonly #clock: Clock;
   readonly #prng: Prng;
   readonly #ready = new Deque<ObjectKey>();
-  readonly #waiting = new Set<ObjectKey>();
+  /** Since when each ready key has waited. */
+  readonly #waiting = new Map<ObjectKey, number>();
+  readonly #observer: QueueObserver | undefined;
   readonly #working = new Set<ObjectKey>();
   readonly #again = new Set<ObjectKey>();
   readonly #causes = new Map<ObjectKey, KeyCause>();
@@ -38,7 +42,8 @@ export class WorkQueue {
   #timerAtMs = Infinity;
   #closed = false;
 
-  constructor(clock: Clock, prng: Prng) {
+  constructor(clock: Clock, prng: Prng, observer?: QueueObserver) {
+    this.#observer = observer;
     this.#clock = clock;
     this.#prng = prng;
   }
@@ -58,7 +63,8 @@ export class WorkQueue {
       return true;
     }
     if (this.#waiting.size >= queueKeysMax) return false;
-    this.#waiting.add(key);
+    this.#waiting.set(key, this.#clock.monoMs());
+    this.#observer?.added();
     this.#ready.pushBack(key);
     this.#serve();
     return true;
@@ -113,6 +119,7 @@ export class WorkQueue {
     while (this.#takers.length > 0) {
       const key = this.#ready.popFront();
       if (key === undefined) return;
+      this.#observer?.taken(this.#clock.monoMs() - (this.#waiting.get(key) ?? 0));
       this.#waiting.delete(key);
       this.#working.add(key);
       const cause = this.#causes.get(key) ?? {};

@@ -3,6 +3,7 @@ import { createPrng, toHex, type Prng } from "@keelson/base";
 import { createResourceFeed } from "@keelson/feeds";
 import type { Clock, Entropy, EventBus, HttpClient, Lifelines, OwnedScope, Scope, Telemetry } from "@keelson/ports";
 import type { Service } from "@keelson/process";
+import { meterHttpClient } from "../client/metered-http.ts";
 import { createApiClient } from "../client/api-client.ts";
 import type { ApiClient, Authority } from "../client/contract.ts";
 import { createEventRecorder, type EventRecorder } from "../client/event-recorder.ts";
@@ -57,7 +58,7 @@ export function createLeaderService(
   const prng = createPrng(toHex(entropy.bytes(8)));
   const connect = (): ApiClient =>
     createApiClient({
-      http: world.httpClient,
+      http: meterHttpClient(world.httpClient, world.telemetry.metrics, clock),
       clock,
       config: world.api,
       userAgent,

@@ -1,5 +1,5 @@
 // The input of a local cluster's process profile, and the options that its processes share.
-import type { EventLogAccess, Instance, NatsUserClass } from "@keelson/components";
+import type { EventLogAccess, Instance, MetricsDatabase, NatsUserClass } from "@keelson/components";
 import type { Layout } from "@keelson/supervisor";
 import { natsUrls } from "../cluster-addresses.ts";
 import type { ClusterIdentity } from "../cluster-file.ts";
@@ -10,6 +10,8 @@ export type ProfileInput = {
   readonly layout: Layout;
   /** Undefined: the cluster runs without NATS. */
   readonly natsServer: { readonly binary: string; readonly configFile: (index: number) => string } | undefined;
+  /** The one that is installed, if any. */
+  readonly metricsDatabase?: MetricsDatabase | undefined;
   readonly otlpEndpoint: string | undefined;
   /** Undefined: nodes are simulated. */
   readonly realNodes: RealNodes | undefined;

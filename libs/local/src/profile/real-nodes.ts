@@ -20,7 +20,7 @@ import { numbered, onLoopback, type ProfileInput } from "./input.ts";
 const socket = "/run/containerd/containerd.sock";
 
 /** On the node's own address. 10256 is where the proxy answers load balancers. */
-const healthPorts = { kubelet: 10_247, proxy: 10_246, network: 10_259 } as const;
+export const healthPorts = { kubelet: 10_247, proxy: 10_246, network: 10_259 } as const;
 
 export function addOns(input: ProfileInput, { network }: RealNodes): readonly ProcessSpec[] {
   const { options } = input.identity;

@@ -3,7 +3,7 @@
 import { chmodSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
-import { findNatsServer, reloadNatsServers } from "@keelson/components";
+import { findMetricsDatabase, findNatsServer, reloadNatsServers } from "@keelson/components";
 import type { ApiClient } from "@keelson/control";
 import { ensureImages } from "@keelson/images";
 import { awaitClearance, type Clearance, clearanceOf, disabledPartsOf, type MachineFacts } from "@keelson/lifecycle";
@@ -226,7 +226,7 @@ async function prepare(files: MachineFiles, settings: MachineSettings): Promise<
   }
   if (settings.role === "worker") return { files, settings, natsServer: undefined, images };
   await renewAlone(files, settings, Date.now());
-  return { files, settings, natsServer: findNatsServer(), images };
+  return { files, settings, natsServer: findNatsServer(), metricsDatabase: findMetricsDatabase(), images };
 }
 
 /** Throws AppError `machine.not-ready` on a worker that has no certificate yet. */

@@ -1,5 +1,5 @@
 // The input of a machine's process profile, and the options that its processes share.
-import type { EventLogAccess, Instance, NatsUserClass, ProcessHome } from "@keelson/components";
+import type { EventLogAccess, Instance, MetricsDatabase, NatsUserClass, ProcessHome } from "@keelson/components";
 import type { MachineFiles } from "../files.ts";
 import { caFiles, natsSeedFile } from "../pki/shared-keys.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
@@ -10,6 +10,8 @@ export type MachineInput = {
   readonly settings: MachineSettings;
   /** Path of `nats-server`. Undefined where it is not installed: components then watch the API. */
   readonly natsServer: string | undefined;
+  /** The one that is installed, if any. */
+  readonly metricsDatabase?: MetricsDatabase | undefined;
   /** Images that are imported into the machine's own runtime. */
   readonly images: readonly { readonly reference: string; readonly archive: string }[];
 };

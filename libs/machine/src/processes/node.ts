@@ -11,7 +11,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import { ownRuntimeOf } from "../agent/own-runtime.ts";
 import { machinePki } from "../pki/shared-keys.ts";
 import { kubeletCertDir } from "../pki/worker-certificates.ts";
-import { machinePorts } from "../ports.ts";
+import { machinePorts, openAddress } from "../ports.ts";
 import type { MachineSettings } from "../settings/machine-settings.ts";
 import { dnsAddress, nodeIps } from "../settings/subnets.ts";
 import { homeOf, instanceOf, type MachineInput } from "./home.ts";
@@ -64,7 +64,13 @@ function proxy(input: MachineInput, kubeconfig: string): ProcessSpec {
   const { name, cluster } = input.settings;
   const instance = { ...onNode(input, "kube-proxy", machinePorts.proxyHealth), requiredFiles: [kubeconfig] };
   const reservedPorts = [...new Set([...Object.values(machinePorts), input.settings.apiPort])];
-  const spec = proxySpec(instance, { kubeconfig, nodeName: name, clusterCidr: cluster.podSubnet, reservedPorts });
+  const spec = proxySpec(instance, {
+    metricsAddress: `${openAddress(input.settings.address)}:${machinePorts.proxyMetrics}`,
+    kubeconfig,
+    nodeName: name,
+    clusterCidr: cluster.podSubnet,
+    reservedPorts,
+  });
   // It stops last, so that its rules drop this machine's own endpoints.
   return { ...spec, stage: 0 };
 }

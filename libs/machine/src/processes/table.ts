@@ -1,10 +1,11 @@
 // Every process of a machine, in the order in which `keelson status` lists them. Extra arguments come last, so they override.
 import type { ProcessSpec } from "@keelson/supervisor";
-import { render, withoutDisabled } from "@keelson/components";
+import { render, withMonitoring, withoutDisabled } from "@keelson/components";
 import { disabledPartsOf } from "@keelson/lifecycle";
 import { addOns, apiserver, controlLoops } from "./control-plane.ts";
 import { eventLogServer } from "./event-log.ts";
 import type { MachineInput } from "./home.ts";
+import { monitoringOf } from "./monitoring.ts";
 import { nodeProcesses } from "./node.ts";
 import { storeMember } from "./store.ts";
 
@@ -12,7 +13,8 @@ import { storeMember } from "./store.ts";
 export function machineProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
   const { extraArgs, cluster } = input.settings;
   const extra = { ...cluster.extraArgs, ...extraArgs };
-  return withoutDisabled(defaultProcesses(input, storeAddresses), disabledPartsOf(input.settings)).map((spec) => {
+  const specs = withoutDisabled(defaultProcesses(input, storeAddresses), disabledPartsOf(input.settings));
+  return withMonitoring(specs, monitoringOf(input)).map((spec) => {
     const flags = render(extra[spec.name] ?? {});
     return flags.length === 0 ? spec : { ...spec, args: [...spec.args, ...flags] };
   });

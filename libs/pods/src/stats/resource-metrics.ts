@@ -1,8 +1,7 @@
 // The kubelet's `/metrics/resource`, which feeds the Metrics API: Prometheus text with sample timestamps.
+import { metricFamily as family, type Sample } from "./exposition.ts";
 import { sum } from "./summary.ts";
 import type { Usage, UsageReport } from "./usage.ts";
-
-type Sample = { readonly labels: Readonly<Record<string, string>>; readonly value: number; readonly atMs: number };
 
 export function resourceMetrics({ node, containers }: UsageReport): string {
   const pods = [...Map.groupBy(containers, ({ pod }) => pod.uid).values()].map((own) => {
@@ -40,15 +39,3 @@ export function resourceMetrics({ node, containers }: UsageReport): string {
 }
 
 type Measured = { readonly labels: Readonly<Record<string, string>>; readonly usage: Usage };
-
-function family(name: string, type: string, help: string, samples: readonly Sample[]): string {
-  const lines = samples.map(({ labels, value, atMs }) => {
-    const pairs = Object.entries(labels).map(([label, text]) => `${label}="${text.replace(/[\\"\n]/g, escaped)}"`);
-    return `${name}${pairs.length === 0 ? "" : `{${pairs.join(",")}}`} ${value} ${Math.round(atMs)}\n`;
-  });
-  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;
-}
-
-function escaped(character: string): string {
-  return character === "\n" ? "\\n" : `\\${character}`;
-}

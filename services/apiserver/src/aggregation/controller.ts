@@ -35,6 +35,17 @@ export async function runAggregationController(parts: AggregationControllerParts
   const known = new Map<string, Known>();
   const busy = new Set<string>();
   const local = new LocalApis(parts);
+  const { metrics } = parts.world.telemetry;
+  const failures = metrics.counter(
+    "aggregator_unavailable_apiservice_total",
+    "Times that an APIService became unavailable.",
+  );
+  const unavailable = metrics.gauge("aggregator_unavailable_apiservice", "1 if the APIService is unavailable.");
+  const forget = metrics.onCollect(() => {
+    unavailable.clear?.();
+    for (const [name, { isAvailable }] of known) unavailable.set(Number(!isAvailable), { name });
+  });
+  scope.onStop(forget);
   /** Publishes the servers' resources in discovery. */
   const publishDiscovery = (): void => {
     const said = parts.aggregation.apis.all().flatMap((api) => {
@@ -54,7 +65,10 @@ export async function runAggregationController(parts: AggregationControllerParts
       scope.run(`check ${api.name}`, async () => {
         try {
           const found = await checkApi(parts, api);
-          known.set(api.name, knownFrom(parts, fingerprint, found, known.get(api.name)));
+          const before = known.get(api.name);
+          const now = knownFrom(parts, fingerprint, found, before);
+          known.set(api.name, now);
+          if (!now.isAvailable && before?.isAvailable !== false) failures.add(1, { name: api.name });
           // Update discovery first: a client that waits for the condition must find the resources there.
           publishDiscovery();
           await attempt(parts, api.name, () => writeAvailability(parts, api, found));

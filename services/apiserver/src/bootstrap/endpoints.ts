@@ -170,7 +170,12 @@ async function deleteOtherSlices(parts: EndpointsParts, wanted: ReadonlySet<stri
 }
 
 /** Creates the object, or updates the given fields and the annotations that `object` has. */
-async function put(parts: EndpointsParts, key: string, object: KubeObject, fields: readonly string[]): Promise<void> {
+export async function put(
+  parts: EndpointsParts,
+  key: string,
+  object: KubeObject,
+  fields: readonly string[],
+): Promise<void> {
   const { annotations } = object.metadata;
   const isCurrent = (stored: KubeObject): boolean =>
     fields.every((field) => jsonEqual(stored[field], object[field])) &&

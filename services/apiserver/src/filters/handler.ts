@@ -52,6 +52,8 @@ export function createHandler(parts: HandlerParts, metrics: RequestMetrics): Htt
     }
     context.leaveSeat?.();
     await parts.auditor?.end(context, answer, isBroken);
+    const certificateEndsMs = request.clientCertificate?.endsMs;
+    if (certificateEndsMs !== undefined) metrics.certificate?.(certificateEndsMs - context.startedMs);
     metrics.record(info, code, parts.world.clock.monoMs() - started);
   };
 }

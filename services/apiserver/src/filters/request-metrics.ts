@@ -1,40 +1,105 @@
-// Counters and latencies of requests, with bounded label sets.
-import type { Metrics } from "@keelson/ports";
+// Counters and latencies of requests, with upstream's names and bounded label sets. A request looks up its series once,
+// by a short key, and then only adds numbers.
+import { type Kind, type KindTable, subresourceOf } from "@keelson/api";
+import type { Histogram, Metrics } from "@keelson/ports";
 import type { RequestInfo } from "@keelson/rest";
-import type { KindTable } from "@keelson/api";
 
-export type RequestMetrics = { record(info: RequestInfo, code: number, elapsedMs: number): void };
+export type RequestMetrics = {
+  record(info: RequestInfo, code: number, elapsedMs: number): void;
+  /** A request presented a client certificate that is valid for this much longer. */
+  certificate?(leftMs: number): void;
+};
+
+type Labels = Readonly<Record<string, string>>;
+type Observe = (value: number) => void;
+type Series = {
+  readonly labels: Labels;
+  readonly latencies: readonly Observe[];
+  readonly totals: Map<number, Observe>;
+};
 
 const buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
-const verbs: ReadonlySet<string> = new Set([
-  "get",
-  "list",
-  "watch",
-  "create",
-  "update",
-  "patch",
-  "delete",
-  "deletecollection",
+const hours = [0, 0.5, 1, 2, 6, 12, 24, 48, 96, 168, 720, 2_160, 4_320, 8_640];
+const verbs: ReadonlyMap<string, string> = new Map([
+  ["get", "GET"],
+  ["list", "LIST"],
+  ["watch", "WATCH"],
+  ["create", "POST"],
+  ["update", "PUT"],
+  ["patch", "PATCH"],
+  ["delete", "DELETE"],
+  ["deletecollection", "DELETE"],
 ]);
 
 export function createRequestMetrics(metrics: Metrics, kinds: () => KindTable): RequestMetrics {
   const total = metrics.counter("apiserver_request_total", "Number of requests by verb, resource and code.");
-  const seconds = metrics.histogram(
-    "apiserver_request_duration_seconds",
-    "Response latency in seconds, excluding watches.",
-    buckets,
+  const terminations = metrics.counter("apiserver_request_terminations_total", "Requests shed or timed out.");
+  const latencies = ["apiserver_request_duration_seconds", "apiserver_request_sli_duration_seconds"].map((name) =>
+    metrics.histogram(name, "Response latency in seconds, excluding watches.", buckets),
   );
+  const expiry = metrics.histogram(
+    "apiserver_client_certificate_expiration_seconds",
+    "Remaining lifetime of the client certificates of requests.",
+    hours.map((count) => count * 3_600),
+  );
+  const byKind = new WeakMap<Kind, Map<string, Series>>();
+  const others = new Map<string, Series>();
+  const seriesOf = (info: RequestInfo): Series => {
+    const kind = info.isResource ? kinds().byResource(info.group, info.version, info.resource) : undefined;
+    const verb = verbs.get(info.verb) ?? "OTHER";
+    const scope = scopeOf(info);
+    const isKnown =
+      kind !== undefined && info.subresource !== "" && subresourceOf(kind, info.subresource) !== undefined;
+    const subresource = isKnown ? info.subresource : "";
+    const known = kind === undefined ? others : (byKind.get(kind) ?? new Map<string, Series>());
+    const key = verb + scope + subresource;
+    let series = known.get(key);
+    if (series !== undefined) return series;
+    const { group = "", version = "", resource = "" } = kind === undefined ? {} : info;
+    const labels = { verb, group, version, resource, subresource, scope, component: "apiserver" };
+    series = {
+      labels,
+      latencies: verb === "WATCH" ? [] : latencies.map((one) => bind(one, labels)),
+      totals: new Map(),
+    };
+    known.set(key, series);
+    if (kind !== undefined) byKind.set(kind, known);
+    return series;
+  };
+  // Error-budget rules add the rate of errors, and have no result at all while no such series exists.
+  const nonResource = { group: "", version: "", resource: "", subresource: "", scope: "", component: "apiserver" };
+  for (const [verb, code] of [
+    ["GET", "304"],
+    ["GET", "500"],
+    ["POST", "500"],
+  ] as const)
+    total.add(0, { verb, ...nonResource, code });
+  const observeExpiry = bind(expiry, {});
   return {
+    certificate: (leftMs) => observeExpiry(leftMs / 1000),
     record: (info, code, elapsedMs) => {
-      const known = info.isResource && kinds().byResource(info.group, info.version, info.resource) !== undefined;
-      const labels = {
-        verb: verbs.has(info.verb) ? info.verb.toUpperCase() : "OTHER",
-        group: known ? info.group : "",
-        resource: known ? info.resource : "",
-        code: String(code),
-      };
-      total.add(1, labels);
-      if (info.verb !== "watch") seconds.record(elapsedMs / 1000, { verb: labels.verb, resource: labels.resource });
+      const series = seriesOf(info);
+      let add = series.totals.get(code);
+      if (add === undefined) {
+        const labels = { ...series.labels, code: String(code) };
+        add = total.bind?.(labels) ?? ((value) => total.add(value, labels));
+        series.totals.set(code, add);
+      }
+      add(1);
+      for (const observe of series.latencies) observe(elapsedMs / 1000);
+      // A disruption budget also answers 429, to an eviction.
+      if (code === 504 || (code === 429 && info.subresource !== "eviction"))
+        terminations.add(1, { ...series.labels, code: String(code) });
     },
   };
+}
+
+function scopeOf({ isResource, name, namespace, verb }: RequestInfo): string {
+  if (!isResource) return "";
+  if (name !== "" || verb === "create") return "resource";
+  return namespace === "" ? "cluster" : "namespace";
+}
+
+function bind(histogram: Histogram, labels: Labels): Observe {
+  return histogram.bind?.(labels) ?? ((value) => histogram.record(value, labels));
 }

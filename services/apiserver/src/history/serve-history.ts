@@ -5,12 +5,13 @@ import { AppError, utf8 } from "@keelson/base";
 import type { RequestInfo } from "@keelson/rest";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
+import { readScrapeTargets, readUsage, type UsageParts } from "../usage/serve-usage.ts";
 import { commands } from "./commands.ts";
 import { HistoryRequest } from "./history-request.ts";
 import { queries } from "./queries.ts";
 import { watchChanges, type WatchChangesParts } from "./watch-changes.ts";
 
-export type HistoryParts = WatchChangesParts;
+export type HistoryParts = WatchChangesParts & UsageParts;
 
 export function isHistoryRequest({ group }: RequestInfo): boolean {
   return group === "history.keelson.io";
@@ -38,6 +39,7 @@ export async function serveHistory(parts: HistoryParts, context: RequestContext)
   const route = `${info.verb} ${info.resource}`;
   const handler = queries.get(route) ?? commands.get(route);
   const isServed = info.version === "v1" && !info.underNamespace && info.subresource === "";
+  if (isServed && (route === "list usage" || route === "list scrapetargets")) return serveUsage(parts, context);
   if (!isServed || (handler === undefined && route !== "watch changes")) return answerFailure(pathNotFound());
   const unknown = context.query.keys().find((name) => name !== "" && !parameters.has(name));
   if (unknown !== undefined)
@@ -46,6 +48,15 @@ export async function serveHistory(parts: HistoryParts, context: RequestContext)
     if (handler !== undefined) return answerOf(await handler(await HistoryRequest.open(parts, context)), info);
     await watchChanges(parts, context);
     return { kind: "streamed" };
+  } catch (error) {
+    return answerFailure(statusOf(error));
+  }
+}
+
+async function serveUsage(parts: UsageParts, context: RequestContext): Promise<Answer> {
+  try {
+    const read = context.info.resource === "usage" ? readUsage : readScrapeTargets;
+    return answerOf(await read(parts, context), context.info);
   } catch (error) {
     return answerFailure(statusOf(error));
   }

@@ -10,12 +10,11 @@ import {
   parseTime,
   serviceUnavailable,
 } from "@keelson/api";
-import { AppError, text } from "@keelson/base";
 import { child, items, numberAt, parseListOptions, textAt } from "@keelson/rest";
 import type { ClientTls } from "@keelson/ports";
 import { kubeletOf } from "../egress/kubelet.ts";
-import { readResponseBody } from "../egress/response-body.ts";
-import { metricsKubeletsAtOnce, metricsResponseBytesMax, metricsTimeoutMs } from "../limits.ts";
+import { fetchJson } from "../egress/fetch-bytes.ts";
+import { metricsKubeletsAtOnce } from "../limits.ts";
 import { type Answer, answerFailure, answerObject } from "../request/answer.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { KindHandlers } from "../rest/kind-hooks.ts";
@@ -125,19 +124,11 @@ async function summariesOf(
 async function ask(parts: MetricsApiParts, node: string): Promise<JsonObject | undefined> {
   const kubelet = kubeletOf(parts.objects, node);
   if (!kubelet.ok) return undefined;
-  const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls);
   try {
-    const answer = await origin.request({ method: "GET", target: "/stats/summary", timeoutMs: metricsTimeoutMs });
-    const limits = { bytesMax: metricsResponseBytesMax, leftMs: metricsTimeoutMs };
-    const body = await readResponseBody(answer, parts.world.clock, limits);
-    if (body === "late") throw new AppError("kubelet.answer", "timed out reading the response");
-    if (body === "too long")
-      throw new AppError("kubelet.answer", `the response exceeds ${metricsResponseBytesMax} bytes`);
-    return answer.status === 200 ? (JSON.parse(text(body)) as JsonObject) : undefined;
+    const fetch = { origin: kubelet.value, target: "/stats/summary", tls: parts.config.kubeletTls };
+    return (await fetchJson(parts.world, fetch)) as JsonObject;
   } catch (error) {
     parts.world.telemetry.logger.log("warn", "failed to fetch metrics from a kubelet", { node, cause: error });
     return undefined;
-  } finally {
-    origin.close();
   }
 }

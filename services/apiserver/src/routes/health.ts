@@ -2,6 +2,7 @@
 import { utf8 } from "@keelson/base";
 import { pathNotFound } from "@keelson/api";
 import type { EtcdClient } from "@keelson/feeds";
+import { healthCheckMetrics } from "@keelson/process";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Transformer } from "../encryption/transformer.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
@@ -57,6 +58,13 @@ export async function health(parts: HealthParts, context: RequestContext, path: 
   );
   for (const name of excluded) if (known.some((check) => check.name === name)) lines.push(`[+]${name} excluded: ok`);
   return plain(ok ? 200 : 500, `${lines.join("\n")}\n${endpoint} check ${ok ? "passed" : "failed"}\n`);
+}
+
+/** `/metrics/slis`: the checks of /readyz. */
+export async function healthMetrics(parts: HealthParts): Promise<Answer> {
+  const known = checks.filter(({ name }) => name !== "kms-providers" || parts.transformer?.usesKms === true);
+  const results = known.map(async ({ name, run }) => ({ name, type: "readyz", ok: await run(parts) }) as const);
+  return plain(200, healthCheckMetrics(await Promise.all(results)));
 }
 
 function plain(code: number, body: string): Answer {

@@ -27,7 +27,7 @@ import {
   openApiV2,
   openApiV3,
 } from "./api-documents.ts";
-import { health, type HealthParts, isHealthPath } from "./health.ts";
+import { health, healthMetrics, type HealthParts, isHealthPath } from "./health.ts";
 
 export type NonResourceParts = AggregatedProxyParts &
   HealthParts & {
@@ -60,6 +60,8 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
         contentType: "text/plain; version=0.0.4; charset=utf-8",
         bytes: utf8(parts.world.telemetry.metrics.expose()),
       };
+    case "/metrics/slis":
+      return healthMetrics(parts);
     case "/openid/v1/jwks":
       return {
         kind: "bytes",
@@ -159,6 +161,7 @@ function rootPaths(kinds: KindTable): string[] {
     paths.push(`/${endpoint}`, `/${endpoint}/etcd`, `/${endpoint}/ping`);
   paths.push(
     "/metrics",
+    "/metrics/slis",
     "/openapi/v2",
     "/openapi/v3",
     "/openapi/v3/",

@@ -28,6 +28,7 @@ import {
 } from "@keelson/pods";
 import { decodeSegment, parseQuery } from "@keelson/rest";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
+import type { NodeMetrics } from "../metrics/node-metrics.ts";
 import type { KubeletAccess } from "./access.ts";
 import { streamLogs } from "./container-logs.ts";
 import { servePodStreams, type StreamKind } from "./pod-streams.ts";
@@ -42,6 +43,7 @@ export type KubeletApiOptions = {
   readonly runtimePod: (uid: string) => RuntimePod;
   /** Undefined if this node collects no stats. */
   readonly usage: (() => Promise<UsageReport>) | undefined;
+  readonly nodeMetrics: Pick<NodeMetrics, "expose" | "recent">;
   readonly runtime: RuntimeClient;
   readonly http: HttpClient;
   readonly access: KubeletAccess;
@@ -110,11 +112,17 @@ async function route(options: KubeletApiOptions, request: HttpRequest, response:
 }
 
 /** Serves the pods and stats paths; returns false for any other path. */
-async function readNode(options: KubeletApiOptions, { path }: HttpRequest, response: HttpResponse): Promise<boolean> {
-  const { pods, telemetry, usage } = options;
+async function readNode(
+  options: KubeletApiOptions,
+  { path, query }: HttpRequest,
+  response: HttpResponse,
+): Promise<boolean> {
+  const { nodeMetrics, pods, usage } = options;
+  const metrics = await nodeMetrics.expose(path);
   if (path === "/pods" || path === "/pods/")
     json(response, 200, { kind: "PodList", apiVersion: "v1", metadata: {}, items: pods() });
-  else if (path === "/metrics") plain(response, telemetry.metrics.expose());
+  else if (metrics !== undefined) plain(response, metrics);
+  else if (path === "/stats/recent") json(response, 200, nodeMetrics.recent(queryOf(query).get("namespace") ?? ""));
   else if (path === "/stats/summary" && usage !== undefined) json(response, 200, statsSummary(await usage()));
   else if (path === "/metrics/resource" && usage !== undefined) plain(response, resourceMetrics(await usage()));
   else return false;

@@ -29,7 +29,8 @@ export async function openCredentials(
   if (bootstrapKubeconfig !== undefined) await identity.obtain();
   const api = followKubeconfig(world, config.kubeconfigFile);
   const current = (): string | undefined => api.certificate;
-  if (renewsClient) keepRenewed(world, { current, names: identity.names, renew: () => identity.renew(api) });
+  if (renewsClient)
+    keepRenewed(world, { use: "client", current, names: identity.names, renew: () => identity.renew(api) });
   const { certificateFile, clientCaFile } = config.tls;
   const isOwn = certificateFile === undefined && (renewsServing || bootstrapKubeconfig !== undefined);
   let serving: LivePair | undefined;
@@ -37,9 +38,11 @@ export async function openCredentials(
     const names = { ...identity.names, dnsNames: [nodeName], addresses: config.nodeIps };
     const own = new ServingCertificate(world, folder, names);
     serving = await own.open(() => (clientCaFile === undefined ? api.ca : world.readFile(clientCaFile)));
-    if (renewsServing) keepRenewed(world, { current: () => own.current(), names, renew: () => own.renew(api) });
+    if (renewsServing)
+      keepRenewed(world, { use: "server", current: () => own.current(), names, renew: () => own.renew(api) });
   } else serving = servingTls(config.tls, api, world.readFile);
   if (serving !== undefined) watchCertificates({ ...world, certificates: [{ port: "serving", tls: serving }] });
+  exportLifetimes(world, { client: current, server: () => serving?.certificate });
   return { api, serving };
 }
 
@@ -54,13 +57,34 @@ async function certificateDirectory(
   return await files.resolve(folder);
 }
 
+function exportLifetimes(
+  { certificates, clock, telemetry }: CredentialsWorld,
+  uses: Readonly<Record<Renewal["use"], () => string | undefined>>,
+): void {
+  for (const [use, current] of Object.entries(uses)) {
+    const name = `kubelet_certificate_manager_${use}_ttl_seconds`;
+    const ttl = telemetry.metrics.gauge(name, `Seconds until the ${use} certificate expires.`);
+    telemetry.metrics.onCollect(() => {
+      const facts = certificates.read(current() ?? "");
+      if (facts !== undefined) ttl.set(Math.floor((facts.endsMs - clock.wallMs()) / 1000));
+    });
+  }
+}
+
+const renewalErrorMetrics = {
+  client: "kubelet_certificate_manager_client_expiration_renew_errors",
+  server: "kubelet_server_expiration_renew_errors",
+} as const;
+
 type Renewal = {
+  readonly use: keyof typeof renewalErrorMetrics;
   readonly names: OwnNames;
   readonly current: () => string | undefined;
   readonly renew: () => Promise<void>;
 };
 
-function keepRenewed(world: CredentialsWorld, { names, current, renew }: Renewal): void {
+function keepRenewed(world: CredentialsWorld, { use, names, current, renew }: Renewal): void {
+  const errors = world.telemetry.metrics.counter(renewalErrorMetrics[use], "Failed renewals of the certificate.");
   const { certificates, chance, clock, logger } = world;
   const dueMs = (): number => {
     const certificate = current();
@@ -75,6 +99,7 @@ function keepRenewed(world: CredentialsWorld, { names, current, renew }: Renewal
         await renew();
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
+        errors.add(1);
         logger.log("warn", "failed to renew a certificate", { name: names.commonName, reason: error.message });
       }
       // Wait for the files to be reloaded. This also limits the request rate if the CA omits a requested name.

@@ -3,6 +3,7 @@
 import type { Clock, Logger, Scope } from "@keelson/ports";
 import { emptyRuntimePod, type RuntimePod } from "@keelson/pods";
 import { eventStreamRetryMs, eventStreamSettledMs, relistWithEventsMs, relistWithoutEventsMs } from "../limits.ts";
+import type { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
 import { describeFailure } from "./rpc-errors.ts";
 import type { RuntimeClient } from "./runtime-client.ts";
 
@@ -10,6 +11,7 @@ export type RuntimeCacheOptions = {
   readonly client: RuntimeClient;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly metrics: Pick<KubeletMetrics, "relist" | "relistInterval" | "time">;
   /** The state of this pod may have changed. */
   readonly onChange: (uid: string) => void;
 };
@@ -45,7 +47,9 @@ export class RuntimeCache {
   /** Relists everything and reports the pods that changed. */
   async relist(): Promise<void> {
     const seen = (this.#seenSince = new Set());
-    const fresh = new Map(await this.#options.client.pods());
+    const { client, clock, metrics } = this.#options;
+    if (Number.isFinite(this.#listedMs)) metrics.relistInterval.record((clock.monoMs() - this.#listedMs) / 1000);
+    const fresh = new Map(await metrics.time(metrics.relist, client.pods()));
     const before = this.#pods;
     // Pods refreshed meanwhile are newer than the list.
     for (const uid of seen) {
@@ -54,7 +58,7 @@ export class RuntimeCache {
       else fresh.set(uid, pod);
     }
     this.#pods = fresh;
-    this.#listedMs = this.#options.clock.monoMs();
+    this.#listedMs = clock.monoMs();
     for (const uid of new Set([...before.keys(), ...fresh.keys()])) {
       if (JSON.stringify(before.get(uid)) !== JSON.stringify(fresh.get(uid))) this.#options.onChange(uid);
     }

@@ -205,6 +205,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     pods: world.pods,
     evict: (pod, verdict) => world.evict(pod.metadata?.uid ?? "", verdict),
     freeImages: () => collector.free(),
+    evictions: telemetry.metrics.counter("kubelet_evictions", "Pods evicted for node pressure, by signal."),
     onChange: world.statusChanged,
   });
   const localVolumes = `${config.rootDir}/local-volumes`;

@@ -6,6 +6,7 @@ import type { ApiClient, EventRecorder } from "@keelson/control";
 import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { PodDevices } from "../devices/contract.ts";
+import type { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
 import type { Prober } from "../prober/contract.ts";
 import type { LastClients } from "../prober/drain.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
@@ -18,6 +19,7 @@ export type ExecutorWorld = {
   readonly clock: Clock;
   readonly disk: Disk;
   readonly telemetry: Telemetry;
+  readonly metrics: KubeletMetrics;
   readonly events: EventRecorder;
   readonly scope: Scope;
   readonly pulls: Semaphore;

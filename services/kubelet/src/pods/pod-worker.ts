@@ -77,6 +77,7 @@ export class PodWorker implements ExecutorHost {
   #pendingResize: PendingResize | undefined;
   #features: NodeFeatures | undefined;
   #deleted = false;
+  readonly #seenMs: number;
 
   constructor(world: WorkerWorld, uid: string, pod: Pod | undefined, traceparent: string | undefined) {
     this.#world = world;
@@ -84,7 +85,8 @@ export class PodWorker implements ExecutorHost {
     this.#pod = pod;
     this.#lastPod = pod;
     this.traceparent = traceparent;
-    this.#memory = newMemory(world.executor.clock.wallMs());
+    this.#seenMs = world.executor.clock.wallMs();
+    this.#memory = newMemory(this.#seenMs);
     this.#probes = new ProbeRunner(world.executor, this);
     this.#events = new StatusEvents(world.executor, this);
     this.#allocation = pod === undefined ? new Map() : reportedAllocation(pod);
@@ -175,7 +177,11 @@ export class PodWorker implements ExecutorHost {
         this.#report(this.#pod);
       }
       if (plan.actions.length > 0) {
-        await this.#world.executor.work.withPermit(() => this.#execute(plan.actions, scope));
+        const { metrics, work } = this.#world.executor;
+        const executed = work.withPermit(() => this.#execute(plan.actions, scope));
+        await metrics.time(metrics.podWorker, executed, {
+          operation_type: runtime.sandboxes.length > 0 ? "sync" : "create",
+        });
         await this.#refreshRuntime();
         continue;
       }
@@ -240,6 +246,8 @@ export class PodWorker implements ExecutorHost {
       features: this.#features,
     });
     this.#events.record(status, current.status);
+    if (status.phase === "Running" && current.status?.phase === "Pending")
+      this.#world.executor.metrics.podStart.record((this.#nowMs() - this.#seenMs) / 1000);
     const shown = this.#world.apiPodOf(pod);
     if (shown === undefined) return; // no mirror pod to report to yet
     const { uid } = shown.metadata ?? {};

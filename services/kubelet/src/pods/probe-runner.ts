@@ -18,6 +18,7 @@ import {
 } from "@keelson/pods";
 import { describeFailure } from "../cri/rpc-errors.ts";
 import { probeOutputMax } from "../limits.ts";
+import type { ProbeCount } from "../metrics/probe-counts.ts";
 import type { ProbeResult, ProbeTarget } from "../prober/contract.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { note } from "./pod-events.ts";
@@ -27,6 +28,7 @@ type Target = {
   readonly running: RuntimeContainer;
   readonly kind: ProbeKind;
   readonly probe: Probe;
+  readonly count: ProbeCount;
 };
 
 export class ProbeRunner {
@@ -54,7 +56,8 @@ export class ProbeRunner {
         if (postStartState(this.#memory(), running) !== undefined) continue;
         const id = `${running.id}/${kind}`;
         this.#loops.add(id);
-        scope.run("probe", () => this.#loop(scope, { container, running, kind, probe }));
+        const count = this.#world.metrics.probes.open(this.#host.pod, container.name, kind);
+        scope.run("probe", () => this.#loop(scope, { container, running, kind, probe, count }).finally(count.remove));
       }
     }
   }
@@ -76,6 +79,7 @@ export class ProbeRunner {
       if (isDue) {
         const result = await this.#probe(target);
         if (scope.stopped || !this.#isRunning(running.id)) return;
+        target.count.add(result.passed);
         this.#reportResult(target, result);
         const before = state;
         if (result.passed !== undefined) state = afterProbe(state, result.passed, probe);

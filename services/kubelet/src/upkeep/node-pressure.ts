@@ -13,7 +13,7 @@ import {
   type UsageReport,
   type Verdict,
 } from "@keelson/pods";
-import type { Clock, Logger, Scope } from "@keelson/ports";
+import type { Clock, Counter, Logger, Scope } from "@keelson/ports";
 import { pressureEveryMs, pressureHoldMs } from "../limits.ts";
 import type { UsageMeter } from "../stats/usage-meter.ts";
 
@@ -27,6 +27,8 @@ export type NodePressureOptions = {
   /** Removes images that nobody uses; true when there were any. */
   readonly freeImages: () => Promise<boolean>;
   readonly onChange: () => void;
+  /** Counts evictions by `eviction_signal`. */
+  readonly evictions: Counter;
 };
 
 export type Pressure = { readonly memory: boolean; readonly disk: boolean };
@@ -92,6 +94,7 @@ export class NodePressure {
       });
     const message = `The node was low on resource: ${resource}. Threshold quantity: ${amount(threshold)}, available: ${amount(available)}. ${uses.join("")}`;
     logger.log("warn", "evicting a pod", { pod: victim.metadata?.name, resource, signal });
+    this.#options.evictions.add(1, { eviction_signal: signal });
     evict(victim, { reason: "Evicted", message, graceSeconds: 1, isDisruption: true });
   }
 }

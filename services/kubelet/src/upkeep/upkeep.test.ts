@@ -61,6 +61,7 @@ test("a full disk costs images first, then one pod a round, and the node says so
   let available = 50;
   const parsed = parseThresholds(["nodefs.available<10%"]);
   const pressure = new NodePressure({
+    evictions: { add: () => undefined },
     meter: { measure: () => Promise.resolve(reportWith(available)) },
     clock: time,
     logger,

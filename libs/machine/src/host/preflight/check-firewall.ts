@@ -18,7 +18,7 @@ type Needs = {
 /** Input findings are warnings: rules that name sources or services may already allow what is needed. */
 export function checkFirewall({ firewall, hasNatsServer }: HostFacts, settings: MachineSettings): readonly Finding[] {
   const ports = listenersOf(settings, hasNatsServer)
-    .filter(({ from }) => from !== undefined)
+    .filter(({ from, isOptional }) => from !== undefined && isOptional !== true)
     .flatMap(({ port, lastPort = port, protocols }) =>
       protocols.map((protocol) => ({ first: port, last: lastPort, protocol: protocol.toLowerCase() })),
     );

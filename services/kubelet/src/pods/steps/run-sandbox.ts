@@ -35,7 +35,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     const failure = { reason: "CreateContainerConfigError", message: refusal, nowMs: world.clock.wallMs() };
     return host.setMemory(podRejected(host.memory(), [...initContainers(pod), ...mainContainers(pod)], failure));
   }
-  const problem = await world.volumes.prepare(pod);
+  const problem = await world.metrics.timeVolumes(world.volumes.prepare(pod));
   if (problem !== undefined) {
     const { message } = problem;
     if (problem.isPending !== true) note(world, host, "Warning", "FailedMount", message);
@@ -53,7 +53,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     if (tooLong !== undefined) throw new AppError("kubelet.hostname", tooLong);
     const handler = await runtimeHandler(world, pod);
     await world.runtime.runSandbox(sandboxConfig({ ...world.sandboxes, nodeDns, pod, attempt }), handler);
-    await world.cgroups.set(pod);
+    await world.metrics.time(world.metrics.cgroups, world.cgroups.set(pod), { operation_type: "create" });
     host.setMemory(sandboxStarted(host.memory()));
     span.end();
   } catch (error) {

@@ -1,0 +1,45 @@
+// One bounded GET from a kubelet, a component or the metrics database.
+import { AppError, text } from "@keelson/base";
+import type { ClientTls } from "@keelson/ports";
+import { metricsResponseBytesMax, metricsTimeoutMs } from "../limits.ts";
+import type { ApiserverWorld } from "../world.ts";
+import { readResponseBody } from "./response-body.ts";
+
+export type FetchWorld = Pick<ApiserverWorld, "clock" | "httpClient">;
+
+export type Fetch = {
+  readonly origin: string;
+  readonly target: string;
+  readonly tls?: ClientTls | undefined;
+  readonly timeoutMs?: number;
+};
+
+/** The body of a 200 response. Throws AppError for anything else. */
+export async function fetchBytes(world: FetchWorld, fetch: Fetch): Promise<Uint8Array> {
+  const { target, timeoutMs = metricsTimeoutMs } = fetch;
+  const origin = world.httpClient.origin(fetch.origin, fetch.tls);
+  try {
+    const response = await origin.request({ method: "GET", target, timeoutMs });
+    const body = await readResponseBody(response, world.clock, {
+      bytesMax: metricsResponseBytesMax,
+      leftMs: timeoutMs,
+    });
+    if (body === "late") throw new AppError("metrics.answer", "timed out reading the response");
+    if (body === "too long")
+      throw new AppError("metrics.answer", `the response exceeds ${metricsResponseBytesMax} bytes`);
+    if (response.status !== 200) throw new AppError("metrics.answer", `the response has status ${response.status}`);
+    return body;
+  } finally {
+    origin.close();
+  }
+}
+
+/** Like `fetchBytes`. The caller checks the document's shape. */
+export async function fetchJson(world: FetchWorld, fetch: Fetch): Promise<unknown> {
+  const body = text(await fetchBytes(world, fetch));
+  try {
+    return JSON.parse(body);
+  } catch (error) {
+    throw new AppError("metrics.answer", "the response is not JSON", { cause: error });
+  }
+}

@@ -1,0 +1,77 @@
+// Serves the metrics of the other components on this host, which listen on loopback only. This server already has a
+// certificate and can authorize without a round trip, so they need neither.
+import { pathNotFound, serviceUnavailable } from "@keelson/api";
+import { AppError, messageOf } from "@keelson/base";
+import type { HttpHandler, Scope, TlsMaterial } from "@keelson/ports";
+import { fetchBytes, type FetchWorld } from "../egress/fetch-bytes.ts";
+import { type FilterParts, filters } from "../filters/filters.ts";
+import type { HandlerParts } from "../filters/handler.ts";
+import { openContext } from "../filters/open-context.ts";
+import { type Answer, answerFailure } from "../request/answer.ts";
+import type { RequestContext } from "../request/request-context.ts";
+import { respond } from "../request/respond.ts";
+import type { ApiserverWorld } from "../world.ts";
+import type { ComponentMetrics } from "./flags.ts";
+
+export type RelayParts = FilterParts & Pick<HandlerParts, "auditor"> & { readonly world: ApiserverWorld };
+
+const listenRetryMs = 10_000;
+const paths: ReadonlySet<string> = new Set(["/metrics", "/metrics/slis"]);
+
+export type Relay = { readonly component: ComponentMetrics; readonly host: string; readonly tls: TlsMaterial };
+
+/** Listens until the scope stops. A port that is in use is tried again, and does not stop the API server. */
+export async function runRelay(parts: RelayParts, { component, host, tls }: Relay, scope: Scope): Promise<void> {
+  const { httpServer, telemetry } = parts.world;
+  const address = `${host}:${component.port}`;
+  while (!scope.stopped) {
+    try {
+      const listener = await httpServer.listen(
+        { address, tls: isPublic(component) ? undefined : tls },
+        relayHandler(parts, component),
+      );
+      if (!scope.stopped) await new Promise<void>((resolve) => void scope.onStop(resolve));
+      return await listener.close(0);
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      telemetry.logger.log("warn", "cannot serve a component's metrics", { address, reason: messageOf(error) });
+      await scope.sleep(listenRetryMs);
+    }
+  }
+}
+
+/** Scrapers expect the DNS server's counters over plain HTTP and without authentication, as CoreDNS serves them. */
+function isPublic({ name }: ComponentMetrics): boolean {
+  return name === "kube-dns";
+}
+
+export function relayHandler(parts: RelayParts, component: ComponentMetrics): HttpHandler {
+  return async (request, response) => {
+    let context: RequestContext = openContext(parts.world, request, response);
+    let answer = request.method === "GET" && paths.has(request.path) ? undefined : answerFailure(pathNotFound());
+    try {
+      for (const filter of isPublic(component) ? [] : filters) {
+        if (answer !== undefined) break;
+        const filtered = await filter(parts, context);
+        context = filtered.context;
+        if (filtered.refusal !== undefined) answer = answerFailure(filtered.refusal);
+      }
+      answer ??= await relay(parts.world, component, request.path);
+      await respond(context, answer, parts.world);
+    } finally {
+      context.span.end();
+      context.leaveSeat?.();
+      await parts.auditor?.end(context, answer, false);
+    }
+  };
+}
+
+async function relay(world: FetchWorld, { name, host, port }: ComponentMetrics, target: string): Promise<Answer> {
+  try {
+    const bytes = await fetchBytes(world, { origin: `http://${host}:${port}`, target });
+    return { kind: "bytes", code: 200, contentType: "text/plain; version=0.0.4; charset=utf-8", bytes };
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    return answerFailure(serviceUnavailable(`${name} does not answer: ${error.message}`));
+  }
+}

@@ -1,0 +1,75 @@
+// Serves `usage`, the CPU and memory of pods or nodes over time, and `scrapetargets`, the kubelets that the metrics database
+// scrapes. Every user may call the history API, so each is authorized here as the request that shows the same things today.
+import { type KindTable } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import { child, first, forbiddenMessage, numberAt } from "@keelson/rest";
+import type { Authorizer } from "../auth/authorizer.ts";
+import type { WatchCache } from "../cache/watch-cache.ts";
+import { metricsGroup } from "../catalog/metrics-kinds.ts";
+import { kubeletOf } from "../egress/kubelet.ts";
+import { cachedNodes } from "../monitoring/component-services.ts";
+import type { MonitoringConfig } from "../monitoring/flags.ts";
+import { attributesOf, type RequestContext } from "../request/request-context.ts";
+import type { ObjectStore } from "../storage/object-store.ts";
+import { usageFromDatabase } from "./from-database.ts";
+import { type Kubelet, type KubeletsParts, usageFromKubelets } from "./from-kubelets.ts";
+import { parseUsageQuery, usageParameters } from "./usage-query.ts";
+
+export type UsageParts = KubeletsParts & {
+  readonly authorizer: Authorizer;
+  readonly cache: WatchCache;
+  readonly config: { readonly monitoring: MonitoringConfig };
+  readonly kinds: () => KindTable;
+  readonly objects: ObjectStore;
+};
+
+/** Throws AppError `history.bad-request` or `history.forbidden`. */
+export async function readUsage(parts: UsageParts, context: RequestContext): Promise<object> {
+  const unknown = context.query.keys().find((name) => name !== "" && !usageParameters.has(name));
+  if (unknown !== undefined) throw new AppError("history.bad-request", `unknown parameter ${JSON.stringify(unknown)}`);
+  const query = parseUsageQuery((name) => first(context.query, name), parts.kinds(), context.startedMs);
+  await requireList(parts, context, { group: metricsGroup, resource: query.resource, namespace: query.namespace });
+  const axis = { stepMs: query.stepMs, timesMs: query.timesMs };
+  const { databaseUrl } = parts.config.monitoring;
+  let why = "There is no metrics database";
+  try {
+    if (databaseUrl !== undefined)
+      return {
+        source: "database",
+        note: "",
+        ...axis,
+        ...(await usageFromDatabase(parts.world, databaseUrl, query)).result(),
+      };
+  } catch (error) {
+    if (!(error instanceof AppError)) throw error;
+    why = `The metrics database did not answer (${error.code})`;
+  }
+  const { table, notes } = await usageFromKubelets(parts, kubeletsOf(parts), query);
+  const note = [`${why}, so only the last 15 minutes are known.`, ...notes].join(" ");
+  return { source: "recent", note, ...axis, ...table.result() };
+}
+
+/** In the format of Prometheus' HTTP service discovery. */
+export async function readScrapeTargets(parts: UsageParts, context: RequestContext): Promise<object> {
+  await requireList(parts, context, { group: "", resource: "nodes", namespace: "" });
+  return kubeletsOf(parts).map(({ node, url }) => ({ targets: [url.replace("https://", "")], labels: { node } }));
+}
+
+async function requireList(
+  { authorizer }: UsageParts,
+  { info, user }: RequestContext,
+  about: { readonly group: string; readonly resource: string; readonly namespace: string },
+): Promise<void> {
+  const asked = { ...attributesOf(info, user), ...about, verb: "list", version: "*", name: "", nodeName: "", path: "" };
+  if (!(await authorizer.ask(asked)).allowed) throw new AppError("history.forbidden", forbiddenMessage(asked));
+}
+
+/** The nodes of a simulated fleet have no kubelet, and no port. */
+function kubeletsOf(parts: UsageParts): readonly Kubelet[] {
+  return cachedNodes(parts).flatMap((object) => {
+    const node = object.metadata.name ?? "";
+    const port = numberAt(child(child(child(object, "status"), "daemonEndpoints"), "kubeletEndpoint"), "Port");
+    const url = kubeletOf(parts.objects, node);
+    return url.ok && port ? { node, url: url.value } : [];
+  });
+}
