@@ -55,6 +55,8 @@ export function ownProcess(input: ProcessHome, process_: OwnProcess): ProcessSpe
     env: {
       ...environment(input),
       NODE_COMPILE_CACHE: compileCache,
+      // Otherwise glibc keeps the freed memory of each of V8's helper threads apart.
+      MALLOC_ARENA_MAX: "2",
       ...(input.otlpEndpoint === undefined ? {} : { OTEL_EXPORTER_OTLP_ENDPOINT: input.otlpEndpoint }),
     },
     logFile: input.layout.log(rest.name),

@@ -2,6 +2,7 @@
 import { keyOf, type Change, type ChangeOrigin, type ObjectKey, type ObjectLike } from "@keelson/api";
 import { assert } from "@keelson/base";
 import { tombstonesMax } from "./limits.ts";
+import { shareWith } from "./share.ts";
 import { SortedStore } from "./sorted-store.ts";
 
 export type IndexFunction<T> = (object: T) => readonly string[];
@@ -13,6 +14,8 @@ export class ObjectStore<T extends ObjectLike> {
   /** Uids of deleted objects, oldest first. */
   readonly #gone = new Set<string>();
   readonly #monoMs: () => number;
+  /** Objects that arrive together tend to be alike: created from one template, or reporting the same status. */
+  #latest: T | undefined;
 
   /** `monoMs` is the clock used to timestamp arrivals. */
   constructor(monoMs: () => number) {
@@ -67,6 +70,9 @@ export class ObjectStore<T extends ObjectLike> {
 
   put(key: ObjectKey, object: T, origin: ChangeOrigin): Change<T> {
     const previous = this.#objects.get(key);
+    const like = previous === undefined ? this.#latest : { ...previous, status: statusOf(this.#latest) };
+    shareWith(object, like);
+    this.#latest = object;
     this.#objects.set(key, object);
     this.#seenMs.set(key, this.#monoMs());
     this.#addTombstone(previous, object.metadata?.uid);
@@ -124,6 +130,10 @@ export class ObjectStore<T extends ObjectLike> {
       yield this.put(key, item, { revision });
     }
   }
+}
+
+function statusOf(object: object | undefined): unknown {
+  return object !== undefined && "status" in object ? object.status : undefined;
 }
 
 type Index<T> = { readonly values: IndexFunction<T>; readonly buckets: Map<string, SortedStore<T>> };
