@@ -58,8 +58,9 @@ export class ConnectionPump {
     this.#events = events;
     this.#written = socket instanceof TLSSocket ? () => this.#recycle() : undefined;
     const host: ConnectionHost = {
-      // A tick scheduled from a microtask runs after all pending microtasks.
-      onOutput: () => queueMicrotask(this.#flushLater),
+      // A tick scheduled from a microtask runs after all pending microtasks. A client waits until every ready socket has
+      // been read, since its calls come from the requests of many connections.
+      onOutput: role === "client" ? () => void setImmediate(this.#flush) : () => queueMicrotask(this.#flushLater),
       onRequest: (stream, head, ended) => {
         events.onRequest(stream, head, ended);
         this.#countStep();

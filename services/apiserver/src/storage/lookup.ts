@@ -14,7 +14,10 @@ export type Lookup = {
 export function createLookup(cache: WatchCache, objects: ObjectStore): Lookup {
   return {
     get: async (key) => (objects.cached(key) ?? (await objects.fresh(key)))?.object,
-    all: (resource) =>
-      [...cache.collection(resource).objects.range(new Uint8Array(0), undefined)].map(([, cached]) => cached.object),
+    all: (resource) => {
+      const found: KubeObject[] = [];
+      cache.collection(resource).objects.forEach((_key, cached) => found.push(cached.kept));
+      return found;
+    },
   };
 }
