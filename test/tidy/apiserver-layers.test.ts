@@ -15,7 +15,7 @@ const layers: readonly (readonly string[])[] = [
   ["audit", "auth", "extensions"],
   ["admission", "aggregation", "bootstrap", "fairness"],
   ["rest"],
-  ["history", "metrics-api"],
+  ["history", "logs", "metrics-api"],
   ["registry"],
   ["routes"],
   ["filters"],

@@ -50,6 +50,7 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "libs/process": { layer: 3, libraries: ["yaml"] },
   "libs/relay": { layer: 3 },
   "libs/lifecycle": { layer: 3 },
+  "libs/logs": { layer: 3, libraries: ["re2js"] },
   // Loops have lifetimes, and controllers read what the feeds bring.
   "libs/replication": { layer: 3, sameLayer: ["@keelson/process"] },
   "libs/feeds": { layer: 3, sameLayer: ["@keelson/process"] },

@@ -1,6 +1,7 @@
 // An API server.
 import type { ProcessSpec } from "@keelson/supervisor";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
+import { type LogStoreAccess, logStoreFlags } from "./nats/log-store.ts";
 
 export type ApiserverOptions = {
   readonly bindAddress: string;
@@ -24,6 +25,7 @@ export type ApiserverOptions = {
   /** As `--disable` names them. */
   readonly disabled?: readonly string[] | undefined;
   readonly eventLog: EventLogAccess | undefined;
+  readonly logStore?: LogStoreAccess | undefined;
 };
 
 export function apiserverSpec(instance: Instance, options: ApiserverOptions): ProcessSpec {
@@ -59,6 +61,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     ...(options.disabled?.includes("storage") === true && { "local-path-storage-class": false }),
     ...(options.disabled?.includes("metrics") === true && { "runtime-config": "metrics.k8s.io/v1beta1=false" }),
     ...eventLogFlags(options.eventLog),
+    ...logStoreFlags(options.logStore),
   };
   return serviceProcess(instance, { service: "apiserver", kind: "apiserver", stage: 1, flags, address: options.url });
 }

@@ -1,7 +1,7 @@
 // `--disable`: the built-in parts that a cluster can do without, so that another implementation can take their place.
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
 
-export const optionalParts = ["pod-network", "proxy", "dns", "ingress", "load-balancer", "storage", "metrics"] as const;
+export const optionalParts = ["pod-network", "proxy", "dns", "ingress", "load-balancer", "storage", "metrics", "logs"] as const;
 
 export type OptionalPart = (typeof optionalParts)[number];
 
@@ -17,6 +17,7 @@ export const partsByKind: Partial<Record<ProcessKind, OptionalPart>> = {
   proxy: "proxy",
   dns: "dns",
   ingress: "ingress",
+  "log-store": "logs",
 };
 
 export function disableProblems(items: readonly string[]): readonly string[] {

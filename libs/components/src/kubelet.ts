@@ -12,6 +12,7 @@ export type KubeletOptions = {
   readonly port?: number;
   readonly rootDir?: string;
   readonly podLogsDir?: string;
+  readonly shipsLogs?: boolean;
   readonly staticPodsDir?: string;
   readonly cgroupRoot?: string;
   readonly dns?: { readonly address: string; readonly domain: string };
@@ -37,6 +38,7 @@ export function kubeletSpec(instance: Instance, options: KubeletOptions): Proces
     "healthz-port": 0, // it has a health address, and several kubelets may share one loopback interface
     "root-dir": options.rootDir,
     "pod-logs-dir": options.podLogsDir,
+    "ship-container-logs": options.shipsLogs,
     "pod-manifest-path": options.staticPodsDir,
     "cgroup-root": options.cgroupRoot,
     "cluster-dns": dns?.address,

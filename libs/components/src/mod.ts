@@ -38,3 +38,4 @@ export { storeSpec } from "./store.ts";
 export { disableFlag, disableProblems, partsByKind, withoutDisabled } from "./disable.ts";
 export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-folder.ts";
 export { findMetricsDatabase, type MetricsDatabase, type MonitoringOptions, withMonitoring } from "./monitoring.ts";
+export { type LogStoreAccess, logStoreConfig, logStoreSpec } from "./nats/log-store.ts";

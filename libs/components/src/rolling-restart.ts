@@ -7,6 +7,7 @@ import { logPlace, type ProcessKind, type ProcessState } from "@keelson/supervis
 /** Those that accept client certificates or use a NATS seed, dependencies first. */
 const order: readonly ProcessKind[] = [
   "nats",
+  "log-store",
   "store",
   "apiserver",
   "scheduler",

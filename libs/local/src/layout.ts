@@ -1,5 +1,5 @@
 // The ports of a local cluster: pure arithmetic over the options.
-import { nodeProcesses } from "./node-processes.ts";
+import { hasKubelets, nodeProcesses } from "./node-processes.ts";
 import type { ClusterOptions } from "./options.ts";
 
 /** Replicas of each add-on, so that one can fail. */
@@ -15,6 +15,8 @@ export const ports = {
   apiserver: (options: ClusterOptions, index: number): number => options.portBase + 24 + index,
   apiserverHealth: (options: ClusterOptions, index: number): number => options.portBase + 30 + index,
   natsClient: (options: ClusterOptions, index: number): number => options.portBase + 40 + index,
+  logStore: (options: ClusterOptions): number => options.portBase + 47,
+  logStoreMonitor: (options: ClusterOptions): number => options.portBase + 48,
   natsRoute: (options: ClusterOptions, index: number): number => options.portBase + 50 + index,
   natsMonitor: (options: ClusterOptions, index: number): number => options.portBase + 55 + index,
   schedulerHealth: (options: ClusterOptions, index: number): number => options.portBase + 60 + index,
@@ -31,6 +33,11 @@ export const ports = {
   nodeServing: (options: ClusterOptions, index: number): number => options.portBase + 150 + index,
 };
 
+/** Provided that nats-server is installed. */
+export function hasLogStore(options: ClusterOptions): boolean {
+  return options.natsServers > 0 && options.nodes > 0 && hasKubelets(options) && options.disabled?.includes("logs") !== true;
+}
+
 /** Every port the cluster will listen on, with the name of its process. */
 export function portsInUse(options: ClusterOptions): readonly { readonly port: number; readonly user: string }[] {
   const used: { port: number; user: string }[] = [];
@@ -43,6 +50,7 @@ export function portsInUse(options: ClusterOptions): readonly { readonly port: n
   each(options.apiservers, "apiserver", ports.apiserver, ports.apiserverHealth);
   each(options.natsServers, "nats", ports.natsClient, ports.natsRoute, ports.natsMonitor);
   used.push({ port: ports.metricsDatabase(options), user: "metrics-database" });
+  each(hasLogStore(options) ? 1 : 0, "log-store", ports.logStore, ports.logStoreMonitor);
   each(options.schedulers, "scheduler", ports.schedulerHealth);
   each(options.controllerManagers, "controller-manager", ports.controllerManagerHealth);
   if (options.cloudProvider === "local") each(1, "cloud-controller-manager", ports.cloudControllerManagerHealth);

@@ -10,6 +10,7 @@ import {
   storeMember,
 } from "./profile/control-plane.ts";
 import { numbered, type ProfileInput } from "./profile/input.ts";
+import { logStores } from "./profile/log-store.ts";
 import { monitoringOf } from "./profile/monitoring.ts";
 import { addOns, realNodes } from "./profile/real-nodes.ts";
 import { simulatedNodes } from "./profile/simulated-nodes.ts";
@@ -20,6 +21,7 @@ export function processTable(input: ProfileInput): readonly ProcessSpec[] {
   if (options.storeOnly) return store;
   const specs = [
     ...natsServers(input),
+    ...logStores(input),
     ...store,
     ...numbered(options.apiservers, (i) => apiserver(input, i)),
     ...numbered(options.schedulers, (i) => scheduler(input, i)),

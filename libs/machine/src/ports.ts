@@ -14,6 +14,8 @@ export const machinePorts = {
   /** Not 4222 and 8222: a distribution's own nats-server service holds those. */
   natsClient: 10_242,
   natsMonitor: 10_243,
+  logStore: 10_240,
+  logStoreMonitor: 10_241,
   /** Every release dials this number on the other machines. */
   natsRoute: 6222,
   /** Fixed in services/pod-network. */
@@ -100,6 +102,7 @@ export const listeners: readonly Listener[] = [
     from: "control planes",
     needs: "nats-server",
   },
+  { ...controlPlanes, port: ports.logStore, purpose: "log store", from: "control planes", needs: "nats-server" },
   { ...controlPlanes, port: ports.dns, purpose: "cluster DNS", protocols: both, from: "every machine, pods" },
   {
     ...controlPlanes,
@@ -188,6 +191,7 @@ export const listeners: readonly Listener[] = [
   { ...scraped, port: ports.dnsHealth, purpose: "cluster DNS metrics; health on loopback" },
   { ...localOnControlPlanes, port: ports.metricsDatabase, purpose: "metrics database, if one is installed" },
   { ...localOnControlPlanes, port: ports.ingressHealth, purpose: "Ingress health" },
+  { ...localOnControlPlanes, port: ports.logStoreMonitor, purpose: "log store monitoring", needs: "nats-server" },
   { ...localOnControlPlanes, port: ports.natsClient, purpose: "event log clients", needs: "nats-server" },
   { ...localOnControlPlanes, port: ports.natsMonitor, purpose: "event log monitoring", needs: "nats-server" },
   { ...scraped, port: ports.schedulerHealth, purpose: "scheduler metrics; health on loopback" },

@@ -96,3 +96,4 @@ export type {
   Telemetry,
   TraceParent,
 } from "./telemetry.ts";
+export type { LogMessage, LogStore, LogStores } from "./log-store.ts";

@@ -2,6 +2,7 @@
 
 export type ProcessKind =
   | "nats"
+  | "log-store"
   | "store"
   | "apiserver"
   | "scheduler"

@@ -126,6 +126,7 @@ export function assemble(
       drainCallbacks.add(callback);
       return () => drainCallbacks.delete(callback);
     },
+    logReaders: new Map(),
     watches: { open: 0, frames: new SharedFrames() },
   };
   telemetry.metrics.onCollect(() => {

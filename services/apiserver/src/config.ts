@@ -12,6 +12,7 @@ import { type AuthConfig, authConfigOf, authFlags } from "./auth/flags.ts";
 import { parseRuntimeConfig, type RuntimeConfig } from "./catalog/runtime-config.ts";
 import type { EncryptionFlags } from "./encryption/reloading-transformer.ts";
 import { type FairnessConfig, fairnessConfigOf, fairnessFlags } from "./fairness/flags.ts";
+import { type LogStoreConfig, logStoreFlags, logStoreOf } from "./logs/flags.ts";
 import { type MonitoringConfig, monitoringConfigOf, monitoringFlags } from "./monitoring/flags.ts";
 import type { TlsFiles } from "./tls-files.ts";
 
@@ -146,6 +147,7 @@ const spec = {
     help: "CA that the NATS servers' certificates are verified against",
   },
   "event-log-nkey-seed-file": { kind: "string", default: undefined, help: "NKEY seed of the API server's NATS user" },
+  ...logStoreFlags,
   "allow-privileged": { kind: "bool", default: true, help: "allow privileged containers in pods and pod templates" },
   "anonymous-auth": {
     kind: "bool",
@@ -250,6 +252,7 @@ export type ApiserverConfig = {
   readonly kubeletTlsFiles: TlsFiles;
   /** Read from `kubeletTlsFiles` by the entry point. */
   readonly kubeletTls: ClientTls | undefined;
+  readonly logStore: LogStoreConfig;
   readonly eventLog: {
     readonly servers: readonly string[];
     readonly caFile: string | undefined;
@@ -304,6 +307,7 @@ export function parseApiserverConfig(
     }
   }
   const audit = auditConfigOf(values, problems);
+  const logStore = logStoreOf(values, problems);
   const given = { modes: values["authorization-mode"], isModeGiven: parsed.given.has("authorization-mode") };
   const auth = authConfigOf(values, given, problems);
   const warnings = [...parsed.warnings];
@@ -374,6 +378,7 @@ function configOf(
       ca: values["kubelet-certificate-authority"],
     },
     kubeletTls: undefined,
+    logStore,
     eventLog: {
       servers: values["event-log-servers"],
       caFile: values["event-log-ca-file"],

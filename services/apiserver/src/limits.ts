@@ -128,3 +128,19 @@ export const historyWatchPollMs = 1_000;
 export const tagsMax = 100;
 /** The longest session ID or command name that a cause records. */
 export const commandLengthMax = 64;
+
+/** A kubelet's batch of container logs: 2 MiB of text at most, which JSON can make six times as long. */
+export const logBatchBytesMax = 16 * 1024 * 1024;
+export const logBatchChunksMax = 1_000;
+export const logQueriesPerUserMax = 32;
+/** Log stores that receive each chunk. */
+export const logCopies = 2;
+/** Following stored logs: how long, how often the stores are asked, and how often the client hears that it is current. */
+export const logFollowMs = 30 * 60_000;
+export const logFollowPollMs = 500;
+export const logHeartbeatMs = 15_000;
+/** A reader's permission is checked again after this time. */
+export const logPermissionMs = 5_000;
+/** How long `pods/log` waits for a kubelet, and for that of a node that is not ready. */
+export const kubeletLogMs = 30_000;
+export const unreadyKubeletLogMs = 3_000;

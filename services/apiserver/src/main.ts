@@ -3,7 +3,7 @@ import { createNodeCiphers } from "@keelson/adapters/ciphers";
 import { createGrpcClient } from "@keelson/adapters/grpc";
 import { compressGzip, compressGzipPieces, createNodeHttpClient, createNodeHttpServer } from "@keelson/adapters/http";
 import { createJwtKeys, verifyJwt, verifySignature } from "@keelson/adapters/tokens";
-import { openEventBus } from "@keelson/adapters/nats";
+import { openEventBus, openLogStores } from "@keelson/adapters/nats";
 import { createNodeNames, createNodeNetProbe, createNodeSecrets, describeBuild, runMain } from "@keelson/adapters/node";
 import { must } from "@keelson/base";
 import { createNamedClient } from "@keelson/feeds";
@@ -48,6 +48,7 @@ await runMain({
         httpServer: createNodeHttpServer(),
         httpClient: createNodeHttpClient(),
         eventBus: openEventBus(world, config.eventLog, "apiserver"),
+        logStores: openLogStores(world, config.logStore),
         tokenKeys,
         compress: compressGzip,
         compressPieces: compressGzipPieces,

@@ -55,4 +55,6 @@ export type ApiServer = {
   readonly draining: () => boolean;
   readonly onDrain: (callback: () => void) => () => void;
   readonly watches: Watches;
+  /** The number of open log queries, by user. */
+  readonly logReaders: Map<string, number>;
 };

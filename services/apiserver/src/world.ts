@@ -8,6 +8,7 @@ import type {
   EventBus,
   HttpClient,
   HttpServer,
+  LogStores,
   NetProbe,
   RpcClient,
   Scope,
@@ -60,6 +61,8 @@ export type ApiserverWorld = {
   readonly httpClient: HttpClient;
   /** Undefined: without an event log, fed by the store's watch. */
   readonly eventBus: EventBus | undefined;
+  /** Undefined: container logs are not stored. */
+  readonly logStores?: LogStores | undefined;
   readonly tokenKeys: TokenKeys;
   /** Undefined where no flag names a file. */
   readonly files?: HostFiles | undefined;

@@ -21,6 +21,7 @@ import { tagCommand } from "./commands/history/tag.ts";
 import { undoCommand } from "./commands/history/undo.ts";
 import { whyCommand } from "./commands/history/why.ts";
 import { kubeconfigCommands } from "./commands/kubeconfig.ts";
+import { logsCommand } from "./commands/logs.ts";
 import { initCommand } from "./commands/machine/init.ts";
 import { joinCommand } from "./commands/machine/join.ts";
 import { leaveCommand, machineRunCommand, resetCommand } from "./commands/machine/machine.ts";
@@ -51,6 +52,7 @@ export const commands: readonly Command[] = [
   replayCommand,
   forkCommand,
   eventsCommand,
+  logsCommand,
   tagCommand,
   exportCommand,
   forgetCommand,

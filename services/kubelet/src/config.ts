@@ -11,6 +11,7 @@ import {
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { type ConfigFileResult, readKubeletConfiguration } from "./config-file.ts";
+import { type LogShippingConfig, logShippingFlags, logShippingOf } from "./logs/flags.ts";
 
 const spec = {
   ...clientFlags,
@@ -138,6 +139,7 @@ const spec = {
     max: 1_000,
     help: "maximum number of log files per container, including the active one",
   },
+  ...logShippingFlags,
   "root-dir": {
     kind: "string",
     default: "/var/lib/kubelet",
@@ -213,6 +215,7 @@ export type KubeletConfig = {
   /** Shares of the disk from 0 to 1. */
   readonly imageDisk: { readonly high: number; readonly low: number };
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
+  readonly logShipping: LogShippingConfig;
   readonly manifestFolder: string | undefined;
   /** Without a trailing slash; empty for the root cgroup. */
   readonly cgroupRoot: string;
@@ -264,6 +267,7 @@ export function parseKubeletConfig(
   if (!thresholds.ok) problems.push(...thresholds.problems.map((problem) => `--eviction-hard: ${problem}`));
   for (const problem of values["allowed-unsafe-sysctls"].flatMap((pattern) => sysctlPatternProblem(pattern) ?? []))
     problems.push(`--allowed-unsafe-sysctls: ${problem}`);
+  const logShipping = logShippingOf(values, problems);
   const logSize = parseQuantity(values["container-log-max-size"]);
   if (logSize === undefined) problems.push("--container-log-max-size must be a size such as 10Mi");
   if (values["image-gc-low-threshold"] >= values["image-gc-high-threshold"])
@@ -303,6 +307,7 @@ export function parseKubeletConfig(
       thresholds: thresholds.thresholds,
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },
+      logShipping,
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),
       cgroupDriver: values["cgroup-driver"] as CgroupDriver,
       cgroupRoot: values["cgroup-root"].replace(/\/+$/, ""),

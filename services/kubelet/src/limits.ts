@@ -116,3 +116,22 @@ export const predecessorPollMs = 250;
 /** The usage that `/stats/recent` serves: the interval between samples, and how long they are kept. */
 export const recentUsageEveryMs = 10_000;
 export const recentUsageKeptMs = 15 * 60_000;
+
+export const logShipping = {
+  /** Between passes over the containers' logs, and between those that leave a backlog. */
+  passEveryMs: 500,
+  busyPauseMs: 20,
+  /** A batch is full with this many characters or chunks. */
+  batchLength: 512 * 1024,
+  batchChunks: 500,
+  retryMsMax: 10_000,
+  checkpointEveryMs: 5_000,
+  /** While a sink is down, the logs of this many removed containers are kept open for it, for this long. */
+  removedRunsMax: 500,
+  removedKeptMs: 10 * 60_000,
+} as const;
+/** Pieces of one log that are read in a pass, so that a flood does not hold up other containers. */
+export const logReadsPerPassMax = 8;
+/** A log that has been silent for this many passes is read only once in as many. */
+export const logQuietPasses = 4;
+export const logSendMs = 30_000;

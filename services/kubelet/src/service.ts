@@ -40,6 +40,8 @@ import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
 import { nodeImagesMax, podsAtWorkMax, parallelPullsMax, runtimeRetryMs } from "./limits.ts";
+import type { LogShipper } from "./logs/log-shipper.ts";
+import { shipLogs } from "./logs/ship-logs.ts";
 import { KubeletMetrics } from "./metrics/kubelet-metrics.ts";
 import { NodeMetrics } from "./metrics/node-metrics.ts";
 import { realNode, simulatedNode, type NodeParts, type RealNodeWorld } from "./node/node-parts.ts";
@@ -103,6 +105,7 @@ class Kubelet implements KubeletService {
   readonly #reporter: NodeReporter;
   #parts: NodeParts | undefined;
   #manager: PodManager | undefined;
+  #shippers: readonly LogShipper[] = [];
   #api: HttpListener | undefined;
   #node: Node | undefined;
   #health: RuntimeHealth = { name: "unknown", version: "", problem: "container runtime is down" };
@@ -137,7 +140,10 @@ class Kubelet implements KubeletService {
       clock,
       logger,
       metrics: this.#metrics,
-      onChange: (uid) => this.#manager?.runtimeChanged(uid),
+      onChange: (uid) => {
+        for (const shipper of this.#shippers) shipper.notice(uid);
+        this.#manager?.runtimeChanged(uid);
+      },
     });
     this.#reporter = new NodeReporter({
       client: this.#client,
@@ -200,6 +206,8 @@ class Kubelet implements KubeletService {
     this.#manager.start();
     const staticPodsRead = this.#followStaticPods(this.#manager);
     this.#parts?.start(scope);
+    const logs = { client: this.#client, nodeName: this.#nodeName, runtime: this.#cache, logRoot: this.#config.podLogsDir };
+    this.#shippers = shipLogs({ ...this.#world, ...logs, apiPod: (key) => this.#pods.get(key) }, this.#config.logShipping);
     this.informers.start(scope);
     this.#cache.start(scope);
     if (this.#api !== undefined) scope.run("recent usage", (own) => nodeMetrics.follow(own));

@@ -17,4 +17,8 @@ export const natsLimits = {
   replayIdleHeartbeatMs: 500,
   replayInactiveMs: 5_000,
   drainTimeoutMs: 1_000,
+  logRequestMs: 10_000,
+  logDuplicateWindowMs: 60_000,
+  /** Interval at which the file that lists the log stores is read. */
+  logStoresRereadMs: 2_000,
 } as const;

@@ -1,4 +1,5 @@
-// NATS: the event bus.
+// NATS: the event bus and the log stores.
 export type { NatsCredentials, NatsOptions } from "./connection.ts";
 export { createNatsEventBus } from "./event-bus.ts";
 export { openEventBus } from "./open-event-bus.ts";
+export { openLogStores } from "./log-store.ts";

@@ -79,7 +79,7 @@ export function natsConfig(options: NatsConfigOptions): string {
   ].join("\n");
 }
 
-function tlsBlock({ certificateFile, keyFile, caFile }: NatsTlsFiles): string {
+export function tlsBlock({ certificateFile, keyFile, caFile }: NatsTlsFiles): string {
   return `tls { cert_file: ${quoted(certificateFile)}, key_file: ${quoted(keyFile)}, ca_file: ${quoted(caFile)}, timeout: 5 }`;
 }
 

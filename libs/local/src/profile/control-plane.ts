@@ -15,6 +15,7 @@ import { cloudConfigFile } from "../local-cloud.ts";
 import { perFamily } from "../machines/machine-network.ts";
 import { historyDefaultMs } from "../options.ts";
 import { eventLogAccess, kubeconfigOf, loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
+import { logStoreAccess } from "./log-store.ts";
 
 export function natsServers(input: ProfileInput): readonly ProcessSpec[] {
   const { natsServer } = input;
@@ -70,6 +71,7 @@ export function apiserver(input: ProfileInput, index: number): ProcessSpec {
     serviceAccountKeys: pki.serviceAccount,
     disabled: options.disabled,
     eventLog: eventLogAccess(input, "apiserver"),
+    logStore: logStoreAccess(input),
   });
 }
 

@@ -16,6 +16,7 @@ import { perFamily } from "../machines/machine-network.ts";
 import { onNode } from "../machines/node-machine.ts";
 import type { RealNodes } from "../machines/real-nodes.ts";
 import { numbered, onLoopback, type ProfileInput } from "./input.ts";
+import { logStoreAccess } from "./log-store.ts";
 
 const socket = "/run/containerd/containerd.sock";
 
@@ -91,6 +92,7 @@ export function realNodes(
           nodeName,
           nodeIp: perFamily(network, ({ nodeAddress }) => nodeAddress(i + 1)),
           podCidr,
+          shipsLogs: logStoreAccess(input) !== undefined,
           runtimeSocket: socket,
           port: 10_250,
           cgroupRoot,

@@ -6,6 +6,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import { ports } from "../layout.ts";
 import { forkNodesFile, hasKubelets, nodeProcesses, nodesPerProcess } from "../node-processes.ts";
 import { loopback, numbered, onLoopback, type ProfileInput } from "./input.ts";
+import { logStoreAccess } from "./log-store.ts";
 
 export function simulatedNodes(input: ProfileInput): readonly ProcessSpec[] {
   const { options } = input.identity;
@@ -41,6 +42,7 @@ function kubelet(input: ProfileInput, index: number): ProcessSpec {
     nodeIp: loopback,
     podCidr: podCidr(index),
     hasCloudProvider: input.identity.options.cloudProvider !== undefined,
+    shipsLogs: logStoreAccess(input) !== undefined,
     runtimeSocket: socketOf(input, name),
     podLogsDir: input.layout.data(join("pod-logs", name)),
   });

@@ -24,6 +24,7 @@ import { renewAlone } from "../pki/all-certificates.ts";
 import { machinePorts, ownAddress } from "../ports.ts";
 import { writeNatsConfig } from "../processes/event-log.ts";
 import type { MachineInput } from "../processes/home.ts";
+import { writeLogStoreFiles } from "../processes/log-store.ts";
 import { hasOwnRuntime } from "../processes/node.ts";
 import { machineProcesses } from "../processes/table.ts";
 import { loadSettings, type MachineSettings, saveSettings } from "../settings/machine-settings.ts";
@@ -207,7 +208,9 @@ class Agent {
   /** NATS servers find each other through those that they are told. */
   #writeRoutes(): void {
     const { input } = this.#options;
-    if (input?.natsServer !== undefined) writeNatsConfig(input, this.#neighbours.hosts);
+    if (input?.natsServer === undefined) return;
+    writeNatsConfig(input, this.#neighbours.hosts);
+    writeLogStoreFiles(input, this.#neighbours.hosts);
   }
 }
 

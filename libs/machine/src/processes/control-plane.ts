@@ -6,6 +6,7 @@ import { caFiles, machinePki } from "../pki/shared-keys.ts";
 import { gatewayPorts, machinePorts, openAddress } from "../ports.ts";
 import { dnsAddress, isDualStack, nodeIps } from "../settings/subnets.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
+import { logStoreAccess } from "./log-store.ts";
 import { clientUrl } from "./store.ts";
 
 const sshPort = 22;
@@ -32,6 +33,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     serviceAccountKeys: pki.serviceAccount,
     disabled: cluster.disabled,
     eventLog: eventLogAccess(input, "apiserver"),
+    logStore: logStoreAccess(input),
   });
 }
 

@@ -7,6 +7,7 @@ import {
   proxySpec,
   simulatedRuntimeSpec,
 } from "@keelson/components";
+import { disabledPartsOf } from "@keelson/lifecycle";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { ownRuntimeOf } from "../agent/own-runtime.ts";
 import { machinePki } from "../pki/shared-keys.ts";
@@ -89,6 +90,7 @@ function kubelet(input: MachineInput, runtime: readonly ProcessSpec[]): ProcessS
     port: machinePorts.kubelet,
     rootDir: files.kubelet,
     podLogsDir: files.podLogs,
+    shipsLogs: !disabledPartsOf(settings).includes("logs"),
     staticPodsDir: files.manifests,
     dns: { address: dnsAddress(cluster.serviceSubnet), domain: cluster.dnsDomain },
     clientCaFile: caFile,

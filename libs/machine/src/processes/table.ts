@@ -5,6 +5,7 @@ import { disabledPartsOf } from "@keelson/lifecycle";
 import { addOns, apiserver, controlLoops } from "./control-plane.ts";
 import { eventLogServer } from "./event-log.ts";
 import type { MachineInput } from "./home.ts";
+import { logStore } from "./log-store.ts";
 import { monitoringOf } from "./monitoring.ts";
 import { nodeProcesses } from "./node.ts";
 import { storeMember } from "./store.ts";
@@ -24,7 +25,7 @@ function defaultProcesses(input: MachineInput, storeAddresses: readonly string[]
   const { settings, natsServer } = input;
   if (settings.role === "worker") return nodeProcesses(input);
   return [
-    ...(natsServer === undefined ? [] : [eventLogServer(input, natsServer)]),
+    ...(natsServer === undefined ? [] : [eventLogServer(input, natsServer), logStore(input, natsServer)]),
     storeMember(input),
     apiserver(input, storeAddresses),
     ...controlLoops(input),

@@ -49,6 +49,9 @@ const userRoles: readonly BootstrapRole[] = [
   },
   // The history API shows only the objects that its caller may get.
   { name: "system:history-reader", rules: [on("get list watch", "history.keelson.io", "*")] },
+  // The logs API requires pods/log of its readers, and takes from a node only the logs of its own pods.
+  { name: "system:log-reader", rules: [on("list", "logs.keelson.io", "lines")] },
+  { name: "system:log-shipper", rules: [on("create", "logs.keelson.io", "nodes/chunks")] },
   { name: "system:public-info-viewer", rules: [paths("/healthz", "/livez", "/readyz", "/version", "/version/")] },
   {
     name: "system:monitoring",
@@ -362,6 +365,8 @@ export const bootstrapClusterRoleBindings: readonly BootstrapBinding[] = [
   { name: "system:discovery", role: "system:discovery", subjects: everybody },
   { name: "system:basic-user", role: "system:basic-user", subjects: everybody },
   { name: "system:history-reader", role: "system:history-reader", subjects: everybody },
+  { name: "system:log-reader", role: "system:log-reader", subjects: everybody },
+  { name: "system:log-shipper", role: "system:log-shipper", subjects: [group("system:nodes")] },
   {
     name: "system:public-info-viewer",
     role: "system:public-info-viewer",

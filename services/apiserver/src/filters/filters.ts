@@ -67,7 +67,7 @@ async function authorize(
 
 export function isLongRunning(info: RequestInfo): boolean {
   if (!info.isResource) return false;
-  if (info.verb === "watch") return true;
+  if (info.verb === "watch" || (info.group === "logs.keelson.io" && info.verb === "list")) return true;
   return streamed.has(info.subresource);
 }
 

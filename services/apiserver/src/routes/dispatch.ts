@@ -16,6 +16,8 @@ import {
 import type { Aggregation } from "../aggregation/aggregation.ts";
 import { type AggregatedProxyParts, proxyToAggregated } from "../aggregation/proxy-handler.ts";
 import { type HistoryParts, isHistoryRequest, serveHistory } from "../history/serve-history.ts";
+import type { LogsParts } from "../logs/parts.ts";
+import { isLogsRequest, serveLogs } from "../logs/serve-logs.ts";
 import { handlersOf, type HandlersParts } from "../registry/handlers.ts";
 import { type Answer, answerFailure } from "../request/answer.ts";
 import { formFor } from "../request/negotiate.ts";
@@ -38,12 +40,14 @@ export type DispatchParts = AggregatedProxyParts &
   WatchParts &
   AdmitOtherParts &
   HistoryParts &
+  LogsParts &
   HandlersParts & { readonly aggregation: Aggregation; readonly kinds: () => KindTable; readonly objects: ObjectStore };
 
 /** Serves one resource request. */
 export async function dispatch(parts: DispatchParts, context: RequestContext): Promise<Answer> {
   const { info } = context;
   if (isHistoryRequest(info)) return serveHistory(parts, context);
+  if (isLogsRequest(info)) return serveLogs(parts, context);
   const remote = parts.aggregation.apis.of(info.path);
   if (remote !== undefined) return proxyToAggregated(parts, context, remote);
   const kind = await findKind(parts, context);

@@ -82,6 +82,17 @@ export class ObjectStore {
     return entry === undefined ? undefined : this.#storedOf(entry);
   }
 
+  /** The object as it was at `revision`; undefined also if the store does not have that revision. */
+  async at(key: string, revision: number): Promise<Stored | undefined> {
+    try {
+      const { entry } = await this.#store.get(key, { revision });
+      return entry === undefined ? undefined : this.#storedOf(entry);
+    } catch (error) {
+      if (error instanceof AppError && ["store.compacted", "store.future"].includes(error.code)) return undefined;
+      throw error;
+    }
+  }
+
   /**
    * Waits until the cache has reached the store's current revision; false if it lags too far. A caller that arrives
    * during a revision request must wait for the next one, because the pending result may predate its arrival.

@@ -73,6 +73,7 @@ const shortFlags: Readonly<Record<string, string>> = {
   y: "yes",
   o: "output",
   d: "delete",
+  c: "container",
 };
 
 export function historyCommand<const Spec extends FlagSpec>(command: HistoryCommand<Spec>): Command {

@@ -47,6 +47,11 @@ export class LogFiles {
     this.#start = (sizes[back] ?? 0) - left;
   }
 
+  /** Opens the first file now, so that it stays readable if it is deleted. */
+  async open(): Promise<void> {
+    if (this.#file === undefined) await this.#openNext();
+  }
+
   /** The next bytes; empty when there are none now. */
   async read(): Promise<Uint8Array> {
     for (;;) {

@@ -19,6 +19,7 @@ import {
 import { withScheduleStore } from "../../backup/schedule-store.ts";
 import type { MachineFiles } from "../../files.ts";
 import { natsConfigFile } from "../../processes/event-log.ts";
+import { logStoreConfigFile } from "../../processes/log-store.ts";
 import type { MachineSettings } from "../../settings/machine-settings.ts";
 import { machineCertificates } from "../all-certificates.ts";
 import { machinePki, natsSeedFile, natsUsers } from "../shared-keys.ts";
@@ -82,14 +83,19 @@ export async function runWorkerPhase(phase: RotationPhase, input: PhaseInput): P
   await sleep(settleMs(phase), undefined, { signal });
 }
 
-/** A machine's NATS server has only local clients, so each machine can change its seeds alone. */
+/**
+ * A machine's event log server has only local clients, so each machine can change its seeds alone. Until all have, an API
+ * server reaches only some of the log stores.
+ */
 function replaceNatsSeeds(files: MachineFiles, { natsSeeds }: NextKeys): void {
   for (const user of natsUsers) {
     const file = files.pki(natsSeedFile(user));
     const seed = must(natsSeeds[user], "a rotation has a new seed for each NATS user");
-    const config = textOf(natsConfigFile(files));
     const oldKey = natsUserKeyOf(readFileSync(file, "utf8")).publicKey;
-    if (config !== undefined) writeWhole(natsConfigFile(files), config.replace(oldKey, natsUserKeyOf(seed).publicKey));
+    for (const configFile of [natsConfigFile(files), logStoreConfigFile(files)]) {
+      const config = textOf(configFile);
+      if (config !== undefined) writeWhole(configFile, config.replace(oldKey, natsUserKeyOf(seed).publicKey));
+    }
     writeWhole(file, `${seed}\n`);
   }
 }

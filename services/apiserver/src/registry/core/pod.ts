@@ -1,10 +1,11 @@
 // Pods: their subresources, and the reduced pods that pod networks see.
 import { badRequest, type KubeObject } from "@keelson/api";
-import { child, items, numberAt, type ProxyName, textAt } from "@keelson/rest";
+import { child, first, items, numberAt, type ProxyName, textAt } from "@keelson/rest";
+import { outlineForKubectlLogs, storedPodLog } from "../../logs/stored-pod-log.ts";
 import type { Outcome } from "../../outcome.ts";
 import { type Answer, answerFailure } from "../../request/answer.ts";
 import type { RequestContext } from "../../request/request-context.ts";
-import { type GetParts, readObjectOf } from "../../rest/get.ts";
+import { get, type GetParts, readObjectOf } from "../../rest/get.ts";
 import type { Handler, KindHandlers, KindHooks } from "../../rest/kind-hooks.ts";
 import { type Backend, backendAt } from "../../rest/proxy-backend.ts";
 import { proxyHandler, type ProxyParts } from "../../rest/proxy.ts";
@@ -19,16 +20,31 @@ export const podHooks: KindHooks = { redactionFor, returnsDeleted: true };
 type ThroughKubelet = GetParts & LogParts & StreamsParts;
 
 export const podHandlers: KindHandlers<BindingParts & EvictionParts & ProxyParts & ThroughKubelet> = {
+  verbs: {
+    get: async (parts, context, kind) => {
+      const answer = await get(parts, context, kind);
+      return (isNotFound(answer) ? await outlineForKubectlLogs(parts, context) : undefined) ?? answer;
+    },
+  },
   subresources: {
     binding: bind,
     eviction: evict,
-    log: withPod(sendLogs),
+    log: async (parts, context, kind) => {
+      const answer = await withPod(sendLogs)(parts, context, kind);
+      if (!isNotFound(answer) || answer.status.details?.kind !== "pods") return answer;
+      const wanted = { uid: "", container: first(context.query, "container"), reason: "the pod has been deleted" };
+      return (await storedPodLog(parts, context, wanted)) ?? answer;
+    },
     exec: withPod((parts, context, pod) => connectStreams(parts, context, pod, "exec")),
     attach: withPod((parts, context, pod) => connectStreams(parts, context, pod, "attach")),
     portforward: withPod((parts, context, pod) => connectStreams(parts, context, pod, "portforward")),
     proxy: proxyHandler(podBackend),
   },
 };
+
+function isNotFound(answer: Answer): answer is Answer & { readonly kind: "failure" } {
+  return answer.kind === "failure" && answer.status.code === 404;
+}
 
 function withPod(
   serve: (parts: ThroughKubelet, context: RequestContext, pod: KubeObject) => Promise<Answer>,

@@ -1,18 +1,21 @@
-// The `log` subresource: a container's log from its kubelet, over HTTP or WebSocket.
+// The `log` subresource: a container's log from its kubelet, over HTTP or WebSocket, or else from the log store.
 import { messageOf } from "@keelson/base";
 import { badRequest, internalError, type KubeObject } from "@keelson/api";
-import { child, first, textAt } from "@keelson/rest";
+import { child, first, items, textAt } from "@keelson/rest";
 import type { ByteStream, ClientTls, HttpClientResponse } from "@keelson/ports";
 import { proxyResponse, translate } from "@keelson/relay";
 import { readingProtocols, ReadingTranslator } from "@keelson/streams";
 import { containerOf, kubeletOf } from "../../../egress/kubelet.ts";
+import { kubeletLogMs, unreadyKubeletLogMs } from "../../../limits.ts";
+import type { LogsParts } from "../../../logs/parts.ts";
+import { storedPodLog } from "../../../logs/stored-pod-log.ts";
 import { type Answer, answerFailure } from "../../../request/answer.ts";
 import type { RequestContext } from "../../../request/request-context.ts";
 import { commonHeaders } from "../../../request/respond.ts";
 import type { ObjectStore } from "../../../storage/object-store.ts";
 import type { ApiserverWorld } from "../../../world.ts";
 
-export type LogParts = {
+export type LogParts = LogsParts & {
   readonly config: { readonly kubeletTls: ClientTls | undefined };
   readonly objects: ObjectStore;
   readonly world: Pick<ApiserverWorld, "clock" | "httpClient">;
@@ -30,13 +33,17 @@ export async function sendLogs(parts: LogParts, context: RequestContext, pod: Ku
   const nodeName = textAt(child(pod, "spec"), "nodeName");
   if (nodeName === "") return { kind: "bytes", code: 200, contentType: "text/plain", bytes: new Uint8Array(0) };
   const kubelet = kubeletOf(parts.objects, nodeName);
-  if (!kubelet.ok) return answerFailure(kubelet.status);
+  const wanted = { uid: pod.metadata.uid ?? "", container: container.name, reason: `node ${nodeName} cannot be reached` };
+  if (!kubelet.ok) return (await storedPodLog(parts, context, wanted)) ?? answerFailure(kubelet.status);
   const { namespace = "", name = "" } = pod.metadata;
   const path = ["containerLogs", namespace, name, container.name].map(encodeURIComponent).join("/");
   const target = `/${path}${context.request.query === "" ? "" : `?${context.request.query}`}`;
   const origin = parts.world.httpClient.origin(kubelet.value, parts.config.kubeletTls);
+  let hasAnswered = false;
   try {
-    const upstream = await origin.request({ method: "GET", target, timeoutMs: 30_000 });
+    const timeoutMs = isUnready(parts.objects, nodeName) ? unreadyKubeletLogMs : kubeletLogMs;
+    const upstream = await origin.request({ method: "GET", target, timeoutMs });
+    hasAnswered = true;
     const { switchProtocols } = context.response;
     // An error is proxied as an ordinary response.
     if (switchProtocols === undefined || upstream.status !== 200) {
@@ -50,8 +57,14 @@ export async function sendLogs(parts: LogParts, context: RequestContext, pod: Ku
     await translate({ client, server: readOnly(upstream), translator, clock: parts.world.clock });
     return { kind: "streamed" };
   } catch (error) {
-    return answerFailure(internalError(`Get "${kubelet.value}${target}": ${messageOf(error)}`));
+    const stored = hasAnswered ? undefined : await storedPodLog(parts, context, wanted);
+    return stored ?? answerFailure(internalError(`Get "${kubelet.value}${target}": ${messageOf(error)}`));
   } finally {
     origin.close();
   }
+}
+
+function isUnready(objects: ObjectStore, nodeName: string): boolean {
+  const conditions = items(child(objects.cached(`/registry/minions/${nodeName}`)?.object, "status"), "conditions");
+  return conditions.some((one) => textAt(one, "type") === "Ready" && textAt(one, "status") === "Unknown");
 }

@@ -1,0 +1,176 @@
+// Ships the logs of this node's containers to one sink, at least once and in order. One batch is in flight at a time, so
+// the log files are the only queue: while the sink is down, nothing grows in memory.
+import type { Pod } from "@keelson/api";
+import { AppError, messageOf } from "@keelson/base";
+import { countLines, lastTime, RateLimit, runKey, type SentChunk } from "@keelson/logs";
+import { containerLogPath, podLogDirectory, type RuntimePod } from "@keelson/pods";
+import type { Clock, Counter, Disk, Scope, Telemetry } from "@keelson/ports";
+import { logShipping } from "../limits.ts";
+import { type ApiPod, type Checkpoint, loadCheckpoints, saveCheckpoints } from "./checkpoints.ts";
+import { RunTail } from "./run-tail.ts";
+import type { LogSink } from "./sinks.ts";
+
+export type LogShipperOptions = {
+  readonly clock: Clock;
+  readonly disk: Disk;
+  readonly telemetry: Pick<Telemetry, "logger" | "metrics">;
+  readonly sink: LogSink;
+  readonly logRoot: string;
+  readonly podBytesPerSecond: number;
+  readonly runtime: { uids(): readonly string[]; get(uid: string): RuntimePod };
+  /** By `namespace/name`. */
+  readonly apiPod: (key: string) => Pod | undefined;
+};
+
+type Batch = Map<SentChunk, RunTail>;
+
+export class LogShipper {
+  readonly #options: LogShipperOptions;
+  /** In the order of their next turn. */
+  readonly #tails = new Map<string, RunTail>();
+  readonly #limits = new Map<string, RateLimit>();
+  readonly #lines: Counter;
+  #checkpoints: ReadonlyMap<string, Checkpoint> | undefined;
+  #saved = { json: "{}", atMs: -Infinity };
+
+  constructor(options: LogShipperOptions) {
+    this.#options = options;
+    this.#lines = options.telemetry.metrics.counter(
+      "keelson_kubelet_log_lines_total",
+      "Container log lines by sink and result: shipped, rate_limited or rejected.",
+    );
+  }
+
+  /** Call it whenever the runtime's state of a pod changes: a short job may be gone before the next pass. */
+  notice(uid: string): void {
+    if (this.#checkpoints === undefined) return;
+    const { disk, logRoot, podBytesPerSecond, runtime } = this.#options;
+    const pod = runtime.get(uid);
+    const apiPod = this.#apiPodOf(pod);
+    for (const { name, attempt, phase } of pod.containers.filter(({ phase }) => phase !== "created")) {
+      const run = { namespace: pod.namespace, pod: pod.name, uid, container: name, restart: attempt };
+      const key = runKey(run);
+      let tail = this.#tails.get(key);
+      if (tail === undefined) {
+        const limit = this.#limits.get(uid) ?? new RateLimit(podBytesPerSecond);
+        const path = `${podLogDirectory(logRoot, pod)}/${containerLogPath(name, attempt)}`;
+        tail = new RunTail({ disk, path, run, limit, checkpoint: this.#checkpoints.get(key) });
+        this.#limits.set(uid, limit);
+        this.#tails.set(key, tail);
+      }
+      tail.apiPod = apiPod ?? tail.apiPod;
+      tail.hasExited = phase === "exited";
+      tail.removedMs = undefined;
+    }
+  }
+
+  async run(scope: Scope): Promise<void> {
+    this.#checkpoints = await loadCheckpoints(this.#options.disk, this.#checkpointPath);
+    while (!scope.stopped) {
+      await this.#survey();
+      const { batch, isBehind } = await this.#collect();
+      if (batch.size > 0) await this.#deliver(batch, scope);
+      await this.#save(logShipping.checkpointEveryMs);
+      await scope.sleep(isBehind ? logShipping.busyPauseMs : logShipping.passEveryMs);
+    }
+    await this.#save(0);
+    for (const tail of this.#tails.values()) await tail.close();
+  }
+
+  get #checkpointPath(): string {
+    return `${this.#options.logRoot}/.shipped-${this.#options.sink.name}.json`;
+  }
+
+  #apiPodOf({ namespace, name, uid }: RuntimePod): ApiPod | undefined {
+    const metadata = this.#options.apiPod(`${namespace}/${name}`)?.metadata;
+    if (metadata?.uid === undefined) return undefined;
+    const isSame = metadata.uid === uid || metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined;
+    return isSame ? { uid: metadata.uid, resourceVersion: metadata.resourceVersion ?? "" } : undefined;
+  }
+
+  /** Finds new runs, and lets go of removed ones: an open file keeps its disk space. */
+  async #survey(): Promise<void> {
+    const { clock, runtime } = this.#options;
+    const nowMs = clock.monoMs();
+    for (const tail of this.#tails.values()) tail.removedMs ??= nowMs;
+    for (const uid of runtime.uids()) this.notice(uid);
+    const removed = [...this.#tails].filter(([, { removedMs }]) => removedMs !== undefined);
+    for (const [index, [key, tail]] of removed.entries()) {
+      tail.hasExited = true;
+      const isOverdue = nowMs - (tail.removedMs ?? nowMs) > logShipping.removedKeptMs;
+      if (!tail.isFinished && !isOverdue && removed.length - index <= logShipping.removedRunsMax) continue;
+      this.#tails.delete(key);
+      await tail.close();
+    }
+    const uids = new Set([...this.#tails.values()].map(({ run }) => run.uid));
+    for (const uid of this.#limits.keys()) if (!uids.has(uid)) this.#limits.delete(uid);
+  }
+
+  async #collect(): Promise<{ readonly batch: Batch; readonly isBehind: boolean }> {
+    const batch: Batch = new Map();
+    let length = 0;
+    let isBehind = false;
+    for (const [key, tail] of [...this.#tails]) {
+      if (length >= logShipping.batchLength || batch.size >= logShipping.batchChunks) return { batch, isBehind: true };
+      this.#tails.delete(key);
+      this.#tails.set(key, tail);
+      try {
+        for (const chunk of await tail.read()) {
+          batch.set(chunk, tail);
+          length += chunk.lines.length;
+        }
+        isBehind ||= tail.isBehind;
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        this.#warn("cannot read a container's log", error);
+      }
+    }
+    return { batch, isBehind };
+  }
+
+  async #deliver(batch: Batch, scope: Scope): Promise<void> {
+    for (let failures = 0; !scope.stopped; failures++) {
+      try {
+        const rejected = await this.#options.sink.send([...batch.keys()]);
+        for (const [chunk, tail] of batch) {
+          tail.shippedTime = lastTime(chunk.lines);
+          this.#count(chunk, rejected.includes(chunk) ? "rejected" : "shipped");
+        }
+        return;
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        // Powers of two only: a cluster without a log store fails for ever.
+        if ((failures & (failures - 1)) === 0) this.#warn("cannot ship container logs yet", error);
+        await scope.sleep(Math.min(logShipping.passEveryMs * 2 ** failures, logShipping.retryMsMax));
+        await this.#survey();
+      }
+    }
+  }
+
+  #count({ lines }: SentChunk, result: string): void {
+    const sink = this.#options.sink.name;
+    const { kept, dropped } = countLines(lines);
+    this.#lines.add(kept, { sink, result });
+    this.#lines.add(dropped, { sink, result: "rate_limited" });
+  }
+
+  async #save(intervalMs: number): Promise<void> {
+    const { clock, disk } = this.#options;
+    if (clock.monoMs() - this.#saved.atMs < intervalMs) return;
+    const checkpoints = [...this.#tails]
+      .filter(([, { apiPod }]) => apiPod !== undefined)
+      .map(([key, { apiPod, shippedTime }]) => [key, { ...apiPod, time: shippedTime }] as const)
+      .sort(([a], [b]) => (a < b ? -1 : 1));
+    const json = JSON.stringify(Object.fromEntries(checkpoints));
+    const isChanged = json !== this.#saved.json;
+    this.#saved = { json, atMs: clock.monoMs() };
+    if (isChanged)
+      await saveCheckpoints(disk, this.#checkpointPath, json).catch((error: unknown) =>
+        this.#warn("cannot save how far container logs have been shipped", error),
+      );
+  }
+
+  #warn(message: string, error: unknown): void {
+    this.#options.telemetry.logger.log("warn", message, { sink: this.#options.sink.name, reason: messageOf(error) });
+  }
+}
