@@ -307,7 +307,7 @@ export function parseApiserverConfig(
     }
   }
   const audit = auditConfigOf(values, problems);
-  const logStore = logStoreOf(values, problems);
+  logStoreOf(values, problems);
   const given = { modes: values["authorization-mode"], isModeGiven: parsed.given.has("authorization-mode") };
   const auth = authConfigOf(values, given, problems);
   const warnings = [...parsed.warnings];
@@ -378,7 +378,7 @@ function configOf(
       ca: values["kubelet-certificate-authority"],
     },
     kubeletTls: undefined,
-    logStore,
+    logStore: logStoreOf(values, []),
     eventLog: {
       servers: values["event-log-servers"],
       caFile: values["event-log-ca-file"],

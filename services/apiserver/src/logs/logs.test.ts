@@ -1,0 +1,115 @@
+// Proves who may write and read stored logs, and that they stay readable after their pod or node is gone.
+import { MemoryLogStore } from "@keelson/logs";
+import { createVirtualClock } from "@keelson/sim";
+import { expect, test } from "vitest";
+import { createTestServer, type TestAnswer, type TestRequest } from "../testing/test-server.ts";
+
+const pods = "/api/v1/namespaces/default/pods";
+const node = (name: string): TestRequest["user"] => ({
+  commonName: `system:node:${name}`,
+  organizations: ["system:nodes"],
+});
+const line = (second: number, text: string): string => `2026-01-31T12:00:0${second}.000000000Z o ${text}\n`;
+const textsOf = (answer: TestAnswer): unknown[] =>
+  answer.events().map((event) => ("text" in event ? event.text : event.type));
+
+async function cluster(storeCount = 1) {
+  const stores = Array.from({ length: storeCount }, (_, i) => new MemoryLogStore(`store-${i}`));
+  const clock = createVirtualClock(() => Promise.resolve());
+  const immediate = { ...clock, soon: (callback: () => void) => void Promise.resolve().then(callback) };
+  const api = await createTestServer(immediate, [], undefined, {}, { logStores: () => stores });
+  const send = async (request: TestRequest): Promise<TestAnswer> => {
+    const answer = await api.send(request);
+    await expect.poll(() => answer.ended, { interval: 1, timeout: 20_000 }).toBe(true);
+    return answer;
+  };
+  await send({
+    method: "POST",
+    path: "/api/v1/namespaces/default/serviceaccounts",
+    body: { metadata: { name: "default" } },
+  });
+  const createPod = async (name: string, nodeName: string, more: object = {}): Promise<object> => {
+    const body = { metadata: { name, ...more }, spec: { nodeName, containers: [{ name: "app", image: "web" }] } };
+    const { uid, resourceVersion } = (await send({ method: "POST", path: pods, body })).json()["metadata"] as never;
+    return { namespace: "default", pod: name, uid, resourceVersion, container: "app", restart: 0 };
+  };
+  const ship = (from: string, chunks: readonly object[], user = node(from)): Promise<TestAnswer> =>
+    send({ method: "POST", path: `/apis/logs.keelson.io/v1/nodes/${from}/chunks`, body: { chunks }, ...(user && { user }) });
+  const read = (query: string, user?: TestRequest["user"]): Promise<TestAnswer> =>
+    send({ path: `/apis/logs.keelson.io/v1/namespaces/default/lines?${query}`, ...(user && { user }) });
+  const remove = (name: string): Promise<TestAnswer> =>
+    send({ method: "DELETE", path: `${pods}/${name}?gracePeriodSeconds=0` });
+  return { stores, send, createPod, ship, read, remove };
+}
+
+test("a node writes the logs of its own pods only, also after their deletion, and reads none", async () => {
+  const { createPod, ship, read, remove } = await cluster();
+  const [own, foreign] = [await createPod("own", "a"), await createPod("foreign", "b")];
+  const chunks = (second: number): object[] => [
+    { ...own, lines: line(second, "mine") },
+    { ...foreign, lines: line(second, "not mine") },
+    { ...own, container: "other", lines: line(second, "no such container") },
+  ];
+  expect((await ship("a", chunks(1))).json()).toEqual({ rejected: [1, 2] });
+  await Promise.all([remove("own"), remove("foreign")]);
+  expect((await ship("a", chunks(2))).json()).toEqual({ rejected: [1, 2] });
+  expect((await ship("b", chunks(3), node("a"))).code).toBe(403);
+  expect((await ship("a", [{ ...own, lines: "no time\n" }])).code).toBe(400);
+  expect(textsOf(await read(""))).toEqual(["mine", "mine", "end"]);
+  expect((await read("pod=foreign", node("a"))).code).toBe(403);
+});
+
+test("a reader needs pods/log, for the namespace or for the named pod", async () => {
+  const { createPod, ship, read, send } = await cluster();
+  for (const name of ["one", "two"]) await ship("a", [{ ...(await createPod(name, "a")), lines: line(1, name) }]);
+  const rbac = "/apis/rbac.authorization.k8s.io/v1/namespaces/default";
+  const rules = [{ apiGroups: [""], resources: ["pods/log"], verbs: ["get"], resourceNames: ["one"] }];
+  const binding = { roleRef: { kind: "Role", name: "r" }, subjects: [{ kind: "User", name: "ada" }] };
+  await send({ method: "POST", path: `${rbac}/roles`, body: { metadata: { name: "r" }, rules } });
+  await send({ method: "POST", path: `${rbac}/rolebindings`, body: { metadata: { name: "r" }, ...binding } });
+  const ada = { commonName: "ada", organizations: [] };
+  expect(textsOf(await read("pod=one", ada))).toEqual(["one", "end"]);
+  expect([(await read("pod=two", ada)).code, (await read("", ada)).code]).toEqual([403, 403]);
+});
+
+test("selects by workload, labels and text, from two of three stores, and rejects bad parameters", async () => {
+  const { createPod, ship, read, stores } = await cluster(3);
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "my.web-5d", uid: "1", controller: true }];
+  const web = await createPod("web", "a", { labels: { "pod-template-hash": "5d" }, ownerReferences });
+  const db = await createPod("db", "a", { labels: { app: "db" } });
+  await ship("a", [
+    { ...web, lines: line(1, "GET /") + line(3, "POST /") },
+    { ...db, lines: line(2, "select") },
+  ]);
+  expect(stores.map(({ messages }) => messages.length).sort((a, b) => a - b)).toEqual([0, 2, 2]);
+  expect(textsOf(await read("tail=2"))).toEqual(["select", "POST /", "end"]);
+  expect(textsOf(await read("limit=1&workload=replicaset/my.web-5d"))).toEqual(["GET /", "end"]);
+  expect(textsOf(await read("workload=deployment/my.web&grep=(%3Fi)^post"))).toEqual(["POST /", "end"]);
+  expect(textsOf(await read("pod=*"))).toEqual(["end"]);
+  for (const store of stores.slice(0, 1)) store.isConnected = false;
+  expect(textsOf(await read("labelSelector=app%3Ddb"))).toEqual(["warning", "select", "end"]);
+  for (const query of ["grep=(", "since=yesterday", "tail=10001", "colour=red", "workload=web"])
+    expect((await read(query)).code, query).toBe(400);
+});
+
+test("pods/log falls back to the store without the node, and without the pod", async () => {
+  const { createPod, ship, send, remove } = await cluster();
+  const run = await createPod("web", "a");
+  await ship("a", [
+    { ...run, lines: line(1, "crashed") },
+    { ...run, restart: 1, lines: line(2, "started") + line(3, "ready") },
+  ]);
+  const log = async (query: string): Promise<string> => (await send({ path: `${pods}/web/log?${query}` })).text();
+  expect(await log("")).toBe("started\nready\n");
+  await remove("web");
+  expect([await log("tailLines=1"), await log("previous=true"), await log("limitBytes=3")]).toEqual([
+    "ready\n",
+    "crashed\n",
+    "sta",
+  ]);
+  const get = async (name: string, command: string): Promise<number> =>
+    (await send({ path: `${pods}/${name}`, headers: { "kubectl-command": command } })).code;
+  expect([await get("web", "kubectl logs"), await get("web", "kubectl get"), await get("x", "kubectl logs")]).toEqual([
+    200, 404, 404,
+  ]);
+});
