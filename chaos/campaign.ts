@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { AppError, messageOf } from "@keelson/base";
 import { runClusterScenario } from "./cluster-run.ts";
 import type { Scenario } from "./contract.ts";
-import { htmlReport, jsonReport, type RunContext, textReport } from "./report.ts";
+import { htmlReport } from "./html/run-page.ts";
+import { jsonReport, type RunContext, textReport } from "./report.ts";
 import { runMachinesScenario } from "./machines-run.ts";
 import { missedObjectives, type RunOptions, type RunResult } from "./result.ts";
 import { measureStarvation, starved, describeStarvation, type Starvation } from "./starvation.ts";
@@ -156,7 +157,7 @@ function publish(options: CampaignOptions, run: Run, context: RunContext): void 
   options.print(run, `${textReport(result, verdict)}      ${describeStarvation(starvation)}\n`, json);
   if (options.reportDir === undefined || run.page === undefined) return;
   mkdirSync(options.reportDir, { recursive: true });
-  writeFileSync(join(options.reportDir, run.page), htmlReport(result, context));
+  writeFileSync(join(options.reportDir, run.page), htmlReport(result, context, verdict));
   writeFileSync(join(options.reportDir, run.page.replace(/html$/, "json")), `${JSON.stringify(json, null, 1)}\n`);
 }
 

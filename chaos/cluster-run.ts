@@ -84,11 +84,13 @@ export async function runClusterScenario(scenario: ClusterScenario, options: Run
           kind: "leader" as const,
           label: `${leader} leads term ${term} of the store`,
           atMs,
+          leader: { name: leader, term },
         })),
       ],
       recoveries:
         scenario.measures === "objects" ? record.recoveries(writes, endMs) : record.reactions(reactions, endMs),
       writesGapMs: unharmed ? longestGap(writes, { fromMs: faultsFromMs, toMs: writersEndMs }) : undefined,
+      checkers: ["linearizability", "watch", "one leader per term", "replicas converge", "convergence", "pods bound once", "replica counts", ...(unharmed ? ["writes"] : [])],
       violations: [
         ...(acknowledgedBefore(operations, faultsFromMs) < operationsBeforeFaultsMin
           ? report("harness", ["too little traffic before the first fault"])

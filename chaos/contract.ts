@@ -15,6 +15,8 @@ export type Mark = {
   readonly label: string;
   /** CLOCK_MONOTONIC, milliseconds (`performance.now`). */
   readonly atMs: number;
+  /** Of the kind "leader". */
+  readonly leader?: { readonly name: string; readonly term: number };
 };
 
 export type Violation = { readonly checker: string; readonly text: string };

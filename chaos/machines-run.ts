@@ -38,6 +38,7 @@ export async function runMachinesScenario(scenario: MachinesScenario, options: R
     endMs: performance.now(),
     marks: record.marks,
     recoveries: record.recoveries([], performance.now()),
+    checkers: written === undefined ? ["recovery"] : ["recovery", "writes"],
     violations,
     calls: [],
     counts:

@@ -48,6 +48,7 @@ export async function runOn(
     endMs: performance.now(),
     marks: record.marks,
     recoveries: record.recoveries([], performance.now()),
+    checkers: ["bystanders", "leftovers"],
     violations: [...record.violations, ...report("bystanders", [...silent, ...changes]), ...report("leftovers", left)],
     calls: [],
     counts: { "pods that must not notice": steady.length, "things counted on the nodes": before.size },

@@ -21,6 +21,8 @@ export type RunResult = {
   readonly recoveries: readonly Recovery[];
   /** Longest time without an acknowledged write, where the scenario measures something else but promises this too. */
   readonly writesGapMs?: number | undefined;
+  /** The checkers that ran, whether or not they found a violation. */
+  readonly checkers: readonly string[];
   readonly violations: readonly Violation[];
   readonly calls: readonly { readonly callMs: number; readonly returnMs: number; readonly ok: boolean }[];
   readonly counts: Readonly<Record<string, number>>;

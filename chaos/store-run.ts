@@ -104,9 +104,11 @@ export async function runStoreScenario(scenario: StoreScenario, options: RunOpti
           kind: "leader" as const,
           label: `${leader} leads term ${term}`,
           atMs,
+          leader: { name: leader, term },
         })),
       ],
       recoveries: recoveries(writes, endMs),
+      checkers: ["linearizability", "watch", "leases", "one leader per term", "replicas converge", "convergence", "errors"],
       violations: [
         ...violations,
         ...refusing,

@@ -2,6 +2,7 @@
 // recovery, and overall verdict.
 import { fails, machine, minutes, type Run, type Verdict } from "./campaign.ts";
 import type { Scenario } from "./contract.ts";
+import { badge, markup, page, table } from "./html/page.ts";
 import { timesOf, type Times } from "./result.ts";
 
 export type Line = {
@@ -78,34 +79,19 @@ export function summaryJson(runs: readonly Run[]): unknown {
 export function summaryHtml(runs: readonly Run[]): string {
   const rows = linesOf(runs).map((line) => {
     const { scenario, times } = line;
-    const pages = line.runs
-      .map(({ page, round }) => (page === undefined ? "" : `<a href="${escape(page)}">${round}</a>`))
-      .join(" ");
-    const cells = [
-      escape(scenario.name),
-      escape(scenario.fault),
-      escape(scenario.invariant),
-      escape(objectiveOf(scenario)),
+    return [
+      scenario.name,
+      scenario.fault,
+      scenario.invariant,
+      objectiveOf(scenario),
       times === undefined ? "" : `${Math.round(times.median)} / ${Math.round(times.worst)} of ${times.count}`,
-      `<span class="${fails(line.verdict) ? "bad" : "good"}">${escape(verdictOf(line))}</span>`,
-      pages,
+      ["skipped", "starved"].includes(line.verdict) ? verdictOf(line) : badge(!fails(line.verdict), verdictOf(line)),
+      line.runs.map((run) => (run.page === undefined ? "" : markup`<a href="${run.page}">${run.round}</a> `)),
     ];
-    return `<tr>${cells.map((cell) => `<td>${cell}</td>`).join("")}</tr>`;
   });
-  return `<!doctype html>
-<meta charset="utf-8">
-<title>Chaos</title>
-<style>
-body { font: 15px/1.5 system-ui, sans-serif; margin: 2rem; color: #1b2733; }
-table { border-collapse: collapse; } td, th { padding: .2rem .8rem; border-bottom: 1px solid #dde3e9; text-align: left; vertical-align: top; }
-.bad { color: #b3261e; } .good { color: #1a7f37; }
-</style>
-<h1>Chaos</h1>
-<p>${escape(countsOf(runs))} ${escape(machine())}, ${new Date().toISOString()}.</p>
-<table><tr><th>scenario</th><th>fault</th><th>holds besides the invariants of all</th><th>objective</th><th>median / worst, ms</th><th>verdict</th><th>runs</th></tr>
-${rows.join("\n")}
-</table>
-`;
+  const head = ["Scenario", "Fault", "Own invariant", "Objective, ms", "Median / worst, ms", "Verdict", "Runs"];
+  const about = `${countsOf(runs)} ${machine()}, ${new Date().toISOString()}.`;
+  return page("Chaos", markup`<h1>Chaos</h1><p class="dim">${about}</p><section>${table(head, rows)}</section>`);
 }
 
 /** For a README: the same as a table in Markdown. */
@@ -139,8 +125,4 @@ function countsOf(runs: readonly Run[]): string {
     .filter(([, count]) => count > 0);
   const told = counts.map(([verdict, count]) => `${count} ${verdict}`).join(", ");
   return `${runs.length} runs in ${minutes(runs.reduce((sum, { tookMs }) => sum + tookMs, 0))}: ${told}.`;
-}
-
-function escape(text: string): string {
-  return text.replace(/[&<>"]/g, (found) => `&#${found.charCodeAt(0)};`);
 }
