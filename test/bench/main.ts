@@ -6,6 +6,7 @@ import { footprint } from "./footprint.ts";
 import { history } from "./history.ts";
 import { kubelets } from "./kubelets.ts";
 import { libraries } from "./libraries.ts";
+import { logs } from "./logs.ts";
 import { nodes } from "./nodes.ts";
 import { overload } from "./overload.ts";
 import { proxy } from "./proxy.ts";
@@ -28,6 +29,7 @@ const benches: Readonly<
   history: { what: "log, blame and why with 100,000 and a million revisions; the cost of their index", run: history },
   kubelets: { what: "API server CPU time per kubelet, in a small and a large cluster", run: kubelets },
   libraries: { what: "metrics, the DNS codec and HTTP/2 beside the libraries that could replace them", run: libraries },
+  logs: { what: "20,000 log lines a second from one node, and API write latency with and without them", run: logs },
   nodes: { what: "real containers: time to Running, a full node, a rolling restart under load", run: nodes },
   overload: { what: "leases and elections while one client floods an API server or the store", run: overload },
   proxy: { what: "nftables sync of 10,000 Services, and an update of one", run: proxy },
