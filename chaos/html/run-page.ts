@@ -26,7 +26,7 @@ function figures({ recoveries, counts }: RunResult): Markup {
   const times = timesOf(recoveries);
   const ofTimes = times && { "median recovery": milliseconds(times.median), "worst recovery": milliseconds(times.worst) };
   const all = Object.entries({ ...ofTimes, ...counts });
-  return markup`<dl>${all.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value.toLocaleString("en")}</dd></div>`)}</dl>`;
+  return markup`<dl>${all.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
 
 function verdicts(result: RunResult): Markup {

@@ -5,6 +5,7 @@ import { appendFileSync, readdirSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { layoutOf } from "@keelson/supervisor";
 import { type LocalCluster, smallControlPlane, startLocalCluster } from "../e2e/local-cluster.ts";
 import { adminKeys, type ApiClient, connect } from "./apiserver/client.ts";
 import { cpuSeconds, residentMb } from "./store/cluster.ts";
@@ -54,7 +55,7 @@ async function startPods(cluster: LocalCluster): Promise<readonly string[]> {
   await cluster.kubectl("create", "deployment", "web", "--image=web", `--replicas=${pods}`);
   const { code, err } = await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=120s");
   if (code !== 0) throw new Error(err);
-  const root = `${cluster.dataDir}/data/pod-logs/node-1`;
+  const root = layoutOf(cluster.dataDir).data("pod-logs/node-1");
   return readdirSync(root)
     .filter((name) => name.startsWith("default_web-"))
     .map((name) => `${root}/${name}/web/0.log`);

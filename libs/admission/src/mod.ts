@@ -45,3 +45,4 @@ export {
 } from "./pod-security/policy.ts";
 export type { SecuredPod, Violation } from "./pod-security/subject.ts";
 export * from "./deprecated.ts";
+export { applyPodPresets, presetAnnotationPrefix } from "./pod-presets.ts";

@@ -39,3 +39,4 @@ export { disableFlag, disableProblems, partsByKind, withoutDisabled } from "./di
 export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-folder.ts";
 export { findMetricsDatabase, type MetricsDatabase, type MonitoringOptions, withMonitoring } from "./monitoring.ts";
 export { type LogStoreAccess, logStoreConfig, logStoreSpec } from "./nats/log-store.ts";
+export { readExtraArgs, type SplitArgs } from "./extra-args.ts";

@@ -38,7 +38,7 @@ export { replicaSetController, replicationController } from "./replicaset/contro
 export { roleAggregationController } from "./roleaggregation/controller.ts";
 export { rootCaPublisher, serviceAccountController } from "./serviceaccount/controller.ts";
 export { statefulSetController } from "./statefulset/controller.ts";
-export { taintEvictionController } from "./tainteviction/controller.ts";
+export { taintEvictionController, taintEvictionWithTimeout } from "./tainteviction/controller.ts";
 export * from "./deprecated.ts";
 export { podCertificateRequestCleaner } from "./certificates/pod-request-cleaner.ts";
 export { trustBundlePublisher } from "./certificates/trust-bundle-publisher.ts";

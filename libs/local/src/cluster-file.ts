@@ -80,6 +80,7 @@ const mutableFlags: Readonly<Record<string, keyof ClusterOptions>> = {
   apiservers: "apiservers",
   schedulers: "schedulers",
   "scheduler-config": "schedulerConfig",
+  "extra-args": "extraArgs",
   "descheduler-interval": "deschedulerIntervalMs",
   "controller-managers": "controllerManagers",
   nodes: "nodes",

@@ -2,8 +2,10 @@
 // on later starts.
 import { resolve } from "node:path";
 import { disableFlag, disableProblems } from "@keelson/components/disable";
+import type { ExtraArgs } from "@keelson/lifecycle";
 import { flagsHelp, parseFlags, type FlagSpec } from "@keelson/process";
 import { usualDataDir } from "@keelson/supervisor";
+import { extraArgsOf } from "./extra-args.ts";
 import type { IpFamilyName } from "./machines/machine-network.ts";
 import { kubeletsMax } from "./node-processes.ts";
 
@@ -34,6 +36,11 @@ export const upFlags = {
     kind: "string",
     default: undefined,
     help: "KubeSchedulerConfiguration file, read again at every start; empty returns to the default",
+  },
+  "extra-args": {
+    kind: "list",
+    default: [],
+    help: "extra flags for components, as PROCESS.FLAG=VALUE, such as kubelet.max-pods=250; replaces the stored ones",
   },
   "descheduler-interval": {
     kind: "duration",
@@ -106,6 +113,7 @@ export type ClusterOptions = {
   readonly schedulers: number;
   /** Absolute path of a KubeSchedulerConfiguration. */
   readonly schedulerConfig?: string | undefined;
+  readonly extraArgs?: ExtraArgs | undefined;
   readonly deschedulerIntervalMs?: number | undefined;
   readonly controllerManagers: number;
   readonly nodes: number;
@@ -161,6 +169,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
   if (cloudProvider !== "none" && values.nodes > kubeletsMax)
     problems.push(`--cloud-provider needs nodes with kubelets, of which there can be at most ${kubeletsMax}`);
   problems.push(...disableProblems(values.disable));
+  const extraArgs = extraArgsOf(values["extra-args"], problems);
   if (problems.length > 0) return { ok: false, problems };
   return {
     ok: true,
@@ -171,6 +180,7 @@ export function parseUp(argv: readonly string[], env: Readonly<Record<string, st
         natsServers: values["nats-servers"],
         apiservers: values.apiservers,
         schedulers: values.schedulers,
+        extraArgs,
         deschedulerIntervalMs: values["descheduler-interval"],
         schedulerConfig: values["scheduler-config"] ? resolve(values["scheduler-config"]) : undefined,
         controllerManagers: values["controller-managers"],

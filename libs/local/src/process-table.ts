@@ -1,6 +1,7 @@
 // The processes of a local cluster, in the order in which `keelson status` lists them.
 import { withMonitoring, withoutDisabled } from "@keelson/components";
 import type { ProcessSpec } from "@keelson/supervisor";
+import { withExtraArgs } from "./extra-args.ts";
 import {
   apiserver,
   cloudControllerManagers,
@@ -16,6 +17,10 @@ import { addOns, realNodes } from "./profile/real-nodes.ts";
 import { simulatedNodes } from "./profile/simulated-nodes.ts";
 
 export function processTable(input: ProfileInput): readonly ProcessSpec[] {
+  return withExtraArgs(defaultProcesses(input), input.identity.options.extraArgs);
+}
+
+function defaultProcesses(input: ProfileInput): readonly ProcessSpec[] {
   const { options } = input.identity;
   const store = numbered(options.storeMembers, (i) => storeMember(input, i));
   if (options.storeOnly) return store;

@@ -171,3 +171,4 @@ export type { VolumeStats, VolumeUsage } from "./stats/usage.ts";
 export type { DeviceAssignment } from "./devices/assignment.ts";
 export { chooseDevices, deviceChoice, extendedLimits } from "./devices/assignment.ts";
 export { withDevices } from "./devices/container-config.ts";
+export { machineInfo } from "./node/machine-info.ts";

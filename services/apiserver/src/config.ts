@@ -4,6 +4,8 @@ import { ipFamily } from "@keelson/api";
 import type { ClientTls, TlsMaterial } from "@keelson/ports";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
 import { admissionPluginNames, pluginsInUse } from "./admission/admission.ts";
+import { defaultTolerationFlags, defaultTolerationsOf } from "./admission/flags.ts";
+import type { DefaultTolerations } from "./admission/pod-defaults.ts";
 import { type AggregationConfig, aggregationConfigOf, aggregationFlags } from "./aggregation/flags.ts";
 import { type ServiceRanges, parseServiceRanges } from "./allocation/ip-range.ts";
 import { type AuditConfig, auditConfigOf, auditFlags } from "./audit/flags.ts";
@@ -148,6 +150,7 @@ const spec = {
   },
   "event-log-nkey-seed-file": { kind: "string", default: undefined, help: "NKEY seed of the API server's NATS user" },
   ...logStoreFlags,
+  ...defaultTolerationFlags,
   "allow-privileged": { kind: "bool", default: true, help: "allow privileged containers in pods and pod templates" },
   "anonymous-auth": {
     kind: "bool",
@@ -252,6 +255,7 @@ export type ApiserverConfig = {
   readonly kubeletTlsFiles: TlsFiles;
   /** Read from `kubeletTlsFiles` by the entry point. */
   readonly kubeletTls: ClientTls | undefined;
+  readonly defaultTolerations: DefaultTolerations;
   readonly logStore: LogStoreConfig;
   readonly eventLog: {
     readonly servers: readonly string[];
@@ -378,6 +382,7 @@ function configOf(
       ca: values["kubelet-certificate-authority"],
     },
     kubeletTls: undefined,
+    defaultTolerations: defaultTolerationsOf(values),
     logStore: logStoreOf(values, []),
     eventLog: {
       servers: values["event-log-servers"],

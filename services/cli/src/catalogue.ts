@@ -7,6 +7,7 @@ import { certificateKeyCommand, certsCheckCommand, certsRenewCommand } from "./c
 import { certsRotateCommand } from "./commands/certs-rotate.ts";
 import { chaosCommand } from "./commands/chaos.ts";
 import { completionCommand } from "./commands/completion.ts";
+import { crictlCommand } from "./commands/crictl.ts";
 import { atCommand } from "./commands/history/at.ts";
 import { blameCommand } from "./commands/history/blame.ts";
 import { diffCommand } from "./commands/history/diff.ts";
@@ -58,6 +59,7 @@ export const commands: readonly Command[] = [
   forgetCommand,
   kubectlCommand,
   etcdctlCommand,
+  crictlCommand,
   // The first match wins, so these come before `backup`.
   backupListCommand,
   backupScheduleCommand,

@@ -79,10 +79,10 @@ describe("the command line", () => {
 
   it("warns of what has no effect, and reads bare seconds", () => {
     const parsed = parseControllerManagerConfig(
-      ["--kubeconfig=k", "--pod-eviction-timeout=30s", "--node-monitor-grace-period=40"],
+      ["--kubeconfig=k", "--cluster-name=c", "--pod-eviction-timeout=30s", "--node-monitor-grace-period=40"],
       {},
     );
-    expect(parsed).toMatchObject({ ok: true, config: { nodes: { monitorGraceMs: 40_000 } } });
+    expect(parsed).toMatchObject({ ok: true, config: { nodes: { monitorGraceMs: 40_000 }, podEvictionTimeoutMs: 30_000 } });
     expect(parsed.ok ? parsed.warnings.length : 0).toBe(1);
   });
 });

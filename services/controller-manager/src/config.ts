@@ -40,8 +40,7 @@ const spec = {
     kind: "duration",
     default: 300_000,
     unit: "s",
-    help: "accepted",
-    deprecated: "eviction is taint-based; set tolerationSeconds on pods instead",
+    help: "how long pods with the default toleration of 300 s stay on a node that is not ready or unreachable",
   },
   "root-ca-file": {
     kind: "string",
@@ -78,6 +77,7 @@ export type ControllerManagerConfig = LeaderConfig & {
   /** Names of the controllers that run. */
   readonly controllers: readonly string[];
   readonly nodes: { readonly monitorGraceMs: number; readonly startupGraceMs: number };
+  readonly podEvictionTimeoutMs: number;
   readonly rootCaFile: string | undefined;
   readonly signing: SigningConfig;
   readonly autoscaling: AutoscalerOptions;
@@ -124,6 +124,7 @@ export function parseControllerManagerConfig(
         monitorGraceMs: values["node-monitor-grace-period"],
         startupGraceMs: values["node-startup-grace-period"],
       },
+      podEvictionTimeoutMs: values["pod-eviction-timeout"],
       rootCaFile: values["root-ca-file"],
       signing: readSigningFlags(values, []),
       autoscaling: readAutoscalerFlags(values, []),

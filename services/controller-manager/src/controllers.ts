@@ -36,6 +36,7 @@ import {
   servingApprover,
   statefulSetController,
   taintEvictionController,
+  taintEvictionWithTimeout,
   tokenCleaner,
   trustBundlePublisher,
   ttlAfterFinishedController,
@@ -59,6 +60,7 @@ export type ControllerSettings = {
   readonly autoscaling: AutoscalerOptions;
   readonly loadBalancer: LoadBalancerOptions;
   readonly disabledAddOns: readonly string[];
+  readonly podEvictionTimeoutMs?: number;
   /** Undefined if this process does not allocate pod CIDRs. */
   readonly nodeIpam: NodeIpamOptions | undefined;
   /** If undefined, the bootstrap signer does not run. */
@@ -81,7 +83,8 @@ const catalogue: Readonly<Record<string, (settings: ControllerSettings) => Contr
   "clusterrole-aggregation": () => roleAggregationController,
   "root-ca-certificate-publisher": ({ rootCa }) => rootCaPublisher(rootCa),
   "node-lifecycle": ({ nodes }) => nodeLifecycleController(nodes),
-  "taint-eviction": () => taintEvictionController,
+  "taint-eviction": ({ podEvictionTimeoutMs: timeoutMs }) =>
+    timeoutMs === undefined ? taintEvictionController : taintEvictionWithTimeout(timeoutMs),
   "pod-garbage-collector": () => podGarbageCollector,
   disruption: () => disruptionController,
   endpoints: () => endpointsController,

@@ -40,6 +40,7 @@ export function createControllerManagerService(
   return createLeaderService(world, config, `keelson-controller-manager/${productVersion}`, ({ prng, ...tools }) => {
     const controllers = createControllers(config.controllers, {
       nodes: config.nodes,
+      podEvictionTimeoutMs: config.podEvictionTimeoutMs,
       rootCa: world.rootCa,
       signing: { authorities: world.authorities ?? new Map(), validMs: config.signing.validMs },
       mayAsk: new AccessReviews({ ...tools, clock, logger: telemetry.logger, scope: world.scope }).mayAsk,

@@ -338,6 +338,7 @@ class Kubelet implements KubeletService {
       logRoot: this.#config.podLogsDir,
       pods: () => this.#manager?.pods() ?? [],
       runtimePod: (uid: string) => this.#cache.get(uid),
+      machine: this.#world.machine,
       usage: this.#parts?.usage,
       nodeMetrics,
       runtime: this.#runtime,

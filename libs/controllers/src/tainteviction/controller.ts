@@ -23,6 +23,9 @@ import { podsByNode } from "../shared/indexes.ts";
 import { sameJson } from "../shared/names.ts";
 import { createdMs, isTerminating, podCondition } from "../shared/pods.ts";
 
+const lostNodeTaints: ReadonlySet<string> = new Set(["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]);
+const defaultTolerationSeconds = 300;
+
 export const taintEvictionController: ControllerSpec = {
   name: "taint-eviction",
   component: "taint-eviction-controller",
@@ -37,20 +40,29 @@ export const taintEvictionController: ControllerSpec = {
       return sameJson(before, after) ? [] : view.by(resources.pods, "node", change.key).map(keyOf);
     }),
   ],
-  plan: planEviction,
+  plan: (view, key, context) => planEviction(view, key, context),
 };
+
+/** The timeout takes the place of the default five minutes for which a pod tolerates a lost node. */
+export function taintEvictionWithTimeout(timeoutMs: number): ControllerSpec {
+  const adjust = (toleration: Toleration): Toleration =>
+    lostNodeTaints.has(toleration.key ?? "") && toleration.tolerationSeconds === defaultTolerationSeconds
+      ? { ...toleration, tolerationSeconds: timeoutMs / 1000 }
+      : toleration;
+  return { ...taintEvictionController, plan: (view, key, context) => planEviction(view, key, context, adjust) };
+}
 
 function nodeOf(view: ObjectView, { spec }: Pod): Node | undefined {
   return spec?.nodeName === undefined ? undefined : view.get(resources.nodes, spec.nodeName);
 }
 
 /** Reconciles one Pod. */
-export function planEviction(view: ObjectView, key: string, context: PlanContext): Plan {
+export function planEviction(view: ObjectView, key: string, context: PlanContext, adjust = (toleration: Toleration): Toleration => toleration): Plan {
   const pod = view.get(resources.pods, key);
   const node = pod === undefined ? undefined : nodeOf(view, pod);
   const taints = noExecute(node?.spec?.taints);
   if (pod === undefined || isTerminating(pod) || taints.length === 0) return idlePlan();
-  const deadline = evictionTime(taints, pod, context.nowMs);
+  const deadline = evictionTime(taints, pod, (pod.spec?.tolerations ?? []).map(adjust), context.nowMs);
   if (deadline === undefined) return idlePlan();
   if (deadline > context.nowMs)
     return {
@@ -80,8 +92,7 @@ function noExecute(taints: readonly Taint[] | undefined): readonly Taint[] {
 }
 
 /** When the pod must be evicted; undefined if it may stay. */
-function evictionTime(taints: readonly Taint[], pod: Pod, nowMs: number): number | undefined {
-  const tolerations: readonly Toleration[] = pod.spec?.tolerations ?? [];
+function evictionTime(taints: readonly Taint[], pod: Pod, tolerations: readonly Toleration[], nowMs: number): number | undefined {
   // For a pod scheduled after the taint was added, the toleration starts at scheduling.
   const bound = podCondition(pod, "PodScheduled")?.lastTransitionTime;
   const boundMs = parseTime(bound) ?? createdMs(pod);

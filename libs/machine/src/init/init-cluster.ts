@@ -1,5 +1,6 @@
 // `keelson init`: sets up the first machine of a cluster. Each phase is idempotent and can be run alone.
 import { readFileSync } from "node:fs";
+import { readExtraArgs } from "@keelson/components";
 import { clusterIdOf, type LifecyclePorts, type Operation, rollBack, runPlan, withRollback } from "@keelson/lifecycle";
 import type { FlagValues } from "@keelson/process";
 import { put, withAdmin } from "../api/api-access.ts";
@@ -24,7 +25,6 @@ import { ensureKubeconfigs } from "../pki/kubeconfigs.ts";
 import { ensureCertificates } from "../pki/machine-certificates.ts";
 import { peerUrl } from "../processes/store.ts";
 import { checkClusterSettings } from "../settings/check-settings.ts";
-import { readExtraArgs } from "../settings/extra-args.ts";
 import type { initFlags } from "../settings/flags.ts";
 import { findSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { withIpv6Address } from "../host/ipv6-address.ts";

@@ -7,7 +7,7 @@ import { AppError } from "@keelson/base";
 import type { ApiClient, ApiFailure } from "@keelson/control";
 import { join } from "@keelson/lifecycle";
 import { certificatesIn, renderKubeconfig } from "@keelson/pki";
-import { disableProblems, partsByKind } from "@keelson/components";
+import { disableProblems, partsByKind , readExtraArgs } from "@keelson/components";
 import type { FlagValues } from "@keelson/process";
 import { removeBootstrapKubeconfig } from "../access/bootstrap-kubeconfig.ts";
 import { apiAt, eventually, refused } from "../api/api-access.ts";
@@ -21,7 +21,6 @@ import { type LifecycleInputs, lifecyclePorts } from "../lifecycle/lifecycle-por
 import { machineFacts } from "../lifecycle/machine-facts.ts";
 import { authorityHash } from "../pki/authority-hash.ts";
 import { frontUrl } from "../pki/kubeconfigs.ts";
-import { readExtraArgs } from "../settings/extra-args.ts";
 import type { joinFlags } from "../settings/flags.ts";
 import { type ClusterSettings, loadSettings, type MachineSettings } from "../settings/machine-settings.ts";
 import { withIpv6Address } from "../host/ipv6-address.ts";

@@ -1,8 +1,8 @@
 // Proves that kubeadm configuration files are read in both API versions, with CRLF and with empty documents, and that
 // ignored settings are listed.
 import { AppError } from "@keelson/base";
+import { readExtraArgs } from "@keelson/components";
 import { expect, test } from "vitest";
-import { readExtraArgs } from "./extra-args.ts";
 import { readKubeadmConfig } from "./kubeadm-config.ts";
 
 const beta4 = `apiVersion: kubeadm.k8s.io/v1beta4

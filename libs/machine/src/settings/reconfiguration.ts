@@ -1,9 +1,9 @@
 // `keelson reconfigure`: the settings that can change after `init`, and how its flags are applied to them.
 import { AppError } from "@keelson/base";
+import { readExtraArgs, type SplitArgs } from "@keelson/components";
 import { disableFlag } from "@keelson/components/disable";
 import type { FlagSpec, FlagValues } from "@keelson/process";
 import { checkClusterSettings } from "./check-settings.ts";
-import { readExtraArgs, type SplitArgs } from "./extra-args.ts";
 import { initFlags, rootFlag } from "./flags.ts";
 import type { ClusterSettings, ExtraArgs, MachineSettings } from "./machine-settings.ts";
 

@@ -35,6 +35,7 @@ const standardPlugins = [
 const defaultOffPlugins = [
   "DenyServiceExternalIPs",
   "OwnerReferencesPermissionEnforcement",
+  "PodPreset",
   "PodTolerationRestriction",
 ] as const;
 

@@ -22,7 +22,8 @@ import { mutatingPolicies } from "./mutating-policies.ts";
 import { namespaceLifecycle } from "./namespace-lifecycle.ts";
 import { nodeRestriction } from "./node-restriction/plugin.ts";
 import { ownerReferences } from "./owner-references.ts";
-import { defaultTolerationSeconds, priority, taintNodesByCondition } from "./pod-defaults.ts";
+import { defaultTolerationSeconds, type DefaultTolerations, priority, taintNodesByCondition } from "./pod-defaults.ts";
+import { podPreset } from "./pod-preset.ts";
 import { podSecurity } from "./pod-security.ts";
 import { podTolerationRestriction } from "./pod-toleration-restriction.ts";
 import { validatingPolicies } from "./policies.ts";
@@ -41,6 +42,7 @@ export type PluginInputs = {
   readonly world: ApiserverWorld;
   readonly config: {
     readonly listenAddress: string;
+    readonly defaultTolerations: DefaultTolerations;
     readonly allowPrivileged: boolean;
     readonly admission: { readonly plugins: ReadonlySet<string> };
   };
@@ -79,13 +81,14 @@ export function admissionPlugins({
   const policies = { lookup, objects, kinds, authorizer, convert };
   const all: AdmissionPlugin[] = [
     namespaceLifecycle(lookup),
+    podPreset({ objects, world }),
     limitRanger(objects),
     serviceAccount(lookup, () => generateSuffix(entropy)),
     nodeRestriction(lookup, authorizer),
     taintNodesByCondition,
     podSecurity({ lookup, objects, latest: Number(kubernetesVersion.minor) }),
     priority(lookup),
-    defaultTolerationSeconds,
+    defaultTolerationSeconds(config.defaultTolerations),
     podTolerationRestriction(lookup),
     defaultStorageClass(lookup),
     storageProtection,

@@ -4,27 +4,31 @@ import { child, items, numberAt, textAt, withField } from "@keelson/rest";
 import type { Lookup } from "../storage/lookup.ts";
 import { type AdmissionPlugin, isCore, unchanged } from "./admission.ts";
 
-const tolerationSeconds = 300;
-const toleratedTaints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+/** Seconds for which a pod stays on a node that is not ready or unreachable, unless it says otherwise. */
+export type DefaultTolerations = { readonly notReadySeconds: number; readonly unreachableSeconds: number };
 
-/** By default, pods tolerate a not-ready or unreachable node for five minutes. */
-export const defaultTolerationSeconds: AdmissionPlugin = {
-  name: "DefaultTolerationSeconds",
-  mutate: (request) => {
-    if (request.operation === "DELETE" || !isCore(request, "pods")) return unchanged(request);
-    const spec = child(request.object, "spec") ?? {};
-    const tolerations = items(spec, "tolerations");
-    const covered = (taint: string): boolean =>
-      tolerations.some(
-        (toleration) =>
-          ["", taint].includes(textAt(toleration, "key")) && ["", "NoExecute"].includes(textAt(toleration, "effect")),
-      );
-    const added = toleratedTaints.filter((taint) => !covered(taint));
-    if (added.length === 0) return unchanged(request);
-    const more = added.map((key) => ({ key, operator: "Exists", effect: "NoExecute", tolerationSeconds }));
-    return { ok: true, value: withField(request.object, "spec", { ...spec, tolerations: [...tolerations, ...more] }) };
-  },
-};
+export function defaultTolerationSeconds({ notReadySeconds, unreachableSeconds }: DefaultTolerations): AdmissionPlugin {
+  const defaults = Object.entries({
+    "node.kubernetes.io/not-ready": notReadySeconds,
+    "node.kubernetes.io/unreachable": unreachableSeconds,
+  }).map(([key, tolerationSeconds]) => ({ key, operator: "Exists", effect: "NoExecute", tolerationSeconds }));
+  return {
+    name: "DefaultTolerationSeconds",
+    mutate: (request) => {
+      if (request.operation === "DELETE" || !isCore(request, "pods")) return unchanged(request);
+      const spec = child(request.object, "spec") ?? {};
+      const tolerations = items(spec, "tolerations");
+      const covered = (taint: string): boolean =>
+        tolerations.some(
+          (toleration) =>
+            ["", taint].includes(textAt(toleration, "key")) && ["", "NoExecute"].includes(textAt(toleration, "effect")),
+        );
+      const more = defaults.filter(({ key }) => !covered(key));
+      if (more.length === 0) return unchanged(request);
+      return { ok: true, value: withField(request.object, "spec", { ...spec, tolerations: [...tolerations, ...more] }) };
+    },
+  };
+}
 
 /** Resolves priorityClassName into a number that the scheduler can compare. */
 export function priority(lookup: Lookup): AdmissionPlugin {

@@ -19,10 +19,12 @@ import { ensureDefaultServiceCidr } from "../allocation/service-cidrs.ts";
 import { rulesIn } from "../auth/authorizer.ts";
 import type { Modification, ObjectStore } from "../storage/object-store.ts";
 import { ensure, systemWrite } from "../storage/system-writes.ts";
+import { ensurePodPresetDefinition } from "./pod-preset-definition.ts";
 import { reconcileStorageClass } from "./storage-class.ts";
 
 export type SystemObjectsParts = RepairLoopParts & {
   readonly config: {
+    readonly admission: { readonly plugins: ReadonlySet<string> };
     readonly advertiseAddress: string;
     readonly hasLocalPathClass?: boolean;
     readonly serviceIpRanges: ServiceRanges;
@@ -47,6 +49,7 @@ export async function bootstrapSystem(parts: SystemObjectsParts): Promise<void> 
     ...[...bootstrapClusterRoleBindings, ...bootstrapRoleBindings].map(
       (binding) => () => ensureBinding(parts, binding),
     ),
+    ...(parts.config.admission.plugins.has("PodPreset") ? [() => ensurePodPresetDefinition(parts)] : []),
     () => ensureDefaultServiceCidr(parts, parts.config.serviceIpRanges),
     () => restoreAllocations(parts, [kubernetesService(parts)]),
     () => restoreAllocations(parts),

@@ -23,6 +23,8 @@ import {
   previousAttempt,
   resourceMetrics,
   statsSummary,
+  type Machine,
+  machineInfo,
   type RuntimePod,
   type UsageReport,
 } from "@keelson/pods";
@@ -39,6 +41,7 @@ export type KubeletApiOptions = {
   readonly scope: Scope;
   readonly telemetry: Telemetry;
   readonly logRoot: string;
+  readonly machine: Machine;
   readonly pods: () => readonly Pod[];
   readonly runtimePod: (uid: string) => RuntimePod;
   /** Undefined if this node collects no stats. */
@@ -123,6 +126,7 @@ async function readNode(
     json(response, 200, { kind: "PodList", apiVersion: "v1", metadata: {}, items: pods() });
   else if (metrics !== undefined) plain(response, metrics);
   else if (path === "/stats/recent") json(response, 200, nodeMetrics.recent(queryOf(query).get("namespace") ?? ""));
+  else if (path === "/spec" || path === "/spec/") json(response, 200, machineInfo(options.machine));
   else if (path === "/stats/summary" && usage !== undefined) json(response, 200, statsSummary(await usage()));
   else if (path === "/metrics/resource" && usage !== undefined) plain(response, resourceMetrics(await usage()));
   else return false;

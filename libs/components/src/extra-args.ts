@@ -1,6 +1,6 @@
-// Parses `--extra-args`, the user's own flags for a machine's processes: `kubelet.max-pods=250`.
+// Parses `--extra-args`, the user's own flags for a cluster's processes: `kubelet.max-pods=250`.
 import { AppError } from "@keelson/base";
-import type { ExtraArgs } from "./machine-settings.ts";
+import type { ExtraArgs } from "@keelson/lifecycle";
 
 /** Processes whose flags are set per machine; the flags of all others are cluster-wide. */
 const ofMachine: ReadonlySet<string> = new Set(["kubelet", "kube-proxy", "pod-network"]);
