@@ -90,7 +90,16 @@ export async function runClusterScenario(scenario: ClusterScenario, options: Run
       recoveries:
         scenario.measures === "objects" ? record.recoveries(writes, endMs) : record.reactions(reactions, endMs),
       writesGapMs: unharmed ? longestGap(writes, { fromMs: faultsFromMs, toMs: writersEndMs }) : undefined,
-      checkers: ["linearizability", "watch", "one leader per term", "replicas converge", "convergence", "pods bound once", "replica counts", ...(unharmed ? ["writes"] : [])],
+      checkers: [
+        "linearizability",
+        "watch",
+        "one leader per term",
+        "replicas converge",
+        "convergence",
+        "pods bound once",
+        "replica counts",
+        ...(unharmed ? ["writes"] : []),
+      ],
       violations: [
         ...(acknowledgedBefore(operations, faultsFromMs) < operationsBeforeFaultsMin
           ? report("harness", ["too little traffic before the first fault"])

@@ -108,7 +108,15 @@ export async function runStoreScenario(scenario: StoreScenario, options: RunOpti
         })),
       ],
       recoveries: recoveries(writes, endMs),
-      checkers: ["linearizability", "watch", "leases", "one leader per term", "replicas converge", "convergence", "errors"],
+      checkers: [
+        "linearizability",
+        "watch",
+        "leases",
+        "one leader per term",
+        "replicas converge",
+        "convergence",
+        "errors",
+      ],
       violations: [
         ...violations,
         ...refusing,

@@ -21,7 +21,8 @@ type Interval = { readonly x: number; readonly latenciesMs: number[]; readonly f
 
 export function chart(result: RunResult): Markup {
   const spanMs = Math.max(1, result.endMs - result.startedMs);
-  const x: Scale = (atMs) => round(left + Math.min(1, Math.max(0, (atMs - result.startedMs) / spanMs)) * (right - left));
+  const x: Scale = (atMs) =>
+    round(left + Math.min(1, Math.max(0, (atMs - result.startedMs) / spanMs)) * (right - left));
   const marks = result.marks.toSorted((a, b) => a.atMs - b.atMs);
   const calls = intervalsOf(result, spanMs, x);
   const panels = [
@@ -72,12 +73,16 @@ function leaders(marks: readonly Mark[], x: Scale): Panel {
 
 function latency(calls: readonly Interval[]): Panel {
   const decades = latencyLabels.length - 1;
-  const y = (ms: number): number => round(latencyHeight * (1 - Math.min(decades, Math.log10(Math.max(1, ms))) / decades));
+  const y = (ms: number): number =>
+    round(latencyHeight * (1 - Math.min(decades, Math.log10(Math.max(1, ms))) / decades));
   const grid = latencyLabels.map((label, decade) => rowLabel(label, y(10 ** decade)));
   const medians: string[] = [];
   const shapes = calls.map(({ x, latenciesMs, failedMs }, index) => {
     const [median, worst, failed] = [latenciesMs[latenciesMs.length >> 1], latenciesMs.at(-1), failedMs.at(-1)];
-    const cross = failed === undefined ? "" : markup`<text class="failed" x="${x}" y="${y(failed) + 4}" text-anchor="middle">✕</text>`;
+    const cross =
+      failed === undefined
+        ? ""
+        : markup`<text class="failed" x="${x}" y="${y(failed) + 4}" text-anchor="middle">✕</text>`;
     if (median === undefined || worst === undefined) return cross;
     medians.push(`${calls[index - 1]?.latenciesMs.length ? "L" : "M"}${x} ${y(median)}h0`);
     return markup`<rect class="range" x="${round(x - 1.5)}" y="${y(worst)}" width="3" height="${round(y(median) - y(worst))}"/>${cross}`;

@@ -27,7 +27,9 @@ function render(text: string, calls: number): string {
 }
 
 test("names each checker's verdict, the missed objective, the fault and the leader's term", () => {
-  const text = render("x", 100).replace(/<[^>]*>/g, " ").replace(/\s+/g, " ");
+  const text = render("x", 100)
+    .replace(/<[^>]*>/g, " ")
+    .replace(/\s+/g, " ");
   for (const part of ["linearizability ✓ holds", "watch ✗ violated", "✗ missed", "2.00 s fault 1", "term 7"])
     expect(text).toContain(part);
 });

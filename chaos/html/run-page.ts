@@ -24,7 +24,10 @@ ${recoveries.length === 0 ? "" : markup`<section><h2>Recoveries</h2>${table(["Af
 
 function figures({ recoveries, counts }: RunResult): Markup {
   const times = timesOf(recoveries);
-  const ofTimes = times && { "median recovery": milliseconds(times.median), "worst recovery": milliseconds(times.worst) };
+  const ofTimes = times && {
+    "median recovery": milliseconds(times.median),
+    "worst recovery": milliseconds(times.worst),
+  };
   const all = Object.entries({ ...ofTimes, ...counts });
   return markup`<dl>${all.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`;
 }
@@ -38,7 +41,11 @@ function verdicts(result: RunResult): Markup {
   const missed = missedObjectives(result);
   const details = [scenario.objective, ...missed].map((text) => markup`<div>${text}</div>`);
   const limit = scenario.objectiveMs === undefined ? "" : ` (≤ ${scenario.objectiveMs} ms)`;
-  const objective = [`recovery objective${limit}`, badge(missed.length === 0, missed.length === 0 ? "met" : "missed"), details];
+  const objective = [
+    `recovery objective${limit}`,
+    badge(missed.length === 0, missed.length === 0 ? "met" : "missed"),
+    details,
+  ];
   return table(["Checker", "Verdict", "Details"], limit === "" && missed.length === 0 ? rows : [...rows, objective]);
 }
 

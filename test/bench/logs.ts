@@ -101,7 +101,9 @@ async function verify(client: ApiClient, each: number): Promise<void> {
   const startedMs = performance.now();
   const next = new Map<string, number>();
   let [inOrder, dropped] = [0, 0];
-  for (const line of String((await client.ask("GET", lines)).body).split("\n").filter(Boolean)) {
+  for (const line of String((await client.ask("GET", lines)).body)
+    .split("\n")
+    .filter(Boolean)) {
     const { pod = "", text = "", count = 0 } = JSON.parse(line) as { pod?: string; text?: string; count?: number };
     dropped += count;
     if (count > 0) next.set(pod, (next.get(pod) ?? 0) + count);
@@ -112,7 +114,9 @@ async function verify(client: ApiClient, each: number): Promise<void> {
     next.set(pod, number + 1);
   }
   const tookMs = performance.now() - startedMs;
-  print(`${each * pods} written, ${inOrder} read back in order in ${tookMs.toFixed(0)} ms, ${dropped} counted as dropped`);
+  print(
+    `${each * pods} written, ${inOrder} read back in order in ${tookMs.toFixed(0)} ms, ${dropped} counted as dropped`,
+  );
   const searchMs = performance.now();
   await client.ask("GET", `${lines}&grep=timeout`);
   print(`a search of all of them took ${(performance.now() - searchMs).toFixed(0)} ms`);

@@ -21,7 +21,8 @@ export function applyPodPresets(pod: KubeObject, presets: readonly KubeObject[])
         if (entries.some((other) => jsonEqual(other, entry))) continue;
         const field = identities[list].find((name) => entries.some((other) => other[name] === entry[name]));
         if (field === undefined) entries.push(entry);
-        else conflicts.add(`${preset.metadata.name} has another entry of ${list} with ${field} ${textAt(entry, field)}`);
+        else
+          conflicts.add(`${preset.metadata.name} has another entry of ${list} with ${field} ${textAt(entry, field)}`);
       }
     return entries.length === 0 ? {} : { [list]: entries };
   };

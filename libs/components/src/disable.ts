@@ -1,7 +1,16 @@
 // `--disable`: the built-in parts that a cluster can do without, so that another implementation can take their place.
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
 
-export const optionalParts = ["pod-network", "proxy", "dns", "ingress", "load-balancer", "storage", "metrics", "logs"] as const;
+export const optionalParts = [
+  "pod-network",
+  "proxy",
+  "dns",
+  "ingress",
+  "load-balancer",
+  "storage",
+  "metrics",
+  "logs",
+] as const;
 
 export type OptionalPart = (typeof optionalParts)[number];
 

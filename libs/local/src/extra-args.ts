@@ -4,7 +4,11 @@ import { readExtraArgs, render } from "@keelson/components";
 import type { ExtraArgs } from "@keelson/lifecycle";
 import type { ProcessKind, ProcessSpec } from "@keelson/supervisor";
 
-const namesByKind: Partial<Record<ProcessKind, string>> = { node: "kubelet", proxy: "kube-proxy", network: "pod-network" };
+const namesByKind: Partial<Record<ProcessKind, string>> = {
+  node: "kubelet",
+  proxy: "kube-proxy",
+  network: "pod-network",
+};
 
 /** Undefined without any. */
 export function extraArgsOf(items: readonly string[], problems: string[]): ExtraArgs | undefined {
@@ -21,5 +25,8 @@ export function extraArgsOf(items: readonly string[], problems: string[]): Extra
 
 /** They come last, so they override. */
 export function withExtraArgs(specs: readonly ProcessSpec[], extra: ExtraArgs = {}): readonly ProcessSpec[] {
-  return specs.map((spec) => ({ ...spec, args: [...spec.args, ...render(extra[namesByKind[spec.kind] ?? spec.kind] ?? {})] }));
+  return specs.map((spec) => ({
+    ...spec,
+    args: [...spec.args, ...render(extra[namesByKind[spec.kind] ?? spec.kind] ?? {})],
+  }));
 }

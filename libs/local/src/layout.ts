@@ -35,7 +35,9 @@ export const ports = {
 
 /** Provided that nats-server is installed. */
 export function hasLogStore(options: ClusterOptions): boolean {
-  return options.natsServers > 0 && options.nodes > 0 && hasKubelets(options) && options.disabled?.includes("logs") !== true;
+  return (
+    options.natsServers > 0 && options.nodes > 0 && hasKubelets(options) && options.disabled?.includes("logs") !== true
+  );
 }
 
 /** Every port the cluster will listen on, with the name of its process. */

@@ -28,7 +28,7 @@ export async function* chunksForwards(run: StoredRun, since: string): AsyncGener
 export async function* chunksBackwards(run: StoredRun, until: string | undefined): AsyncGenerator<string, void> {
   const isCut = until !== undefined && until <= run.lastTime;
   let end = isCut ? await bisect(run, (lines) => firstTime(lines) >= until) : run.lastSequence + 1;
-  for (let width = 1; end > 1; ) {
+  for (let width = 1; end > 1;) {
     const start = Math.max(1, end - width);
     const { messages, count } = await lastOfWindow(run, start, end);
     for (const { bytes } of messages.toReversed()) yield decodeChunk(bytes).lines;

@@ -1,6 +1,15 @@
 // The formats and queries of cluster logs.
 export type { Chunk, ChunkHeader, Line, Run, SentChunk } from "./chunk.ts";
-export { areValidLines, countLines, encodeChunk, firstTime, formatLines, lastTime, parseLines, runKey } from "./chunk.ts";
+export {
+  areValidLines,
+  countLines,
+  encodeChunk,
+  firstTime,
+  formatLines,
+  lastTime,
+  parseLines,
+  runKey,
+} from "./chunk.ts";
 export { compileGrep } from "./grep.ts";
 export { tailLinesMax } from "./limits.ts";
 export { LineReader } from "./line-reader.ts";

@@ -82,7 +82,10 @@ describe("the command line", () => {
       ["--kubeconfig=k", "--cluster-name=c", "--pod-eviction-timeout=30s", "--node-monitor-grace-period=40"],
       {},
     );
-    expect(parsed).toMatchObject({ ok: true, config: { nodes: { monitorGraceMs: 40_000 }, podEvictionTimeoutMs: 30_000 } });
+    expect(parsed).toMatchObject({
+      ok: true,
+      config: { nodes: { monitorGraceMs: 40_000 }, podEvictionTimeoutMs: 30_000 },
+    });
     expect(parsed.ok ? parsed.warnings.length : 0).toBe(1);
   });
 });

@@ -206,8 +206,16 @@ class Kubelet implements KubeletService {
     this.#manager.start();
     const staticPodsRead = this.#followStaticPods(this.#manager);
     this.#parts?.start(scope);
-    const logs = { client: this.#client, nodeName: this.#nodeName, runtime: this.#cache, logRoot: this.#config.podLogsDir };
-    this.#shippers = shipLogs({ ...this.#world, ...logs, apiPod: (key) => this.#pods.get(key) }, this.#config.logShipping);
+    const logs = {
+      client: this.#client,
+      nodeName: this.#nodeName,
+      runtime: this.#cache,
+      logRoot: this.#config.podLogsDir,
+    };
+    this.#shippers = shipLogs(
+      { ...this.#world, ...logs, apiPod: (key) => this.#pods.get(key) },
+      this.#config.logShipping,
+    );
     this.informers.start(scope);
     this.#cache.start(scope);
     if (this.#api !== undefined) scope.run("recent usage", (own) => nodeMetrics.follow(own));

@@ -7,7 +7,8 @@ const pollMs = 2_000;
 type Running = { readonly states: () => readonly ProcessState[] };
 
 export function reloadNatsServers({ states }: Running): void {
-  for (const { kind, pid } of states()) if ((kind === "nats" || kind === "log-store") && pid !== undefined) process.kill(pid, "SIGHUP");
+  for (const { kind, pid } of states())
+    if ((kind === "nats" || kind === "log-store") && pid !== undefined) process.kill(pid, "SIGHUP");
 }
 
 /** Reloads all servers of `running` whenever one of `files` changes. Returns a function that stops watching. */

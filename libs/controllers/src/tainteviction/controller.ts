@@ -57,7 +57,12 @@ function nodeOf(view: ObjectView, { spec }: Pod): Node | undefined {
 }
 
 /** Reconciles one Pod. */
-export function planEviction(view: ObjectView, key: string, context: PlanContext, adjust = (toleration: Toleration): Toleration => toleration): Plan {
+export function planEviction(
+  view: ObjectView,
+  key: string,
+  context: PlanContext,
+  adjust = (toleration: Toleration): Toleration => toleration,
+): Plan {
   const pod = view.get(resources.pods, key);
   const node = pod === undefined ? undefined : nodeOf(view, pod);
   const taints = noExecute(node?.spec?.taints);
@@ -92,7 +97,12 @@ function noExecute(taints: readonly Taint[] | undefined): readonly Taint[] {
 }
 
 /** When the pod must be evicted; undefined if it may stay. */
-function evictionTime(taints: readonly Taint[], pod: Pod, tolerations: readonly Toleration[], nowMs: number): number | undefined {
+function evictionTime(
+  taints: readonly Taint[],
+  pod: Pod,
+  tolerations: readonly Toleration[],
+  nowMs: number,
+): number | undefined {
   // For a pod scheduled after the taint was added, the toleration starts at scheduling.
   const bound = podCondition(pod, "PodScheduled")?.lastTransitionTime;
   const boundMs = parseTime(bound) ?? createdMs(pod);

@@ -16,7 +16,11 @@ export function logStores(input: ProfileInput): readonly ProcessSpec[] {
   return [logStoreSpec(instance, { binary: input.natsServer.binary, configFile, address })];
 }
 
-export function logStoreAccess({ identity: { options }, layout, natsServer }: ProfileInput): LogStoreAccess | undefined {
+export function logStoreAccess({
+  identity: { options },
+  layout,
+  natsServer,
+}: ProfileInput): LogStoreAccess | undefined {
   if (natsServer === undefined || !hasLogStore(options)) return undefined;
   return {
     servers: [`${loopback}:${ports.logStore(options)}`],

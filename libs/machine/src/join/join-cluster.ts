@@ -7,7 +7,7 @@ import { AppError } from "@keelson/base";
 import type { ApiClient, ApiFailure } from "@keelson/control";
 import { join } from "@keelson/lifecycle";
 import { certificatesIn, renderKubeconfig } from "@keelson/pki";
-import { disableProblems, partsByKind , readExtraArgs } from "@keelson/components";
+import { disableProblems, partsByKind, readExtraArgs } from "@keelson/components";
 import type { FlagValues } from "@keelson/process";
 import { removeBootstrapKubeconfig } from "../access/bootstrap-kubeconfig.ts";
 import { apiAt, eventually, refused } from "../api/api-access.ts";

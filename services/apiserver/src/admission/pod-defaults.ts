@@ -25,7 +25,10 @@ export function defaultTolerationSeconds({ notReadySeconds, unreachableSeconds }
         );
       const more = defaults.filter(({ key }) => !covered(key));
       if (more.length === 0) return unchanged(request);
-      return { ok: true, value: withField(request.object, "spec", { ...spec, tolerations: [...tolerations, ...more] }) };
+      return {
+        ok: true,
+        value: withField(request.object, "spec", { ...spec, tolerations: [...tolerations, ...more] }),
+      };
     },
   };
 }

@@ -14,7 +14,10 @@ const database = {
 };
 
 async function server(...flags: readonly string[]) {
-  const api = await createTestServer(createVirtualClock(() => Promise.resolve()), flags);
+  const api = await createTestServer(
+    createVirtualClock(() => Promise.resolve()),
+    flags,
+  );
   await reconcileDefinitions(api.server);
   const post = (path: string, body: object): Promise<TestAnswer> => api.send({ method: "POST", path, body });
   await post(`${core}/serviceaccounts`, { metadata: { name: "default" } });
@@ -23,7 +26,11 @@ async function server(...flags: readonly string[]) {
       ...{ apiVersion: "settings.k8s.io/v1alpha1", kind: "PodPreset" },
       ...{ metadata: { name }, spec },
     });
-  const pod = async (metadata: object, container: object = {}, more: object = {}): Promise<Pod & { warning: string }> => {
+  const pod = async (
+    metadata: object,
+    container: object = {},
+    more: object = {},
+  ): Promise<Pod & { warning: string }> => {
     const containers = [{ name: "app", image: "web", ...container }];
     const spec = { containers, automountServiceAccountToken: false, ...more };
     const answer = await post(`${core}/pods`, { metadata: { generateName: "web-", ...metadata }, spec });
@@ -70,7 +77,10 @@ test("a conflict or an invalid preset leaves the pod unchanged, with a warning a
 });
 
 test("the flags set the default tolerations", async () => {
-  const { pod } = await server("--default-not-ready-toleration-seconds=30", "--default-unreachable-toleration-seconds=0");
+  const { pod } = await server(
+    "--default-not-ready-toleration-seconds=30",
+    "--default-unreachable-toleration-seconds=0",
+  );
   expect((await pod({})).spec?.tolerations).toMatchObject([
     { key: "node.kubernetes.io/not-ready", tolerationSeconds: 30 },
     { key: "node.kubernetes.io/unreachable", tolerationSeconds: 0 },

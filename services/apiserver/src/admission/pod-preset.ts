@@ -22,7 +22,10 @@ export function podPreset(parts: SystemWriteParts): AdmissionPlugin {
       if (matching.length === 0) return unchanged(request);
       const presets = matching.map((preset) => defaulted(request, preset));
       const malformed = presets.filter((preset) => typeof preset === "string");
-      const result = applyPodPresets(request.object, presets.filter((preset) => typeof preset !== "string"));
+      const result = applyPodPresets(
+        request.object,
+        presets.filter((preset) => typeof preset !== "string"),
+      );
       if (result.ok && malformed.length === 0) return { ok: true, value: result.pod };
       const message = `no PodPreset was applied: ${[...malformed, ...(result.ok ? [] : result.conflicts)].join("; ")}`;
       if (!request.warnings.includes(message)) request.warnings.push(message);
@@ -36,7 +39,12 @@ export function podPreset(parts: SystemWriteParts): AdmissionPlugin {
 function defaulted({ kind }: AdmissionRequest, preset: KubeObject): KubeObject | string {
   const { volumes, env, envFrom, volumeMounts } = child(preset, "spec") ?? {};
   const container = { env: env ?? [], envFrom: envFrom ?? [], volumeMounts: volumeMounts ?? [] };
-  const pod = { apiVersion: "v1", kind: "Pod", metadata: {}, spec: { volumes: volumes ?? [], containers: [container] } };
+  const pod = {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: {},
+    spec: { volumes: volumes ?? [], containers: [container] },
+  };
   const shaped = shape(pod, [], { expected: expectedOf(kind, undefined), fieldValidation: "Strict" });
   if (!shaped.ok) return `${preset.metadata.name} is invalid: ${shaped.status.message}`;
   const spec = child(strategyOf(kind).defaults(shaped.object), "spec");

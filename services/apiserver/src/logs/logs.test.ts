@@ -34,7 +34,12 @@ async function cluster(storeCount = 1) {
     return { namespace: "default", pod: name, uid, resourceVersion, container: "app", restart: 0 };
   };
   const ship = (from: string, chunks: readonly object[], user = node(from)): Promise<TestAnswer> =>
-    send({ method: "POST", path: `/apis/logs.keelson.io/v1/nodes/${from}/chunks`, body: { chunks }, ...(user && { user }) });
+    send({
+      method: "POST",
+      path: `/apis/logs.keelson.io/v1/nodes/${from}/chunks`,
+      body: { chunks },
+      ...(user && { user }),
+    });
   const read = (query: string, user?: TestRequest["user"]): Promise<TestAnswer> =>
     send({ path: `/apis/logs.keelson.io/v1/namespaces/default/lines?${query}`, ...(user && { user }) });
   const remove = (name: string): Promise<TestAnswer> =>
@@ -74,7 +79,9 @@ test("a reader needs pods/log, for the namespace or for the named pod", async ()
 
 test("selects by workload, labels and text, from two of three stores, and rejects bad parameters", async () => {
   const { createPod, ship, read, stores } = await cluster(3);
-  const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "my.web-5d", uid: "1", controller: true }];
+  const ownerReferences = [
+    { apiVersion: "apps/v1", kind: "ReplicaSet", name: "my.web-5d", uid: "1", controller: true },
+  ];
   const web = await createPod("web", "a", { labels: { "pod-template-hash": "5d" }, ownerReferences });
   const db = await createPod("db", "a", { labels: { app: "db" } });
   await ship("a", [

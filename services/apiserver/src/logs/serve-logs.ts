@@ -40,7 +40,11 @@ export async function serveLogs(parts: LogsParts, context: RequestContext): Prom
 }
 
 /** Queries are long-running, so Priority and Fairness does not limit them. */
-async function withinReaderLimit({ logReaders }: LogsParts, user: string, read: () => Promise<Answer>): Promise<Answer> {
+async function withinReaderLimit(
+  { logReaders }: LogsParts,
+  user: string,
+  read: () => Promise<Answer>,
+): Promise<Answer> {
   const open = logReaders.get(user) ?? 0;
   if (open >= logQueriesPerUserMax) return answerFailure(tooManyRequests(`${open} log queries of yours are open`, 1));
   logReaders.set(user, open + 1);

@@ -101,7 +101,9 @@ function print(output: Output, event: Logged, hasTimestamps: boolean): void {
 
 /** One request. An answer that is incomplete throws a retryable AppError. */
 async function* read(connection: Connection, namespace: string, parameters: Parameters): AsyncGenerator<LogEvent> {
-  const query = new URLSearchParams(Object.entries(parameters).filter((pair): pair is [string, string] => Boolean(pair[1])));
+  const query = new URLSearchParams(
+    Object.entries(parameters).filter((pair): pair is [string, string] => Boolean(pair[1])),
+  );
   const target = `/apis/logs.keelson.io/v1/namespaces/${encodeURIComponent(namespace)}/lines?${query.toString()}`;
   const response = await connection.request({ method: "GET", target });
   if (response.status !== 200) {

@@ -33,7 +33,11 @@ export async function sendLogs(parts: LogParts, context: RequestContext, pod: Ku
   const nodeName = textAt(child(pod, "spec"), "nodeName");
   if (nodeName === "") return { kind: "bytes", code: 200, contentType: "text/plain", bytes: new Uint8Array(0) };
   const kubelet = kubeletOf(parts.objects, nodeName);
-  const wanted = { uid: pod.metadata.uid ?? "", container: container.name, reason: `node ${nodeName} cannot be reached` };
+  const wanted = {
+    uid: pod.metadata.uid ?? "",
+    container: container.name,
+    reason: `node ${nodeName} cannot be reached`,
+  };
   if (!kubelet.ok) return (await storedPodLog(parts, context, wanted)) ?? answerFailure(kubelet.status);
   const { namespace = "", name = "" } = pod.metadata;
   const path = ["containerLogs", namespace, name, container.name].map(encodeURIComponent).join("/");
