@@ -29,7 +29,7 @@ export type RunResult = {
 };
 
 /** The minimum number of recoveries for checking the median. */
-const medianOfMin = 5;
+export const medianOfMin = 5;
 
 export type Times = { readonly median: number; readonly worst: number; readonly count: number };
 

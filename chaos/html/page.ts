@@ -39,7 +39,7 @@ body { font: 15px/1.5 system-ui, sans-serif; margin: 2rem auto; padding: 0 1rem;
 h1 { font-size: 1.6rem; margin: 0; } h2 { font-size: 1rem; margin: 0 0 .6rem; } a { color: var(--blue); }
 p { margin: .3rem 0; } .dim, th { color: var(--dim); }
 section { background: var(--card); border: 1px solid var(--line); border-radius: 8px; padding: 1rem 1.2rem; margin: 1rem 0; }
-dl { display: flex; flex-wrap: wrap; gap: .6rem 2.2rem; margin: 0; } dt { color: var(--dim); font-size: .85rem; } dd { margin: 0; font-size: 1.25rem; }
+dl { display: flex; flex-wrap: wrap; gap: .6rem 1.5rem; margin: 0; } dt { color: var(--dim); font-size: .85rem; } dd { margin: 0; font-size: 1.25rem; }
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums; } th { font-size: .85rem; font-weight: 500; }
 td, th { padding: .3rem 1rem .3rem 0; text-align: left; vertical-align: top; overflow-wrap: break-word; } td { border-top: 1px solid var(--line); }
 .badge { font-weight: 600; white-space: nowrap; } h1 .badge { font-size: 1.1rem; margin-left: .6rem; } .bad { color: var(--bad); } .good { color: var(--good); }

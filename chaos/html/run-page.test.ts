@@ -30,7 +30,7 @@ test("names each checker's verdict, the missed objective, the fault and the lead
   const text = render("x", 100)
     .replace(/<[^>]*>/g, " ")
     .replace(/\s+/g, " ");
-  for (const part of ["linearizability ✓ holds", "watch ✗ violated", "✗ missed", "2.00 s fault 1", "term 7"])
+  for (const part of ["linearizability ✓ passed", "watch ✗ violated", "✗ missed", "2.00 s fault 1", "term 7"])
     expect(text).toContain(part);
 });
 

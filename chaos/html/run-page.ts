@@ -1,6 +1,6 @@
 // The report of one run as a self-contained HTML page.
 import { passed, type RunContext } from "../report.ts";
-import { missedObjectives, type RunResult, timesOf } from "../result.ts";
+import { medianOfMin, missedObjectives, type RunResult, timesOf } from "../result.ts";
 import { chart } from "./chart.ts";
 import { badge, markup, type Markup, page, table } from "./page.ts";
 
@@ -12,7 +12,8 @@ export function htmlReport(result: RunResult, context: RunContext, verdict: stri
   return page(
     `Chaos: ${name}`,
     markup`<h1>${name} ${badge(passed(result), word)}</h1>
-<p>Fault: ${fault}. Invariant: ${invariant}.</p>
+<p>Fault: ${fault}.</p>
+<p>Invariant: ${invariant}.</p>
 <p class="dim">Seed ${context.seed} · ${context.machine} · load ${context.load.toFixed(1)} · ${context.date}</p>
 <section>${figures(result)}</section>
 <section>${chart(result)}</section>
@@ -36,10 +37,12 @@ function verdicts(result: RunResult): Markup {
   const { checkers, scenario, violations } = result;
   const rows = [...new Set([...violations.map(({ checker }) => checker), ...checkers])].map((name) => {
     const found = violations.filter(({ checker }) => checker === name).map(({ text }) => markup`<div>${text}</div>`);
-    return [name, badge(found.length === 0, found.length === 0 ? "holds" : "violated"), found];
+    return [name, badge(found.length === 0, found.length === 0 ? "passed" : "violated"), found];
   });
   const missed = missedObjectives(result);
-  const details = [scenario.objective, ...missed].map((text) => markup`<div>${text}</div>`);
+  const isFew = scenario.medianObjectiveMs !== undefined && result.recoveries.length < medianOfMin;
+  const unjudged = isFew ? [`the median is not judged with fewer than ${medianOfMin} recoveries`] : [];
+  const details = [scenario.objective, ...missed, ...unjudged].map((text) => markup`<div>${text}</div>`);
   const limit = scenario.objectiveMs === undefined ? "" : ` (≤ ${scenario.objectiveMs} ms)`;
   const objective = [
     `recovery objective${limit}`,

@@ -15,7 +15,7 @@ export type ClusterIdentity = {
 };
 
 /** The flag of each option that cannot change after the directory is created. */
-const fixedFlags: Readonly<Record<string, keyof ClusterOptions>> = {
+const fixedFlags: Readonly<Record<string, Exclude<keyof ClusterOptions, "extraArgs">>> = {
   "port-base": "portBase",
   "store-members": "storeMembers",
   members: "storeMembers",

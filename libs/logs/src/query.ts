@@ -123,7 +123,7 @@ export class LogQuery {
     if (message === undefined) return undefined;
     const { header, lines } = decodeChunk(message.bytes);
     if (!(await this.#selection.accepts(header))) return undefined;
-    const time = [...lastTime(lines)].join(""); // not a slice, which would keep the chunk in memory
+    const time = lastTime(lines).split("").join(""); // not a slice, which would keep the chunk in memory
     return { store, subject, header, lastSequence: message.sequence, lastTime: time };
   }
 }

@@ -16,7 +16,7 @@ const textsOf = (answer: TestAnswer): unknown[] =>
 async function cluster(storeCount = 1) {
   const stores = Array.from({ length: storeCount }, (_, i) => new MemoryLogStore(`store-${i}`));
   const clock = createVirtualClock(() => Promise.resolve());
-  const immediate = { ...clock, soon: (callback: () => void) => void Promise.resolve().then(callback) };
+  const immediate = { ...clock, soon: queueMicrotask };
   const api = await createTestServer(immediate, [], undefined, {}, { logStores: () => stores });
   const send = async (request: TestRequest): Promise<TestAnswer> => {
     const answer = await api.send(request);
