@@ -59,6 +59,13 @@ describe("machines", () => {
     expect(why.out).toContain(`manifest ${manifests}/a.json on m3`);
   });
 
+  test("the components are shown in kube-system, with their logs", async () => {
+    const list = ["get", "pods", "-n", "kube-system", "--no-headers"];
+    await eventually("ready pods", async () => /^etcd-m2 +1\/1 +Running[^]*^kubelet-w4 +1\/1/m.test((await lab.kubectl(m1, ...list)).out));
+    const logs = await lab.kubectl(m1, "logs", "-n", "kube-system", "kube-scheduler-m2");
+    expect(logs.out).toContain('"service":"keelson-scheduler"');
+  });
+
   test("every machine learns all API servers, although a node may not list pods", async () => {
     const wanted = [m1, m2, m3].map(({ address }) => `${address}:6443`).join();
     const learned = ({ dataDir }: LabMachine): string =>

@@ -14,6 +14,8 @@ export type KubeletOptions = {
   readonly podLogsDir?: string;
   readonly shipsLogs?: boolean;
   readonly staticPodsDir?: string;
+  /** False where another node on this host shows the control plane and the add-ons as its pods. */
+  readonly showsSharedProcesses?: boolean;
   readonly cgroupRoot?: string;
   readonly dns?: { readonly address: string; readonly domain: string };
   readonly clientCaFile?: string;
@@ -40,6 +42,8 @@ export function kubeletSpec(instance: Instance, options: KubeletOptions): Proces
     "pod-logs-dir": options.podLogsDir,
     "ship-container-logs": options.shipsLogs,
     "pod-manifest-path": options.staticPodsDir,
+    "host-processes-file": instance.home.layout.processesFile,
+    "show-shared-processes": options.showsSharedProcesses,
     "cgroup-root": options.cgroupRoot,
     "cluster-dns": dns?.address,
     "cluster-domain": dns?.domain,

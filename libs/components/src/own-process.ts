@@ -17,7 +17,7 @@ export const heapFlags: readonly string[] = ["--max-old-space-size=2048", "--max
 
 /** The data directory that owns the process, and where its log goes. */
 export type ProcessHome = {
-  readonly layout: Pick<Layout, "dataDir" | "log">;
+  readonly layout: Pick<Layout, "dataDir" | "log"> & Partial<Pick<Layout, "processesFile">>;
   readonly otlpEndpoint: string | undefined;
 };
 

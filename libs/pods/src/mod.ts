@@ -1,5 +1,7 @@
 // The kubelet's pod logic as pure functions: next actions, pod status and CRI configs.
 export type { CgroupDriver, Cgroups } from "./config/cgroup-parent.ts";
+export type { HostProcess } from "./component-pod.ts";
+export { componentPod, componentStatus, isComponentPod, parseHostProcesses } from "./component-pod.ts";
 export { cgroupName, cgroupParent, podCgroupPath } from "./config/cgroup-parent.ts";
 export type { ContainerUser, ImageUser } from "./config/container-user.ts";
 export { needsImageUser, containerUser } from "./config/container-user.ts";

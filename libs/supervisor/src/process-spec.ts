@@ -48,6 +48,8 @@ export type ProcessSpec = {
   readonly after?: readonly string[];
   /** Files that must exist before it starts at all, such as credentials that another process requests. */
   readonly requiredFiles?: readonly string[];
+  /** It is started only by name, and is not listed while it is stopped. */
+  readonly isOnDemand?: boolean;
   /** Lower stages are started first, without waiting for them to be ready, and stopped last. */
   readonly stage: number;
 };
@@ -55,6 +57,8 @@ export type ProcessSpec = {
 export type ProcessState = {
   readonly name: string;
   readonly kind: ProcessKind;
+  /** Name of the node that it belongs to. */
+  readonly node?: string | undefined;
   readonly pid: number | undefined;
   readonly address: string;
   readonly logFile: string;

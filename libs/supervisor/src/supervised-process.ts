@@ -54,10 +54,11 @@ export class SupervisedProcess {
   }
 
   get state(): ProcessState {
-    const { name, kind, address, logFile } = this.spec;
+    const { name, kind, node, address, logFile } = this.spec;
     return {
       name,
       kind,
+      node,
       address,
       logFile,
       journalTag: journalTagOf(this.spec),

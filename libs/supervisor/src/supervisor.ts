@@ -1,5 +1,5 @@
 // The processes of a machine or a local cluster: started in the order of their stages, watched, and stopped in reverse.
-// `processes.json` records their names in case the supervisor itself is killed.
+// `processes.json` records their states: for the kubelet, which shows them as pods, and in case the supervisor is killed.
 import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { AppError } from "@keelson/base";
@@ -48,7 +48,7 @@ const dependencyOf: Partial<Record<ProcessKind, ProcessKind>> = {
 export function createSupervisor(specs: readonly ProcessSpec[], processesFile: string): Supervisor {
   const listeners: (() => void)[] = [];
   const processes = new Map<string, SupervisedProcess>();
-  const states = (): ProcessState[] => [...processes.values()].map((process) => process.state);
+  const states = (): ProcessState[] => [...processes.values()].flatMap(({ spec, state }) => (spec.isOnDemand === true && state.stopped && !state.alive ? [] : state));
   const changed = (): void => {
     recordProcesses(processesFile, states());
     for (const listener of listeners) listener();
@@ -77,7 +77,7 @@ export function createSupervisor(specs: readonly ProcessSpec[], processesFile: s
     onChange: (listener) => void listeners.push(listener),
     start: () => {
       const stages = [...processes.values()].sort((a, b) => a.spec.stage - b.spec.stage);
-      for (const process of stages) process.start();
+      for (const process of stages) if (process.spec.isOnDemand !== true) process.start();
     },
     allReady: (timeoutMs) =>
       new Promise((resolve, reject) => {
@@ -145,7 +145,7 @@ function describe(state: ProcessState): string {
   return `${state.name} (${why}; ${logPlace(state)})`;
 }
 
-/** The file only gives names to leftover processes, so a full disk is no reason to stop. */
+/** No process depends on the file, so a full disk is no reason to stop. */
 function recordProcesses(file: string, states: readonly ProcessState[]): void {
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });

@@ -107,6 +107,16 @@ const spec = {
     default: undefined,
     help: "directory of static pod manifests, one pod per file; they run even without an API server",
   },
+  "host-processes-file": {
+    kind: "string",
+    default: undefined,
+    help: "the supervisor's processes.json; this node's processes in it are shown as mirror pods in kube-system",
+  },
+  "show-shared-processes": {
+    kind: "bool",
+    default: true,
+    help: "also show the processes of --host-processes-file that belong to no node, such as the control plane",
+  },
   "allowed-unsafe-sysctls": {
     kind: "list",
     default: [],
@@ -217,6 +227,8 @@ export type KubeletConfig = {
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
   readonly logShipping: LogShippingConfig;
   readonly manifestFolder: string | undefined;
+  readonly hostProcessesFile?: string | undefined;
+  readonly showsSharedProcesses?: boolean;
   /** Without a trailing slash; empty for the root cgroup. */
   readonly cgroupRoot: string;
   readonly cgroupDriver: CgroupDriver;
@@ -302,6 +314,8 @@ export function parseKubeletConfig(
       clusterDomain: values["cluster-domain"],
       resolvConf: values["resolv-conf"],
       podLogsDir: values["pod-logs-dir"],
+      hostProcessesFile: values["host-processes-file"],
+      showsSharedProcesses: values["show-shared-processes"],
       manifestFolder: values["pod-manifest-path"]?.replace(/(?<=.)\/+$/, ""),
       allowedUnsafeSysctls: values["allowed-unsafe-sysctls"],
       thresholds: thresholds.thresholds,

@@ -135,3 +135,9 @@ export const logReadsPerPassMax = 8;
 /** A log that has been silent for this many passes is read only once in as many. */
 export const logQuietPasses = 4;
 export const logSendMs = 30_000;
+/** How often the supervisor's list of processes is read. */
+export const hostProcessesEveryMs = 2_000;
+/** Lines of a host process that are read from systemd's journal at once; older ones are left out. */
+export const journalLinesMax = 10_000;
+/** How often the journal is read while a log is followed. */
+export const journalPollMs = 1_000;

@@ -35,6 +35,7 @@ import type { Allocatable, Machine, NodeDescription, RuntimeHealth } from "@keel
 import { KubeletAccess } from "./api/access.ts";
 import { createReadOnlyHandler, healthHandler, serveKubeletApi } from "./api/api-server.ts";
 import { servePlainPort } from "./api/plain-ports.ts";
+import { ComponentPods } from "./components/component-pods.ts";
 import type { KubeletConfig } from "./config.ts";
 import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
@@ -103,6 +104,7 @@ class Kubelet implements KubeletService {
   readonly informers: Informers;
   readonly #pods: Informer<Pod>;
   readonly #reporter: NodeReporter;
+  readonly #components: ComponentPods;
   #parts: NodeParts | undefined;
   #manager: PodManager | undefined;
   #shippers: readonly LogShipper[] = [];
@@ -145,6 +147,7 @@ class Kubelet implements KubeletService {
         this.#manager?.runtimeChanged(uid);
       },
     });
+    this.#components = new ComponentPods({ ...this.#mirroring(), hostIps: this.#hostIps, config });
     this.#reporter = new NodeReporter({
       client: this.#client,
       clock,
@@ -224,32 +227,30 @@ class Kubelet implements KubeletService {
     if (scope.stopped) return;
     const manager = this.#manager;
     manager.removeUnknown();
+    scope.run("component pods", (own) => this.#components.run(own));
     scope.run("leftovers of former pods", (own) => manager.removeOrphanedDirectories(own));
   }
 
   /** Resolves once the manifests have been read. */
   async #followStaticPods(manager: PodManager): Promise<void> {
-    const { clock, disk, scope, telemetry } = this.#world;
+    const { scope } = this.#world;
     const path = this.#config.manifestFolder;
     if (path === undefined) return;
     const { promise: read, resolve: onRead } = Promise.withResolvers<void>();
-    const options = {
-      onRead,
-      manager,
-      client: this.#client,
-      clock,
-      disk,
-      logger: telemetry.logger,
-      path,
-      nodeName: this.#nodeName,
-      node: () => {
-        const uid = this.#node?.metadata?.uid;
-        return uid === undefined ? undefined : { name: this.#nodeName, uid };
-      },
-      known: () => this.#pods.list(),
-    };
+    const options = { ...this.#mirroring(), onRead, manager, path };
     scope.run("static pods", (own) => followStaticPods(options, own).finally(onRead));
     if (!scope.stopped) await read;
+  }
+
+  /** What static pods and component pods both need for their mirror pods. */
+  #mirroring() {
+    const { clock, disk, telemetry } = this.#world;
+    const [client, nodeName] = [this.#client, this.#nodeName];
+    const node = (): { name: string; uid: string } | undefined => {
+      const uid = this.#node?.metadata?.uid;
+      return uid === undefined ? undefined : { name: nodeName, uid };
+    };
+    return { client, clock, disk, logger: telemetry.logger, nodeName, node, known: () => this.#pods.list() };
   }
 
   #createManager(runtimeName: string, cgroupDriver: CgroupDriver): PodManager {
@@ -345,6 +346,8 @@ class Kubelet implements KubeletService {
       access: new KubeletAccess({ client: this.#client, clock, nodeName: this.#nodeName }),
       logRoot: this.#config.podLogsDir,
       pods: () => this.#manager?.pods() ?? [],
+      components: this.#components,
+      programs: this.#world.programs,
       runtimePod: (uid: string) => this.#cache.get(uid),
       machine: this.#world.machine,
       usage: this.#parts?.usage,

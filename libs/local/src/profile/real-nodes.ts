@@ -98,6 +98,7 @@ export function realNodes(
           cgroupRoot,
           hasCloudProvider: input.identity.options.cloudProvider !== undefined,
           dns: { address: network.families[0].dnsAddress, domain: localDnsDomain },
+          showsSharedProcesses: i === 0,
           staticPodsDir: "/etc/kubernetes/manifests",
         },
       ),

@@ -11,6 +11,7 @@ import type {
   HttpRequest,
   HttpResponse,
   HttpServer,
+  Programs,
   Scope,
   Telemetry,
   TlsMaterial,
@@ -29,6 +30,8 @@ import {
   type UsageReport,
 } from "@keelson/pods";
 import { decodeSegment, parseQuery } from "@keelson/rest";
+import { streamComponentLog } from "../components/component-logs.ts";
+import type { ComponentPods } from "../components/component-pods.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { NodeMetrics } from "../metrics/node-metrics.ts";
 import type { KubeletAccess } from "./access.ts";
@@ -42,6 +45,8 @@ export type KubeletApiOptions = {
   readonly telemetry: Telemetry;
   readonly logRoot: string;
   readonly machine: Machine;
+  readonly programs: Programs;
+  readonly components: Pick<ComponentPods, "find">;
   readonly pods: () => readonly Pod[];
   readonly runtimePod: (uid: string) => RuntimePod;
   /** Undefined if this node collects no stats. */
@@ -147,6 +152,8 @@ async function streams(
   const container = kind === "portForward" ? "" : (rest.pop() ?? "");
   const [uid] = rest;
   const pod = podNamed(options, namespace, name);
+  if (pod === undefined && options.components.find(namespace, name) !== undefined)
+    return fail(response, 400, "BadRequest", `pod "${name}" stands for a process of the host, and has no container`);
   if (pod === undefined || (uid !== undefined && pod.metadata?.uid !== uid))
     return fail(response, 404, "NotFound", `pod does not exist`);
   const query = parseQuery(request.query);
@@ -165,9 +172,13 @@ async function logs(
 ): Promise<void> {
   const pod = podNamed(options, namespace, name);
   const uid = pod?.metadata?.uid;
-  if (pod === undefined || uid === undefined) return fail(response, 404, "NotFound", `pod "${name}" not found`);
   const parsed = parseLogOptions(queryOf(request.query), options.clock.wallMs());
   if (!parsed.ok) return fail(response, 400, "BadRequest", parsed.problem);
+  const process = pod === undefined ? options.components.find(namespace, name) : undefined;
+  if (process !== undefined && parsed.options.previous)
+    return fail(response, 400, "BadRequest", `the log of pod "${name}" holds all its runs; leave out --previous`);
+  if (process !== undefined) return await streamComponentLog(options, { process, options: parsed.options, response });
+  if (pod === undefined || uid === undefined) return fail(response, 404, "NotFound", `pod "${name}" not found`);
   const newest = newestContainer(options.runtimePod(uid), container);
   const attempt = parsed.options.previous ? newest && previousAttempt(pod, newest) : (newest?.attempt ?? 0);
   if (attempt === undefined) {

@@ -40,6 +40,7 @@ beforeAll(async () => {
     disk: createMemoryDisk(),
     telemetry: { ...silentTelemetry, logger: { ...silentTelemetry.logger, log } },
     logRoot: "/logs",
+    components: { find: () => undefined },
     pods: () => [{ metadata: { namespace: "d", name: "p", uid: "u" }, spec: { containers: [{ name: "c" }] } }],
     runtimePod: () => ({
       sandboxes: [{ id: "s", ready: true }],

@@ -1,5 +1,6 @@
 // Polls the static pod directory. Its pods run immediately, and are mirrored to the API whenever that is reachable.
 import { messageOf } from "@keelson/base";
+import { isComponentPod } from "@keelson/pods";
 import type { Scope } from "@keelson/ports";
 import { manifestsEveryMs } from "../limits.ts";
 import type { PodManager } from "../pods/pod-manager.ts";
@@ -15,9 +16,10 @@ export type StaticPodsOptions = ManifestFolderOptions &
 
 export async function followStaticPods(options: StaticPodsOptions, scope: Scope): Promise<void> {
   const folder = new ManifestFolder(options);
+  const known = () => options.known().filter((pod) => !isComponentPod(pod));
   const mirrors = async (): Promise<void> => {
     while (!scope.stopped) {
-      await syncMirrorPods(options, options.manager.staticPods());
+      await syncMirrorPods({ ...options, known }, options.manager.staticPods());
       await scope.sleep(manifestsEveryMs);
     }
   };
