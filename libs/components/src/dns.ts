@@ -11,6 +11,8 @@ export type DnsOptions = {
   /** The ClusterIP of its Service. */
   readonly serviceAddress: string;
   readonly domain: string;
+  /** Set where something else adds it to the Service. */
+  readonly isUnpublished?: boolean;
 };
 
 export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
@@ -19,7 +21,7 @@ export function dnsSpec(instance: Instance, options: DnsOptions): ProcessSpec {
     kubeconfig,
     "listen-address": address,
     port,
-    "advertise-address": address,
+    "advertise-address": options.isUnpublished === true ? undefined : address,
     "cluster-dns": options.serviceAddress,
     "cluster-domain": options.domain,
   };

@@ -103,7 +103,7 @@ export const listeners: readonly Listener[] = [
     needs: "nats-server",
   },
   { ...controlPlanes, port: ports.logStore, purpose: "log store", from: "control planes", needs: "nats-server" },
-  { ...controlPlanes, port: ports.dns, purpose: "cluster DNS", protocols: both, from: "every machine, pods" },
+  { ...controlPlanes, on: "every machine", port: ports.dns, purpose: "cluster DNS; on workers when it scales", protocols: both, from: "every machine, pods" },
   {
     ...controlPlanes,
     port: 80,
@@ -190,6 +190,7 @@ export const listeners: readonly Listener[] = [
   { ...localOnControlPlanes, port: ports.apiserverHealth, purpose: "API server health" },
   { ...scraped, port: ports.dnsHealth, purpose: "cluster DNS metrics; health on loopback" },
   { ...localOnControlPlanes, port: ports.metricsDatabase, purpose: "metrics database, if one is installed" },
+  { ...local, port: ports.dnsHealth, purpose: "cluster DNS health" },
   { ...localOnControlPlanes, port: ports.ingressHealth, purpose: "Ingress health" },
   { ...localOnControlPlanes, port: ports.logStoreMonitor, purpose: "log store monitoring", needs: "nats-server" },
   { ...localOnControlPlanes, port: ports.natsClient, purpose: "event log clients", needs: "nats-server" },

@@ -3,6 +3,7 @@ import { discardJoinToken } from "../access/bootstrap-kubeconfig.ts";
 import { keepClusterAccess } from "../access/cluster-access.ts";
 import { keepNetworkCredentials } from "../access/network-credentials.ts";
 import { runScheduledBackups } from "../backup/backup-task.ts";
+import { keepDnsScaled } from "../dns/dns-task.ts";
 import { holdFloatingIp } from "../floating-ip/floating-ip-task.ts";
 import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
@@ -21,5 +22,6 @@ export const agentTasks: readonly AgentTask[] = [
   holdFloatingIp,
   runScheduledBackups,
   applyManifests,
+  keepDnsScaled,
   publishMachineReport,
 ];

@@ -1,10 +1,11 @@
 // The API server, scheduler, controller manager and add-ons of a control-plane machine.
-import { apiserverSpec, controllerManagerSpec, dnsSpec, ingressSpec, schedulerSpec } from "@keelson/components";
+import { apiserverSpec, controllerManagerSpec, ingressSpec, schedulerSpec } from "@keelson/components";
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { caFiles, machinePki } from "../pki/shared-keys.ts";
 import { gatewayPorts, machinePorts, openAddress } from "../ports.ts";
-import { dnsAddress, isDualStack, nodeIps } from "../settings/subnets.ts";
+import { isDualStack, nodeIps } from "../settings/subnets.ts";
+import { dnsServer } from "./dns.ts";
 import { eventLogAccess, instanceOf, type MachineInput } from "./home.ts";
 import { logStoreAccess } from "./log-store.ts";
 import { clientUrl } from "./store.ts";
@@ -63,16 +64,10 @@ export function controlLoops(input: MachineInput): readonly ProcessSpec[] {
 /** Every control-plane machine runs one of each. */
 export function addOns(input: MachineInput): readonly ProcessSpec[] {
   const { files, settings } = input;
-  const { address, cluster } = settings;
+  const { address } = settings;
   const addresses = nodeIps(settings);
   return [
-    dnsSpec(instanceOf(input, "dns", machinePorts.dnsHealth), {
-      kubeconfig: files.kubeconfig("dns"),
-      address: addresses[0],
-      port: machinePorts.dns,
-      serviceAddress: dnsAddress(cluster.serviceSubnet),
-      domain: cluster.dnsDomain,
-    }),
+    dnsServer(input),
     ingressSpec(instanceOf(input, "ingress", machinePorts.ingressHealth), {
       kubeconfig: files.kubeconfig("ingress"),
       address,

@@ -3,6 +3,7 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import { render, withMonitoring, withoutDisabled } from "@keelson/components";
 import { disabledPartsOf } from "@keelson/lifecycle";
 import { addOns, apiserver, controlLoops } from "./control-plane.ts";
+import { dnsServer } from "./dns.ts";
 import { eventLogServer } from "./event-log.ts";
 import type { MachineInput } from "./home.ts";
 import { logStore } from "./log-store.ts";
@@ -23,7 +24,7 @@ export function machineProcesses(input: MachineInput, storeAddresses: readonly s
 
 function defaultProcesses(input: MachineInput, storeAddresses: readonly string[]): readonly ProcessSpec[] {
   const { settings, natsServer } = input;
-  if (settings.role === "worker") return nodeProcesses(input);
+  if (settings.role === "worker") return [dnsServer(input), ...nodeProcesses(input)];
   return [
     ...(natsServer === undefined ? [] : [eventLogServer(input, natsServer), logStore(input, natsServer)]),
     storeMember(input),

@@ -8,6 +8,8 @@ import type { HostFacts } from "./facts.ts";
 const worker = { role: "worker", address: "192.0.2.7", runtime: "hollow", cluster: {} } as MachineSettings;
 const needed = [
   [7443, "udp"],
+  [10_053, "udp"],
+  [10_053, "tcp"],
   [10_250, "tcp"],
 ] as const;
 
@@ -29,9 +31,11 @@ test("ufw", () => {
         ({ first, length, protocol, action }) =>
           action === "ALLOW IN" && ["", `/${name}`].includes(protocol) && first <= port && port <= first + length,
       );
-    expect(checkFirewall(facts, worker).flatMap(({ text }) => text.split("\n    ").slice(1))).toEqual(
-      needed.filter(([port, name]) => !isOpen(port, name)).map(([port, name]) => `ufw allow ${port}/${name}`),
-    );
+    const advised = checkFirewall(facts, worker)
+      .flatMap(({ text }) => text.split("\n    ufw allow ").slice(1))
+      .flatMap((rule) => rule.split("/")[0]?.split(",").map((port) => `${port}/${rule.split("/")[1]}`) ?? []);
+    const closed = needed.filter(([port, name]) => !isOpen(port, name)).map(([port, name]) => `${port}/${name}`);
+    expect(advised.toSorted()).toEqual(closed.toSorted());
   });
   fc.assert(property, { seed: 1, numRuns: 300 });
 });

@@ -173,24 +173,24 @@ test("ufw: the commands open what is closed, and nothing is said once they have 
     "Status: active\nDefault: deny (incoming), allow (outgoing), deny (routed)\n\n10250  ALLOW IN  Anywhere\n";
   expect(advice({ ufw: active })).toEqual([
     "WARNING Firewall",
-    "ufw allow 7443,8472,30000:32767/udp",
-    "ufw allow 10256,30000:32767/tcp",
+    "ufw allow 7443,8472,10053,30000:32767/udp",
+    "ufw allow 10053,10256,30000:32767/tcp",
     "ufw allow from 10.244.0.0/16",
   ]);
   const rules =
-    "7443,8472,30000:32767/udp ALLOW IN Anywhere\n10256,30000:32767/tcp ALLOW IN Anywhere\nAnywhere ALLOW IN 10.244.0.0/16\n";
+    "7443,8472,10053,30000:32767/udp ALLOW IN Anywhere\n10053,10256,30000:32767/tcp ALLOW IN Anywhere\nAnywhere ALLOW IN 10.244.0.0/16\n";
   expect(advice({ ufw: active + rules })).toEqual([]);
 });
 
 test("the commands follow the configured ports", () => {
   const cluster = { ...settings.cluster, extraArgs: { apiserver: { "service-node-port-range": "20000-20100" } } };
   expect(advice({ ufw: "Status: active\n" }, { apiPort: 8443, cluster })).toContain(
-    "ufw allow 80,443,2379,2380,6222,8443,10053,10080,10250,10256,10443,20000:20100/tcp",
+    "ufw allow 80,443,2379,2380,6222,8443,10053,10080,10250,10256,10443,11000:11255,20000:20100/tcp",
   );
 });
 
 test("firewalld is an error until the pod range is trusted", () => {
-  const listing = "public (active)\n  target: default\n  ports: 7443/udp 8472/udp 10250-10256/tcp 30000-32767/tcp\n";
+  const listing = "public (active)\n  target: default\n  ports: 7443/udp 8472/udp 10053/udp 10053/tcp 10250-10256/tcp 30000-32767/tcp\n";
   expect(advice({ firewalld: { zone: "public", listing, trusted: "trusted\n  sources: \n" } })).toEqual([
     "ERROR Firewall",
     "firewall-cmd --permanent --zone=public --add-port=30000-32767/udp",
@@ -203,10 +203,10 @@ test("firewalld is an error until the pod range is trusted", () => {
 });
 
 test("iptables and nftables that drop by default", () => {
-  const listing = "-P INPUT DROP\n-A INPUT -p udp -m multiport --dports 7443,8472,30000:32767 -j ACCEPT\n";
+  const listing = "-P INPUT DROP\n-A INPUT -p udp -m multiport --dports 7443,8472,10053,30000:32767 -j ACCEPT\n";
   expect(advice({ iptables: [{ command: "iptables-legacy", listing }] })).toEqual([
     "WARNING Firewall",
-    "iptables-legacy -I INPUT -p tcp -m multiport --dports 10250,10256,30000:32767 -j ACCEPT",
+    "iptables-legacy -I INPUT -p tcp -m multiport --dports 10053,10250,10256,30000:32767 -j ACCEPT",
     "iptables-legacy -I INPUT -s 10.244.0.0/16 -j ACCEPT",
   ]);
   const table = (name: string, chain: string): string =>

@@ -1,0 +1,22 @@
+// The DNS server of a machine. Control planes always run one; a worker does while it is chosen (../dns/).
+import { dnsSpec } from "@keelson/components";
+import type { ProcessSpec } from "@keelson/supervisor";
+import { machinePorts } from "../ports.ts";
+import { dnsAddress, nodeIps } from "../settings/subnets.ts";
+import { instanceOf, type MachineInput } from "./home.ts";
+
+export function dnsServer(input: MachineInput): ProcessSpec {
+  const { cluster, role } = input.settings;
+  const isWorker = role === "worker";
+  // The proxy's credential reads Services and EndpointSlices, which is all that an unpublished server needs.
+  const kubeconfig = input.files.kubeconfig(isWorker ? "kube-proxy" : "dns");
+  const spec = dnsSpec(instanceOf(input, "dns", machinePorts.dnsHealth), {
+    kubeconfig,
+    address: nodeIps(input.settings)[0],
+    port: machinePorts.dns,
+    serviceAddress: dnsAddress(cluster.serviceSubnet),
+    domain: cluster.dnsDomain,
+    isUnpublished: isWorker,
+  });
+  return isWorker ? { ...spec, isOnDemand: true, requiredFiles: [kubeconfig] } : spec;
+}
