@@ -103,8 +103,18 @@ export type PathModifier = { readonly replaceFullPath?: string; readonly replace
 export type UrlRewrite = { readonly hostname?: string; readonly path?: PathModifier };
 export type Redirect = UrlRewrite & { readonly scheme?: string; readonly port?: number; readonly statusCode?: number };
 
+export type Cors = {
+  readonly allowOrigins?: readonly string[];
+  readonly allowMethods?: readonly string[];
+  readonly allowHeaders?: readonly string[];
+  readonly exposeHeaders?: readonly string[];
+  readonly allowCredentials?: boolean;
+  readonly maxAge?: number;
+};
+
 export type Filter = {
   readonly type: string;
+  readonly cors?: Cors;
   readonly requestHeaderModifier?: HeaderModifier;
   readonly responseHeaderModifier?: HeaderModifier;
   readonly requestRedirect?: Redirect;

@@ -1,8 +1,9 @@
-// The filters of a rule or a backend: header modifiers, redirects and URL rewrites.
+// The filters of a rule or a backend: header modifiers, redirects, URL rewrites and CORS.
 import type { HeaderEdit } from "@keelson/ports";
 import type { CheckedRequest } from "../request-proxy.ts";
 import { escapePath, isWellFormed, normalizePath } from "../routes/paths.ts";
 import {
+  type Cors,
   type Filter,
   type HeaderModifier,
   otherFields,
@@ -15,11 +16,12 @@ import type { Reject } from "./matches.ts";
 export type Filters = {
   readonly requestEdits: readonly HeaderEdit[];
   readonly responseEdits: readonly HeaderEdit[];
+  readonly cors: Cors | undefined;
   readonly redirect: Redirect | undefined;
   readonly rewrite: UrlRewrite | undefined;
 };
 
-const supported = new Set(["RequestHeaderModifier", "ResponseHeaderModifier", "RequestRedirect", "URLRewrite"]);
+const supported = new Set(["CORS", "RequestHeaderModifier", "ResponseHeaderModifier", "RequestRedirect", "URLRewrite"]);
 
 /** They delimit messages or belong to one connection. Changing them would let a route smuggle requests. */
 const protectedHeaders =
@@ -38,7 +40,11 @@ export function compileFilters(filters: readonly Filter[], reject: Reject): Filt
   const requestEdits = filters.flatMap((filter) => editsOf(filter.requestHeaderModifier, reject));
   if (requestEdits.some(({ name }) => name.toLowerCase() === "host"))
     reject("RequestHeaderModifier cannot change Host; use URLRewrite");
+  const cors = filters.findLast(({ type }) => type === "CORS")?.cors;
+  if (cors?.allowCredentials === true && cors.exposeHeaders?.includes("*") === true)
+    reject("CORS with allowCredentials must list its exposeHeaders by name");
   return {
+    cors,
     requestEdits,
     responseEdits: filters.flatMap((filter) => editsOf(filter.responseHeaderModifier, reject)),
     redirect: filters.find(({ type }) => type === "RequestRedirect")?.requestRedirect,

@@ -5,6 +5,7 @@ import { answerTimeoutMs, timeoutMsMax } from "../limits.ts";
 import { type Answer, type CheckedRequest, type Forward, notFound } from "../request-proxy.ts";
 import { wildcardOf } from "../routes/route-table.ts";
 import { isProblem } from "./api.ts";
+import { corsEdits, isPreflight } from "./cors.ts";
 import { locationOf, type Matched, targetOf } from "./filters.ts";
 import { nameOfHost, patternsOf } from "./hostnames.ts";
 import { problemOfListener } from "./listeners.ts";
@@ -79,7 +80,11 @@ function decide(rule: Rule, matched: Matched, random: number): Forward | Answer 
   const status = rule.kind === "GRPCRoute" ? 503 : 500;
   if (rule.problems.length > 0) return { status, text: "the route has an unsupported setting; see its status" };
   const chosen = pick(rule.backends, random);
-  const { redirect, rewrite, requestEdits, responseEdits } = (chosen ?? rule).filters;
+  const { filters } = chosen ?? rule;
+  const { cors, redirect, rewrite, requestEdits } = filters;
+  const { exchange } = matched.request;
+  const responseEdits = cors === undefined ? filters.responseEdits : [...corsEdits(cors, exchange), ...filters.responseEdits];
+  if (cors !== undefined && isPreflight(exchange)) return { status: 200, text: "", headers: headersOf(responseEdits) };
   if (redirect !== undefined) {
     const headers = headersOf([
       { action: "set", name: "location", value: locationOf(redirect, matched) },

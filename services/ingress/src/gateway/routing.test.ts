@@ -174,6 +174,18 @@ test("a redirect keeps the listener's port, unless it names a scheme", () => {
   });
 });
 
+test("CORS admits only the listed origins, whatever the backend says", () => {
+  const cors = { allowOrigins: ["https://*.a.org", "http://b.org:8080"] };
+  const { decide } = setUp([route("r", [{ ...to("web"), filters: [{ type: "CORS", cors }] }])]);
+  const actionFor = (origin: string): string | undefined => {
+    const decision = decide("/", { origin });
+    return "backend" in decision ? decision.responseEdits?.find(({ name }) => name.endsWith("allow-origin"))?.action : undefined;
+  };
+  expect(["https://x.y.a.org", "https://x.a.org:443", "http://b.org:8080"].map(actionFor)).toEqual(["set", "set", "set"]);
+  const others = ["https://a.org", "https://xa.org", "http://x.a.org", "https://c.org/.a.org", "http://b.org", "null"];
+  expect(new Set(others.map(actionFor))).toEqual(new Set(["remove"]));
+});
+
 test("a hostname belongs to one listener, also if that listener is invalid", () => {
   const https = (name: string, hostname: string, ...secrets: string[]) => {
     return {
