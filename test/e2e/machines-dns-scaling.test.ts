@@ -8,7 +8,8 @@ const lab = new MachineLab("127.9.57");
 const [m1, worker] = [lab.machine("m1"), lab.machine("w2")];
 afterAll(() => lab.close([m1, worker]));
 
-const inSystem = async (...words: string[]): Promise<string> => (await lab.kubectl(m1, "-n", "kube-system", ...words)).out;
+const inSystem = async (...words: string[]): Promise<string> =>
+  (await lab.kubectl(m1, "-n", "kube-system", ...words)).out;
 const endpoints = (): Promise<string> =>
   inSystem("get", "endpointslices", "-l", "kubernetes.io/service-name=kube-dns", "-o=jsonpath={..addresses[0]}");
 

@@ -1,6 +1,6 @@
 // Proves that a multi-machine cluster comes up with one command per machine, that clients do not notice the permanent
 // loss of one, and that a replacement can join under the old name.
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { ensureShared, machineFiles } from "@keelson/machine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type JoinLines, type LabMachine, MachineLab } from "../machines/machine-lab.ts";
@@ -61,9 +61,15 @@ describe("machines", () => {
 
   test("the components are shown in kube-system, with their logs", async () => {
     const list = ["get", "pods", "-n", "kube-system", "--no-headers"];
-    await eventually("ready pods", async () => /^etcd-m2 +1\/1 +Running[^]*^kubelet-w4 +1\/1/m.test((await lab.kubectl(m1, ...list)).out));
+    await eventually("ready pods", async () =>
+      /^etcd-m2 +1\/1 +Running[^]*^kubelet-w4 +1\/1/m.test((await lab.kubectl(m1, ...list)).out),
+    );
     const logs = await lab.kubectl(m1, "logs", "-n", "kube-system", "kube-scheduler-m2");
     expect(logs.out).toContain('"service":"keelson-scheduler"');
+    const writer = setInterval(() => appendFileSync(`${m2.dataDir}/logs/scheduler.log`, "new\n"), 200);
+    const follow = ["logs", "-n", "kube-system", "kube-scheduler-m2", "--follow", "--tail=0", "--limit-bytes=8"];
+    const followed = await lab.kubectl(m1, ...follow).finally(() => clearInterval(writer));
+    expect(followed.out).toHaveLength(8);
   });
 
   test("every machine learns all API servers, although a node may not list pods", async () => {

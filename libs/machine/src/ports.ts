@@ -103,7 +103,14 @@ export const listeners: readonly Listener[] = [
     needs: "nats-server",
   },
   { ...controlPlanes, port: ports.logStore, purpose: "log store", from: "control planes", needs: "nats-server" },
-  { ...controlPlanes, on: "every machine", port: ports.dns, purpose: "cluster DNS; on workers when it scales", protocols: both, from: "every machine, pods" },
+  {
+    ...controlPlanes,
+    on: "every machine",
+    port: ports.dns,
+    purpose: "cluster DNS; on workers when it scales",
+    protocols: both,
+    from: "every machine, pods",
+  },
   {
     ...controlPlanes,
     port: 80,

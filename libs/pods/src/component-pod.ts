@@ -33,7 +33,14 @@ const kubeadmNames = new Map([
   ["network", "pod-network"],
   ["node", "kubelet"],
 ]);
-const controlPlaneKinds = new Set(["nats", "store", "apiserver", "scheduler", "controller-manager", "cloud-controller-manager"]);
+const controlPlaneKinds = new Set([
+  "nats",
+  "store",
+  "apiserver",
+  "scheduler",
+  "controller-manager",
+  "cloud-controller-manager",
+]);
 
 /** Undefined if the text is not such a file. */
 export function parseHostProcesses(text: string): readonly HostProcess[] | undefined {
@@ -72,7 +79,11 @@ export function componentPod({ name, kind, node }: HostProcess, nodeName: string
 }
 
 /** The status for the mirror pod `shown`. Times are those at which a state was first seen. */
-export function componentStatus(process: HostProcess, shown: Pod, at: { hostIps: readonly string[]; nowMs: number }): PodStatus {
+export function componentStatus(
+  process: HostProcess,
+  shown: Pod,
+  at: { hostIps: readonly string[]; nowMs: number },
+): PodStatus {
   const now = formatTime(at.nowMs);
   const present = shown.status ?? {};
   const [before] = present.containerStatuses ?? [];
@@ -84,7 +95,13 @@ export function componentStatus(process: HostProcess, shown: Pod, at: { hostIps:
   const holds = { PodScheduled: true, Initialized: true, ContainersReady: ready, Ready: ready };
   const own = Object.entries(holds).map(([type, isTrue]) => {
     const status = isTrue ? "True" : "False";
-    return present.conditions?.find((one) => one.type === type && one.status === status) ?? { type, status, lastTransitionTime: now };
+    return (
+      present.conditions?.find((one) => one.type === type && one.status === status) ?? {
+        type,
+        status,
+        lastTransitionTime: now,
+      }
+    );
   });
   const [ip = "", ips] = [at.hostIps[0], at.hostIps.map((one) => ({ ip: one }))];
   return {

@@ -48,7 +48,10 @@ const dependencyOf: Partial<Record<ProcessKind, ProcessKind>> = {
 export function createSupervisor(specs: readonly ProcessSpec[], processesFile: string): Supervisor {
   const listeners: (() => void)[] = [];
   const processes = new Map<string, SupervisedProcess>();
-  const states = (): ProcessState[] => [...processes.values()].flatMap(({ spec, state }) => (spec.isOnDemand === true && state.stopped && !state.alive ? [] : state));
+  const states = (): ProcessState[] =>
+    [...processes.values()].flatMap(({ spec, state }) =>
+      spec.isOnDemand === true && state.stopped && !state.alive ? [] : state,
+    );
   const changed = (): void => {
     recordProcesses(processesFile, states());
     for (const listener of listeners) listener();

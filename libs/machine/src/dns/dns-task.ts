@@ -27,7 +27,8 @@ function chooseDnsWorkers({ files, settings }: AgentContext): RunningTask {
   return repeat("scale DNS", async () => {
     const { silent, warnings } = await withAdmin(files, (client) => scaleDns({ ...world, client }));
     silentPasses = silent.length === 0 ? 0 : silentPasses + 1;
-    if (silentPasses <= silentPassesMax) return { againMs: silentPasses === 0 ? checkEveryMs : waitingEveryMs, warnings };
+    if (silentPasses <= silentPassesMax)
+      return { againMs: silentPasses === 0 ? checkEveryMs : waitingEveryMs, warnings };
     const warning = `DNS on ${silent.join(", ")} does not answer on TCP port ${world.port}, and gets no queries`;
     return { againMs: checkEveryMs, warnings: [warning] };
   });

@@ -14,25 +14,33 @@ function nodesOf(count: number, cpu = "2"): readonly Node[] {
     const report = encodeReport({ role, address, version: "1", notReady: [], warnings: [] });
     return {
       metadata: { name: `n${i}`, uid: `${i}`, annotations: { [reportAnnotation]: report } },
-      status: { allocatable: { cpu }, addresses: [{ type: "InternalIP", address }], conditions: [{ type: "Ready", status: "True" }] },
+      status: {
+        allocatable: { cpu },
+        addresses: [{ type: "InternalIP", address }],
+        conditions: [{ type: "Ready", status: "True" }],
+      },
     };
   });
 }
 
 test("there is one server for 16 nodes or 256 cores, and the control planes count", () => {
-  const count = (nodes: readonly Node[], more = {}, version = "1") => chooseWorkers(nodes, { ...defaultScaling, ...more }, version).length;
+  const count = (nodes: readonly Node[], more = {}, version = "1") =>
+    chooseWorkers(nodes, { ...defaultScaling, ...more }, version).length;
   expect([16, 17, 100].map((nodes) => count(nodesOf(nodes)))).toEqual([0, 1, 6]);
   expect(count(nodesOf(8, "95500m"))).toBe(2);
-  expect([count(nodesOf(100), { max: 3 }), count(nodesOf(3), { min: 5 }), count(nodesOf(100), {}, "2")]).toEqual([2, 2, 0]);
+  expect([count(nodesOf(100), { max: 3 }), count(nodesOf(3), { min: 5 }), count(nodesOf(100), {}, "2")]).toEqual([
+    2, 2, 0,
+  ]);
 });
 
 test("settings are upstream's, and others are rejected by name", () => {
-  expect(parseScaling({ linear: '{"nodesPerReplica":4,"preventSinglePointFailure":true}' })).toMatchObject({ nodesPerReplica: 4, min: 2 });
-  expect([{ ladder: "{}" }, { linear: '{"max":"3"}' }, { linear: "{" }].map((data) => parseScaling(data as never))).toEqual([
-    "ladder is not supported",
-    "max must be a number, 0 or greater",
-    "linear must be a JSON object",
-  ]);
+  expect(parseScaling({ linear: '{"nodesPerReplica":4,"preventSinglePointFailure":true}' })).toMatchObject({
+    nodesPerReplica: 4,
+    min: 2,
+  });
+  expect(
+    [{ ladder: "{}" }, { linear: '{"max":"3"}' }, { linear: "{" }].map((data) => parseScaling(data as never)),
+  ).toEqual(["ladder is not supported", "max must be a number, 0 or greater", "linear must be a JSON object"]);
 });
 
 test("a worker is published once it answers, and replaced when it is cordoned", async () => {

@@ -31,14 +31,16 @@ export async function scaleDns(world: ScalingWorld): Promise<ScalingOutcome> {
   const { client, netProbe, port } = world;
   const nodes = required(await client.list(resources.nodes, { withoutOwners: true, transform: usedFields })).items;
   const settings = await client.get(resources.configmaps, `${namespace}/kube-dns-autoscaler`);
-  const scaling = !settings.ok && settings.status.code === 404 ? defaultScaling : parseScaling(required(settings).data ?? {});
+  const scaling =
+    !settings.ok && settings.status.code === 404 ? defaultScaling : parseScaling(required(settings).data ?? {});
   if (typeof scaling === "string" && !world.isDisabled)
     return { silent: [], warnings: [`DNS does not scale: in the ConfigMap kube-dns-autoscaler, ${scaling}`] };
   const chosen = world.isDisabled || typeof scaling === "string" ? [] : chooseWorkers(nodes, scaling, world.version);
   const cause = { why: `DNS needs ${chosen.length} of the workers in a cluster of ${nodes.length} nodes` };
   const wanted = chosen.flatMap((node) => sliceOf(node, port) ?? []);
   const slices = required(await client.list(resources.endpointslices, { namespace, labelSelector: workerLabel })).items;
-  const isSame = (a: EndpointSlice, b: EndpointSlice): boolean => keyOf(a) === keyOf(b) && addressOf(a) === addressOf(b);
+  const isSame = (a: EndpointSlice, b: EndpointSlice): boolean =>
+    keyOf(a) === keyOf(b) && addressOf(a) === addressOf(b);
   // The endpoint goes before its server does.
   for (const slice of slices.filter((one) => wanted.every((other) => !isSame(one, other))))
     tolerateRace(await client.delete(resources.endpointslices, keyOf(slice), { cause }));
@@ -51,7 +53,8 @@ export async function scaleDns(world: ScalingWorld): Promise<ScalingOutcome> {
   const silent: string[] = [];
   for (const slice of wanted.filter((one) => slices.every((other) => !isSame(one, other)))) {
     const host = slice.addressType === "IPv6" ? `[${addressOf(slice)}]` : addressOf(slice);
-    if ((await netProbe.probe(`${host}:${port}`, probeTimeoutMs)) !== "accepted") silent.push(slice.endpoints[0]?.nodeName ?? "");
+    if ((await netProbe.probe(`${host}:${port}`, probeTimeoutMs)) !== "accepted")
+      silent.push(slice.endpoints[0]?.nodeName ?? "");
     else tolerateRace(await client.create(resources.endpointslices, slice, { cause }));
   }
   return { silent, warnings: [] };
@@ -67,7 +70,9 @@ function sliceOf({ metadata: { name = "", uid = "" }, status }: Node, port: numb
     kind: "EndpointSlice",
     metadata: { namespace, name: `kube-dns-${uid}`, labels: { ...labels, [workerLabel]: "true" } },
     addressType: ipFamily(address) === 6 ? "IPv6" : "IPv4",
-    endpoints: [{ addresses: [address], nodeName: name, conditions: { ready: true, serving: true, terminating: false } }],
+    endpoints: [
+      { addresses: [address], nodeName: name, conditions: { ready: true, serving: true, terminating: false } },
+    ],
     ports: [
       { name: "dns", protocol: "UDP", port },
       { name: "dns-tcp", protocol: "TCP", port },

@@ -7,7 +7,9 @@ import { covers } from "./hostnames.ts";
 type Request = Pick<RelayExchange, "method" | "headers">;
 
 export function isPreflight({ method, headers }: Request): boolean {
-  return method === "OPTIONS" && headers["origin"] !== undefined && headers["access-control-request-method"] !== undefined;
+  return (
+    method === "OPTIONS" && headers["origin"] !== undefined && headers["access-control-request-method"] !== undefined
+  );
 }
 
 /** The filter decides alone: a backend's own headers cannot admit another origin. */
@@ -38,10 +40,16 @@ function allows(pattern: string, origin: string): boolean {
   if (pattern === "*") return true;
   const [wanted, sent] = [partsOf(pattern), partsOf(origin)];
   if (wanted === undefined || sent === undefined) return false;
-  return wanted.scheme === sent.scheme && wanted.port === sent.port && (wanted.host === "*" || covers(wanted.host, sent.host));
+  return (
+    wanted.scheme === sent.scheme &&
+    wanted.port === sent.port &&
+    (wanted.host === "*" || covers(wanted.host, sent.host))
+  );
 }
 
-function partsOf(origin: string): { readonly scheme: string; readonly host: string; readonly port: string } | undefined {
+function partsOf(
+  origin: string,
+): { readonly scheme: string; readonly host: string; readonly port: string } | undefined {
   const [, scheme, host, port] = /^(https?):\/\/([\w*.-]+)(?::(\d+))?$/.exec(origin.toLowerCase()) ?? [];
   if (scheme === undefined || host === undefined) return undefined;
   return { scheme, host, port: port ?? (scheme === "https" ? "443" : "80") };

@@ -83,7 +83,8 @@ function decide(rule: Rule, matched: Matched, random: number): Forward | Answer 
   const { filters } = chosen ?? rule;
   const { cors, redirect, rewrite, requestEdits } = filters;
   const { exchange } = matched.request;
-  const responseEdits = cors === undefined ? filters.responseEdits : [...corsEdits(cors, exchange), ...filters.responseEdits];
+  const responseEdits =
+    cors === undefined ? filters.responseEdits : [...corsEdits(cors, exchange), ...filters.responseEdits];
   if (cors !== undefined && isPreflight(exchange)) return { status: 200, text: "", headers: headersOf(responseEdits) };
   if (redirect !== undefined) {
     const headers = headersOf([

@@ -179,9 +179,15 @@ test("CORS admits only the listed origins, whatever the backend says", () => {
   const { decide } = setUp([route("r", [{ ...to("web"), filters: [{ type: "CORS", cors }] }])]);
   const actionFor = (origin: string): string | undefined => {
     const decision = decide("/", { origin });
-    return "backend" in decision ? decision.responseEdits?.find(({ name }) => name.endsWith("allow-origin"))?.action : undefined;
+    return "backend" in decision
+      ? decision.responseEdits?.find(({ name }) => name.endsWith("allow-origin"))?.action
+      : undefined;
   };
-  expect(["https://x.y.a.org", "https://x.a.org:443", "http://b.org:8080"].map(actionFor)).toEqual(["set", "set", "set"]);
+  expect(["https://x.y.a.org", "https://x.a.org:443", "http://b.org:8080"].map(actionFor)).toEqual([
+    "set",
+    "set",
+    "set",
+  ]);
   const others = ["https://a.org", "https://xa.org", "http://x.a.org", "https://c.org/.a.org", "http://b.org", "null"];
   expect(new Set(others.map(actionFor))).toEqual(new Set(["remove"]));
 });

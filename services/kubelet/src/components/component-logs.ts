@@ -18,13 +18,18 @@ export async function streamComponentLog(
   { process, options, response }: { process: HostProcess; options: LogOptions; response: HttpResponse },
 ): Promise<void> {
   const { journalTag, logFile } = process;
-  const source = journalTag === undefined ? fileSource(world.disk, logFile, options) : journalSource(world.programs, journalTag, options);
+  const source =
+    journalTag === undefined
+      ? fileSource(world.disk, logFile, options)
+      : journalSource(world.programs, journalTag, options);
   const lines = new LogLines(options);
   const isOver = (): boolean => lines.full || response.closed || world.scope.stopped;
   response.head(200, { "content-type": "text/plain; charset=utf-8" }, { flush: true });
   do {
     for await (const entries of source()) {
-      const out = lines.push(utf8(entries.map(({ ms, line }) => `${new Date(ms).toISOString()} stdout F ${line}\n`).join("")));
+      const out = lines.push(
+        utf8(entries.map(({ ms, line }) => `${new Date(ms).toISOString()} stdout F ${line}\n`).join("")),
+      );
       if (out.length > 0 && !response.write(out)) await response.drained();
       if (isOver()) break;
     }
@@ -38,7 +43,7 @@ function fileSource(disk: Disk, path: string, { tailLines }: LogOptions): Source
   let offset: number | undefined;
   let ms = 0;
   const entryOf = (line: string): Entry => {
-    ms = parseTime(/^\{?"?time"?[:=]"([^"]+)"/.exec(line)?.[1] ?? "") ?? ms;
+    ms = timeOf(line) ?? ms;
     return { ms, line };
   };
   return async function* () {
@@ -62,6 +67,13 @@ function fileSource(disk: Disk, path: string, { tailLines }: LogOptions): Source
   };
 }
 
+/** Of a line of Keelson or containerd, or of NATS, which writes local time. */
+function timeOf(line: string): number | undefined {
+  const local = /^\[\d+\] ([\d/]{10}) ([\d:.]{12})/.exec(line);
+  if (local !== null) return Date.parse(`${local[1]?.replaceAll("/", "-")}T${local[2]}`) || undefined;
+  return parseTime(/^\{?"?time"?[:=]"([^"]+)"/.exec(line)?.[1] ?? "");
+}
+
 async function startOfTail(file: DiskFile, size: number, lines: number): Promise<number> {
   if (lines === 0) return size;
   const finder = new TailFinder(lines);
@@ -80,7 +92,12 @@ function journalSource(programs: Programs, tag: string, { tailLines = journalLin
     // At least one line, for its cursor. Only root's lines: any user can write under any tag.
     const range = [`--lines=${Math.max(1, wanted)}`, ...(cursor === undefined ? [] : [`--after-cursor=${cursor}`])];
     const format = ["--quiet", "--all", "--output=json", "--output-fields=MESSAGE"];
-    const { code, stdout, stderr } = await programs.run("journalctl", [...format, ...range, `SYSLOG_IDENTIFIER=${tag}`, "_UID=0"]);
+    const { code, stdout, stderr } = await programs.run("journalctl", [
+      ...format,
+      ...range,
+      `SYSLOG_IDENTIFIER=${tag}`,
+      "_UID=0",
+    ]);
     if (code !== 0) throw new AppError("program.failed", `journalctl: ${stderr.trim()}`);
     const records = stdout.split("\n").flatMap((line) => {
       const parsed = parseJson(line);
@@ -91,7 +108,11 @@ function journalSource(programs: Programs, tag: string, { tailLines = journalLin
     yield (wanted === 0 ? [] : records).map(({ MESSAGE: message, __REALTIME_TIMESTAMP: micros }) => ({
       ms: Math.floor(Number(micros) / 1_000),
       // A message with control characters is a list of bytes.
-      line: Array.isArray(message) ? text(Uint8Array.from(message as number[])) : typeof message === "string" ? message : "",
+      line: Array.isArray(message)
+        ? text(Uint8Array.from(message as number[]))
+        : typeof message === "string"
+          ? message
+          : "",
     }));
     wanted = journalLinesMax;
   };

@@ -1,7 +1,14 @@
 // Keeps a mirror pod for each process in the supervisor's file, with the process's state as its status.
 import { jsonEqual, keyOf, type Pod, resources } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
-import { componentPod, componentStatus, type HostProcess, isComponentPod, mirrors, parseHostProcesses } from "@keelson/pods";
+import {
+  componentPod,
+  componentStatus,
+  type HostProcess,
+  isComponentPod,
+  mirrors,
+  parseHostProcesses,
+} from "@keelson/pods";
 import type { Clock, Disk, Scope } from "@keelson/ports";
 import type { KubeletConfig } from "../config.ts";
 import { hostProcessesEveryMs } from "../limits.ts";
@@ -39,7 +46,9 @@ export class ComponentPods {
         await this.sync();
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        logger.log(error.code.startsWith("api.") ? "debug" : "warn", "failed to show the host's processes", { reason: error.message });
+        logger.log(error.code.startsWith("api.") ? "debug" : "warn", "failed to show the host's processes", {
+          reason: error.message,
+        });
       }
       await scope.sleep(hostProcessesEveryMs);
     }

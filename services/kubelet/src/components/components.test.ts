@@ -60,9 +60,18 @@ test("a node shows its own processes and the shared ones, and writes only what c
 });
 
 /** `between` runs at each pause of a followed log; the stream ends when none is left. */
-async function read(world: { disk?: Disk; programs?: Programs }, options: Partial<LogOptions>, between: (() => unknown)[] = []) {
+async function read(
+  world: { disk?: Disk; programs?: Programs },
+  options: Partial<LogOptions>,
+  between: (() => unknown)[] = [],
+) {
   let out = "";
-  const response = { closed: false, head: () => undefined, end: () => undefined, write: (bytes: Uint8Array) => (out += text(bytes)) };
+  const response = {
+    closed: false,
+    head: () => undefined,
+    end: () => undefined,
+    write: (bytes: Uint8Array) => (out += text(bytes)),
+  };
   const sleep = async (): Promise<unknown> => (between.shift() ?? (() => (response.closed = true)))();
   const process = { ...apiserver, journalTag: world.programs && "keelson-apiserver" };
   await streamComponentLog({ ...world, scope: { stopped: false, sleep } as unknown as Scope } as never, {
@@ -79,6 +88,8 @@ test("a log file is read by tail and time, and followed across its rotation", as
   const disk = diskWith(() => content);
   expect(await read({ disk }, { sinceMs: Date.UTC(2026, 0, 2) })).toBe(`${second}stack\n`);
   expect(await read({ disk }, { tailLines: 1, limitBytes: 3 })).toBe("sta");
+  const nats = "[7] 2026/01/05 10:00:00.000001 [INF] ready\n";
+  expect(await read({ disk: diskWith(() => first + nats) }, { sinceMs: Date.UTC(2026, 0, 4) })).toBe(nats);
   const steps = [() => (content += "ha"), () => (content += "lf\n"), () => (content = "new\n")];
   expect(await read({ disk }, { tailLines: 0, follow: true }, steps)).toBe("half\nnew\n");
 });
@@ -87,9 +98,19 @@ test("the journal is followed from its last cursor", async () => {
   const messages: unknown[] = ["old", "last"];
   const programs: Programs = {
     run: async (_command, args) => {
-      const valueOf = (flag: string): number => Number(args.find((one) => one.startsWith(flag))?.slice(flag.length) ?? -1);
-      const records = messages.map((MESSAGE, at) => JSON.stringify({ MESSAGE, __CURSOR: String(at), __REALTIME_TIMESTAMP: "1000000" }));
-      return { code: 0, stderr: "", stdout: records.slice(valueOf("--after-cursor=") + 1).slice(-valueOf("--lines=")).join("\n") };
+      const valueOf = (flag: string): number =>
+        Number(args.find((one) => one.startsWith(flag))?.slice(flag.length) ?? -1);
+      const records = messages.map((MESSAGE, at) =>
+        JSON.stringify({ MESSAGE, __CURSOR: String(at), __REALTIME_TIMESTAMP: "1000000" }),
+      );
+      return {
+        code: 0,
+        stderr: "",
+        stdout: records
+          .slice(valueOf("--after-cursor=") + 1)
+          .slice(-valueOf("--lines="))
+          .join("\n"),
+      };
     },
   };
   expect(await read({ programs }, { tailLines: 1, timestamps: true })).toBe("1970-01-01T00:00:01.000Z last\n");

@@ -33,7 +33,13 @@ test("ufw", () => {
       );
     const advised = checkFirewall(facts, worker)
       .flatMap(({ text }) => text.split("\n    ufw allow ").slice(1))
-      .flatMap((rule) => rule.split("/")[0]?.split(",").map((port) => `${port}/${rule.split("/")[1]}`) ?? []);
+      .flatMap(
+        (rule) =>
+          rule
+            .split("/")[0]
+            ?.split(",")
+            .map((port) => `${port}/${rule.split("/")[1]}`) ?? [],
+      );
     const closed = needed.filter(([port, name]) => !isOpen(port, name)).map(([port, name]) => `${port}/${name}`);
     expect(advised.toSorted()).toEqual(closed.toSorted());
   });

@@ -190,7 +190,8 @@ test("the commands follow the configured ports", () => {
 });
 
 test("firewalld is an error until the pod range is trusted", () => {
-  const listing = "public (active)\n  target: default\n  ports: 7443/udp 8472/udp 10053/udp 10053/tcp 10250-10256/tcp 30000-32767/tcp\n";
+  const listing =
+    "public (active)\n  target: default\n  ports: 7443/udp 8472/udp 10053/udp 10053/tcp 10250-10256/tcp 30000-32767/tcp\n";
   expect(advice({ firewalld: { zone: "public", listing, trusted: "trusted\n  sources: \n" } })).toEqual([
     "ERROR Firewall",
     "firewall-cmd --permanent --zone=public --add-port=30000-32767/udp",
