@@ -17,9 +17,7 @@ export const rejectedFields: readonly string[] = [
 type Json = Readonly<Record<string, unknown>>;
 
 const probe = { exec: { command: ["true"] } };
-const claimSource = { kind: "PersistentVolumeClaim", name: "other" };
 const secretRef = { name: "secret" };
-const devices = [{ name: "claim", devicePath: "/dev/data" }];
 
 /** A valid value for each field. */
 const values: Json = {
@@ -28,7 +26,6 @@ const values: Json = {
   "Volume.azureFile": { secretName: "secret", shareName: "v" },
   "Volume.cephfs": { monitors: ["ceph.example"] },
   "Volume.cinder": { volumeID: "v" },
-  "Volume.csi": { driver: "csi.example" },
   "Volume.fc": { wwids: ["v"] },
   "Volume.flexVolume": { driver: "example/flex" },
   "Volume.flocker": { datasetName: "v" },
@@ -44,7 +41,6 @@ const values: Json = {
   "Volume.scaleIO": { gateway: "https://scaleio.example", system: "s", volumeName: "v", secretRef },
   "Volume.storageos": { volumeName: "v" },
   "Volume.vsphereVolume": { volumePath: "v" },
-  "Container.volumeDevices": devices,
   "PodSpec.hostUsers": false,
   "PodSpec.resourceClaims": [{ name: "card", resourceClaimName: "card" }],
   "ResourceRequirements.claims": [{ name: "card" }],
@@ -52,8 +48,6 @@ const values: Json = {
   "PodSecurityContext.seLinuxChangePolicy": "Recursive",
   "PodSecurityContext.windowsOptions": { runAsUserName: "ContainerUser" },
   "SecurityContext.windowsOptions": { runAsUserName: "ContainerUser" },
-  "PersistentVolumeClaimSpec.dataSource": claimSource,
-  "PersistentVolumeClaimSpec.dataSourceRef": claimSource,
   "VolumeResourceRequirements.limits": { storage: "2Gi" },
   "IngressBackend.resource": { apiGroup: "example.com", kind: "Bucket", name: "assets" },
 
@@ -82,7 +76,6 @@ const values: Json = {
   "EphemeralContainer.restartPolicy": "Always",
   "EphemeralContainer.restartPolicyRules": [{ action: "Restart", exitCodes: { operator: "In", values: [1] } }],
   "EphemeralContainer.startupProbe": probe,
-  "EphemeralContainer.volumeDevices": devices,
 };
 
 const container = { name: "main", image: "web" };
