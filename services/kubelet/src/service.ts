@@ -75,7 +75,8 @@ export type KubeletWorld = {
   readonly programs: Programs;
   /** Generates the keys of pod certificates. Simulated nodes need none. */
   readonly newPodKey?: NewPodKey;
-  readonly sha256: Sha256Hex;
+  /** Names CSI volumes. Simulated nodes need none. */
+  readonly sha256?: Sha256Hex;
   readonly machine: Machine;
 };
 

@@ -107,7 +107,7 @@ export function bootManager(wiring: Wiring, life: Life): ControllerManagerServic
     ),
   );
   const world = clientWorld(wiring, life, "system:kube-controller-manager");
-  return createControllerManagerService({ ...world, identity: life.identity, rootCa: "" }, config);
+  return createControllerManagerService({ ...world, identity: life.identity, rootCa: "", sha256 }, config);
 }
 
 export function bootKubelet(wiring: Wiring, life: Life, runtimeAddress: string): KubeletService {
@@ -140,7 +140,7 @@ export function bootKubelet(wiring: Wiring, life: Life, runtimeAddress: string):
       ...world,
       files,
       programs,
-      sha256: (text) => hash("sha256", text, "hex"),
+      sha256,
       serving: undefined,
       httpServer: createSimHttpServer({ network, process }),
       rpcClient: createSimRpcClient({ network, process }),
@@ -215,3 +215,7 @@ const plainTokens: TokenKeys = {
   algorithms: ["ES256"],
   jwks: async () => ({ keys: [] }),
 };
+
+function sha256(text: string): string {
+  return hash("sha256", text, "hex");
+}

@@ -13,7 +13,6 @@ export type FieldWithoutEffect = {
 const noStart = (what: string): FieldWithoutEffect => ({ missing: `${what}, so the pod does not start` });
 const noDevices = noStart("dynamic resource allocation is not supported");
 const windowsOnly = { missing: "it applies only on Windows nodes, which are not supported" };
-const noDataSources = { missing: "only an external provisioner reads it; the built-in one rejects the claim" };
 
 const unsupportedVolumeTypes = [
   "awsElasticBlockStore",
@@ -21,7 +20,6 @@ const unsupportedVolumeTypes = [
   "azureFile",
   "cephfs",
   "cinder",
-  "csi",
   "fc",
   "flexVolume",
   "flocker",
@@ -44,17 +42,14 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   ...Object.fromEntries(
     unsupportedVolumeTypes.map((type) => [`core.v1.Volume.${type}`, noStart("this volume type is not supported")]),
   ),
-  "core.v1.Container.volumeDevices": noStart("raw block volumes are not supported"),
-  "core.v1.EphemeralContainer.volumeDevices": { missing: "raw block volumes are not supported" },
   "core.v1.PodSpec.hostUsers": { ...noStart("user namespaces are not supported"), values: [false] },
   "core.v1.PodSpec.resourceClaims": noDevices,
   "core.v1.ResourceRequirements.claims": noDevices,
   "core.v1.Lifecycle.stopSignal": { missing: "the container gets its image's stop signal" },
   "core.v1.PodSecurityContext.seLinuxChangePolicy": { missing: "volumes are never mounted with an SELinux context" },
+  "storage.v1.CSIDriverSpec.seLinuxMount": { missing: "volumes are never mounted with an SELinux context", values: [true] },
   "core.v1.PodSecurityContext.windowsOptions": windowsOnly,
   "core.v1.SecurityContext.windowsOptions": windowsOnly,
-  "core.v1.PersistentVolumeClaimSpec.dataSource": noDataSources,
-  "core.v1.PersistentVolumeClaimSpec.dataSourceRef": noDataSources,
   "core.v1.VolumeResourceRequirements.limits": { missing: "the size of a volume is not limited" },
   "networking.v1.IngressBackend.resource": { missing: "the built-in ingress routes only to Services" },
 };

@@ -63,7 +63,8 @@ function planReleased(volume: PersistentVolume, context: PlanContext): Plan {
       reason: "VolumeFailedRecycle",
       message: "No recycler plugin found for the volume!",
     });
-  if (volume.metadata.annotations?.[volumeAnnotations.provisionedBy] !== undefined) return idlePlan();
+  const hasProvisioner = volume.metadata.annotations?.[volumeAnnotations.provisionedBy] !== undefined;
+  if (hasProvisioner || volume.spec?.csi !== undefined) return idlePlan();
   const name = JSON.stringify(volume.metadata.name);
   const message = `error getting deleter volume plugin for volume ${name}: no volume plugin matched`;
   return fail(volume, context, { reason: "VolumeFailedDelete", message });

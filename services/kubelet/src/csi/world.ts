@@ -36,3 +36,8 @@ export function objectOf<T>(outcome: ApiOutcome<T>): T {
 export function objectIfFound<T>(outcome: ApiOutcome<T>): T | undefined {
   return !outcome.ok && outcome.status.code === 404 ? undefined : objectOf(outcome);
 }
+
+/** For a kubelet that was created without the `sha256` port: its CSI volumes fail with an Event. */
+export function withoutSha256(): never {
+  throw csiError("this kubelet was created without SHA-256, which CSI volumes need");
+}

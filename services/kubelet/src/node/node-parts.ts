@@ -36,6 +36,7 @@ import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import { CsiVolumes } from "../csi/csi-volumes.ts";
+import { withoutSha256 } from "../csi/world.ts";
 import { noDevices, type PodDevices } from "../devices/contract.ts";
 import { DeviceManager } from "../devices/device-manager.ts";
 import { serveDeviceSockets } from "../devices/sockets.ts";
@@ -159,7 +160,7 @@ export type RealNodeWorld = {
   readonly files: FileTree;
   readonly programs: Programs;
   readonly newPodKey?: NewPodKey;
-  readonly sha256: Sha256Hex;
+  readonly sha256?: Sha256Hex;
   readonly node: () => Node | undefined;
   readonly http: HttpClient;
   readonly net: NetProbe;
@@ -209,7 +210,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     onChange: world.statusChanged,
   });
   const localVolumes = `${config.rootDir}/local-volumes`;
-  const csi = new CsiVolumes({ ...world, prng: world.randomness, logger, root: config.rootDir });
+  const csi = new CsiVolumes({ sha256: withoutSha256, ...world, prng: world.randomness, logger, root: config.rootDir });
   const devices = new DeviceManager({
     ...world,
     logger,

@@ -106,6 +106,15 @@ async function dataSources(t: Context): Promise<void> {
   }
 }
 
+async function released(t: Context): Promise<void> {
+  await bindClaim(t, { driver: "csi.test" }, "Filesystem");
+  await t.patch("PersistentVolume", t.namespace, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
+  await t.delete("PersistentVolumeClaim", "data");
+  await t.eventually("the release", async () => (await t.get("PersistentVolume", t.namespace)).status?.phase !== "Bound");
+  await t.sleep(3);
+  t.observe("phase", (await t.get("PersistentVolume", t.namespace)).status?.phase);
+}
+
 const fieldsOf = (path: string, names: string): readonly string[] => names.split(" ").map((name) => `${path}.${name}`);
 
 export const scenarios: readonly Scenario[] = [
@@ -122,6 +131,7 @@ export const scenarios: readonly Scenario[] = [
     fields: [...fieldsOf("Container.volumeDevices", "name devicePath"), "EphemeralContainer.volumeDevices"],
     run: block,
   },
+  { name: "a static CSI volume is left for its driver to delete", slow: true, run: released },
   {
     name: "a claim's data source is handed to the external provisioner",
     fields: [
