@@ -174,3 +174,4 @@ export type { DeviceAssignment } from "./devices/assignment.ts";
 export { chooseDevices, deviceChoice, extendedLimits } from "./devices/assignment.ts";
 export { withDevices } from "./devices/container-config.ts";
 export { machineInfo } from "./node/machine-info.ts";
+export { volumeMetrics } from "./stats/volume-metrics.ts";

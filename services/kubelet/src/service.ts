@@ -332,6 +332,7 @@ class Kubelet implements KubeletService {
       pods: () => this.#manager?.pods() ?? [],
       runtimePod: (uid) => this.#cache.get(uid),
       usage: parts.usage,
+      volumeUsage: parts.volumeUsage,
       isReady: () => this.notReady().length === 0,
     });
   }

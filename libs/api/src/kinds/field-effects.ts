@@ -47,7 +47,10 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   "core.v1.ResourceRequirements.claims": noDevices,
   "core.v1.Lifecycle.stopSignal": { missing: "the container gets its image's stop signal" },
   "core.v1.PodSecurityContext.seLinuxChangePolicy": { missing: "volumes are never mounted with an SELinux context" },
-  "storage.v1.CSIDriverSpec.seLinuxMount": { missing: "volumes are never mounted with an SELinux context", values: [true] },
+  "storage.v1.CSIDriverSpec.seLinuxMount": {
+    missing: "volumes are never mounted with an SELinux context",
+    values: [true],
+  },
   "core.v1.PodSecurityContext.windowsOptions": windowsOnly,
   "core.v1.SecurityContext.windowsOptions": windowsOnly,
   "core.v1.VolumeResourceRequirements.limits": { missing: "the size of a volume is not limited" },

@@ -23,7 +23,12 @@ test("a node reads only what its CSI volumes refer to", async () => {
     accessModes,
     capacity: { storage: "1Gi" },
     claimRef: { namespace: "default", name: "bound", uid },
-    csi: { driver: "disk", volumeHandle: "h", nodeStageSecretRef: secret("stage"), controllerPublishSecretRef: secret("controller") },
+    csi: {
+      driver: "disk",
+      volumeHandle: "h",
+      nodeStageSecretRef: secret("stage"),
+      controllerPublishSecretRef: secret("controller"),
+    },
   });
   const pod = (nodeName: string, claimName: string, more: readonly object[] = []) =>
     create(`${core}/pods`, nodeName, {
@@ -33,10 +38,19 @@ test("a node reads only what its CSI volumes refer to", async () => {
     });
   await pod("n1", "bound", [{ name: "b", csi: { driver: "disk", nodePublishSecretRef: { name: "inline" } } }]);
   await pod("n2", "unbound");
-  await create(`${storage}/volumeattachments`, "va", { attacher: "disk", nodeName: "n1", source: { persistentVolumeName: "pv" } });
+  await create(`${storage}/volumeattachments`, "va", {
+    attacher: "disk",
+    nodeName: "n1",
+    source: { persistentVolumeName: "pv" },
+  });
   await clock.advance(1_000);
 
-  const paths = [`${core}/secrets/stage`, `${core}/secrets/inline`, `${storage}/volumeattachments/va`, `${core}/secrets/controller`];
+  const paths = [
+    `${core}/secrets/stage`,
+    `${core}/secrets/inline`,
+    `${storage}/volumeattachments/va`,
+    `${core}/secrets/controller`,
+  ];
   const codesFor = (node: string) => {
     const user = { commonName: `system:node:${node}`, organizations: ["system:nodes"] };
     return Promise.all(paths.map(async (path) => (await server.send({ method: "GET", path, user })).code));

@@ -9,6 +9,7 @@ import {
   type Volume,
 } from "@keelson/api";
 import { encodeBase64, text, utf8 } from "@keelson/base";
+import { volumeMetrics } from "@keelson/pods";
 import { RpcError, rpcStatus } from "@keelson/ports";
 import { TestCsiDriver } from "../../test/csi-driver.ts";
 import { pluginNode, root, sha256 } from "../../test/plugin-node.ts";
@@ -141,6 +142,9 @@ test("a volume is in use before it is mounted, is staged once, and is unstaged a
   });
   expect((await t.files.look("/disks/h1"))?.gid).toBe(7);
   expect(kubelet.csi.usage()[0]).toMatchObject({ podUid: "a", claim: "shop/data", usedBytes: 30 });
+  expect(volumeMetrics(kubelet.csi.usage()).match(/^.*used_bytes\{.*$/gm)).toEqual([
+    'kubelet_volume_stats_used_bytes{namespace="shop",persistentvolumeclaim="data"} 30',
+  ]);
   expect([await kubelet.remove("a"), await t.inUse(), t.driver.mounted.size]).toEqual([true, [volumeName], 2]);
   expect([await kubelet.remove("b"), await t.inUse(), t.driver.mounted.size]).toEqual([true, [], 0]);
   expect([t.driver.breaches, t.crashes]).toEqual([[], []]);

@@ -179,5 +179,10 @@ function entryOf(name: string, info: csi.NodeGetInfoResponse): CSINodeDriver {
     .map(([key]) => key)
     .sort();
   const count = Math.min(info.maxVolumesPerNode, int32Max);
-  return { name, nodeID: info.nodeId, topologyKeys, ...(count > 0 ? { allocatable: { count } } : {}) };
+  return {
+    name,
+    nodeID: info.nodeId,
+    ...(topologyKeys.length > 0 ? { topologyKeys } : {}),
+    ...(count > 0 ? { allocatable: { count } } : {}),
+  };
 }

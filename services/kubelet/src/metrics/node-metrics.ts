@@ -9,6 +9,8 @@ import {
   RecentUsage,
   type RecentUsageDocument,
   type UsageReport,
+  volumeMetrics,
+  type VolumeUsage,
   workloadsOf,
 } from "@keelson/pods";
 import type { Scope, Telemetry } from "@keelson/ports";
@@ -24,6 +26,7 @@ export type NodeMetricsWorld = PodDetailsWorld & {
   readonly machine: Machine;
   readonly pods: () => readonly Pod[];
   readonly usage: () => Promise<UsageReport>;
+  readonly volumeUsage: () => readonly VolumeUsage[];
   readonly isReady: () => boolean;
 };
 
@@ -73,7 +76,7 @@ export class NodeMetrics {
     const { isReady, machine, metrics, pods, telemetry, usage } = this.#world;
     switch (path) {
       case "/metrics":
-        return telemetry.metrics.expose() + this.#workloads();
+        return telemetry.metrics.expose() + this.#workloads() + volumeMetrics(this.#world.volumeUsage());
       case "/metrics/cadvisor":
         return cadvisorMetrics({ report: await usage(), pods: await readPodDetails(this.#world, pods()), machine });
       case "/metrics/probes":

@@ -15,6 +15,7 @@ import {
   type Thresholds,
   type UsageReport,
   type Verdict,
+  type VolumeUsage,
 } from "@keelson/pods";
 import type {
   Clock,
@@ -86,6 +87,7 @@ export type NodeParts = {
   readonly capacity: () => Promise<Readonly<Record<string, string>>>;
   readonly pressure: () => Pressure;
   readonly usage: () => Promise<UsageReport>;
+  readonly volumeUsage: () => readonly VolumeUsage[];
   /** Several nodes run on this machine, so they must not use the fixed per-node ports. */
   readonly sharesMachine: boolean;
   /** Starts the background housekeeping loops. */
@@ -131,6 +133,7 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
     capacity: () => Promise.resolve({}),
     pressure: () => ({ memory: false, disk: false }),
     usage: () => meter.measure(),
+    volumeUsage: () => [],
     sharesMachine: true,
     start: () => undefined,
   };
@@ -255,6 +258,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     capacity: storageCapacity(files, config.rootDir, logger),
     pressure: () => pressure.now,
     usage: async () => ({ ...(await meter.measure()), volumes: csi.usage() }),
+    volumeUsage: () => csi.usage(),
     sharesMachine: false,
     start: (scope) => {
       scope.run("plug-ins", (own) => plugins.follow(own));

@@ -105,4 +105,26 @@ export const differences: readonly Difference[] = [
     upstreamVaries: true,
     observed: { "stdinOnce closes a container's input when the first client leaves": { message: "3\n" } },
   },
+  {
+    reason:
+      "A claim's `dataSourceRef` may name another namespace, as with upstream's feature gate `CrossNamespaceVolumeDataSource`; by default upstream drops such a source. A source without `apiGroup` is returned without the field, where upstream has `null`.",
+    observed: {
+      "a claim's data source is handed to the external provisioner": {
+        clone: {
+          dataSource: { kind: "PersistentVolumeClaim", name: "snapshot" },
+          dataSourceRef: { kind: "PersistentVolumeClaim", name: "snapshot" },
+          provisioner: "csi.test",
+        },
+        foreign: {
+          dataSourceRef: {
+            apiGroup: "snapshot.storage.k8s.io",
+            kind: "VolumeSnapshot",
+            name: "monday",
+            namespace: "other",
+          },
+          provisioner: "csi.test",
+        },
+      },
+    },
+  },
 ];

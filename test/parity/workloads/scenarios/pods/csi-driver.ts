@@ -51,18 +51,25 @@ export async function startDriver(t: Context, spec: CSIDriverSpec): Promise<Scen
     }),
   ];
   for (const folder of ["data", "socket"]) mkdirSync(`${home}/${folder}`, { recursive: true });
-  const listener = await createGrpcJsServer().listen({ address: `unix:${endpoint}`, tls: undefined, maxRequestBytes: 65_536 }, methods);
+  const listener = await createGrpcJsServer().listen(
+    { address: `unix:${endpoint}`, tls: undefined, maxRequestBytes: 65_536 },
+    methods,
+  );
   await t.create({ kind: "CSIDriver", metadata: { name }, spec });
   // The node has its own /var/lib/kubelet. The directory is moved there complete, so that no watcher sees it empty.
   const [staged, registered] = [`/var/lib/kubelet/${name}`, `/var/lib/kubelet/plugins_registry/${name}`];
   t.atEnd(async () => {
     await listener.close(0);
-    await onNode(`losetup -n -O NAME -j ${home}/disk | xargs -r losetup -d; umount ${registered}/socket; rm -r ${registered}`);
+    await onNode(
+      `losetup -n -O NAME -j ${home}/disk | xargs -r losetup -d; umount ${registered}/socket; rm -r ${registered}`,
+    );
   });
   await onNode(`mkdir -p ${staged}/socket; mount --bind ${home}/socket ${staged}/socket; mv ${staged} ${registered}`);
   const entry = await t.eventually("the driver registers", async () => {
     const { spec: own } = await t.get("CSINode", "node-1");
-    return (own as { readonly drivers?: readonly { readonly name: string }[] }).drivers?.find((one) => one.name === name);
+    return (own as { readonly drivers?: readonly { readonly name: string }[] }).drivers?.find(
+      (one) => one.name === name,
+    );
   });
   t.observe("CSINode entry", Object.fromEntries(Object.entries(entry).filter(([, value]) => value !== null)));
   return { name, calls };

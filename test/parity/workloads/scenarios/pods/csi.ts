@@ -11,8 +11,18 @@ const onFirst = { nodeName: "node-1" };
 async function bindClaim(t: Context, csi: object, volumeMode: string): Promise<void> {
   const both = { accessModes: ["ReadWriteOnce"], storageClassName: t.namespace, volumeMode };
   const claimRef = { namespace: t.namespace, name: "data" };
-  const own = { capacity: { storage: "1Mi" }, csi: { volumeHandle: "disk-1", ...csi }, claimRef, mountOptions: ["noatime"] };
-  await t.create({ kind: "StorageClass", metadata: { name: t.namespace }, provisioner: "csi.test", allowVolumeExpansion: true });
+  const own = {
+    capacity: { storage: "1Mi" },
+    csi: { volumeHandle: "disk-1", ...csi },
+    claimRef,
+    mountOptions: ["noatime"],
+  };
+  await t.create({
+    kind: "StorageClass",
+    metadata: { name: t.namespace },
+    provisioner: "csi.test",
+    allowVolumeExpansion: true,
+  });
   await t.create({ kind: "PersistentVolume", metadata: { name: t.namespace }, spec: { ...both, ...own } });
   const spec = { ...both, volumeName: t.namespace, resources: { requests: { storage: "1Mi" } } };
   await t.create({ kind: "PersistentVolumeClaim", metadata: { name: "data" }, spec });
@@ -22,7 +32,8 @@ async function bindClaim(t: Context, csi: object, volumeMode: string): Promise<v
 /** An inline volume's ID is a hash of the pod's UID. */
 function observeCalls(t: Context, { calls }: ScenarioDriver): void {
   t.observe("order", [...calls.keys()]);
-  for (const [name, request] of calls) t.observe(name, JSON.parse(JSON.stringify(request).replace(/csi-[0-9a-f]{64}/, "csi-HASH")));
+  for (const [name, request] of calls)
+    t.observe(name, JSON.parse(JSON.stringify(request).replace(/csi-[0-9a-f]{64}/, "csi-HASH")));
 }
 
 /** Plays the attacher and the resizer. */
@@ -31,24 +42,38 @@ async function attachAndGrow(t: Context): Promise<void> {
   const reference = { namespace: t.namespace, name: "key" };
   const secrets = { nodeStageSecretRef: reference, nodePublishSecretRef: reference, nodeExpandSecretRef: reference };
   await t.create(secret("key", { pin: "1234" }));
-  await bindClaim(t, { driver: driver.name, fsType: "ext4", volumeAttributes: { tier: "fast" }, ...secrets }, "Filesystem");
-  const attachments = async () => (await t.list("VolumeAttachment")).filter(({ spec }) => JSON.stringify(spec).includes(driver.name));
+  await bindClaim(
+    t,
+    { driver: driver.name, fsType: "ext4", volumeAttributes: { tier: "fast" }, ...secrets },
+    "Filesystem",
+  );
+  const attachments = async () =>
+    (await t.list("VolumeAttachment")).filter(({ spec }) => JSON.stringify(spec).includes(driver.name));
   const setup = withVolume(claim, { spec: { ...onFirst, securityContext: { fsGroup: 2000 } } });
   await createPod(t, undefined, setup);
   const first = await t.eventually("an attachment", async () => (await attachments())[0]);
   t.observe("attachment", { name: first.metadata?.name, spec: first["spec"] });
-  await t.patch("VolumeAttachment", `${first.metadata?.name}/status`, { status: { attached: true, attachmentMetadata: { lun: "3" } } });
+  await t.patch("VolumeAttachment", `${first.metadata?.name}/status`, {
+    status: { attached: true, attachmentMetadata: { lun: "3" } },
+  });
   await t.ready("p");
   await observeEvent(t, "SuccessfulAttachVolume");
   t.observe("owner", await t.sh("p", "stat -c '%a %g' /v"));
   const { volumesAttached = [], volumesInUse = [] } = (await t.get("Node", "node-1")).status ?? {};
-  t.observe("node", [...volumesAttached, ...volumesInUse].filter((entry) => JSON.stringify(entry).includes(driver.name)));
+  t.observe(
+    "node",
+    [...volumesAttached, ...volumesInUse].filter((entry) => JSON.stringify(entry).includes(driver.name)),
+  );
 
   const storage = { storage: "2Mi" };
   await t.patch("PersistentVolumeClaim", "data", { spec: { resources: { requests: storage } } });
   await t.patch("PersistentVolume", t.namespace, { spec: { capacity: storage } });
   const conditions = [{ type: "FileSystemResizePending", status: "True" }];
-  const pending = { allocatedResources: storage, allocatedResourceStatuses: { storage: "NodeResizePending" }, conditions };
+  const pending = {
+    allocatedResources: storage,
+    allocatedResourceStatuses: { storage: "NodeResizePending" },
+    conditions,
+  };
   await t.patch("PersistentVolumeClaim", "data/status", { status: pending });
   const grown = await t.until("PersistentVolumeClaim", "data", ({ status }) => status?.capacity?.["storage"] === "2Mi");
   t.observe("grown", grown.status);
@@ -58,13 +83,22 @@ async function attachAndGrow(t: Context): Promise<void> {
   t.observe("attachments", (await attachments()).length);
   await deleted(t);
   await t.eventually("the volume moves", async () => JSON.stringify(await attachments()).includes("node-2"));
-  t.observe("moved", (await attachments()).map(({ spec }) => spec));
+  t.observe(
+    "moved",
+    (await attachments()).map(({ spec }) => spec),
+  );
   observeCalls(t, driver);
 }
 
 async function inline(t: Context): Promise<void> {
   const driver = await startDriver(t, { podInfoOnMount: true, volumeLifecycleModes: ["Ephemeral"] });
-  const csi = { driver: driver.name, fsType: "xfs", readOnly: true, volumeAttributes: { size: "1" }, nodePublishSecretRef: { name: "key" } };
+  const csi = {
+    driver: driver.name,
+    fsType: "xfs",
+    readOnly: true,
+    volumeAttributes: { size: "1" },
+    nodePublishSecretRef: { name: "key" },
+  };
   await createPod(t, undefined, withVolume({ csi }, { spec: onFirst, objects: [secret("key", { pin: "1234" })] }));
   await t.ready("p");
   t.observe("write", await t.sh("p", "touch /v/file 2>&1 || true"));
@@ -79,7 +113,9 @@ async function block(t: Context): Promise<void> {
   await createPod(t, undefined, { container, spec: { ...onFirst, volumes: [{ name: "v", ...claim }] } });
   await t.ready("p");
   t.observe("device", await t.sh("p", "echo raw | dd of=/dev/data conv=fsync 2>/dev/null; stat -c %F /dev/data"));
-  await t.patch("Pod", "p/ephemeralcontainers", { spec: { ephemeralContainers: [shell("debug", "head -c 3 /dev/data", container)] } });
+  await t.patch("Pod", "p/ephemeralcontainers", {
+    spec: { ephemeralContainers: [shell("debug", "head -c 3 /dev/data", container)] },
+  });
   await t.until("Pod", "p", ({ status }: Pod) => status?.ephemeralContainerStatuses?.[0]?.state?.terminated);
   t.observe("ephemeral container", await t.logs("p", { container: "debug" }));
   await deleted(t);
@@ -97,7 +133,11 @@ async function dataSources(t: Context): Promise<void> {
     foreign: { dataSourceRef: { ...snapshot, namespace: "other" } },
   };
   for (const [name, source] of Object.entries(cases)) {
-    const wanted = { accessModes: ["ReadWriteOnce"], storageClassName: t.namespace, resources: { requests: { storage: "1Mi" } } };
+    const wanted = {
+      accessModes: ["ReadWriteOnce"],
+      storageClassName: t.namespace,
+      resources: { requests: { storage: "1Mi" } },
+    };
     await t.create({ kind: "PersistentVolumeClaim", metadata: { name }, spec: { ...wanted, ...source } });
     await t.event(name, "ExternalProvisioning");
     const { metadata, spec } = await t.get("PersistentVolumeClaim", name);
@@ -110,7 +150,10 @@ async function released(t: Context): Promise<void> {
   await bindClaim(t, { driver: "csi.test" }, "Filesystem");
   await t.patch("PersistentVolume", t.namespace, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
   await t.delete("PersistentVolumeClaim", "data");
-  await t.eventually("the release", async () => (await t.get("PersistentVolume", t.namespace)).status?.phase !== "Bound");
+  await t.eventually(
+    "the release",
+    async () => (await t.get("PersistentVolume", t.namespace)).status?.phase !== "Bound",
+  );
   await t.sleep(3);
   t.observe("phase", (await t.get("PersistentVolume", t.namespace)).status?.phase);
 }
@@ -118,7 +161,12 @@ async function released(t: Context): Promise<void> {
 const fieldsOf = (path: string, names: string): readonly string[] => names.split(" ").map((name) => `${path}.${name}`);
 
 export const scenarios: readonly Scenario[] = [
-  { name: "a CSI volume is attached, mounted, grown, and moved to another node", slow: true, timeoutSeconds: 300, run: attachAndGrow },
+  {
+    name: "a CSI volume is attached, mounted, grown, and moved to another node",
+    slow: true,
+    timeoutSeconds: 300,
+    run: attachAndGrow,
+  },
   {
     name: "an inline CSI volume is published without staging",
     slow: true,
