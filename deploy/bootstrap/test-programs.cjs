@@ -48,6 +48,15 @@ function ensureNightlyPrograms() {
   ensureTestPrograms(true);
   if (ensureTools({ pg_lsclusters: "postgresql" }).length > 0)
     say("PostgreSQL is missing; the power cut test will be skipped");
+  ensureCrictl();
+}
+
+/** Neither Debian 12 nor conda-forge packages it. */
+function ensureCrictl() {
+  if (onPath("crictl") || existsSync(`${toolsFolder}/bin/crictl`)) return;
+  const options = { stdio: ["ignore", 2, 2], env: { ...process.env, GOBIN: `${toolsFolder}/bin`, CGO_ENABLED: "0" } };
+  if (spawnSync("go", ["install", "sigs.k8s.io/cri-tools/cmd/crictl@v1.37.0"], options).status !== 0)
+    say("crictl could not be built with Go; its test will be skipped");
 }
 
 function ensureSeaweedFs() {

@@ -92,7 +92,7 @@ test.each([
   ["worker", () => machine({ role: "worker", taints: ["a=b:NoSchedule"] })],
   ["worker, the host's runtime", () => machine({ role: "worker", criSocket: "unix:///run/crio.sock" })],
 ])("%s", (_name, profile) => {
-  const services = profile().filter(({ name }) => !/^(nats|containerd)/.test(name));
+  const services = profile().filter(({ name }) => !/^(nats|log-store|containerd)/.test(name));
   expect(services.length).toBeGreaterThan(0);
   for (const spec of services) expect(parse(spec), spec.name).toEqual(expect.objectContaining({ ok: true }));
 });

@@ -191,6 +191,16 @@ data: {colour: blue}
       });
     });
 
+    test("the log of a deleted pod is still there", async () => {
+      await cluster.kubectl("run", "once", "--image=busybox", "--restart=Never", "--", "echo", "last words");
+      await eventually("its end", async () => (await cluster.kubectl("get", "pod", "once")).out.includes("Completed"));
+      await cluster.kubectl("delete", "pod", "once");
+      const stored = async (): Promise<string> =>
+        (await keelson("logs", "once", "--since=1h", "--grep=w.rds", "--data-dir", cluster.dataDir)).out;
+      await expect.poll(stored, { timeout: 60_000 }).toBe("once/once last words\n");
+      expect((await cluster.kubectl("get", "--raw=/api/v1/namespaces/default/pods/once/log")).out).toBe("last words\n");
+    });
+
     test("a namespace goes with its contents", async () => {
       await cluster.kubectl("create", "namespace", "shop");
       await eventually(

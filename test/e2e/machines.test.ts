@@ -48,6 +48,7 @@ describe("machines", () => {
     await eventually("ready nodes", async () => (await readyNodes(m3)).join(" ") === "m1 m2 m3 w4");
     const members = await keelson("etcdctl", "--data-dir", m2.dataDir, "member", "list");
     expect(members.out.match(/started/g)).toHaveLength(3);
+    await expect.poll(() => storedLog(replacement), { timeout: 60_000 }).toBe(bothLines);
   });
 
   test("a control plane applies its manifests, with the file as the reason", async () => {
@@ -121,6 +122,18 @@ describe("machines", () => {
     expect(await writer.stop()).toMatchObject({ lost: [], errors: [] });
     const ofWorker = await keelson("certs", "check-expiration", "--root", worker.root);
     expect(ofWorker.out).toMatch(/^kubelet\.conf .* UTC .* no$/m);
+  });
+
+  const storedLog = async (by: LabMachine): Promise<string> =>
+    (await keelson("logs", "--kubeconfig", by.kubeconfig, "--grep=^from")).out.split("\n").sort().join();
+  const bothLines = ",on-m1/on-m1 from m1,on-w4/on-w4 from w4";
+
+  test("the logs of all machines can be read on any control plane", async () => {
+    for (const nodeName of ["m1", "w4"]) {
+      const placed = ["--restart=Never", `--overrides=${JSON.stringify({ apiVersion: "v1", spec: { nodeName } })}`];
+      await lab.kubectl(m2, "run", `on-${nodeName}`, "--image=busybox", ...placed, "--", "echo", "from", nodeName);
+    }
+    for (const by of [m2, m3]) await expect.poll(() => storedLog(by), { timeout: 60_000 }).toBe(bothLines);
   });
 
   test("a machine is lost for good, and another one takes its place", async () => {
