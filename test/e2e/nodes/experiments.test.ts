@@ -4,7 +4,15 @@
 import { readFileSync, rmSync } from "node:fs";
 import type { Node } from "@keelson/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { cliMain, eventually, type LocalCluster, onPath, type Ran, startLocalCluster, temporaryDirectory } from "../local-cluster.ts";
+import {
+  cliMain,
+  eventually,
+  type LocalCluster,
+  onPath,
+  type Ran,
+  startLocalCluster,
+  temporaryDirectory,
+} from "../local-cluster.ts";
 import { createOfflineMachine, type OfflineMachine, whyNoMachine } from "../offline-machine.ts";
 
 const problem = whyNoMachine();
@@ -99,7 +107,8 @@ spec: {selector: {app: hello}, ports: [{port: 80}]}
 const podNames = async (selector = "app=hello"): Promise<string[]> =>
   (await kubectl("get", "pods", "-l", selector, "-o", "jsonpath={.items[*].metadata.name}")).split(" ");
 
-const readyOf = ({ status }: Node): string | undefined => status?.conditions?.find(({ type }) => type === "Ready")?.status;
+const readyOf = ({ status }: Node): string | undefined =>
+  status?.conditions?.find(({ type }) => type === "Ready")?.status;
 
 describe.skipIf(problem !== undefined)("experiments", () => {
   test("E3, E4: nodes are NotReady until they have a pod network, and a watch sees each become Ready", async () => {
@@ -111,7 +120,11 @@ describe.skipIf(problem !== undefined)("experiments", () => {
     const of = (name: string): typeof events => events.filter(({ object }) => object.metadata.name === name);
     expect(of("node-3")[0]?.type).toBe("ADDED");
     for (const name of ["node-1", "node-2", "node-3"])
-      expect(of(name).map(({ object }) => readyOf(object)).at(-1)).toBe("True");
+      expect(
+        of(name)
+          .map(({ object }) => readyOf(object))
+          .at(-1),
+      ).toBe("True");
   });
 
   test("E5, E6: an ingress without routes says 404, then every node answers for the app", async () => {
@@ -138,7 +151,15 @@ describe.skipIf(problem !== undefined)("experiments", () => {
     }
     await eventually("two pods", async () => (await podNames()).length === 2);
     const watch = ["watch", "--prefix", "/registry/pods/default/", `--rev=${header.revision + 1}`, "-w", "json"];
-    const { out } = await cluster.run("timeout", ["10", process.execPath, cliMain, "etcdctl", "--data-dir", dataDir, ...watch]);
+    const { out } = await cluster.run("timeout", [
+      "10",
+      process.execPath,
+      cliMain,
+      "etcdctl",
+      "--data-dir",
+      dataDir,
+      ...watch,
+    ]);
     for (const part of ['"cluster_id":', '"raft_term":', '"version":1,', '"type":1']) expect(out).toContain(part);
   });
 
@@ -146,8 +167,13 @@ describe.skipIf(problem !== undefined)("experiments", () => {
     const curl = "curl --silent --retry 30 --retry-connrefused --retry-delay 1 http://127.0.0.1:8888";
     const paths = ["/", "/api/v1/pods", "/api/v1/nodes/node-1", "/openapi/v2"];
     const tour = paths.map((path, index) => `${curl}${path} >${dataDir}/tour-${index}`).join("; ");
-    await cluster.run("sh", ["-c", `kubectl --kubeconfig ${cluster.report.kubeconfig} proxy --port=8888 & ${tour}; kill $!`]);
-    expect(paths.map((_, index): unknown => JSON.parse(readFileSync(`${dataDir}/tour-${index}`, "utf8")))).toMatchObject([
+    await cluster.run("sh", [
+      "-c",
+      `kubectl --kubeconfig ${cluster.report.kubeconfig} proxy --port=8888 & ${tour}; kill $!`,
+    ]);
+    expect(
+      paths.map((_, index): unknown => JSON.parse(readFileSync(`${dataDir}/tour-${index}`, "utf8"))),
+    ).toMatchObject([
       { paths: expect.arrayContaining(["/api", "/apis", "/apis/admissionregistration.k8s.io/v1"]) },
       { kind: "PodList" },
       { kind: "Node" },
@@ -163,20 +189,24 @@ describe.skipIf(problem !== undefined)("experiments", () => {
     expect(JSON.parse(readOnly.out)).toEqual(spec);
   });
 
-  test.skipIf(!onPath("crictl"))("E11: crictl lists a pod's container, shows its log and stops it (needs crictl)", async () => {
-    const overrides = `--overrides=${JSON.stringify({ apiVersion: "v1", spec: { nodeName: "node-1" } })}`;
-    const command = ["--command", "--", "sh", "-c", "echo hi; trap exit TERM; sleep 600 & wait"];
-    await kubectl("run", "solo", `--image=${cluster.report.sample?.image}`, overrides, ...command);
-    await kubectl("wait", "--for=condition=Ready", "pod/solo", "--timeout=60s");
-    const crictl = async (...words: string[]): Promise<string> => (await cli("crictl", "node-1", ...words)).out.trim();
-    expect(await crictl("ps")).toMatch(/Running +solo +0 .* solo +default/);
-    const id = await crictl("ps", "--quiet", "--name=solo");
-    expect(await crictl("logs", id)).toBe("hi");
-    await crictl("stop", id);
-    const restarts = "jsonpath={.status.containerStatuses[0].restartCount}";
-    await eventually("a restart", async () => (await kubectl("get", "pod", "solo", "-o", restarts)) === "1");
-    await kubectl("delete", "pod", "solo", "--grace-period=1");
-  });
+  test.skipIf(!onPath("crictl"))(
+    "E11: crictl lists a pod's container, shows its log and stops it (needs crictl)",
+    async () => {
+      const overrides = `--overrides=${JSON.stringify({ apiVersion: "v1", spec: { nodeName: "node-1" } })}`;
+      const command = ["--command", "--", "sh", "-c", "echo hi; trap exit TERM; sleep 600 & wait"];
+      await kubectl("run", "solo", `--image=${cluster.report.sample?.image}`, overrides, ...command);
+      await kubectl("wait", "--for=condition=Ready", "pod/solo", "--timeout=60s");
+      const crictl = async (...words: string[]): Promise<string> =>
+        (await cli("crictl", "node-1", ...words)).out.trim();
+      expect(await crictl("ps")).toMatch(/Running +solo +0 .* solo +default/);
+      const id = await crictl("ps", "--quiet", "--name=solo");
+      expect(await crictl("logs", id)).toBe("hi");
+      await crictl("stop", id);
+      const restarts = "jsonpath={.status.containerStatuses[0].restartCount}";
+      await eventually("a restart", async () => (await kubectl("get", "pod", "solo", "-o", restarts)) === "1");
+      await kubectl("delete", "pod", "solo", "--grace-period=1");
+    },
+  );
 
   test("the log of a job that is deleted as it ends is stored", async () => {
     const script = "seq 3000; head -c 40000 /dev/zero | tr '\\0' x; echo";
@@ -185,7 +215,10 @@ describe.skipIf(problem !== undefined)("experiments", () => {
     await apply(JSON.stringify({ apiVersion: "batch/v1", kind: "Job", metadata: { name: "brief" }, spec }));
     await eventually("its deletion", async () => (await kubectl("get", "jobs", "-o", "name")) === "");
     const lines = async (): Promise<string[]> =>
-      (await cli("logs", "job/brief")).out.trim().split("\n").map((line) => line.split(" ")[1] ?? "");
+      (await cli("logs", "job/brief")).out
+        .trim()
+        .split("\n")
+        .map((line) => line.split(" ")[1] ?? "");
     const written = [...Array.from({ length: 3000 }, (_, i) => String(i + 1)), "x".repeat(40_000)];
     await expect.poll(lines, { timeout: 60_000 }).toEqual(written);
   });
@@ -235,10 +268,14 @@ describe.skipIf(problem !== undefined)("experiments", () => {
     await cli("pause", node);
     try {
       await eventually("the eviction", async () => (await kubectl("get", "pod", pod)).includes("Terminating"), 120_000);
-      await eventually("an answer of the new pod", async () => {
-        const answer = await get(node === "node-1" ? 2 : 1);
-        return answer.startsWith("hello-") && !before.includes(answer);
-      }, 60_000);
+      await eventually(
+        "an answer of the new pod",
+        async () => {
+          const answer = await get(node === "node-1" ? 2 : 1);
+          return answer.startsWith("hello-") && !before.includes(answer);
+        },
+        60_000,
+      );
     } finally {
       await cli("resume", node);
     }

@@ -30,10 +30,19 @@ describe.skipIf(binary === "")("the log store (skipped where nats-server is not 
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), "keelson-log-store-"));
     const ca = await createCa("test-nats-ca");
-    const leaf = await issueCertificate(ca, { commonName: "nats", usage: ["server"], addresses: ["127.0.0.1"], dnsNames: ["localhost"] });
+    const leaf = await issueCertificate(ca, {
+      commonName: "nats",
+      usage: ["server"],
+      addresses: ["127.0.0.1"],
+      dnsNames: ["localhost"],
+    });
     const { seed, publicKey: user } = createNatsUserKey();
     file("seed", seed);
-    const tls = { certificateFile: file("crt", leaf.certificate), keyFile: file("key", leaf.key), caFile: file("ca", ca.certificate) };
+    const tls = {
+      certificateFile: file("crt", leaf.certificate),
+      keyFile: file("key", leaf.key),
+      caFile: file("ca", ca.certificate),
+    };
     const config = logStoreConfig({ address, monitorAddress: "127.0.0.1:22081", storeDir: directory, user, tls });
     server = spawn(binary, ["-c", file("conf", config)], { stdio: "ignore" });
   });
@@ -48,7 +57,11 @@ describe.skipIf(binary === "")("the log store (skipped where nats-server is not 
   async function open(limits: { ageMsMax: number; bytesMax: number }): Promise<LogStore> {
     const scope = { onStop: (stop: () => void) => stops.push(stop) };
     const world = { telemetry: silentTelemetry, scope, readFile: (path: string) => readFileSync(path, "utf8") };
-    const files = { serversFile: file("servers", `${address}\n`), caFile: join(directory, "ca"), seedFile: join(directory, "seed") };
+    const files = {
+      serversFile: file("servers", `${address}\n`),
+      caFile: join(directory, "ca"),
+      seedFile: join(directory, "seed"),
+    };
     const [store] = openLogStores(world, { servers: [], ...files, ...limits })?.() ?? [];
     await expect.poll(() => store?.isConnected, patiently).toBe(true);
     return store as LogStore;

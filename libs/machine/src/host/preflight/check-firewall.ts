@@ -38,7 +38,7 @@ function* checkUfw(status: string, { ports, podSubnets }: Needs): Iterable<Findi
   const allowed = status.split("\n").filter((line) => line.includes(" ALLOW IN ") && !line.includes("(v6)"));
   const open = allowed.flatMap((line) => rangesIn(line.split(" ALLOW IN ")[0] ?? ""));
   const commands = [
-    ...byProtocol(closedPorts(ports, open), ":").map(([protocol, list]) => `ufw allow ${list.join(",")}/${protocol}`),
+    ...multiportLists(closedPorts(ports, open)).map(([protocol, list]) => `ufw allow ${list.join(",")}/${protocol}`),
     ...podSubnets
       .filter((subnet) => !status.split("\n").some((line) => line.includes(" ALLOW IN ") && line.includes(subnet)))
       .map((subnet) => `ufw allow from ${subnet}`),
@@ -79,7 +79,7 @@ function* checkIptables(
     const accepted = [...listing.matchAll(/^-A INPUT .*-p (tcp|udp) .*--dports? (\S+) .*-j ACCEPT/gm)];
     const open = accepted.flatMap(([, protocol, list]) => rangesIn(`${list}/${protocol}`));
     const commands = [
-      ...byProtocol(closedPorts(ports, open), ":").map(
+      ...multiportLists(closedPorts(ports, open)).map(
         ([protocol, list]) => `${command} -I INPUT -p ${protocol} -m multiport --dports ${list.join(",")} -j ACCEPT`,
       ),
       ...(podSubnet === undefined || listing.includes(`-A INPUT -s ${podSubnet} `)
@@ -153,6 +153,19 @@ function byProtocol(ranges: readonly PortRange[], dash: string): readonly (reado
     protocol,
     own.map((one) => textOf(one, dash)),
   ]);
+}
+
+/** One multiport match takes 15 ports, of which a range is two. */
+function multiportLists(ranges: readonly PortRange[]): readonly (readonly [string, readonly string[]])[] {
+  return byProtocol(ranges, ":").flatMap(([protocol, list]) => {
+    const lists: string[][] = [];
+    for (const item of list) {
+      const last = lists.at(-1);
+      if (last !== undefined && [...last, item].join(":").split(":").length <= 15) last.push(item);
+      else lists.push([item]);
+    }
+    return lists.map((one) => [protocol, one] as const);
+  });
 }
 
 function textOf({ first, last }: PortRange, dash: string): string {

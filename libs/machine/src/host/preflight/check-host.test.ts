@@ -184,8 +184,11 @@ test("ufw: the commands open what is closed, and nothing is said once they have 
 
 test("the commands follow the configured ports", () => {
   const cluster = { ...settings.cluster, extraArgs: { apiserver: { "service-node-port-range": "20000-20100" } } };
-  expect(advice({ ufw: "Status: active\n" }, { apiPort: 8443, cluster })).toContain(
-    "ufw allow 80,443,2379,2380,6222,8443,10053,10080,10250,10256,10443,11000:11255,20000:20100/tcp",
+  expect(advice({ ufw: "Status: active\n" }, { apiPort: 8443, cluster })).toEqual(
+    expect.arrayContaining([
+      "ufw allow 80,443,2379,2380,6222,8443,10053,10080,10240,10250,10256,10443,11000:11255/tcp",
+      "ufw allow 20000:20100/tcp",
+    ]),
   );
 });
 
