@@ -276,6 +276,7 @@ describe.skipIf(problem !== undefined)("experiments", () => {
         },
         60_000,
       );
+      expect(await kubectl("get", "pod", pod)).toContain("Terminating");
     } finally {
       await cli("resume", node);
     }
