@@ -18,12 +18,15 @@ function section(): string {
       ? [`| ${kind.kind} | \`${formatApiVersion(kind)}\` | ${effect.missing} |`]
       : [];
   });
-  return `Objects of these kinds are stored, and nothing follows from them. The API server says so in a \`Warning\` header when one is
-created. \`npm run docs\` writes this list.
+  const table = `Objects of these kinds are stored, and nothing follows from them. The API server says so in a \`Warning\` header when one is
+created.
 
 | Kind | API version | What is missing |
 |---|---|---|
-${rows.join("\n")}
+${rows.join("\n")}`;
+  return `${rows.length === 0 ? "There are none: every built-in kind has an effect." : table}
+
+\`npm run docs\` writes this section.
 
 ### Fields without an effect
 

@@ -235,6 +235,8 @@ export type { CsiVolumeId, Sha256Hex } from "./volumes/csi-names.ts";
 export { csiVolumeName, parseCsiVolumeName, volumeAttachmentName } from "./volumes/csi-names.ts";
 export { defaultClass } from "./volumes/default-class.ts";
 export { localPath } from "./volumes/local-path.ts";
+export type { PodResourceClaimRef } from "./devices/resource-claims.ts";
+export { claimFinalizer, deviceTaints, isReservedFor, poolKey, resourceClaimsOf } from "./devices/resource-claims.ts";
 export type { VolumeSearch } from "./volumes/volume-matching.ts";
 export { classOfClaim, classOfVolume, findVolume, isClaimedBy, unsuitability } from "./volumes/volume-matching.ts";
 

@@ -13,3 +13,4 @@ export { CelAuthorizer, CelResourceCheck } from "./library/authorizer.ts";
 export { expressionCostMax, expressionsCostMax } from "./limits.ts";
 export { isBase64, isDate, isDateTime, isDuration, isUuid } from "./string-formats.ts";
 export { isRequestUri } from "./library/urls.ts";
+export { compileDeviceSelector, deviceVariables } from "./device-selector.ts";

@@ -34,6 +34,8 @@ export { persistentVolumeBinder } from "./persistentvolume/controller.ts";
 export { ephemeralVolumeController } from "./persistentvolume/ephemeral.ts";
 export { claimProtectionController, volumeProtectionController } from "./persistentvolume/protection.ts";
 export { podGarbageCollector } from "./podgc/controller.ts";
+export { resourceClaimController } from "./resourceclaim/controller.ts";
+export { deviceTaintEvictionController } from "./resourceclaim/device-taints.ts";
 export { replicaSetController, replicationController } from "./replicaset/controller.ts";
 export { roleAggregationController } from "./roleaggregation/controller.ts";
 export { rootCaPublisher, serviceAccountController } from "./serviceaccount/controller.ts";

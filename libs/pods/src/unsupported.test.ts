@@ -9,7 +9,6 @@ test.each<[Partial<PodSpec>, string | undefined]>([
   [{}, undefined],
   [{ hostUsers: true, os: { name: "linux" } }, undefined],
   [{ hostUsers: false }, "spec.hostUsers: false"],
-  [{ resourceClaims: [{ name: "card" }] }, "spec.resourceClaims"],
   [{ securityContext: { windowsOptions: { runAsUserName: "ContainerUser" } } }, undefined],
   [{ containers: [{ ...container, securityContext: { windowsOptions: { hostProcess: false } } }] }, undefined],
   [{ containers: [{ ...container, restartPolicyRules: [{ action: "Restart" }] }] }, undefined],

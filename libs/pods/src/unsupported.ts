@@ -10,9 +10,8 @@ export function unsupportedReason(pod: Pod): string | undefined {
 }
 
 function unsupportedField(pod: Pod): string | undefined {
-  const { hostUsers, resourceClaims = [] } = pod.spec ?? {};
+  const { hostUsers } = pod.spec ?? {};
   if (hostUsers === false) return "spec.hostUsers: false";
-  if (resourceClaims.length > 0) return "spec.resourceClaims";
   const lists = { containers: mainContainers(pod), initContainers: initContainers(pod) };
   for (const [list, containers] of Object.entries(lists))
     for (const [index, container] of containers.entries()) {

@@ -56,6 +56,7 @@ export type ClusterEvent =
   | "pod-removed"
   | "pod-placed"
   | "volume-changed"
+  | "device-changed"
   | "pod-changed";
 
 export const everyClusterEvent: readonly ClusterEvent[] = [
@@ -64,6 +65,7 @@ export const everyClusterEvent: readonly ClusterEvent[] = [
   "pod-removed",
   "pod-placed",
   "volume-changed",
+  "device-changed",
   "pod-changed",
 ];
 

@@ -29,3 +29,10 @@ export const groupsMax = 256;
 export const countsMax = 1_024;
 /** A pod is moved for utilization only if its new node ends up this much emptier than its old one was. */
 export const utilizationGainMin = 0.1;
+/** Devices tried in one search for a pod's claims on one node. */
+export const allocationStepsMax = 10_000;
+/** After this many nodes have reached that limit in one cycle, the other nodes are not searched. */
+export const abandonedSearchesMax = 3;
+/** The API's limits on the devices and on the pods of one resource claim. */
+export const claimDevicesMax = 32;
+export const claimConsumersMax = 256;

@@ -2,6 +2,7 @@
 // here, and give it a row in the table of schedule.test.ts.
 import type { NodeAffinity, TopologySpreadConstraint } from "@keelson/api";
 import type { FilterPlugin, ScorePlugin } from "./framework.ts";
+import { dynamicResources } from "./devices/claims.ts";
 import { nodeVolumeLimits, volumeZone } from "./filters/csi-filters.ts";
 import { interPodAffinity } from "./filters/inter-pod-affinity.ts";
 import { nodeAffinity, nodeName, nodePorts, nodeUnschedulable, taintToleration } from "./filters/node-filters.ts";
@@ -69,6 +70,7 @@ export function pluginsWith(args: PluginArgs): Pick<SchedulingProfile, "filters"
       volumeZone,
       podTopologySpread(defaultConstraints ?? []),
       interPodAffinity,
+      dynamicResources,
     ],
     scores: [
       taintTolerationScore,

@@ -11,6 +11,7 @@ const externalFiles = [
   "kms/v2.proto",
   "plugins/csi.proto",
   "plugins/device-plugin.proto",
+  "plugins/dra.proto",
   "plugins/pod-resources.proto",
   "plugins/registration.proto",
 ];

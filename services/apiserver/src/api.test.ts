@@ -115,18 +115,15 @@ describe("what is accepted and hardly meant", () => {
   });
 });
 
-it("kinds of Kubernetes 1.37 are served, and say when nothing follows from them", async () => {
+it("kinds of Kubernetes 1.37 are served, and name the fields from which nothing follows", async () => {
   expect((await test.send({ path: "/version" })).json()).toMatchObject({ major: "1", minor: "37" });
   const made = await test.send({
     method: "POST",
-    path: "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims",
-    body: {
-      metadata: { name: "gpu" },
-      spec: { devices: { requests: [{ name: "gpu", exactly: { deviceClassName: "gpu" } }] } },
-    },
+    path: "/apis/resource.k8s.io/v1/deviceclasses",
+    body: { metadata: { name: "gpu" }, spec: { extendedResourceName: "example.com/gpu" } },
   });
   expect(made.code, made.text()).toBe(201);
-  expect(made.headers["warning"]).toContain("this ResourceClaim is stored and has no effect");
+  expect(made.headers["warning"]).toContain("spec.extendedResourceName: has no effect");
 });
 
 it("a Service that needs two address families is refused where there is one", async () => {

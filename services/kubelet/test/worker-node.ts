@@ -12,6 +12,7 @@ import {
 import { createScope } from "@keelson/process";
 import type { criv1 } from "@keelson/wire";
 import { noCgroups } from "../src/cgroups/contract.ts";
+import { simulatedClaims } from "../src/dra/contract.ts";
 import { noDevices } from "../src/devices/contract.ts";
 import { KubeletMetrics } from "../src/metrics/kubelet-metrics.ts";
 import { PodWorker, type WorkerWorld } from "../src/pods/pod-worker.ts";
@@ -147,6 +148,7 @@ export class WorkerNode {
       scope,
       work: new Semaphore(1),
       devices: noDevices,
+      claims: simulatedClaims,
       volumes: {
         prepare: () => Promise.resolve(undefined),
         adopt: nothing,

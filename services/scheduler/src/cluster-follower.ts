@@ -3,6 +3,7 @@
 import {
   changed,
   jsonEqual,
+  resourceClaimsOf,
   resources,
   type Change,
   type Namespace,
@@ -22,6 +23,7 @@ import {
 import type { Clock } from "@keelson/ports";
 import type { Informers } from "@keelson/control";
 import { schedulerNameOf } from "./binder.ts";
+import { DeviceFollower } from "./device-follower.ts";
 import { VolumeFollower } from "./volume-follower.ts";
 
 export type ClusterFollowerOptions = {
@@ -36,6 +38,7 @@ export type ClusterFollowerOptions = {
 export class ClusterFollower {
   readonly cache: ClusterCache;
   readonly volumes: VolumeFollower;
+  readonly devices: DeviceFollower;
   /** Trace that the last change of a waiting pod belongs to. */
   readonly traces = new Map<ObjectKey, string>();
   readonly #options: ClusterFollowerOptions;
@@ -53,6 +56,10 @@ export class ClusterFollower {
         wake();
       },
     });
+    this.devices = new DeviceFollower(informers, () => {
+      queue.onEvent("device-changed", clock.monoMs());
+      wake();
+    });
     const services = informers.of<Service>(resources.services, { indexes: { firstLabel: firstSelected } });
     const namespaces = informers.of<Namespace>(resources.namespaces);
     this.cache = new ClusterCache({
@@ -63,6 +70,7 @@ export class ClusterFollower {
           .filter((selector) => hasLabels(labels, selector)),
       namespaceLabels: (namespace) => namespaces.get(namespace)?.metadata?.labels,
       volumes: this.volumes,
+      devices: this.devices,
     });
     namespaces.onChange(() => this.cache.noteNamespaces());
     informers.of<Node>(resources.nodes).onChange((change) => this.#onNode(change));
@@ -131,6 +139,8 @@ export class ClusterFollower {
   #isOurs(pod: Pod): boolean {
     if (typeof pod.metadata?.deletionTimestamp === "string") return false;
     if ((pod.spec?.schedulingGates ?? []).length > 0) return false;
+    // The pod's status changes when its claims have been created from their templates.
+    if (pod.spec?.resourceClaims !== undefined && resourceClaimsOf(pod).some(({ key }) => key === undefined)) return false;
     return this.#options.schedulerNames.includes(schedulerNameOf(pod));
   }
 }

@@ -19,3 +19,9 @@ export const replacementWaitMs = 60_000;
 export const replacementPollMs = 250;
 /** An owner's newer pods are not evicted for this long after its last eviction. */
 export const replacementProtectedMs = 3_600_000;
+/** Compiled device selectors that are kept. */
+export const deviceSelectorsMax = 1_024;
+/** Writes to one resource claim for one binding, including those that conflict. */
+export const claimWriteAttemptsMax = 8;
+/** How long devices stay assumed after a write of their allocation got no response. */
+export const uncertainAllocationMs = 60_000;

@@ -110,6 +110,16 @@ test.each([
   await scheduler.stop();
 });
 
+test("an extender without a node cache gets and returns Node objects", async () => {
+  const scheduler = await withExtender({ filterVerb: "filter", nodeCacheCapable: false }, (_, { Nodes }) => ({
+    Nodes: { items: (Nodes as { items: unknown[] }).items.slice(2) },
+  }));
+  await scheduler.create(resources.nodes, testNode("n1"), testNode("n2"), testNode("n3"));
+  await scheduler.create(resources.pods, extended("a"), extended("b"));
+  expect(await scheduler.placements()).toEqual({ a: "n3", b: "n3" });
+  await scheduler.stop();
+});
+
 test("an ignorable extender that fails is skipped", async () => {
   const scheduler = await withExtender({ filterVerb: "filter", ignorable: true }, () => ({ Error: "down" }));
   await scheduler.create(resources.nodes, testNode("n1"));

@@ -26,8 +26,9 @@ import {
   recordFailure,
   schedulerNameOf,
   reportUnschedulable,
-  type BinderWorld,
+  type BinderWorld, type BindOutcome,
 } from "./binder.ts";
+import { releaseClaims, reserveClaims } from "./claim-binder.ts";
 import type { ClusterFollower } from "./cluster-follower.ts";
 import type { Extender } from "./extender.ts";
 import { askAboutNodes } from "./extenders.ts";
@@ -56,6 +57,8 @@ type VolumeWork = {
   readonly traceparent: string | undefined;
 };
 
+const devicePlugin = "DynamicResources";
+
 export class SchedulingLoop {
   readonly #options: SchedulingLoopOptions;
   /** Settles when the last pod that waits for extenders has had its cycle. */
@@ -78,7 +81,7 @@ export class SchedulingLoop {
 
   /** Schedules until the scope stops. */
   async run(scope: Scope): Promise<void> {
-    const { queue, clock } = this.#options;
+    const { queue, clock, follower } = this.#options;
     let turns = 0;
     let sinceMs = clock.monoMs();
     while (!scope.stopped) {
@@ -89,7 +92,10 @@ export class SchedulingLoop {
         sinceMs = clock.monoMs();
         continue;
       }
-      if (this.#extendersOf(queued.info).length === 0) this.#tryScheduleOne(queued, scope);
+      if (usesDevices(queued.info) && !follower.devices.isLoaded) {
+        await follower.devices.load();
+        queue.again(queued.info);
+      } else if (this.#extendersOf(queued.info).length === 0) this.#tryScheduleOne(queued, scope);
       else scope.run("extenders", () => this.#scheduleExtended(queued, scope));
       if (++turns < cyclesPerTurnMax && clock.monoMs() - sinceMs < turnMsMax) continue;
       await new Promise<void>((resolve) => clock.soon(resolve));
@@ -204,7 +210,7 @@ export class SchedulingLoop {
       this.#bindings++;
       scope.run("bind", () =>
         (volumes === undefined
-          ? this.#bind(queued, decision, traceparent)
+          ? this.#bind(queued, decision, { scope, traceparent })
           : this.#prepareVolumes(queued, decision.node, { scope, volumes, traceparent })
         ).finally(() => {
           this.#bindings--;
@@ -255,7 +261,7 @@ export class SchedulingLoop {
   async #bind(
     queued: QueuedPod,
     { node, why }: { readonly node: string; readonly why: string },
-    traceparent: string | undefined,
+    { scope, traceparent }: Omit<VolumeWork, "volumes">,
   ): Promise<void> {
     const { binder, clock, follower, queue, metrics, telemetry } = this.#options;
     const { info } = queued;
@@ -263,7 +269,8 @@ export class SchedulingLoop {
     const parentRevision = Number(info.pod.metadata?.resourceVersion ?? 0);
     const cause = { traceparent, parentRevision: parentRevision > 0 ? parentRevision : undefined, why };
     const extender = this.#extendersOf(info).find(({ options }) => options.bindVerb !== undefined);
-    const outcome = await (extender === undefined
+    const problem = usesDevices(info) ? await this.#reserveClaims(queued, node, scope) : undefined;
+    const outcome: BindOutcome = problem !== undefined ? { kind: "failed", message: problem } : await (extender === undefined
       ? bindPod(binder, info, node, cause)
       : bindByExtender(binder, info, node, extender));
     metrics.bound(outcome.kind, clock.monoMs() - startedMs, clock.monoMs() - queued.addedMs);
@@ -275,6 +282,18 @@ export class SchedulingLoop {
     queue.onEvent("pod-removed", clock.monoMs());
   }
 
+  /** Returns what went wrong, if anything. */
+  async #reserveClaims(queued: QueuedPod, name: string, scope: Scope): Promise<string | undefined> {
+    const { binder, follower } = this.#options;
+    const { info } = queued;
+    const node = follower.cache.node(name)?.node;
+    if (node === undefined || !this.#profileOf(info).filters.some((one) => one.name === devicePlugin)) return undefined;
+    const world = { binder, devices: follower.devices, scope, prng: this.#prngOf(queued) };
+    const problem = await reserveClaims(world, info, node);
+    if (problem !== undefined) recordFailure(binder, info, problem);
+    return problem;
+  }
+
   async #report(queued: QueuedPod, decision: Unschedulable): Promise<void> {
     const { binder, clock, follower, informers, queue, telemetry } = this.#options;
     const { info } = queued;
@@ -283,6 +302,7 @@ export class SchedulingLoop {
     try {
       const { message, nominated } = await preempt({ ...world, pod: info }, decision);
       await reportUnschedulable(binder, info, message, nominated);
+      if (nominated === "" && decision.plugins.includes(devicePlugin)) await releaseClaims({ binder, devices: follower.devices }, info);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       telemetry.logger.log("warn", "cannot report an unschedulable pod", { pod: info.key, reason: messageOf(error) });
@@ -307,4 +327,8 @@ export class SchedulingLoop {
     });
     telemetry.logger.log("debug", "decided", { pod: queued.info.key, attempts: queued.attempts, why });
   }
+}
+
+function usesDevices({ pod }: PodInfo): boolean {
+  return pod.spec?.resourceClaims !== undefined;
 }

@@ -8,7 +8,7 @@ import { createPrng } from "@keelson/base";
 
 type Args = { readonly Pod: Pod; readonly Nodes?: { items: Node[] } | null; readonly NodeNames?: string[] | null };
 
-export const extenderReason = "node(s) had no free dongle";
+const extenderReason = "node(s) had no free dongle";
 
 /** From 0 to 10; undefined if the node is rejected. */
 export function extenderScore({ metadata }: Pod, node: string): number | undefined {
@@ -27,10 +27,9 @@ export async function startExtender(): Promise<{ readonly url: string; readonly 
 function answer(path: string | undefined, { Pod: pod, Nodes, NodeNames }: Args): unknown {
   const names = NodeNames ?? Nodes?.items.map(({ metadata }) => metadata.name ?? "") ?? [];
   if (path === "/v1/prioritize") return names.map((host) => ({ host, score: extenderScore(pod, host) }));
-  const passes = (name = ""): boolean => extenderScore(pod, name) !== undefined;
+  const passes = (name: string): boolean => extenderScore(pod, name) !== undefined;
   return {
     nodenames: NodeNames?.filter(passes),
-    nodes: Nodes && { items: Nodes.items.filter(({ metadata }) => passes(metadata.name)) },
     failedNodes: Object.fromEntries(names.filter((name) => !passes(name)).map((name) => [name, extenderReason])),
   };
 }

@@ -1,5 +1,5 @@
 // Generates one round of the scheduler comparison from a seed: a configuration file, a cluster, and pods to schedule.
-import type { CSINode, Node, Pod, PodSpec } from "@keelson/api";
+import type { CSINode, Node, Pod, PodSpec, TopologySpreadConstraint } from "@keelson/api";
 import type { Prng } from "@keelson/base";
 import type { ClusterObjects } from "@keelson/scheduling";
 import { hostLabel, randomNode, randomPod, zoneLabel } from "../../../libs/scheduling/test/random-cluster.ts";
@@ -23,12 +23,14 @@ const claimCount = 12;
 export function randomRound(prng: Prng, podCount: number, base: { kubeconfig: string; extenderUrl: string }): Round {
   const nodes = Array.from({ length: 6 + prng.below(14) }, (_, index) => nodeOf(prng, `n${index}`));
   const names = nodes.map(({ metadata }) => metadata.name ?? "");
+  const nodeCacheCapable = prng.chance(0.5);
   const extender = {
     urlPrefix: base.extenderUrl,
-    filterVerb: "filter",
+    // Upstream scores the Node objects that a filter returns as if they had no pods and no images.
+    ...(nodeCacheCapable ? { filterVerb: "filter" } : {}),
     prioritizeVerb: "prioritize",
     weight: 1 + prng.below(3),
-    nodeCacheCapable: prng.chance(0.5),
+    nodeCacheCapable,
     managedResources: [{ name: extendedResource, ignoredByScheduler: true }],
   };
   const file = {
@@ -78,9 +80,12 @@ function profileOf(prng: Prng): object {
       })),
     },
   };
+  const reweighted = some(scores, 0.3);
+  // Upstream needs NodeResourcesFit for the extender's resource. Disabling and enabling a plug-in would reorder filters.
+  const removable = [...scores, "NodePorts"].filter((name) => name !== "NodeResourcesFit" && !reweighted.includes(name));
   return {
     plugins: {
-      multiPoint: { enabled: weighted(some(scores, 0.3)), disabled: named(some([...scores, "NodePorts"], 0.08)) },
+      multiPoint: { enabled: weighted(reweighted), disabled: named(some(removable, 0.1)) },
       filter: { disabled: named(some(["TaintToleration", "NodeUnschedulable", "NodeVolumeLimits"], 0.2)) },
       // The plug-ins that are enabled here score without their preScore step, which multiPoint may have disabled.
       score: {
@@ -124,10 +129,19 @@ function podOf(prng: Prng, name: string, nodes: readonly string[]): Pod {
       ...(spec as PodSpec),
       containers,
       priority: undefined,
+      topologySpreadConstraints: validConstraints(spec?.topologySpreadConstraints ?? []),
+      // A key cannot be in both lists of a term.
+      affinity: JSON.parse(JSON.stringify(spec?.affinity ?? {}, (key, value) => (key === "mismatchLabelKeys" ? undefined : value))),
       schedulerName: prng.pick(profileNames),
       volumes: prng.chance(0.25) ? [{ name: "data", persistentVolumeClaim: { claimName } }] : [],
     },
   };
+}
+
+function validConstraints(all: readonly TopologySpreadConstraint[]): readonly TopologySpreadConstraint[] {
+  return all
+    .filter(({ topologyKey }, index) => index === 0 || topologyKey !== all[0]?.topologyKey)
+    .map((one) => (one.whenUnsatisfiable === "DoNotSchedule" ? one : { ...one, minDomains: undefined }));
 }
 
 function clusterOf(prng: Prng, nodes: readonly Node[]): Round["cluster"] {

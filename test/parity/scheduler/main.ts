@@ -129,12 +129,13 @@ function bestNodes({ file, cluster }: Round, before: readonly Outcome[], pod: Po
     "a profile",
   );
   const scores = cluster.nodes.flatMap(({ metadata: { name = "" } }) => {
-    const score = extenderScore(pod, name);
+    const score = extenderScore(pod, name) ?? (extenders[0]?.filterVerb === undefined ? 0 : undefined);
     return score === undefined ? [] : [[name, score * 10 * (extenders[0]?.weight ?? 0)] as const];
   });
   const isExtended = pod.spec?.containers[0]?.resources?.limits?.[extendedResource] !== undefined;
   const profile = isExtended ? withVerdict(own, { scores: new Map(scores), failed: new Map() }) : own;
-  const ranking = explainScheduling({ ...cluster, pods: before.map((outcome) => outcome.pod) }, pod, profile);
+  const unbound = { ...pod, spec: { ...pod.spec, nodeName: "" } } as Pod;
+  const ranking = explainScheduling({ ...cluster, pods: before.map((outcome) => outcome.pod) }, unbound, profile);
   return ranking.filter(({ total }) => total !== undefined && total === ranking[0]?.total).map(({ node }) => node);
 }
 

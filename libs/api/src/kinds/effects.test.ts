@@ -8,12 +8,6 @@ it("no kind is forgotten: who acts on its objects stands in effects.ts", () => {
   expect(builtinKinds.all.filter((kind) => effectOf(kind) === undefined).map(qualifiedResource)).toEqual([]);
 });
 
-it("says of kinds without an effect what is missing", () => {
-  const kindOf = (resource: string) => builtinKinds.byResource("storage.k8s.io", "v1", resource);
-  const driver = builtinKinds.byResource("resource.k8s.io", "v1", "deviceclasses");
-  expect(driver === undefined ? "" : effectWarning(driver)).toMatch(
-    /^deviceclasses\.resource\.k8s\.io: this DeviceClass is stored/,
-  );
-  const storageClass = kindOf("storageclasses");
-  expect(storageClass === undefined ? "" : effectWarning(storageClass)).toBeUndefined();
+it("no kind is without an effect", () => {
+  expect(builtinKinds.all.flatMap((kind) => effectWarning(kind) ?? [])).toEqual([]);
 });

@@ -14,7 +14,6 @@ const scheduler: Effect = { by: "keelson-scheduler" };
 const kubelet: Effect = { by: "keelson-kubelet" };
 const proxy: Effect = { by: "keelson-proxy" };
 const clients: Effect = { by: "programs that read it" };
-const noDevices: Effect = { missing: "devices are not allocated to pods" };
 
 /** By resource and group. */
 const effects: Readonly<Record<string, Effect>> = {
@@ -76,11 +75,11 @@ const effects: Readonly<Record<string, Effect>> = {
   "clusterroles.rbac.authorization.k8s.io": apiserver,
   "rolebindings.rbac.authorization.k8s.io": apiserver,
   "roles.rbac.authorization.k8s.io": apiserver,
-  "deviceclasses.resource.k8s.io": noDevices,
-  "devicetaintrules.resource.k8s.io": noDevices,
-  "resourceclaims.resource.k8s.io": noDevices,
-  "resourceclaimtemplates.resource.k8s.io": noDevices,
-  "resourceslices.resource.k8s.io": noDevices,
+  "deviceclasses.resource.k8s.io": scheduler,
+  "devicetaintrules.resource.k8s.io": scheduler,
+  "resourceclaims.resource.k8s.io": scheduler,
+  "resourceclaimtemplates.resource.k8s.io": controllers,
+  "resourceslices.resource.k8s.io": scheduler,
   "priorityclasses.scheduling.k8s.io": apiserver,
   "csidrivers.storage.k8s.io": kubelet,
   "csinodes.storage.k8s.io": scheduler,

@@ -11,7 +11,8 @@ export type FieldWithoutEffect = {
 };
 
 const noStart = (what: string): FieldWithoutEffect => ({ missing: `${what}, so the pod does not start` });
-const noDevices = noStart("dynamic resource allocation is not supported");
+const noBindingConditions = { missing: "a device with binding conditions is never allocated" };
+const noDerivedAttributes = { missing: "constraints see only the attributes that a driver publishes" };
 const windowsOnly = { missing: "it applies only on Windows nodes, which are not supported" };
 
 const unsupportedVolumeTypes = [
@@ -43,8 +44,6 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
     unsupportedVolumeTypes.map((type) => [`core.v1.Volume.${type}`, noStart("this volume type is not supported")]),
   ),
   "core.v1.PodSpec.hostUsers": { ...noStart("user namespaces are not supported"), values: [false] },
-  "core.v1.PodSpec.resourceClaims": noDevices,
-  "core.v1.ResourceRequirements.claims": noDevices,
   "core.v1.Lifecycle.stopSignal": { missing: "the container gets its image's stop signal" },
   "core.v1.PodSecurityContext.seLinuxChangePolicy": { missing: "volumes are never mounted with an SELinux context" },
   "storage.v1.CSIDriverSpec.seLinuxMount": {
@@ -54,6 +53,15 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   "core.v1.PodSecurityContext.windowsOptions": windowsOnly,
   "core.v1.SecurityContext.windowsOptions": windowsOnly,
   "core.v1.VolumeResourceRequirements.limits": { missing: "the size of a volume is not limited" },
+  "resource.v1.Device.bindingConditions": noBindingConditions,
+  "resource.v1.Device.bindingFailureConditions": noBindingConditions,
+  "resource.v1.Device.nodeAllocatableResources": { missing: "devices do not count against a node's CPU or memory" },
+  "resource.v1.DeviceClassSpec.extendedResourceName": { missing: "pods get these devices only through claims" },
+  "resource.v1.DeviceCounterConsumption.compatibilityGroups": { missing: "only the counters limit which devices go together" },
+  "resource.v1.DeviceSubRequest.derivedAttributes": noDerivedAttributes,
+  "resource.v1.ExactDeviceRequest.derivedAttributes": noDerivedAttributes,
+  "resource.v1.ResourceSliceSpec.partitionTypeAttribute": { missing: "no status of a pool is computed" },
+  "resource.v1.ResourceSliceSpec.skipNodeOperations": { missing: "the kubelet always calls the driver" },
   "networking.v1.IngressBackend.resource": { missing: "the built-in ingress routes only to Services" },
 };
 

@@ -46,7 +46,7 @@ export function quantities(): readonly Overload[] {
 }
 
 /** Unlike the quantity of a resource, this one has no upper bound unless it is binary, and may lack its digits. */
-function parse(text: string): Quantity | undefined {
+export function parse(text: string): Quantity | undefined {
   const [, sign = "", whole = "", fraction = "", suffix = ""] = /^([+-]?)(\d*)(?:\.(\d*))?(.*)$/s.exec(text) ?? [];
   const parsed =
     text === "" || /^[.\d]/.test(suffix) ? undefined : parseQuantity(`${sign}0${whole}.${fraction}${suffix}`);

@@ -5,7 +5,7 @@ import { global, member, type Overload, scans } from "./overload.ts";
 
 const type = "kubernetes.Semver";
 
-class Version extends Opaque {
+export class Version extends Opaque {
   readonly typeName = type;
   readonly numbers: readonly bigint[];
   readonly prerelease: readonly string[];
@@ -40,7 +40,7 @@ export function semver(): readonly Overload[] {
   ];
 }
 
-function parse(text: string, loose: boolean): Version | undefined {
+export function parse(text: string, loose: boolean): Version | undefined {
   const match = /^(\d+)\.(\d+)\.(\d+)(?:-([\dA-Za-z.-]+))?(?:\+([\dA-Za-z.-]+))?$/.exec(
     loose ? normalized(text) : text,
   );

@@ -97,7 +97,7 @@ function noExecute(taints: readonly Taint[] | undefined): readonly Taint[] {
 }
 
 /** When the pod must be evicted; undefined if it may stay. */
-function evictionTime(
+export function evictionTime(
   taints: readonly Taint[],
   pod: Pod,
   tolerations: readonly Toleration[],
@@ -122,13 +122,15 @@ function evictionTime(
   return earliest;
 }
 
-function disruption(pod: Pod, nowMs: number): Action {
+const byNodeTaint = { reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint" };
+
+/** Sets the pod's DisruptionTarget condition. */
+export function disruption(pod: Pod, nowMs: number, cause = byNodeTaint): Action {
   const { uid } = pod.metadata;
   const condition = {
     type: "DisruptionTarget",
     status: "True",
-    reason: "DeletionByTaintManager",
-    message: "Taint manager: deleting due to NoExecute taint",
+    ...cause,
     lastTransitionTime: formatTime(nowMs),
   };
   return {

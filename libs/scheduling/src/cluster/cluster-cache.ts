@@ -18,7 +18,7 @@ import { LruCache } from "./lru-cache.ts";
 import { Topology } from "./topology.ts";
 import { noVolumes, type VolumeView } from "./volume-view.ts";
 
-type Lookups = Pick<ClusterView, "serviceSelectors" | "namespaceLabels" | "volumes">;
+type Lookups = Pick<ClusterView, "serviceSelectors" | "namespaceLabels" | "volumes"> & Partial<Pick<ClusterView, "devices">>;
 type Placement = { readonly node: string; readonly info: PodInfo; readonly assumed: boolean };
 
 export class ClusterCache implements ClusterView {
@@ -109,6 +109,10 @@ export class ClusterCache implements ClusterView {
 
   get volumes(): VolumeView {
     return this.#lookups.volumes;
+  }
+
+  get devices(): ClusterView["devices"] {
+    return this.#lookups.devices;
   }
 
   /** Pods nominated to the node that take precedence over this one. */

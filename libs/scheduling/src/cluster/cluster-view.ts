@@ -1,5 +1,6 @@
 // The cluster as seen by plug-ins that look at more than one node. Nodes are identified by their slot.
 import type { Labels, ObjectKey } from "@keelson/api";
+import type { DeviceView } from "../devices/device-view.ts";
 import type { DeclaredTerm } from "./affinity-terms.ts";
 import type { ScratchBuffers } from "./scratch-buffers.ts";
 import type { NodeGroup } from "./node-group.ts";
@@ -30,4 +31,6 @@ export interface ClusterView {
   /** Incremented when a namespace's labels change. */
   readonly namespacesChanged: number;
   readonly volumes: VolumeView;
+  /** Undefined: resource claims are not checked. */
+  readonly devices: DeviceView | undefined;
 }

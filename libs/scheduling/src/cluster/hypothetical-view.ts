@@ -31,6 +31,7 @@ export function withNode(view: ClusterCache, candidateNode: NodeState): ClusterV
     namespaceLabels: (namespace) => view.namespaceLabels(namespace),
     namespacesChanged: view.namespacesChanged,
     volumes: view.volumes,
+    devices: view.devices,
   };
   return supposed;
 }

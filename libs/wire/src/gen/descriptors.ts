@@ -1,4 +1,4 @@
-// Generated from proto/ (cri/v1.proto, etcd/health.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/pod-resources.proto, plugins/registration.proto) by libs/wire/gen. Do not edit; run `npm run gen`.
+// Generated from proto/ (cri/v1.proto, etcd/health.proto, kms/v2.proto, plugins/csi.proto, plugins/device-plugin.proto, plugins/dra.proto, plugins/pod-resources.proto, plugins/registration.proto) by libs/wire/gen. Do not edit; run `npm run gen`.
 export const externalApis: object = { nested: {
   runtime: { nested: {
     v1: { nested: {
@@ -227,6 +227,29 @@ export const externalApis: object = { nested: {
     CDIDevice: {"fields":{"name":{"type":"string","id":1}}},
     PreStartContainerRequest: {"fields":{"devicesIds":{"rule":"repeated","type":"string","id":1,"protoName":"devices_ids"}}},
     PreStartContainerResponse: {"fields":{}},
+  } },
+  k8s: { nested: {
+    io: { nested: {
+      kubelet: { nested: {
+        pkg: { nested: {
+          apis: { nested: {
+            dra: { nested: {
+              v1: { nested: {
+                DRAPlugin: {"methods":{"NodePrepareResources":{"requestType":"NodePrepareResourcesRequest","responseType":"NodePrepareResourcesResponse"},"NodeUnprepareResources":{"requestType":"NodeUnprepareResourcesRequest","responseType":"NodeUnprepareResourcesResponse"}}},
+                Claim: {"fields":{"namespace":{"type":"string","id":1},"uid":{"type":"string","id":2},"name":{"type":"string","id":3}}},
+                NodePrepareResourcesRequest: {"fields":{"claims":{"rule":"repeated","type":"Claim","id":1}}},
+                NodePrepareResourcesResponse: {"fields":{"claims":{"keyType":"string","type":"NodePrepareResourceResponse","id":1}}},
+                NodePrepareResourceResponse: {"fields":{"devices":{"rule":"repeated","type":"Device","id":1},"error":{"type":"string","id":2}}},
+                Device: {"fields":{"requestNames":{"rule":"repeated","type":"string","id":1,"protoName":"request_names"},"poolName":{"type":"string","id":2,"protoName":"pool_name"},"deviceName":{"type":"string","id":3,"protoName":"device_name"},"cdiDeviceIds":{"rule":"repeated","type":"string","id":4,"protoName":"cdi_device_ids"}}},
+                NodeUnprepareResourcesRequest: {"fields":{"claims":{"rule":"repeated","type":"Claim","id":1}}},
+                NodeUnprepareResourcesResponse: {"fields":{"claims":{"keyType":"string","type":"NodeUnprepareResourceResponse","id":1}}},
+                NodeUnprepareResourceResponse: {"fields":{"error":{"type":"string","id":1}}},
+              } },
+            } },
+          } },
+        } },
+      } },
+    } },
   } },
   v1: { nested: {
     PodResourcesLister: {"methods":{"List":{"requestType":"ListPodResourcesRequest","responseType":"ListPodResourcesResponse"},"GetAllocatableResources":{"requestType":"AllocatableResourcesRequest","responseType":"AllocatableResourcesResponse"},"Get":{"requestType":"GetPodResourcesRequest","responseType":"GetPodResourcesResponse"}}},

@@ -41,6 +41,9 @@ import { withoutSha256 } from "../csi/world.ts";
 import { noDevices, type PodDevices } from "../devices/contract.ts";
 import { DeviceManager } from "../devices/device-manager.ts";
 import { serveDeviceSockets } from "../devices/sockets.ts";
+import { ClaimManager } from "../dra/claim-manager.ts";
+import { type PodClaims, simulatedClaims } from "../dra/contract.ts";
+import { DraDrivers } from "../dra/drivers.ts";
 import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import type { Prober } from "../prober/contract.ts";
@@ -68,6 +71,7 @@ import { storageCapacity } from "./storage-capacity.ts";
 export type NodeParts = {
   readonly volumes: PodVolumes;
   readonly devices: PodDevices;
+  readonly claims: PodClaims;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;
@@ -113,6 +117,7 @@ export function simulatedNode({ cache, clock, nodeName, runtime, ...world }: Sim
   return {
     volumes: createSimulatedVolumes({ ...world, onUnblocked: world.volumesChanged }),
     devices: noDevices,
+    claims: simulatedClaims,
     cgroups: noCgroups,
     unsupportedReason: () => undefined,
     features: () =>
@@ -214,25 +219,30 @@ export function realNode(world: RealNodeWorld): NodeParts {
   });
   const localVolumes = `${config.rootDir}/local-volumes`;
   const csi = new CsiVolumes({ sha256: withoutSha256, ...world, prng: world.randomness, logger, root: config.rootDir });
+  const isActive = (uid: string): boolean =>
+    activeContainers(cache.get(uid)).length > 0 ||
+    world.pods().some(({ metadata, status }) => metadata?.uid === uid && !isTerminalPhase(status?.phase));
   const devices = new DeviceManager({
     ...world,
     logger,
     root: config.rootDir,
     bootId: world.machine.bootId,
     onChange: world.statusChanged,
-    isActive: (uid) =>
-      activeContainers(cache.get(uid)).length > 0 ||
-      world.pods().some(({ metadata, status }) => metadata?.uid === uid && !isTerminalPhase(status?.phase)),
+    isActive,
   });
+  const drivers = new DraDrivers({ ...world, logger });
+  const claims = new ClaimManager({ ...world, logger, root: config.rootDir, drivers, isActive });
   const handlers = new Map<string, PluginHandler>([
     ["CSIPlugin", csi.drivers],
     ["DevicePlugin", devices],
+    ["DRAPlugin", drivers],
   ]);
   const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
   const groups = { files, logger, programs: world.programs, cgroupRoot: config.cgroupRoot, pods: world.pods };
   return {
     cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
     devices,
+    claims,
     unsupportedReason,
     imageNameProblem,
     features: nodeFeatures(world),
@@ -263,6 +273,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     start: (scope) => {
       scope.run("plug-ins", (own) => plugins.follow(own));
       scope.run("csi", (own) => csi.follow(own));
+      scope.run("resource claims", (own) => claims.follow(own));
       const { rpcServer } = world;
       const sockets = { ...world, devices, logger, root: config.rootDir };
       if (rpcServer !== undefined)

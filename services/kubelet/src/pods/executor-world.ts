@@ -7,6 +7,7 @@ import type { PodCgroups } from "../cgroups/contract.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
 import type { PodDevices } from "../devices/contract.ts";
 import type { KubeletMetrics } from "../metrics/kubelet-metrics.ts";
+import type { PodClaims } from "../dra/contract.ts";
 import type { Prober } from "../prober/contract.ts";
 import type { LastClients } from "../prober/drain.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
@@ -27,6 +28,7 @@ export type ExecutorWorld = {
   readonly work: Semaphore;
   readonly volumes: PodVolumes;
   readonly devices: PodDevices;
+  readonly claims: PodClaims;
   readonly cgroups: PodCgroups;
   /** Why this node does not support the pod, if it does not. */
   readonly unsupportedReason: (pod: Pod) => string | undefined;

@@ -42,8 +42,6 @@ const values: Json = {
   "Volume.storageos": { volumeName: "v" },
   "Volume.vsphereVolume": { volumePath: "v" },
   "PodSpec.hostUsers": false,
-  "PodSpec.resourceClaims": [{ name: "card", resourceClaimName: "card" }],
-  "ResourceRequirements.claims": [{ name: "card" }],
   "Lifecycle.stopSignal": "SIGUSR1",
   "PodSecurityContext.seLinuxChangePolicy": "Recursive",
   "PodSecurityContext.windowsOptions": { runAsUserName: "ContainerUser" },
@@ -111,7 +109,6 @@ const surroundings: Readonly<Record<string, Json>> = {
 
 /** What the pod's spec needs besides, for some fields. */
 const companions: Readonly<Record<string, Json>> = {
-  "ResourceRequirements.claims": { resourceClaims: values["PodSpec.resourceClaims"] },
   "Lifecycle.stopSignal": { os: { name: "linux" } },
 };
 

@@ -16,6 +16,7 @@ import {
   type Verdict,
 } from "@keelson/pods";
 import { describeFailure } from "../../cri/rpc-errors.ts";
+import { failureText } from "../../plugins/plugin-registry.ts";
 import type { ExecutorHost, ExecutorWorld } from "../executor-world.ts";
 import { note, spanOf } from "../pod-events.ts";
 
@@ -42,6 +43,15 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     return host.setMemory(
       sandboxFailed(host.memory(), { reason: "FailedMount", message, nowMs: world.clock.wallMs() }),
     );
+  }
+  const unprepared =
+    pod.spec?.resourceClaims === undefined
+      ? undefined
+      : await world.work.withoutPermit(() => world.claims.prepare(pod)).then(() => undefined, failureText);
+  if (unprepared !== undefined) {
+    const [reason, message] = ["FailedPrepareDynamicResources", `Failed to prepare dynamic resources: ${unprepared}`];
+    note(world, host, "Warning", reason, message);
+    return host.setMemory(sandboxFailed(host.memory(), { reason, message, nowMs: world.clock.wallMs() }));
   }
   const span = spanOf(world, host, "run pod sandbox");
   try {

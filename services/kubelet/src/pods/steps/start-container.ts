@@ -49,6 +49,11 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
       ? []
       : await world.work.withoutPermit(() => world.devices.prepare(pod, container)).catch(problemOf);
   if (typeof devices === "string") return fail("CreateContainerConfigError", devices);
+  const claimed =
+    container.resources?.claims === undefined
+      ? []
+      : await world.work.withoutPermit(() => world.claims.cdiDevices(pod, container)).catch(problemOf);
+  if (typeof claimed === "string") return fail("CreateContainerConfigError", claimed);
   const imageUser = needsImageUser(pod, container)
     ? await world.runtime.imageUser(imageRef)
     : { uid: undefined, username: "" };
@@ -76,7 +81,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const span = spanOf(world, host, "start container", container);
   let created: string;
   try {
-    created = await world.runtime.createContainer(action.sandboxId, withDevices(config, devices), sandbox);
+    created = await world.runtime.createContainer(action.sandboxId, withDevices({ ...config, CDIDevices: claimed.map((name) => ({ name })) }, devices), sandbox);
   } catch (error) {
     span.end(error);
     return fail("CreateContainerError", messageOf(error));

@@ -1,0 +1,141 @@
+// Tests dynamic resource allocation from template to release, with the scheduler and the controllers together.
+import { type Device, type DeviceClaim, type Pod, resources } from "@keelson/api";
+import { deviceTaintEvictionController, resourceClaimController } from "@keelson/controllers";
+import "@keelson/cel";
+import { expect, test } from "vitest";
+import { startTestScheduler, testNode, testPod } from "./testing/test-scheduler.ts";
+
+const driver = "gpu.example.com";
+const gpu = (name: string, more: Partial<Device> = {}, numa = 0): Device => ({
+  name,
+  attributes: { numa: { int: numa }, driverVersion: { version: "1.2.0" } },
+  capacity: { memory: { value: "16Gi" } },
+  ...more,
+});
+const request = (name: string, more: object = {}) => ({ name, exactly: { deviceClassName: "gpu", ...more } });
+const where = (expression: string) => ({ selectors: [{ cel: { expression } }] });
+const fromTemplate = (name: string): Pod => testPod(name, { resourceClaims: [{ name: "c", resourceClaimTemplateName: "t" }] });
+
+async function start(devices: readonly Device[], claim: DeviceClaim = { requests: [request("r")] }, slice: object = {}) {
+  const scheduler = await startTestScheduler({ controllers: [resourceClaimController, deviceTaintEvictionController] });
+  const { create, list } = scheduler;
+  await create(resources.deviceclasses, { metadata: { name: "gpu" }, spec: where(`device.driver == "${driver}"`) });
+  await create(resources.nodes, testNode("n1"), testNode("n2"));
+  const spec = { driver, nodeName: "n2", pool: { name: "p", generation: 1, resourceSliceCount: 1 }, devices, ...slice };
+  await create(resources.resourceslices, { metadata: { name: "s" }, spec });
+  const metadata = { namespace: "default", name: "t" };
+  await create(resources.resourceclaimtemplates, { metadata, spec: { spec: { devices: claim } } });
+  const allocated = async (): Promise<string[]> =>
+    (await list(resources.resourceclaims))
+      .flatMap(({ status }) => status?.allocation?.devices?.results ?? [])
+      .map((result) => `${result.request}=${result.device}`)
+      .sort();
+  const finish = async (name: string): Promise<void> => {
+    const options = { type: "merge", subresource: "status" } as const;
+    await scheduler.api.patch(resources.pods, `default/${name}`, { status: { phase: "Succeeded" } }, options);
+    await scheduler.clock.advance(15_000);
+  };
+  return { ...scheduler, allocated, finish };
+}
+
+test("each pod gets a device of its own, and a waiting pod gets the one that a finished pod had", async () => {
+  const { allocated, create, events, finish, list, placements, stop } = await start([gpu("a"), gpu("b")]);
+  await create(resources.pods, fromTemplate("p1"), fromTemplate("p2"));
+  await create(resources.pods, fromTemplate("p3"));
+  expect([await placements(), await allocated()]).toEqual([{ p1: "n2", p2: "n2", p3: "" }, ["r=a", "r=b"]]);
+  expect(events.at(-1)).toContain("2 cannot allocate all claims");
+  await finish("p1");
+  expect([(await placements())["p3"], await allocated()]).toEqual(["n2", ["r=a", "r=b"]]);
+  expect(await list(resources.resourceclaims)).toHaveLength(2);
+  await stop();
+});
+
+test("pods share a claim, which is deallocated after the last of them", async () => {
+  const { allocated, clock, create, finish, list, placements, stop } = await start([gpu("a"), gpu("b")]);
+  const metadata = { namespace: "default", name: "shared" };
+  await create(resources.resourceclaims, { metadata, spec: { devices: { requests: [request("r")] } } });
+  const resourceClaims = [{ name: "c", resourceClaimName: "shared" }];
+  await create(resources.pods, testPod("p1", { resourceClaims }), testPod("p2", { resourceClaims }));
+  await finish("p1");
+  expect([await placements(), await allocated()]).toEqual([{ p1: "n2", p2: "n2" }, ["r=a"]]);
+  await finish("p2");
+  await clock.advance(30_000);
+  const [claim] = await list(resources.resourceclaims);
+  expect([claim?.status?.allocation, claim?.metadata.finalizers ?? []]).toEqual([undefined, []]);
+  await stop();
+});
+
+test("a device whose allocation got no response goes to no other claim", async () => {
+  const { allocated, api, clock, create, stop } = await start([gpu("a")]);
+  let updates = 0;
+  api.lost = (verb, type) => (verb === "update" && type.kind === "ResourceClaim" && ++updates === 2 ? 20_000 : undefined);
+  await create(resources.pods, fromTemplate("p1"), fromTemplate("p2"));
+  await clock.advance(90_000);
+  expect([updates > 2, await allocated()]).toEqual([true, ["r=a"]]);
+  await stop();
+});
+
+const of = (name: string): string => `device.attributes["${driver}"].${name}`;
+const tainted = gpu("a", { taints: [{ key: "hot", effect: "NoSchedule" }] });
+const shareable = gpu("a", {
+  allowMultipleAllocations: true,
+  capacity: { memory: { value: "16Gi", requestPolicy: { default: "2Gi", validRange: { min: "2Gi", step: "4Gi" } } } },
+});
+const memory = (size: string) => ({ capacity: { requests: { memory: size } } });
+const counters = (value: string) => ({ counters: { memory: { value } } });
+const part = (name: string, size: string): Device => gpu(name, { consumesCounters: [{ counterSet: "card", ...counters(size) }] });
+const mixed = [gpu("a"), gpu("b", {}, 1), gpu("c", {}, 1)];
+const numa = `${driver}/numa`;
+const alternatives = [4, 1].map((count) => ({ name: `x${count}`, deviceClassName: "gpu", count }));
+const many = Array.from({ length: 60 }, (_, index) => gpu(`g${index}`));
+
+test.each<[string, readonly Device[], DeviceClaim, readonly string[] | string, object?]>([
+  ["attributes", mixed, { requests: [request("r", where(`${of("numa")} == 1`))] }, ["r=b"]],
+  [
+    "versions, quantities and unknown domains",
+    mixed,
+    {
+      requests: [
+        request("r", where(`${of("driverVersion")}.isGreaterThan(semver("1.1.9")) && !has(device.attributes["other"].x)`)),
+        request("s", where(`device.capacity["${driver}"].memory.compareTo(quantity("10Gi")) >= 0`)),
+      ],
+    },
+    ["r=a", "s=b"],
+  ],
+  ["a failing expression", mixed, { requests: [request("r", where(`${of("colour")} == 1`))] }, "CEL runtime error: no such key: colour"],
+  ["a missing class", mixed, { requests: [request("r", { deviceClassName: "tpu" })] }, "device class tpu does not exist"],
+  ["all devices", mixed, { requests: [request("r", { allocationMode: "All" })] }, ["r=a", "r=b", "r=c"]],
+  ["a matching attribute", mixed, { requests: [request("r"), request("s")], constraints: [{ matchAttribute: numa }] }, ["r=b", "s=c"]],
+  ["a distinct attribute", mixed, { requests: [request("r", { count: 3 })], constraints: [{ distinctAttribute: numa }] }, "cannot allocate"],
+  ["alternatives", mixed, { requests: [{ name: "r", firstAvailable: alternatives }] }, ["r/x1=a"]],
+  ["admin access", [gpu("a")], { requests: [request("r"), request("s", { adminAccess: true })] }, ["r=a", "s=a"]],
+  ["a taint", [tainted, gpu("b")], { requests: [request("r")] }, ["r=b"]],
+  ["a toleration", [tainted], { requests: [request("r", { tolerations: [{ key: "hot", operator: "Exists" }] })] }, ["r=a"]],
+  ["shares that fit", [shareable], { requests: [request("r", memory("7Gi")), request("s", memory("5Gi"))] }, ["r=a", "s=a"]],
+  ["shares that are rounded up", [shareable], { requests: [request("r", memory("7Gi")), request("s", memory("7Gi"))] }, "cannot allocate"],
+  [
+    "shared counters",
+    [part("whole", "16Gi"), part("left", "8Gi"), part("right", "8Gi")],
+    { requests: [request("r", { count: 2 })] },
+    ["r=left", "r=right"],
+    { sharedCounters: [{ name: "card", ...counters("16Gi") }] },
+  ],
+  ["an incomplete pool", mixed, { requests: [request("r")] }, "cannot allocate", { pool: { name: "p", generation: 1, resourceSliceCount: 2 } }],
+  ["an endless search", many, { requests: [request("r", { count: 20 }), request("s", where("false"))] }, "too many device combinations"],
+])("allocation with %s", async (_, devices, claim, expected, slice) => {
+  const { allocated, create, events, stop } = await start(devices, claim, slice);
+  await create(resources.pods, fromTemplate("p"));
+  if (typeof expected === "string") expect(events.at(-1)).toContain(expected);
+  expect(await allocated()).toEqual(typeof expected === "string" ? [] : expected);
+  await stop();
+});
+
+test("a NoExecute rule evicts only the pod that has the device", async () => {
+  const { create, list, stop } = await start([gpu("a"), gpu("b")]);
+  for (const name of ["p1", "p2"]) await create(resources.pods, fromTemplate(name));
+  const spec = { deviceSelector: { device: "b" }, taint: { key: "broken", effect: "NoExecute" } };
+  await create(resources.devicetaintrules, { metadata: { name: "broken" }, spec });
+  const evicted = (await list(resources.pods)).filter(({ metadata }) => metadata.deletionTimestamp !== undefined);
+  expect(evicted.map(({ metadata }) => metadata.name)).toEqual(["p2"]);
+  await stop();
+});
