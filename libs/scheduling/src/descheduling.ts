@@ -50,7 +50,7 @@ export function moveCandidates(view: ClusterCache): readonly PodInfo[][] {
 /** `input.pod` is a scheduled pod. The view is changed during the call and restored before it returns. */
 export function planMove(input: MoveInput): Move | undefined {
   const { view, pod } = input;
-  const from = view.node(pod.nodeName);
+  const from = view.node(view.nodeOf(pod.key) ?? "");
   const running: Pod | undefined = from?.pods.get(pod.key)?.pod;
   if (from === undefined || running?.metadata.uid !== pod.uid) return undefined;
   const profile: SchedulingProfile = { ...input.profile, percentageOfNodesToScore: 100 };

@@ -45,7 +45,7 @@ export function findFeasible({ view, pod, prng, profile }: ScheduleInput, podCla
     const isAsItIs = rejection !== undefined && rejection.isForOthers !== true;
     return isAsItIs ? rejection : (across?.(slot) ?? rejection ?? beside?.(slot));
   };
-  const only = onlyNode(pod);
+  const only = onlyNode(pod, profile.filters);
   if (only !== undefined)
     return evaluateOnlyNode(view, only, (node) => firstReason(node.slot, podClass.ask(node, pod.key)));
   const own = view.node(view.promises.nodeOf(pod.key) ?? "");

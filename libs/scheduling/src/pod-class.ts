@@ -23,7 +23,7 @@ type NodeScore = {
 /** Returns the pod's equivalence class, brought up to date with all node changes. */
 export function classOf(pod: PodNeeds, cluster: ClusterCache, profile: SchedulingProfile): PodClass {
   // A pod that is pinned to one node is not worth caching.
-  if (onlyNode(pod) !== undefined) return new PodClass(pod, cluster, profile);
+  if (onlyNode(pod, profile.filters) !== undefined) return new PodClass(pod, cluster, profile);
   const key = `${profile.schedulerName} ${needsKey(pod)}`;
   const podClass = cluster.classes.get(key, () => new PodClass(pod, cluster, profile));
   podClass.catchUp();

@@ -60,7 +60,7 @@ export function referenceDecision(
 
 /** Why the pod does not fit the node, with or without the node's nominated pods. */
 export function rejectionOf(pod: PodInfo, node: NodeState, world: World): string | undefined {
-  const only = onlyNode(pod);
+  const only = onlyNode(pod, world.profile.filters);
   if (only !== undefined && only !== node.name) return "node(s) didn't satisfy plugin(s) [NodeAffinity]";
   const nominated = world.cache.promisedBefore(pod, node.name);
   const candidateNode = node.with(nominated);

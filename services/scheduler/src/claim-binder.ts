@@ -90,7 +90,10 @@ async function reserve(world: BinderWorld, { claim: planned, allocation }: Claim
 }
 
 /** Deallocates the claims that tie an unschedulable pod to some nodes, if no other pod uses them. */
-export async function releaseClaims({ binder, devices }: Pick<ClaimWorld, "binder" | "devices">, pod: PodInfo): Promise<void> {
+export async function releaseClaims(
+  { binder, devices }: Pick<ClaimWorld, "binder" | "devices">,
+  pod: PodInfo,
+): Promise<void> {
   for (const { key = "" } of resourceClaimsOf(pod.pod)) {
     const claim = devices.claim(key);
     if (claim?.status?.allocation?.nodeSelector === undefined) continue;

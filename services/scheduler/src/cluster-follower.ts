@@ -140,7 +140,8 @@ export class ClusterFollower {
     if (typeof pod.metadata?.deletionTimestamp === "string") return false;
     if ((pod.spec?.schedulingGates ?? []).length > 0) return false;
     // The pod's status changes when its claims have been created from their templates.
-    if (pod.spec?.resourceClaims !== undefined && resourceClaimsOf(pod).some(({ key }) => key === undefined)) return false;
+    if (pod.spec?.resourceClaims !== undefined && resourceClaimsOf(pod).some(({ key }) => key === undefined))
+      return false;
     return this.#options.schedulerNames.includes(schedulerNameOf(pod));
   }
 }

@@ -54,7 +54,9 @@ async function start(
 }
 
 test("a node that returns gets its share with the fewest evictions, and no replacement moves again", async () => {
-  const { addNode, clock, counts, evicted, stop } = await start([...replicas(6, "a"), ...replicas(6, "b")]);
+  const { addNode, clock, counts, evicted, stop } = await start(
+    Array.from({ length: 12 }, (_, index) => replica(`web-${index}`, "web", {})),
+  );
   await clock.advance(300_000);
   expect(evicted).toEqual([]);
   await addNode("c");

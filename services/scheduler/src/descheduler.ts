@@ -91,7 +91,8 @@ export class Descheduler {
     const { strategies } = this.#config;
     let sinceMs = clock.monoMs();
     for (const siblings of moveCandidates(cache)) {
-      const { ownerUid: owner = "", nodeName } = siblings[0] as PodInfo;
+      const { ownerUid: owner = "", key } = siblings[0] as PodInfo;
+      const nodeName = cache.nodeOf(key);
       if (settled.has(owner) || settled.has(`${owner} ${nodeName}`)) continue;
       if (clock.monoMs() - sinceMs >= turnMsMax) {
         // Scheduling shares this thread, and gets at least half of it.

@@ -39,7 +39,10 @@ export class DeviceFollower implements DeviceView {
       indexes: { pool: ({ status }) => [...new Set(resultsOf(status?.allocation).map(poolOf))] },
     });
     this.#slices = informers.of(resources.resourceslices, {
-      indexes: { node: ({ spec }) => [spec.nodeName ?? ""], pool: ({ spec }) => [poolKey(spec.driver, spec.pool.name)] },
+      indexes: {
+        node: ({ spec }) => [spec.nodeName ?? ""],
+        pool: ({ spec }) => [poolKey(spec.driver, spec.pool.name)],
+      },
     });
     this.#classes = informers.of(resources.deviceclasses);
     this.#rules = informers.of(resources.devicetaintrules);

@@ -14,9 +14,14 @@ const gpu = (name: string, more: Partial<Device> = {}, numa = 0): Device => ({
 });
 const request = (name: string, more: object = {}) => ({ name, exactly: { deviceClassName: "gpu", ...more } });
 const where = (expression: string) => ({ selectors: [{ cel: { expression } }] });
-const fromTemplate = (name: string): Pod => testPod(name, { resourceClaims: [{ name: "c", resourceClaimTemplateName: "t" }] });
+const fromTemplate = (name: string): Pod =>
+  testPod(name, { resourceClaims: [{ name: "c", resourceClaimTemplateName: "t" }] });
 
-async function start(devices: readonly Device[], claim: DeviceClaim = { requests: [request("r")] }, slice: object = {}) {
+async function start(
+  devices: readonly Device[],
+  claim: DeviceClaim = { requests: [request("r")] },
+  slice: object = {},
+) {
   const scheduler = await startTestScheduler({ controllers: [resourceClaimController, deviceTaintEvictionController] });
   const { create, list } = scheduler;
   await create(resources.deviceclasses, { metadata: { name: "gpu" }, spec: where(`device.driver == "${driver}"`) });
@@ -68,7 +73,8 @@ test("pods share a claim, which is deallocated after the last of them", async ()
 test("a device whose allocation got no response goes to no other claim", async () => {
   const { allocated, api, clock, create, stop } = await start([gpu("a")]);
   let updates = 0;
-  api.lost = (verb, type) => (verb === "update" && type.kind === "ResourceClaim" && ++updates === 2 ? 20_000 : undefined);
+  api.lost = (verb, type) =>
+    verb === "update" && type.kind === "ResourceClaim" && ++updates === 2 ? 20_000 : undefined;
   await create(resources.pods, fromTemplate("p1"), fromTemplate("p2"));
   await clock.advance(90_000);
   expect([updates > 2, await allocated()]).toEqual([true, ["r=a"]]);
@@ -83,7 +89,8 @@ const shareable = gpu("a", {
 });
 const memory = (size: string) => ({ capacity: { requests: { memory: size } } });
 const counters = (value: string) => ({ counters: { memory: { value } } });
-const part = (name: string, size: string): Device => gpu(name, { consumesCounters: [{ counterSet: "card", ...counters(size) }] });
+const part = (name: string, size: string): Device =>
+  gpu(name, { consumesCounters: [{ counterSet: "card", ...counters(size) }] });
 const mixed = [gpu("a"), gpu("b", {}, 1), gpu("c", {}, 1)];
 const numa = `${driver}/numa`;
 const alternatives = [4, 1].map((count) => ({ name: `x${count}`, deviceClassName: "gpu", count }));
@@ -96,23 +103,61 @@ test.each<[string, readonly Device[], DeviceClaim, readonly string[] | string, o
     mixed,
     {
       requests: [
-        request("r", where(`${of("driverVersion")}.isGreaterThan(semver("1.1.9")) && !has(device.attributes["other"].x)`)),
+        request(
+          "r",
+          where(`${of("driverVersion")}.isGreaterThan(semver("1.1.9")) && !has(device.attributes["other"].x)`),
+        ),
         request("s", where(`device.capacity["${driver}"].memory.compareTo(quantity("10Gi")) >= 0`)),
       ],
     },
     ["r=a", "s=b"],
   ],
-  ["a failing expression", mixed, { requests: [request("r", where(`${of("colour")} == 1`))] }, "CEL runtime error: no such key: colour"],
-  ["a missing class", mixed, { requests: [request("r", { deviceClassName: "tpu" })] }, "device class tpu does not exist"],
+  [
+    "a failing expression",
+    mixed,
+    { requests: [request("r", where(`${of("colour")} == 1`))] },
+    "CEL runtime error: no such key: colour",
+  ],
+  [
+    "a missing class",
+    mixed,
+    { requests: [request("r", { deviceClassName: "tpu" })] },
+    "device class tpu does not exist",
+  ],
   ["all devices", mixed, { requests: [request("r", { allocationMode: "All" })] }, ["r=a", "r=b", "r=c"]],
-  ["a matching attribute", mixed, { requests: [request("r"), request("s")], constraints: [{ matchAttribute: numa }] }, ["r=b", "s=c"]],
-  ["a distinct attribute", mixed, { requests: [request("r", { count: 3 })], constraints: [{ distinctAttribute: numa }] }, "cannot allocate"],
+  [
+    "a matching attribute",
+    mixed,
+    { requests: [request("r"), request("s")], constraints: [{ matchAttribute: numa }] },
+    ["r=b", "s=c"],
+  ],
+  [
+    "a distinct attribute",
+    mixed,
+    { requests: [request("r", { count: 3 })], constraints: [{ distinctAttribute: numa }] },
+    "cannot allocate",
+  ],
   ["alternatives", mixed, { requests: [{ name: "r", firstAvailable: alternatives }] }, ["r/x1=a"]],
   ["admin access", [gpu("a")], { requests: [request("r"), request("s", { adminAccess: true })] }, ["r=a", "s=a"]],
   ["a taint", [tainted, gpu("b")], { requests: [request("r")] }, ["r=b"]],
-  ["a toleration", [tainted], { requests: [request("r", { tolerations: [{ key: "hot", operator: "Exists" }] })] }, ["r=a"]],
-  ["shares that fit", [shareable], { requests: [request("r", memory("7Gi")), request("s", memory("5Gi"))] }, ["r=a", "s=a"]],
-  ["shares that are rounded up", [shareable], { requests: [request("r", memory("7Gi")), request("s", memory("7Gi"))] }, "cannot allocate"],
+  [
+    "a toleration",
+    [tainted],
+    { requests: [request("r", { tolerations: [{ key: "hot", operator: "Exists" }] })] },
+    ["r=a"],
+  ],
+  [
+    "shares that fit",
+    [shareable],
+    { requests: [request("r", memory("7Gi")), request("s", memory("5Gi"))] },
+    ["r=a", "s=a"],
+  ],
+  [
+    "shares that are rounded up",
+    [shareable],
+    { requests: [request("r", memory("7Gi")), request("s", memory("7Gi"))] },
+    "cannot allocate",
+  ],
   [
     "shared counters",
     [part("whole", "16Gi"), part("left", "8Gi"), part("right", "8Gi")],
@@ -120,8 +165,19 @@ test.each<[string, readonly Device[], DeviceClaim, readonly string[] | string, o
     ["r=left", "r=right"],
     { sharedCounters: [{ name: "card", ...counters("16Gi") }] },
   ],
-  ["an incomplete pool", mixed, { requests: [request("r")] }, "cannot allocate", { pool: { name: "p", generation: 1, resourceSliceCount: 2 } }],
-  ["an endless search", many, { requests: [request("r", { count: 20 }), request("s", where("false"))] }, "too many device combinations"],
+  [
+    "an incomplete pool",
+    mixed,
+    { requests: [request("r")] },
+    "cannot allocate",
+    { pool: { name: "p", generation: 1, resourceSliceCount: 2 } },
+  ],
+  [
+    "an endless search",
+    many,
+    { requests: [request("r", { count: 20 }), request("s", where("false"))] },
+    "too many device combinations",
+  ],
 ])("allocation with %s", async (_, devices, claim, expected, slice) => {
   const { allocated, create, events, stop } = await start(devices, claim, slice);
   await create(resources.pods, fromTemplate("p"));

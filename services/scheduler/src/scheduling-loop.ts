@@ -26,7 +26,8 @@ import {
   recordFailure,
   schedulerNameOf,
   reportUnschedulable,
-  type BinderWorld, type BindOutcome,
+  type BinderWorld,
+  type BindOutcome,
 } from "./binder.ts";
 import { releaseClaims, reserveClaims } from "./claim-binder.ts";
 import type { ClusterFollower } from "./cluster-follower.ts";
@@ -270,9 +271,12 @@ export class SchedulingLoop {
     const cause = { traceparent, parentRevision: parentRevision > 0 ? parentRevision : undefined, why };
     const extender = this.#extendersOf(info).find(({ options }) => options.bindVerb !== undefined);
     const problem = usesDevices(info) ? await this.#reserveClaims(queued, node, scope) : undefined;
-    const outcome: BindOutcome = problem !== undefined ? { kind: "failed", message: problem } : await (extender === undefined
-      ? bindPod(binder, info, node, cause)
-      : bindByExtender(binder, info, node, extender));
+    const outcome: BindOutcome =
+      problem !== undefined
+        ? { kind: "failed", message: problem }
+        : await (extender === undefined
+            ? bindPod(binder, info, node, cause)
+            : bindByExtender(binder, info, node, extender));
     metrics.bound(outcome.kind, clock.monoMs() - startedMs, clock.monoMs() - queued.addedMs);
     if (outcome.kind === "bound") return queue.done(info);
     telemetry.logger.log("warn", "binding failed", { pod: info.key, node, reason: outcome.message });
@@ -302,7 +306,8 @@ export class SchedulingLoop {
     try {
       const { message, nominated } = await preempt({ ...world, pod: info }, decision);
       await reportUnschedulable(binder, info, message, nominated);
-      if (nominated === "" && decision.plugins.includes(devicePlugin)) await releaseClaims({ binder, devices: follower.devices }, info);
+      if (nominated === "" && decision.plugins.includes(devicePlugin))
+        await releaseClaims({ binder, devices: follower.devices }, info);
     } catch (error) {
       if (!(error instanceof AppError)) throw error;
       telemetry.logger.log("warn", "cannot report an unschedulable pod", { pod: info.key, reason: messageOf(error) });

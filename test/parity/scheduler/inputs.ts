@@ -82,7 +82,9 @@ function profileOf(prng: Prng): object {
   };
   const reweighted = some(scores, 0.3);
   // Upstream needs NodeResourcesFit for the extender's resource. Disabling and enabling a plug-in would reorder filters.
-  const removable = [...scores, "NodePorts"].filter((name) => name !== "NodeResourcesFit" && !reweighted.includes(name));
+  const removable = [...scores, "NodePorts"].filter(
+    (name) => name !== "NodeResourcesFit" && !reweighted.includes(name),
+  );
   return {
     plugins: {
       multiPoint: { enabled: weighted(reweighted), disabled: named(some(removable, 0.1)) },
@@ -131,7 +133,9 @@ function podOf(prng: Prng, name: string, nodes: readonly string[]): Pod {
       priority: undefined,
       topologySpreadConstraints: validConstraints(spec?.topologySpreadConstraints ?? []),
       // A key cannot be in both lists of a term.
-      affinity: JSON.parse(JSON.stringify(spec?.affinity ?? {}, (key, value) => (key === "mismatchLabelKeys" ? undefined : value))),
+      affinity: JSON.parse(
+        JSON.stringify(spec?.affinity ?? {}, (key, value) => (key === "mismatchLabelKeys" ? undefined : value)),
+      ),
       schedulerName: prng.pick(profileNames),
       volumes: prng.chance(0.25) ? [{ name: "data", persistentVolumeClaim: { claimName } }] : [],
     },

@@ -57,7 +57,9 @@ export const fieldsWithoutEffect: Readonly<Record<string, FieldWithoutEffect>> =
   "resource.v1.Device.bindingFailureConditions": noBindingConditions,
   "resource.v1.Device.nodeAllocatableResources": { missing: "devices do not count against a node's CPU or memory" },
   "resource.v1.DeviceClassSpec.extendedResourceName": { missing: "pods get these devices only through claims" },
-  "resource.v1.DeviceCounterConsumption.compatibilityGroups": { missing: "only the counters limit which devices go together" },
+  "resource.v1.DeviceCounterConsumption.compatibilityGroups": {
+    missing: "only the counters limit which devices go together",
+  },
   "resource.v1.DeviceSubRequest.derivedAttributes": noDerivedAttributes,
   "resource.v1.ExactDeviceRequest.derivedAttributes": noDerivedAttributes,
   "resource.v1.ResourceSliceSpec.partitionTypeAttribute": { missing: "no status of a pool is computed" },

@@ -1,5 +1,14 @@
 // The resource claim controller. Its keys are `pod NAMESPACE/NAME` and `claim NAMESPACE/NAME`.
-import { changed, type ControllerSpec, keyOf, type Pod, resourceClaimsOf, resources, trigger, viewIndex } from "@keelson/api";
+import {
+  changed,
+  type ControllerSpec,
+  keyOf,
+  type Pod,
+  resourceClaimsOf,
+  resources,
+  trigger,
+  viewIndex,
+} from "@keelson/api";
 import { planPodClaims } from "./pod-claims.ts";
 import { isDone, planRelease } from "./release.ts";
 
@@ -26,7 +35,9 @@ export const resourceClaimController: ControllerSpec = {
       const owners = ownerReferences.filter(({ kind }) => kind === "Pod").map(({ name }) => `pod ${namespace}/${name}`);
       return [`claim ${change.key}`, ...owners, ...view.by(resources.pods, "resourceClaim", change.key).map(podKey)];
     }),
-    trigger(resources.resourceclaimtemplates, ({ key }, view) => view.by(resources.pods, "claimTemplate", key).map(podKey)),
+    trigger(resources.resourceclaimtemplates, ({ key }, view) =>
+      view.by(resources.pods, "claimTemplate", key).map(podKey),
+    ),
   ],
   plan: (view, key, context) => {
     const [kind, objectKey = ""] = key.split(" ");

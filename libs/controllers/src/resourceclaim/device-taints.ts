@@ -28,7 +28,9 @@ export const deviceTaintEvictionController: ControllerSpec = {
   name: "device-taint-eviction",
   component: "device-taint-eviction-controller",
   indexes: [
-    viewIndex(claims, "pool", (claim) => [...new Set(resultsOf(claim).map(({ driver, pool }) => poolKey(driver, pool)))]),
+    viewIndex(claims, "pool", (claim) => [
+      ...new Set(resultsOf(claim).map(({ driver, pool }) => poolKey(driver, pool))),
+    ]),
     viewIndex(resources.resourceslices, "pool", ({ spec }) => [poolKey(spec.driver, spec.pool.name)]),
   ],
   triggers: [
@@ -55,12 +57,22 @@ function planDeviceEviction(view: ObjectView, key: ObjectKey, { nowMs }: PlanCon
     })
     .sort((a, b) => a.atMs - b.atMs);
   if (first === undefined) return idlePlan();
-  if (first.atMs > nowMs) return { steps: [], wakeAtMs: first.atMs, why: `tolerates the taints of ${first.device} for now` };
+  if (first.atMs > nowMs)
+    return { steps: [], wakeAtMs: first.atMs, why: `tolerates the taints of ${first.device} for now` };
   const why = `does not tolerate a NoExecute taint of the device ${first.device}`;
-  const event = eventAbout(resources.pods, pod, { reason: "DeviceTaintManagerEviction", message: `Marking for deletion: ${why}` });
-  const cause = { reason: "DeletionByDeviceTaintManager", message: "Device Taint manager: deleting due to NoExecute taint" };
+  const event = eventAbout(resources.pods, pod, {
+    reason: "DeviceTaintManagerEviction",
+    message: `Marking for deletion: ${why}`,
+  });
+  const cause = {
+    reason: "DeletionByDeviceTaintManager",
+    message: "Device Taint manager: deleting due to NoExecute taint",
+  };
   return {
-    steps: [[disruption(pod, nowMs, cause)], [{ verb: "delete", type: resources.pods, key, uid: pod.metadata.uid, event }]],
+    steps: [
+      [disruption(pod, nowMs, cause)],
+      [{ verb: "delete", type: resources.pods, key, uid: pod.metadata.uid, event }],
+    ],
     why,
   };
 }

@@ -61,7 +61,11 @@ export function planPodClaims(view: ObjectView, key: ObjectKey, { prng }: PlanCo
   return { steps: actions.length === 0 ? [] : [actions], events, why };
 }
 
-function claimFrom({ spec }: ResourceClaimTemplate, pod: Pod, names: { name: string; claimName: string }): ResourceClaim {
+function claimFrom(
+  { spec }: ResourceClaimTemplate,
+  pod: Pod,
+  names: { name: string; claimName: string },
+): ResourceClaim {
   return {
     apiVersion: "resource.k8s.io/v1",
     kind: "ResourceClaim",

@@ -48,10 +48,18 @@ export function planRelease(view: ObjectView, key: ObjectKey, context: PlanConte
   });
   const step = (action: Action, why: string): Plan => ({ steps: [[action]], why });
   const setStatus = (next: ResourceClaim["status"], why: string): Plan =>
-    step({ verb: "update", type: claims, object: { ...claim, status: next } as ResourceClaim, subresource: "status" }, why);
+    step(
+      { verb: "update", type: claims, object: { ...claim, status: next } as ResourceClaim, subresource: "status" },
+      why,
+    );
   const isProtected = metadata.finalizers?.includes(claimFinalizer) === true;
   const hasLostConsumers = reservedFor.length < consumers.length;
-  if (reservedFor.length === 0 && isProtected && status.allocation !== undefined && (hasLostConsumers || isTerminating(claim)))
+  if (
+    reservedFor.length === 0 &&
+    isProtected &&
+    status.allocation !== undefined &&
+    (hasLostConsumers || isTerminating(claim))
+  )
     return setStatus({}, "no pod uses its devices");
   if (hasLostConsumers) return setStatus({ ...status, reservedFor }, "some of its pods are done");
   if (reservedFor.length > 0) return idlePlan();

@@ -18,7 +18,8 @@ import { LruCache } from "./lru-cache.ts";
 import { Topology } from "./topology.ts";
 import { noVolumes, type VolumeView } from "./volume-view.ts";
 
-type Lookups = Pick<ClusterView, "serviceSelectors" | "namespaceLabels" | "volumes"> & Partial<Pick<ClusterView, "devices">>;
+type Lookups = Pick<ClusterView, "serviceSelectors" | "namespaceLabels" | "volumes"> &
+  Partial<Pick<ClusterView, "devices">>;
 type Placement = { readonly node: string; readonly info: PodInfo; readonly assumed: boolean };
 
 export class ClusterCache implements ClusterView {

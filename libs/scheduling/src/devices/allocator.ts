@@ -124,7 +124,9 @@ class Search {
       const valueOf = ({ from }: Choice): string | undefined =>
         JSON.stringify(propertyOf(from.device.attributes, matchAttribute ?? distinctAttribute ?? "", from.driver));
       const own = valueOf(choice);
-      const others = this.choices.filter(({ claim, alternative }) => claim === choice.claim && appliesTo(requests, alternative));
+      const others = this.choices.filter(
+        ({ claim, alternative }) => claim === choice.claim && appliesTo(requests, alternative),
+      );
       return own !== undefined && others.every((other) => (valueOf(other) === own) === (matchAttribute !== undefined));
     });
   }
@@ -171,14 +173,18 @@ function configOf(claim: ResourceClaim, choices: readonly Choice[], view: Device
       requests: users.map(({ name }) => name),
     })),
   );
-  const own = (claim.spec.devices.config ?? []).filter(({ requests }) => chosen.some((one) => appliesTo(requests, one)));
+  const own = (claim.spec.devices.config ?? []).filter(({ requests }) =>
+    chosen.some((one) => appliesTo(requests, one)),
+  );
   return [...ofClasses, ...own.map((config) => ({ ...config, source: "FromClaim" }))];
 }
 
 /** The nodes that reach all of the devices. A slice's selector has exactly one term. */
 function selectorOf(choices: readonly Choice[], { metadata }: Node): NodeSelector | undefined {
   if (choices.some(({ from }) => (from.reach.nodeName ?? "") !== "" || from.device.bindsToNode === true))
-    return { nodeSelectorTerms: [{ matchFields: [{ key: "metadata.name", operator: "In", values: [metadata.name ?? ""] }] }] };
+    return {
+      nodeSelectorTerms: [{ matchFields: [{ key: "metadata.name", operator: "In", values: [metadata.name ?? ""] }] }],
+    };
   const terms = [...new Set(choices.flatMap(({ from }) => from.reach.nodeSelector?.nodeSelectorTerms ?? []))];
   const matchExpressions = terms.flatMap((term) => term.matchExpressions ?? []);
   const matchFields = terms.flatMap((term) => term.matchFields ?? []);

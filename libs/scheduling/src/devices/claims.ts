@@ -1,6 +1,13 @@
 // The DynamicResources filter, and the plan of a pod's resource claims on a node. The filter and the binding step share
 // the plan, so that they cannot disagree.
-import { type AllocationResult, isReservedFor, keyOf, type Node, type ResourceResourceClaim as ResourceClaim, resourceClaimsOf } from "@keelson/api";
+import {
+  type AllocationResult,
+  isReservedFor,
+  keyOf,
+  type Node,
+  type ResourceResourceClaim as ResourceClaim,
+  resourceClaimsOf,
+} from "@keelson/api";
 import type { PodInfo } from "../cluster/pod-info.ts";
 import { type FilterPlugin, reject, type Rejection } from "../framework.ts";
 import { abandonedSearchesMax, claimConsumersMax } from "../limits.ts";

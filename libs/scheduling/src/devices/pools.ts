@@ -86,7 +86,10 @@ export class NodeDevices {
 
   /** Only a device's first user consumes its counters. */
   #costs({ id, driver, pool, device }: PoolDevice, consumption: Consumption = {}): readonly [string, bigint][] {
-    const costs = Object.entries(consumption).map(([name, value]): [string, bigint] => [`${id} ${name}`, nanosOf(value)]);
+    const costs = Object.entries(consumption).map(([name, value]): [string, bigint] => [
+      `${id} ${name}`,
+      nanosOf(value),
+    ]);
     for (const { counterSet, counters } of (this.#users.get(id) ?? 0) > 0 ? [] : (device.consumesCounters ?? []))
       for (const [name, { value }] of Object.entries(counters))
         costs.push([`${poolKey(driver, pool)} ${counterSet} ${name}`, nanosOf(value)]);
@@ -118,7 +121,11 @@ function consumedBy(result: DeviceRequestAllocationResult, { capacity = {} }: De
 }
 
 /** A device's attribute or capacity. A name without a domain belongs to the driver. */
-export function propertyOf<T>(all: Readonly<Record<string, T>> | undefined, name: string, driver: string): T | undefined {
+export function propertyOf<T>(
+  all: Readonly<Record<string, T>> | undefined,
+  name: string,
+  driver: string,
+): T | undefined {
   const qualified = (text: string): string => (text.includes("/") ? text : `${driver}/${text}`);
   return Object.entries(all ?? {}).find(([own]) => qualified(own) === qualified(name))?.[1];
 }
@@ -138,7 +145,10 @@ export function consumptionOf({ device, driver }: PoolDevice, requests: Consumpt
   return consumption;
 }
 
-function roundedUp(wanted: QuantityText | undefined, { value, requestPolicy }: DeviceCapacity): QuantityText | undefined {
+function roundedUp(
+  wanted: QuantityText | undefined,
+  { value, requestPolicy }: DeviceCapacity,
+): QuantityText | undefined {
   if (wanted === undefined) return requestPolicy?.default ?? value;
   const { validValues = [], validRange } = requestPolicy ?? {};
   if (validValues.length > 0) return validValues.find((valid) => nanosOf(valid) >= nanosOf(wanted));

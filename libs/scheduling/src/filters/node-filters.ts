@@ -72,10 +72,10 @@ export function matchesNodeAffinity({ nodeSelector, requiredNodeTerms }: NodeCho
   return requiredNodeTerms === undefined || requiredNodeTerms.some((term) => nodeMatchesTerm(node.node, term));
 }
 
-/** The single node that the pod is pinned to, as DaemonSet pods are. */
-export function onlyNode(pod: NodeChoice): string | undefined {
+/** The single node that the pod is pinned to, as DaemonSet pods are, if `filters` mind node affinity. */
+export function onlyNode(pod: NodeChoice, filters: readonly FilterPlugin[]): string | undefined {
   const named = namedNodes(pod);
-  return named?.size === 1 ? [...named][0] : undefined;
+  return named?.size === 1 && filters.some(({ name }) => name === "NodeAffinity") ? [...named][0] : undefined;
 }
 
 /** The nodes named by `matchFields`; undefined unless every term names nodes. */

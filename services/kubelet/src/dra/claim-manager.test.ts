@@ -20,7 +20,10 @@ async function setUp(runtimeVersion = "v2.1.0") {
   const behaviour = { error: "" };
   const answer = (verb: string, claims: readonly dra.Claim[]) => {
     calls.push(...claims.map(({ name }) => `${verb} ${name}`));
-    const devices = ["left", "right"].map((name) => ({ requestNames: [`${name}/big`], cdiDeviceIds: [`v/gpu=${name}`] }));
+    const devices = ["left", "right"].map((name) => ({
+      requestNames: [`${name}/big`],
+      cdiDeviceIds: [`v/gpu=${name}`],
+    }));
     return Promise.resolve({ claims: Object.fromEntries(claims.map(({ uid }) => [uid, { devices, ...behaviour }])) });
   };
   await node.serve(plugin.address.slice("unix:".length), [

@@ -65,7 +65,10 @@ export class ClaimManager implements PodClaims {
     const byClaim = await this.#prepareAll(pod);
     const names = (own?.claims ?? []).flatMap(({ name, request = "" }) =>
       (byClaim.get(name) ?? [])
-        .filter(({ requestNames: all }) => request === "" || all.length === 0 || all.some((one) => one.split("/")[0] === request))
+        .filter(
+          ({ requestNames: all }) =>
+            request === "" || all.length === 0 || all.some((one) => one.split("/")[0] === request),
+        )
         .flatMap(({ cdiDeviceIds }) => cdiDeviceIds),
     );
     return [...new Set(names)];
@@ -115,8 +118,11 @@ export class ClaimManager implements PodClaims {
   async #prepareClaim({ metadata, status }: ResourceClaim, podUid: string): Promise<readonly dra.Device[]> {
     const { namespace = "", name = "", uid = "" } = metadata;
     const claim = { namespace, name, uid };
-    const devices = (status?.allocation?.devices?.results ?? []).map((one) => `${one.driver}/${one.pool}/${one.device}`);
-    const isReallocated = (entry: Entry): boolean => entry.record !== undefined && entry.record.devices.join() !== devices.join();
+    const devices = (status?.allocation?.devices?.results ?? []).map(
+      (one) => `${one.driver}/${one.pool}/${one.device}`,
+    );
+    const isReallocated = (entry: Entry): boolean =>
+      entry.record !== undefined && entry.record.devices.join() !== devices.join();
     for (const [other, entry] of [...this.#entries]) {
       const conflicts = other === uid ? isReallocated(entry) : entry.record?.devices.some((id) => devices.includes(id));
       if (conflicts === true && this.#isUnused(entry)) await this.#unprepareIfUnused(other);
@@ -166,7 +172,9 @@ export class ClaimManager implements PodClaims {
   async #requireCdi(): Promise<void> {
     const { runtimeName, runtimeVersion } = await this.#world.runtime.version();
     if (runtimeName === "containerd" && /^v?1\.[0-6]\./.test(runtimeVersion))
-      throw refusal(`the devices need CDI, which containerd ${runtimeVersion} lacks: use containerd 2, or 1.7 with enable_cdi`);
+      throw refusal(
+        `the devices need CDI, which containerd ${runtimeVersion} lacks: use containerd 2, or 1.7 with enable_cdi`,
+      );
   }
 
   async #save(record: ClaimRecord): Promise<void> {

@@ -48,7 +48,8 @@ export class DraDrivers implements PluginHandler {
 
   /** Throws AppError `kubelet.plugin`. */
   async prepare(driver: string, claim: dra.Claim): Promise<readonly dra.Device[]> {
-    const call = (channel: RpcChannel) => channel.unary(dra.DRAPlugin.NodePrepareResources, { claims: [claim] }, options);
+    const call = (channel: RpcChannel) =>
+      channel.unary(dra.DRAPlugin.NodePrepareResources, { claims: [claim] }, options);
     return (await this.#call(driver, claim, call)).devices;
   }
 

@@ -81,7 +81,11 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const span = spanOf(world, host, "start container", container);
   let created: string;
   try {
-    created = await world.runtime.createContainer(action.sandboxId, withDevices({ ...config, CDIDevices: claimed.map((name) => ({ name })) }, devices), sandbox);
+    created = await world.runtime.createContainer(
+      action.sandboxId,
+      withDevices({ ...config, CDIDevices: claimed.map((name) => ({ name })) }, devices),
+      sandbox,
+    );
   } catch (error) {
     span.end(error);
     return fail("CreateContainerError", messageOf(error));
