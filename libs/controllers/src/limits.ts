@@ -39,3 +39,6 @@ export const pendingEventEveryMs = 1_800_000;
 
 /** How long a node that is not ready has to unmount a volume before it is detached anyway, as upstream. */
 export const forceDetachMs = 6 * 60_000;
+/** How long a write without a response may still be applied, and the attach-detach controller's pause after one. */
+export const lostWriteMs = 30_000;
+export const lostWritePauseMs = 1_000;

@@ -131,6 +131,8 @@ export type PlanContext = {
   readonly prng: Prng;
   /** Absent after a success. */
   readonly failure?: PlanFailure | undefined;
+  /** A write of the previous attempt got no response, and may still be applied. */
+  readonly hasLostWrite?: boolean | undefined;
   /** How often planning this key failed or conflicted in a row. */
   readonly attempt: number;
   /** Responses to the `asks` of earlier plans in this run, by path. */

@@ -91,6 +91,8 @@ class ControlLoop {
   readonly #expectations: Expectations;
   readonly #pacing = new Pacing();
   readonly #pendingNames: PendingNames;
+  /** Keys whose last plan had a write without a response. */
+  readonly #unanswered = new Set<ObjectKey>();
   readonly #failures = new Map<ObjectKey, PlanFailure>();
   readonly #memories = new Map<ObjectKey, unknown>();
   readonly #settling = new Set<ObjectKey>();
@@ -217,6 +219,7 @@ class ControlLoop {
       monoMs: clock.monoMs(),
       prng: this.#prng.fork(`${key}#${this.#plans++}`),
       failure: this.#failures.get(key),
+      hasLostWrite: this.#unanswered.has(key),
       attempt,
       answers,
       memory: this.#memories.get(key),
@@ -312,6 +315,8 @@ class ControlLoop {
   #conclude({ key, cause }: QueueItem, plan: Plan, ending: ReconcileResult): void {
     if (ending.failure === undefined) this.#failures.delete(key);
     else this.#failures.set(key, ending.failure);
+    if (ending.outcome === "failed") this.#unanswered.add(key);
+    else this.#unanswered.delete(key);
     if (plan.memory === undefined) this.#memories.delete(key);
     else if (ending.outcome === "done") this.#memories.set(key, plan.memory);
     switch (ending.outcome) {

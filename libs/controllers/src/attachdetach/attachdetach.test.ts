@@ -34,7 +34,7 @@ class Cluster {
     });
   }
 
-  plan(): Plan {
+  plan(hasLostWrite = false): Plan {
     const core = (kind: string, metadata: object, spec: object) => ({ apiVersion: "v1", kind, metadata, spec });
     const claim = { namespace: "shop", name: "data", uid: "u" };
     const volumes = [{ name: "v", persistentVolumeClaim: { claimName: "data" } }];
@@ -53,7 +53,11 @@ class Cluster {
       ...this.nodes.values(),
       ...this.attachments.values(),
     ];
-    const plan = controller.plan(tableView(objects, controller), name, contextAt(this.nowMs, { memory: this.#memory }));
+    const plan = controller.plan(
+      tableView(objects, controller),
+      name,
+      contextAt(this.nowMs, { memory: this.#memory, hasLostWrite }),
+    );
     this.#memory = plan.memory;
     return plan;
   }
@@ -129,6 +133,19 @@ test("a volume is taken at once from a node that is out of service", () => {
   const cluster = moved();
   cluster.setNode("n1", {}, { taints: [{ key: "node.kubernetes.io/out-of-service", effect: "NoExecute" }] });
   expect(cluster.settle()).toEqual(["n2"]);
+});
+
+test("an attachment that is created late, after its response was lost, does not become a second one", () => {
+  const cluster = new Cluster();
+  cluster.pods.set("p", "n1");
+  const late = cluster.plan().steps.flat();
+  cluster.pods.set("p", "n2");
+  cluster.plan(true);
+  expect(cluster.settle()).toEqual([]);
+  for (const action of late) cluster.apply(action);
+  expect([...cluster.attachments.keys()]).toEqual(["csi-hdiskn1"]);
+  cluster.nowMs += 30_000;
+  expect([cluster.settle(), cluster.attachments.size]).toEqual([["n2"], 1]);
 });
 
 test("a shared volume is attached to every node that needs it, unless its driver does not attach", () => {

@@ -22,7 +22,7 @@ import {
   type Sha256Hex,
   type VolumeAttachment,
 } from "@keelson/api";
-import { forceDetachMs } from "../limits.ts";
+import { forceDetachMs, lostWriteMs, lostWritePauseMs } from "../limits.ts";
 import { eventAbout } from "../shared/events.ts";
 import { isFinished, isTerminating } from "../shared/pods.ts";
 import { earliest } from "../shared/status.ts";
@@ -42,8 +42,13 @@ type Placement = {
 type User = { readonly pod: Pod; readonly volume: PersistentVolume };
 type Volume = { readonly name: string; readonly id: CsiVolumeId; readonly isExclusive: boolean };
 
-/** By node: the monotonic time since which no pod has needed the volume there. */
-type UnusedSince = ReadonlyMap<string, number>;
+/** Times are monotonic. */
+type Memory = {
+  /** By node: since when no pod has needed the volume there. */
+  readonly unusedSince: ReadonlyMap<string, number>;
+  /** Until when a write whose response was lost may still be applied. It may be an attachment, so no other is created. */
+  readonly uncertainUntilMs: number;
+};
 
 export function planAttachments(view: ObjectView, name: string, context: Context): Plan {
   const id = parseCsiVolumeName(name);
@@ -53,22 +58,32 @@ export function planAttachments(view: ObjectView, name: string, context: Context
     spec?.accessModes?.some((mode) => mode === "ReadWriteMany" || mode === "ReadOnlyMany") === true;
   const volume = { name, id, isExclusive: !persistent.every(isShared) };
   const placements = placementsOf(view, volume, { persistent, sha256: context.sha256 });
-  const before = context.memory as UnusedSince | undefined;
+  const { failure, hasLostWrite, monoMs, nowMs } = context;
+  const before = context.memory as Memory | undefined;
   const unused = placements.filter(({ users }) => users.length === 0);
-  const memory = new Map(unused.map(({ nodeName }) => [nodeName, before?.get(nodeName) ?? context.monoMs]));
+  const unusedSince = new Map(unused.map(({ nodeName }) => [nodeName, before?.unusedSince.get(nodeName) ?? monoMs]));
+  // A plan without writes cannot fail, so its memory is kept.
+  if (volume.isExclusive && (hasLostWrite === true || (failure?.code ?? 0) >= 500))
+    return {
+      ...idlePlan(),
+      wakeAtMs: nowMs + lostWritePauseMs,
+      memory: { unusedSince, uncertainUntilMs: monoMs + lostWriteMs },
+    };
+  const uncertainUntilMs = before?.uncertainUntilMs ?? monoMs;
+  const isUncertain = monoMs < uncertainUntilMs;
   const plans = placements.map((placement) => {
-    const sinceMs = memory.get(placement.nodeName);
+    const sinceMs = unusedSince.get(placement.nodeName);
     if (sinceMs !== undefined) return planDetach(volume, placement, { ...context, sinceMs });
     const holders = placements.filter((other) => other !== placement && other.attachment !== undefined);
     return planAttach(volume, placement, { holders: volume.isExclusive ? holders : [], sha256: context.sha256 });
   });
   // One node at a time, or two could each see the other without an attachment.
-  const next = plans.find(({ steps }) => steps.length > 0);
+  const next = plans.find(({ steps }) => steps.length > 0 && !(isUncertain && steps[0]?.[0]?.verb === "create"));
   return {
     ...(next ?? idlePlan()),
     events: plans.flatMap(({ events = [] }) => events),
-    ...earliest(...plans.map(({ wakeAtMs }) => wakeAtMs)),
-    ...(memory.size === 0 ? {} : { memory }),
+    ...earliest(...plans.map(({ wakeAtMs }) => wakeAtMs), isUncertain ? nowMs + uncertainUntilMs - monoMs : undefined),
+    ...(unusedSince.size > 0 || isUncertain ? { memory: { unusedSince, uncertainUntilMs } } : {}),
   };
 }
 
