@@ -35,6 +35,8 @@ const kubeadmNames = new Map([
 ]);
 const controlPlaneKinds = new Set([
   "nats",
+  "log-store",
+  "metrics-database",
   "store",
   "apiserver",
   "scheduler",
