@@ -1,6 +1,6 @@
 // The kubelet as a service: adopts what the runtime holds, registers the node, follows the pods bound to it.
 import { ipFamily, joinHostPort, resources, type Node, type Pod, type Sha256Hex } from "@keelson/api";
-import { assert, AssertionFailure, createPrng, messageOf, productVersion, toHex } from "@keelson/base";
+import { assert, createPrng, productVersion, toHex } from "@keelson/base";
 import type {
   Clock,
   Disk,
@@ -40,7 +40,8 @@ import type { KubeletConfig } from "./config.ts";
 import { describeFailure } from "./cri/rpc-errors.ts";
 import { RuntimeCache } from "./cri/runtime-cache.ts";
 import { RuntimeClient } from "./cri/runtime-client.ts";
-import { nodeImagesMax, podsAtWorkMax, parallelPullsMax, runtimeRetryMs } from "./limits.ts";
+import { checkRuntime, retryUntilDone, waitForRuntime } from "./cri/runtime-health.ts";
+import { nodeImagesMax, podsAtWorkMax, parallelPullsMax } from "./limits.ts";
 import type { LogShipper } from "./logs/log-shipper.ts";
 import { shipLogs } from "./logs/ship-logs.ts";
 import { KubeletMetrics } from "./metrics/kubelet-metrics.ts";
@@ -420,61 +421,5 @@ class Kubelet implements KubeletService {
         });
       }
     });
-  }
-}
-
-/** Retries until it succeeds, so that a restarting runtime or a port still in use does not leave the node down. */
-async function retryUntilDone(
-  { scope, telemetry }: Pick<KubeletWorld, "scope" | "telemetry">,
-  what: string,
-  step: () => Promise<void>,
-): Promise<void> {
-  for (let tries = 0; !scope.stopped; tries++) {
-    try {
-      return await step();
-    } catch (error) {
-      if (error instanceof AssertionFailure) throw error;
-      if (tries % 20 === 0) telemetry.logger.log("warn", `cannot ${what} yet`, { reason: messageOf(error) });
-      await scope.sleep(runtimeRetryMs);
-    }
-  }
-}
-
-/** Waits for the runtime and returns its name; undefined if the service stops first. */
-async function waitForRuntime(
-  runtime: RuntimeClient,
-  { scope, telemetry }: Pick<KubeletWorld, "scope" | "telemetry">,
-): Promise<string | undefined> {
-  for (let tries = 0; !scope.stopped; tries++) {
-    try {
-      const { runtimeName, runtimeVersion } = await runtime.version();
-      telemetry.logger.log("info", "connected to the container runtime", {
-        name: runtimeName,
-        version: runtimeVersion,
-      });
-      return runtimeName;
-    } catch (error) {
-      if (tries % 20 === 0)
-        telemetry.logger.log("warn", "cannot reach the container runtime", { reason: describeFailure(error) });
-      await scope.sleep(runtimeRetryMs);
-    }
-  }
-  return undefined;
-}
-
-async function checkRuntime(runtime: RuntimeClient, before: RuntimeHealth): Promise<RuntimeHealth> {
-  try {
-    const [version, { status }] = await Promise.all([runtime.version(), runtime.status()]);
-    // Other conditions are warnings, such as deprecations, and do not make the node NotReady.
-    const problems = (status?.conditions ?? [])
-      .filter(({ status: holds, type }) => !holds && (type === "RuntimeReady" || type === "NetworkReady"))
-      .map(({ type, reason, message }) => {
-        const what = type === "NetworkReady" ? "network not ready" : "not ready";
-        return `container runtime ${what}: ${type}=false reason:${reason} message:${message}`;
-      });
-    const problem = problems.length === 0 ? undefined : problems.join(", ");
-    return { name: version.runtimeName, version: version.runtimeVersion, problem };
-  } catch (error) {
-    return { ...before, problem: `container runtime is down: ${describeFailure(error)}` };
   }
 }
