@@ -1,18 +1,29 @@
 // Kills the containers of a machine's own runtime and unmounts their mounts, since containers outlive the runtime.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { spawnSync } from "node:child_process";
+import { AppError } from "@keelson/base";
 import { stopLeftRuntime } from "../agent/own-runtime.ts";
 import type { MachineFiles } from "../files.ts";
 import { killShims } from "./shims.ts";
 
+/** Throws AppError `machine.command` if a volume stays mounted, since deleting the kubelet's directory would delete its data. */
 export async function removeContainers(files: MachineFiles): Promise<void> {
   await stopLeftRuntime(files);
   await killShims(files.runtime);
-  const below = [files.runtime, files.kubelet, files.layout.dataDir];
-  const mounts = readFileSync("/proc/self/mounts", "utf8")
+  for (const folder of [files.runtime, files.kubelet, files.layout.dataDir])
+    for (const path of mountsIn(folder)) spawnSync("umount", ["--lazy", "--no-canonicalize", path]);
+  const [left] = mountsIn(files.kubelet);
+  if (left !== undefined) throw new AppError("machine.command", `cannot unmount ${left}`);
+}
+
+/** Innermost first. The folder may be a symlink, and may be a mount point itself. */
+function mountsIn(folder: string): readonly string[] {
+  if (!existsSync(folder)) return [];
+  const real = realpathSync(folder);
+  const unescaped = (_: string, octal: string): string => String.fromCharCode(Number.parseInt(octal, 8));
+  return readFileSync("/proc/self/mounts", "utf8")
     .split("\n")
-    .map((line) => (line.split(" ")[1] ?? "").replaceAll("\\040", " "))
-    .filter((path) => below.some((folder) => path.startsWith(`${folder}/`)));
-  // The innermost first.
-  for (const path of mounts.toReversed()) spawnSync("umount", ["--lazy", path]);
+    .map((line) => (line.split(" ")[1] ?? "").replace(/\\([0-7]{3})/g, unescaped))
+    .filter((path) => path.startsWith(`${real}/`))
+    .toReversed();
 }
