@@ -24,6 +24,8 @@ export type ApiserverOptions = {
   readonly serviceAccountKeys: { readonly publicFile: string; readonly keyFile: string };
   /** As `--disable` names them. */
   readonly disabled?: readonly string[] | undefined;
+  /** Where other machines download loaded images from. */
+  readonly imageArchiveDir?: string;
   readonly eventLog: EventLogAccess | undefined;
   readonly logStore?: LogStoreAccess | undefined;
 };
@@ -57,6 +59,7 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     "proxy-client-key-file": frontProxyTls.keyFile,
     "requestheader-client-ca-file": frontProxyTls.caFile,
     "requestheader-allowed-names": frontProxyTls.commonName,
+    "image-archive-dir": options.imageArchiveDir,
     "authorization-mode": "Node,RBAC",
     ...(options.disabled?.includes("storage") === true && { "local-path-storage-class": false }),
     ...(options.disabled?.includes("metrics") === true && { "runtime-config": "metrics.k8s.io/v1beta1=false" }),

@@ -40,3 +40,5 @@ export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-fol
 export { findMetricsDatabase, type MetricsDatabase, type MonitoringOptions, withMonitoring } from "./monitoring.ts";
 export { type LogStoreAccess, logStoreConfig, logStoreSpec } from "./nats/log-store.ts";
 export { readExtraArgs, type SplitArgs } from "./extra-args.ts";
+export { keepingRegistrySection } from "./containerd/registry-section.ts";
+export { pullProxyEnvironment } from "./containerd/pull-proxy.ts";

@@ -19,7 +19,13 @@ import {
   type Supervisor,
 } from "@keelson/supervisor";
 import { certificateWarnings, keepRenewed } from "@keelson/pki";
-import { findMetricsDatabase, findNatsServer, tellNatsServers, watchManifests } from "@keelson/components";
+import {
+  findMetricsDatabase,
+  findNatsServer,
+  pullProxyEnvironment,
+  tellNatsServers,
+  watchManifests,
+} from "@keelson/components";
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
@@ -97,6 +103,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   const natsFiles = ["nats-server.crt", "nats-server.key", "nats-ca.crt"].map(layout.pki);
   const stopReloading = tellNatsServers(supervisor, natsFiles);
   const forwarding = realNodes === undefined ? undefined : keepBridgeForwarded(realNodes.network);
+  const images = realNodes && (await import("./machines/keep-images.ts")).keepImages(realNodes, layout, supervisor);
   const manifests = identity.options.storeOnly
     ? undefined
     : watchManifests({
@@ -108,6 +115,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     renewal.stop();
+    images?.stop();
     manifests?.stop();
     stopReloading();
     ended ??= Promise.all([supervisor.stop(), forwarding?.stop()]).then(() =>
@@ -141,6 +149,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
         warnings: [
           ...warnings,
           ...(forwarding?.warnings() ?? []),
+          ...(images?.warnings() ?? []),
           ...(manifests?.warnings() ?? []),
           ...certificateWarnings(certificates, Date.now(), renewal.trouble()),
         ],
@@ -174,7 +183,17 @@ async function prepareNodes(
   await powerOnAll(realNodes, mirror?.url);
   hooks.onStep(`powered on ${realNodes.machines.length} nodes`);
   const relays = [mirror?.relay, collector?.relay].filter((relay) => relay !== undefined);
-  return { realNodes: { ...realNodes, otlpEndpoint: collector?.url }, relays };
+  const proxyEnvironment = pullProxyEnvironment(process.env);
+  for (const [name, value] of Object.entries(proxyEnvironment)) {
+    if (!/^https?_proxy$/i.test(name) || !/^https?:\/\//.test(value) || !URL.canParse(value)) continue;
+    const { url, relay } = await reachableFromNodes(value, realNodes.network);
+    proxyEnvironment[name] = url;
+    if (relay !== undefined) relays.push(relay);
+  }
+  // The bridge's address is this host, as loopback is, for which no proxy is used.
+  const direct = [proxyEnvironment["NO_PROXY"], realNodes.network.gateway].filter(Boolean).join(",");
+  Object.assign(proxyEnvironment, { NO_PROXY: direct, no_proxy: direct });
+  return { realNodes: { ...realNodes, otlpEndpoint: collector?.url, proxyEnvironment }, relays };
 }
 
 async function prepare(

@@ -3,7 +3,7 @@ export { type RunningMachine, runMachine } from "./agent/run-machine.ts";
 export { type JoinToken, newJoinToken, parseJoinToken, textOfToken, tokenSecret, tokenType } from "./api/join-token.ts";
 export { newCertificateKey, sharedSecret } from "./api/shared-secrets.ts";
 export { createToken, deleteTokens } from "./api/token-operations.ts";
-export { put, refused, withAdmin } from "./api/api-access.ts";
+export { apiOf, installerKubeconfig, put, refused, withAdmin } from "./api/api-access.ts";
 export { backupEveryMsMin } from "./backup/limits.ts";
 export { machineManifest } from "./backup/manifest.ts";
 export { type BackupSchedule, type RunRecord, withScheduleStore } from "./backup/schedule-store.ts";

@@ -180,6 +180,11 @@ const spec = {
   ...authFlags,
   ...fairnessFlags,
   ...monitoringFlags,
+  "image-archive-dir": {
+    kind: "string",
+    default: undefined,
+    help: "directory whose files DIGEST.tar are served at /image-archives/DIGEST",
+  },
   "kubelet-preferred-address-types": {
     kind: "list",
     default: [],
@@ -251,6 +256,7 @@ export type ApiserverConfig = {
   readonly aggregation: AggregationConfig;
   /** Read from the files in `aggregation` by the entry point. Its `ca` is the front-proxy CA. */
   readonly frontProxyTls: Partial<TlsMaterial> | undefined;
+  readonly imageArchiveDir: string | undefined;
   readonly monitoring: MonitoringConfig;
   readonly kubeletTlsFiles: TlsFiles;
   /** Read from `kubeletTlsFiles` by the entry point. */
@@ -375,6 +381,7 @@ function configOf(
     nodePorts,
     aggregation: aggregationConfigOf(values, []),
     frontProxyTls: undefined,
+    imageArchiveDir: values["image-archive-dir"],
     monitoring: monitoringConfigOf(values, []),
     kubeletTlsFiles: {
       certificate: values["kubelet-client-certificate"],

@@ -30,6 +30,7 @@ import { reconfigureCommand } from "./commands/machine/reconfigure.ts";
 import { tokenCreateCommand, tokenDeleteCommand, tokenListCommand } from "./commands/machine/token.ts";
 import { upgradeCommand } from "./commands/machine/upgrade.ts";
 import { memberReplaceCommand } from "./commands/member-replace.ts";
+import { imageCommands } from "./commands/image.ts";
 import { nodeCommands } from "./commands/node.ts";
 import { restoreCommand } from "./commands/restore.ts";
 import { downCommand, processCommands, statusCommand } from "./commands/running.ts";
@@ -43,6 +44,7 @@ export const commands: readonly Command[] = [
   statusCommand,
   ...processCommands,
   ...nodeCommands,
+  ...imageCommands,
   logCommand,
   showCommand,
   diffCommand,

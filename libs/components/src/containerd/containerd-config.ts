@@ -1,4 +1,5 @@
 // The configuration of a node's containerd. Version 2 of the format: containerd 1.x reads it, 2.x translates it.
+import { defaultRegistrySection } from "./registry-section.ts";
 
 export type ContainerdOptions = {
   readonly sandboxImage: string;
@@ -44,9 +45,7 @@ disabled_plugins = ["io.containerd.snapshotter.v1.btrfs", "io.containerd.snapsho
       [${cri}.containerd.runtimes.runc.options]
         BinaryName = "${runc}"
         SystemdCgroup = false
-  [${cri}.registry]
-    config_path = "/etc/containerd/certs.d"
-`;
+${defaultRegistrySection}`;
 }
 
 /** Sends every pull to one registry, with no fallback. */

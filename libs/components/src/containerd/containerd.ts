@@ -11,6 +11,8 @@ export type ContainerdSpecOptions = {
   readonly hostSocket?: string;
   /** Imported after each start. */
   readonly imageArchives: readonly string[];
+  /** From `pullProxyEnvironment`. */
+  readonly proxyEnvironment?: Readonly<Record<string, string>> | undefined;
   /** Whether its containers keep running when the supervisor stops or cleans up after a crash. */
   readonly containersOutliveSupervisor: boolean;
 };
@@ -29,7 +31,7 @@ export function containerdSpec(instance: Omit<Instance, "health">, options: Cont
     kind: "runtime",
     stage: 0,
     ...commandLine("containerd", "--config", options.configFile),
-    env: options.containersOutliveSupervisor ? unowned : environment(home),
+    env: { ...(options.containersOutliveSupervisor ? unowned : environment(home)), ...options.proxyEnvironment },
     address: hostSocket,
     logFile: home.layout.log(rest.name),
     probe: { kind: "socket", path: hostSocket },

@@ -9,6 +9,7 @@ import {
   sharedCniFolder,
   cniFolder,
   containerdConfig,
+  keepingRegistrySection,
   mayProtectFromOom,
   mirrorConfig,
 } from "@keelson/components";
@@ -28,6 +29,8 @@ export type RealNodes = {
   readonly sample: { readonly image: string; readonly port: number };
   /** The OTLP collector at an address that nodes can reach. */
   readonly otlpEndpoint?: string | undefined;
+  /** The HTTP proxy for image pulls, likewise. */
+  readonly proxyEnvironment?: Readonly<Record<string, string>>;
 };
 
 export type NodeImage = { readonly reference: string; readonly archive: string };
@@ -92,15 +95,14 @@ function writeRuntimeConfig({ images }: RealNodes, machine: NodeMachine, mirror:
     addStandardPlugins(cni, join(dataDirectory, sharedCniFolder));
     rmSync(join(dataDirectory, "etc/cni/net.d/10-keelson.conflist"), { force: true });
   }
-  writeFileSync(
-    join(folder, "config.toml"),
-    containerdConfig({
-      sandboxImage: pause.reference,
-      cniFolder: hasNetworkAddOn ? sharedCniFolder : cni,
-      runc,
-      restrictOomScore: !mayProtectFromOom(),
-    }),
-  );
+  const config = containerdConfig({
+    sandboxImage: pause.reference,
+    cniFolder: hasNetworkAddOn ? sharedCniFolder : cni,
+    runc,
+    restrictOomScore: !mayProtectFromOom(),
+  });
+  const configFile = join(folder, "config.toml");
+  writeFileSync(configFile, keepingRegistrySection(configFile, config));
   if (mirror !== undefined) writeFileSync(join(folder, "certs.d", "_default", "hosts.toml"), mirrorConfig(mirror));
 }
 

@@ -48,7 +48,7 @@ export function addOns(input: ProfileInput, { network }: RealNodes): readonly Pr
 
 export function realNodes(
   input: ProfileInput,
-  { machines, network, images, otlpEndpoint }: RealNodes,
+  { machines, network, images, otlpEndpoint, proxyEnvironment }: RealNodes,
 ): readonly ProcessSpec[] {
   const clusterCidr = perFamily(network, ({ podCidr }) => podCidr);
   return machines.flatMap((machine, i) => {
@@ -68,6 +68,7 @@ export function realNodes(
         socket,
         hostSocket: join(machine.runDirectory, "containerd/containerd.sock"),
         imageArchives: images.map(({ archive }) => archive),
+        proxyEnvironment,
         containersOutliveSupervisor: false,
       },
     );

@@ -8,6 +8,7 @@ import {
   sharedCniFolder,
   cniFolder,
   containerdConfig,
+  keepingRegistrySection,
   mayProtectFromOom,
 } from "@keelson/components";
 import { findProgram } from "@keelson/supervisor";
@@ -35,7 +36,8 @@ export function writeRuntimeConfig(files: MachineFiles, sandboxImage: string, ha
   const restrictOomScore = !mayProtectFromOom();
   if (hasNetworkAddOn) addStandardPlugins(cni, sharedCniFolder);
   const plugins = hasNetworkAddOn ? sharedCniFolder : cni;
-  writeWhole(configFile, containerdConfig({ sandboxImage, cniFolder: plugins, runc, restrictOomScore, folders }));
+  const config = containerdConfig({ sandboxImage, cniFolder: plugins, runc, restrictOomScore, folders });
+  writeWhole(configFile, keepingRegistrySection(configFile, config));
 }
 
 /** Stops a containerd whose supervisor was killed. Its containers keep running. */

@@ -9,6 +9,7 @@ import { removeDisabledParts } from "../host/disabled-parts.ts";
 import { keepPodsForwarded } from "../host/pod-forwarding.ts";
 import { keepCertificatesRenewed } from "../pki/renewal-task.ts";
 import { publishMachineReport } from "../status/report-task.ts";
+import { keepImages } from "./images-task.ts";
 import { applyManifests } from "./manifests-task.ts";
 import type { AgentTask } from "./task.ts";
 
@@ -23,5 +24,6 @@ export const agentTasks: readonly AgentTask[] = [
   runScheduledBackups,
   applyManifests,
   keepDnsScaled,
+  keepImages,
   publishMachineReport,
 ];

@@ -34,9 +34,16 @@ function forGroup(name: string, role: string, group: string): ClusterRoleBinding
 }
 
 const getNodes = "kubeadm:get-nodes";
+const archiveReader = "keelson:image-archive-reader";
 const networkApprover = "keelson:node-network-approver";
 
 const clusterRoles: readonly ClusterRole[] = [
+  {
+    apiVersion: `${rbac}/v1`,
+    kind: "ClusterRole",
+    metadata: { name: archiveReader },
+    rules: [{ nonResourceURLs: ["/image-archives/*"], verbs: ["get"] }],
+  },
   {
     apiVersion: `${rbac}/v1`,
     kind: "ClusterRole",
@@ -58,7 +65,7 @@ const clusterRoles: readonly ClusterRole[] = [
   },
 ];
 
-/** Those that start with `kubeadm:` are as kubeadm's; the others are for the pod network and the proxy of workers. */
+/** Those that start with `kubeadm:` are as kubeadm's; the others are for loaded images, and the pod network and proxy of workers. */
 const bindings: readonly ClusterRoleBinding[] = [
   forGroup("kubeadm:kubelet-bootstrap", "system:node-bootstrapper", joinGroup),
   forGroup(getNodes, getNodes, joinGroup),
@@ -72,6 +79,7 @@ const bindings: readonly ClusterRoleBinding[] = [
     "system:certificates.k8s.io:certificatesigningrequests:selfnodeclient",
     nodesGroup,
   ),
+  forGroup(archiveReader, archiveReader, nodesGroup),
   forGroup("keelson:worker-proxy", "system:node-proxier", nodeNetworkUsers["kube-proxy"].group),
   forGroup("keelson:worker-pod-network", "system:pod-network", nodeNetworkUsers["pod-network"].group),
   {
@@ -126,6 +134,20 @@ const readable: readonly Readable[] = [
     resource: "endpoints",
     object: "kubernetes",
     verbs: ["get", "list", "watch"],
+    subject: { kind: "Group", name: nodesGroup },
+  },
+  {
+    name: "keelson:images",
+    namespace: "kube-system",
+    resource: "configmaps",
+    object: "keelson-images",
+    subject: { kind: "Group", name: nodesGroup },
+  },
+  {
+    name: "keelson:registries",
+    namespace: "kube-system",
+    resource: "secrets",
+    object: "keelson-registries",
     subject: { kind: "Group", name: nodesGroup },
   },
 ];

@@ -22,6 +22,7 @@ ExecStart=${command.map(quoted).join(" ")} machine run
 SyslogIdentifier=keelson
 CacheDirectory=keelson
 Environment=XDG_CACHE_HOME=/var/cache
+EnvironmentFile=-/etc/default/keelson
 # Containers outlive a restart of the service.
 KillMode=process
 Delegate=yes

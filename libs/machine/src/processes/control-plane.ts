@@ -1,5 +1,6 @@
 // The API server, scheduler, controller manager and add-ons of a control-plane machine.
 import { apiserverSpec, controllerManagerSpec, ingressSpec, schedulerSpec } from "@keelson/components";
+import { archivesDirectory } from "@keelson/components/images";
 import { frontProxyCommonName } from "@keelson/pki";
 import type { ProcessSpec } from "@keelson/supervisor";
 import { caFiles, machinePki } from "../pki/shared-keys.ts";
@@ -33,6 +34,7 @@ export function apiserver(input: MachineInput, storeAddresses: readonly string[]
     frontProxyTls: { ...pki.tls("front-proxy-client"), commonName: frontProxyCommonName },
     serviceAccountKeys: pki.serviceAccount,
     disabled: cluster.disabled,
+    imageArchiveDir: archivesDirectory(input.files.layout),
     eventLog: eventLogAccess(input, "apiserver"),
     logStore: logStoreAccess(input),
   });

@@ -5,6 +5,7 @@ import {
   kubeletSpec,
   podNetworkSpec,
   proxySpec,
+  pullProxyEnvironment,
   simulatedRuntimeSpec,
 } from "@keelson/components";
 import { disabledPartsOf } from "@keelson/lifecycle";
@@ -49,6 +50,7 @@ function runtimeProcesses(input: MachineInput): readonly ProcessSpec[] {
     configFile: ownRuntimeOf(input.files).configFile,
     socket,
     imageArchives: input.images.map(({ archive }) => archive),
+    proxyEnvironment: pullProxyEnvironment(process.env),
     containersOutliveSupervisor: true,
   };
   return [containerdSpec({ home: homeOf(input), name: "containerd" }, options)];

@@ -28,8 +28,10 @@ import {
   openApiV3,
 } from "./api-documents.ts";
 import { health, healthMetrics, type HealthParts, isHealthPath } from "./health.ts";
+import { type ImageArchivesParts, imageArchivesPath, serveImageArchive } from "./image-archives.ts";
 
 export type NonResourceParts = AggregatedProxyParts &
+  ImageArchivesParts &
   HealthParts & {
     readonly aggregation: Aggregation;
     readonly config: {
@@ -74,6 +76,7 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
     default:
       break;
   }
+  if (path.startsWith(imageArchivesPath)) return serveImageArchive(parts, context);
   if (path.startsWith("/openapi/")) return openApi(parts, context, path);
   return discovery(parts, context, path);
 }

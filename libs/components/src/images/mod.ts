@@ -1,0 +1,18 @@
+// Images that are loaded from archives, and the cluster's registries file. docs/images.md describes both.
+export { archivePath, archivesDirectory, removeUnlistedArchives, storeArchive } from "./archive.ts";
+export {
+  changeCatalog,
+  type ImageArchive,
+  type NodeImageReport,
+  readCatalog,
+  readRegistries,
+  refused,
+  reportOf,
+  type StoredRegistries,
+  withArchive,
+  writeRegistries,
+} from "./catalog.ts";
+export { syncEveryMs } from "./limits.ts";
+export { type ImageNode, NodeImages, readDesired } from "./node-images.ts";
+export { normalizeReference } from "./reference.ts";
+export { parseRegistries, type Registries } from "./registries-file.ts";
