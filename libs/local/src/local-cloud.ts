@@ -17,7 +17,10 @@ export type LocalCloud = {
 /** Does nothing in a cluster without that provider. */
 export function writeCloudConfig({ identity, layout, realNodes }: LocalCloud, nodes: readonly NodeReport[]): void {
   if (identity.options.cloudProvider !== "local") return;
-  const machines = nodes.map(({ name, on, address = "127.0.0.1" }) => ({ name, addresses: [address], isOn: on }));
+  const machines = nodes.map(({ name, on, address = "127.0.0.1" }) => {
+    const ipv6 = realNodes?.machines.find((machine) => machine.name === name)?.network.ipv6;
+    return { name, addresses: ipv6 === undefined ? [address] : [address, ipv6.address], isOn: on };
+  });
   const network = realNodes && {
     bridge: realNodes.network.bridge,
     loadBalancerRanges: [realNodes.network.cloudLoadBalancerRange],

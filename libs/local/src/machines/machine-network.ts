@@ -16,6 +16,8 @@ export type FamilyNetwork = {
   /** Of the Service `kubernetes`, if this family is the primary one. */
   readonly apiServiceAddress: string;
   readonly dnsAddress: string;
+  /** Addresses on the bridge for LoadBalancer Services, above those of the nodes. */
+  readonly loadBalancerRange: string;
   /** Nodes are counted from 1. */
   readonly nodeAddress: (node: number) => string;
   readonly podCidrOf: (node: number) => string;
@@ -25,9 +27,7 @@ export type FamilyNetwork = {
 export type MachineNetwork = FamilyNetwork & {
   /** The link that joins the machine and its nodes. */
   readonly bridge: string;
-  /** Addresses on the bridge for LoadBalancer Services, above those of the nodes. */
-  readonly loadBalancerRange: string;
-  /** Those that the local cloud provider gives out. */
+  /** The LoadBalancer addresses that the local cloud provider gives out. */
   readonly cloudLoadBalancerRange: string;
   /** Undefined unless the cluster is dual-stack. */
   readonly ipv6: FamilyNetwork | undefined;
@@ -44,12 +44,11 @@ export function machineNetwork(index: number, names: readonly IpFamilyName[] = [
   const ipv6 = names.includes("IPv6") ? ipv6Network(index) : undefined;
   const families: MachineNetwork["families"] =
     ipv6 === undefined ? [ipv4] : names[0] === "IPv6" ? [ipv6, ipv4] : [ipv4, ipv6];
-  const range = (first: number, last: number): string => `172.30.${index}.${first}-172.30.${index}.${last}`;
+  const cloudLoadBalancerRange = `172.30.${index}.220-172.30.${index}.254`;
   return {
     ...ipv4,
     bridge: `keelson${index}`,
-    loadBalancerRange: range(100, 219),
-    cloudLoadBalancerRange: range(220, 254),
+    cloudLoadBalancerRange,
     ipv6,
     families,
   };
@@ -72,6 +71,7 @@ function ipv4Network(index: number): FamilyNetwork {
     serviceCidr: `${services}.0.0/16`,
     apiServiceAddress: `${services}.0.1`,
     dnsAddress: `${services}.0.10`,
+    loadBalancerRange: `${nodes}.100-${nodes}.219`,
     nodeAddress: (node) => `${nodes}.${10 + node}`,
     podCidrOf: (node) => `${pods}.${node}.0/24`,
   };
@@ -90,6 +90,7 @@ function ipv6Network(index: number): FamilyNetwork {
     serviceCidr: `${services}::/112`,
     apiServiceAddress: `${services}::1`,
     dnsAddress: `${services}::a`,
+    loadBalancerRange: `${onBridge(1000)}-${onBridge(1999)}`,
     nodeAddress: (node) => onBridge(10 + node),
     podCidrOf: (node) => `${pods}:${node}::/64`,
   };

@@ -90,11 +90,11 @@ export function controllerManager(input: ProfileInput, index: number): ProcessSp
   const { certificateFile, keyFile } = pkiFiles(dataDirLayout, input.layout.pki).ca("cluster");
   const { disabled } = input.identity.options;
   // It is our proxy that announces a pool. Simulated nodes have no address to offer, which an Event then says.
-  const pool = disabled?.includes("proxy") === true ? undefined : input.realNodes?.network.loadBalancerRange;
+  const pool = disabled?.includes("proxy") === true ? undefined : input.realNodes?.network.families;
   return controllerManagerSpec(onLoopback(input, `controller-manager-${index}`, healthPort), {
     kubeconfig: kubeconfigOf(input, "controller-manager"),
     ca: { certFile: certificateFile, keyFile },
-    loadBalancer: { addresses: [pool ?? "nodes"] },
+    loadBalancer: { addresses: pool?.map(({ loadBalancerRange }) => loadBalancerRange) ?? ["nodes"] },
     disabled,
     hasCloudProvider: input.identity.options.cloudProvider !== undefined,
     eventLog: eventLogAccess(input, "controller-manager"),
