@@ -2,7 +2,6 @@
 // anyway, which saves a message and its response per round. A follower whose own proposal was committed has a client
 // waiting and is told immediately. Dropping a notice is safe, because later appends carry at least the same index.
 import type { Clock } from "@keelson/ports";
-import type { Message } from "@keelson/raft";
 import type { MemberId } from "./member.ts";
 import { commitNoticeMs } from "./limits.ts";
 import type { PeerMessage } from "./peer-transport.ts";
@@ -60,13 +59,4 @@ export class CommitNotices {
 function noticeOf(message: PeerMessage): number | undefined {
   if (message.kind !== "raft" || message.message.type !== "append") return undefined;
   return message.message.entries.length === 0 ? message.message.commit : undefined;
-}
-
-/** Adds the core's messages to `outgoing`, grouped by recipient. */
-export function addMessages(outgoing: Map<MemberId, PeerMessage[]>, messages: readonly Message[]): void {
-  for (const message of messages) {
-    const list = outgoing.get(message.to);
-    if (list === undefined) outgoing.set(message.to, [{ kind: "raft", message }]);
-    else list.push({ kind: "raft", message });
-  }
 }

@@ -61,6 +61,8 @@ export const positionMax = 2 ** 48;
 export const frameBytesMax = 256 << 20;
 /** How long a commit notice waits for entries to be sent with. */
 export const commitNoticeMs = 3;
+/** How long a repeated acknowledgement waits for a newer one to replace it. */
+export const repeatedAckMs = 20;
 /** The largest WAL batch whose buffer is reused for the next one. */
 export const walBufferBytesMax = 1 << 20;
 /** Zeros are written in pieces of this size when a segment is prepared. */

@@ -4,10 +4,10 @@
 import { AppError, logIndex, must, term as toTerm } from "@keelson/base";
 import { type Effect, type Entry, type PersistEffect, Raft, type RaftView } from "@keelson/raft";
 import type { WalRecord } from "@keelson/wal";
-import { addMessages, CommitNotices } from "./commit-notices.ts";
 import type { RaftGroupOptions, RaftStatus } from "./contract.ts";
 import type { Member, MemberId } from "./member.ts";
 import { decodeMemberChange, encodeLogMark, type LogMark, toConfChange } from "./membership.ts";
+import { Outbox } from "./outbox.ts";
 import { peerAddress, type PeerMessage } from "./peer-transport.ts";
 import { ProposalIntake } from "./proposal-intake.ts";
 import { overloaded, type ProposalTracker, refused } from "./proposal-tracker.ts";
@@ -37,7 +37,7 @@ export interface MemberParts {
 export class RaftMember {
   readonly #parts: MemberParts;
   readonly #intake = new ProposalIntake();
-  readonly #notices: CommitNotices;
+  readonly #outbox: Outbox;
   /** The prefix of the entries that this process proposes. */
   readonly #mark: Uint8Array;
   readonly #disk = new SlowDisk();
@@ -56,7 +56,7 @@ export class RaftMember {
   constructor(parts: MemberParts) {
     this.#parts = parts;
     const { clock, transport } = parts.options;
-    this.#notices = new CommitNotices(clock, (to, messages) => {
+    this.#outbox = new Outbox(clock, (to, messages) => {
       if (!this.#ended) transport.send(to, messages);
     });
     this.#mark = proposerMark(parts.raft.view().id, parts.bootId);
@@ -188,23 +188,22 @@ export class RaftMember {
   #turn(): void {
     this.#handOutProposals();
     this.#parts.reads.ask(this.#now(), (context) => this.raft.readIndex(context));
-    const outgoing = new Map<MemberId, PeerMessage[]>();
-    for (const effect of this.raft.takeEffects()) this.#execute(effect, outgoing);
-    this.#flush(outgoing);
+    for (const effect of this.raft.takeEffects()) this.#execute(effect);
+    this.#outbox.flush();
     this.#reportStatus();
   }
 
-  #execute(effect: Effect, outgoing: Map<MemberId, PeerMessage[]>): void {
+  #execute(effect: Effect): void {
     switch (effect.kind) {
       case "send":
-        addMessages(outgoing, effect.messages);
+        this.#outbox.addRaft(effect.messages);
         return;
       case "persist":
-        this.#flush(outgoing); // send first, so that the leader replicates while it writes
+        this.#outbox.flush(); // send first, so that the leader replicates while it writes
         this.#persist(effect);
         return;
       case "commit":
-        this.#flush(outgoing);
+        this.#outbox.flush();
         this.#apply(effect.entries);
         return;
       case "read-confirmed":
@@ -226,9 +225,8 @@ export class RaftMember {
     this.#parts.wal.append(records, () => {
       if (this.#ended) return;
       if (last !== undefined) this.#checkDiskSpeed(last, this.#now() - begunMs);
-      const outgoing = new Map<MemberId, PeerMessage[]>();
-      addMessages(outgoing, effect.messages);
-      this.#flush(outgoing);
+      this.#outbox.addRaft(effect.messages);
+      this.#outbox.flush();
       this.raft.persisted(effect.ack);
       this.wake();
     });
@@ -337,12 +335,12 @@ export class RaftMember {
         const answer = this.#append(view.term, mark, proposal);
         if (answer.outcome === "accepted") {
           this.#intake.took(from, bootId, sequence);
-          this.#notices.awaited(from, this.raft.view().lastIndex);
+          this.#outbox.notices.awaited(from, this.raft.view().lastIndex);
         }
         answers.push(answer);
       }
     }
-    this.#parts.options.transport.send(from, [{ kind: "proposal-answers", bootId, term: message.term, answers }]);
+    this.#outbox.add(from, { kind: "proposal-answers", bootId, term: message.term, answers });
   }
 
   /** Appends a proposal as the leader of `term`. */
@@ -412,11 +410,6 @@ export class RaftMember {
     const known = this.#members.find((member) => member.id === me)?.peerUrls ?? [];
     const told = config.self.tellsPeerUrls === true ? config.self.peerUrls : [];
     transport.setPeers(peers.map(peerAddress), [...new Set([...told, ...known])]);
-  }
-
-  #flush(outgoing: Map<MemberId, PeerMessage[]>): void {
-    for (const [to, messages] of outgoing) this.#notices.send(to, messages);
-    outgoing.clear();
   }
 
   #reportStatus(): void {
