@@ -1,7 +1,7 @@
 // Briefly delays appends that only advance a follower's commit index. Under load the next entries carry the index
 // anyway, which saves a message and its response per round. A follower whose own proposal was committed has a client
 // waiting and is told immediately. Dropping a notice is safe, because later appends carry at least the same index.
-import type { Clock } from "@keelson/ports";
+import type { Clock, Timer } from "@keelson/ports";
 import type { MemberId } from "./member.ts";
 import { commitNoticeMs } from "./limits.ts";
 import type { PeerMessage } from "./peer-transport.ts";
@@ -9,10 +9,9 @@ import type { PeerMessage } from "./peer-transport.ts";
 export class CommitNotices {
   readonly #clock: Clock;
   readonly #send: (to: MemberId, messages: readonly PeerMessage[]) => void;
-  readonly #held = new Map<MemberId, PeerMessage>();
+  readonly #held = new Map<MemberId, { message: PeerMessage; readonly timer: Timer }>();
   /** Members that forwarded proposals to this one, with the index of their last entry. */
   readonly #waiting = new Map<MemberId, number>();
-  #scheduled = false;
 
   constructor(clock: Clock, send: (to: MemberId, messages: readonly PeerMessage[]) => void) {
     this.#clock = clock;
@@ -30,11 +29,11 @@ export class CommitNotices {
     for (const message of messages) {
       const commit = noticeOf(message);
       if (commit !== undefined && !this.#waiting.has(to)) {
-        this.#held.set(to, message);
-        this.#schedule();
+        this.#hold(to, message);
         continue;
       }
       if (message.kind === "raft" && message.message.type === "append") {
+        this.#held.get(to)?.timer.cancel();
         this.#held.delete(to);
         if (message.message.commit >= (this.#waiting.get(to) ?? Number.POSITIVE_INFINITY)) this.#waiting.delete(to);
       }
@@ -43,15 +42,19 @@ export class CommitNotices {
     if (now.length > 0) this.#send(to, now);
   }
 
-  #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    this.#clock.after(commitNoticeMs, () => {
-      this.#scheduled = false;
-      const held = [...this.#held];
-      this.#held.clear();
-      for (const [to, message] of held) this.#send(to, [message]);
+  /** The delay counts from the oldest notice that no append has replaced. */
+  #hold(to: MemberId, message: PeerMessage): void {
+    const earlier = this.#held.get(to);
+    if (earlier !== undefined) {
+      earlier.message = message;
+      return;
+    }
+    const timer = this.#clock.after(commitNoticeMs, () => {
+      this.#held.delete(to);
+      this.#send(to, [held.message]);
     });
+    const held = { message, timer };
+    this.#held.set(to, held);
   }
 }
 

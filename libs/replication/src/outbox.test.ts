@@ -7,9 +7,9 @@ import { Outbox } from "./outbox.ts";
 const [self, leader] = [1n as MemberId, 2n as MemberId];
 
 function setUp() {
-  const timers: (() => void)[] = [];
+  const timers = new Set<() => void>();
   const frames: string[] = [];
-  const after: Clock["after"] = (_, callback) => (timers.push(callback), { cancel: () => undefined });
+  const after: Clock["after"] = (_, callback) => (timers.add(callback), { cancel: () => void timers.delete(callback) });
   const clock: Clock = { after, monoMs: () => 0, wallMs: () => 0, soon: () => undefined };
   const outbox = new Outbox(clock, (_, messages) => {
     const names = messages.map((one) => (one.kind === "raft" && "index" in one.message ? `${one.message.term}/${one.message.index}` : one.kind));
@@ -19,7 +19,10 @@ function setUp() {
     outbox.addRaft([{ type: "append-accepted", from: self, to: leader, term, index }]);
     outbox.flush();
   };
-  return { outbox, frames, ack, passTime: () => timers.splice(0).forEach((fire) => fire()) };
+  const passTime = (): void => {
+    for (const fire of timers) if (timers.delete(fire)) fire();
+  };
+  return { outbox, frames, ack, passTime };
 }
 
 test("what is added for one peer before a flush is one frame", () => {

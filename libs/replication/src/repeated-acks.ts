@@ -1,7 +1,7 @@
 // Delays an acknowledgement that repeats the previous one. A follower answers every commit notice with one, which costs
 // both sides a message and tells the leader nothing. It cannot be dropped, because the first may have been lost, but the
 // acknowledgement of the next entries replaces it.
-import type { Clock } from "@keelson/ports";
+import type { Clock, Timer } from "@keelson/ports";
 import type { Message } from "@keelson/raft";
 import { repeatedAckMs } from "./limits.ts";
 
@@ -11,8 +11,8 @@ export class RepeatedAcks {
   readonly #clock: Clock;
   readonly #send: (message: Message) => void;
   #last: Ack | undefined;
-  #held: Ack | undefined;
-  #scheduled = false;
+  /** Set while `#last` is held back. */
+  #timer: Timer | undefined;
 
   constructor(clock: Clock, send: (message: Message) => void) {
     this.#clock = clock;
@@ -25,18 +25,15 @@ export class RepeatedAcks {
     const last = this.#last;
     const isRepeat = last?.index === message.index && last.term === message.term && last.to === message.to;
     this.#last = message;
-    this.#held = isRepeat ? message : undefined;
-    if (isRepeat && !this.#scheduled) {
-      this.#scheduled = true;
-      this.#clock.after(repeatedAckMs, () => this.#release());
+    if (isRepeat) {
+      this.#timer ??= this.#clock.after(repeatedAckMs, () => {
+        this.#timer = undefined;
+        this.#send(message);
+      });
+    } else {
+      this.#timer?.cancel();
+      this.#timer = undefined;
     }
     return isRepeat;
-  }
-
-  #release(): void {
-    const held = this.#held;
-    this.#scheduled = false;
-    this.#held = undefined;
-    if (held !== undefined) this.#send(held);
   }
 }
