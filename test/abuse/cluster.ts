@@ -7,12 +7,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters";
 import { utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
+import { heapFlags } from "@keelson/components";
 import { RpcError, type RpcChannel, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { freePorts } from "../free-ports.ts";
 
-/** As `keelson store up` starts a member. */
-const heapFlags = ["--max-old-space-size=2048", "--max-semi-space-size=32"];
 /** Entry point of the store, or of the build that the environment names. */
 const storeMain =
   process.env["KEELSON_STORE_MAIN"] ?? new URL("../../services/store/src/main.ts", import.meta.url).pathname;

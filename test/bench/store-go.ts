@@ -6,23 +6,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { createCa, issueCertificate } from "@keelson/pki";
-import { anonymousMb, type BenchCluster, cpuSeconds, type ServerKind, startCluster } from "./store/cluster.ts";
+import { anonymousMb, type BenchCluster, cpuSeconds, startCluster } from "./store/cluster.ts";
 import { ComparisonTable } from "./store/comparison-table.ts";
 import type { TlsFiles } from "./store/grpc-call.ts";
 
 const help = `npm run bench -- store-go [FLAGS]     (needs Go)
   --etcd PATH      the peer's program (etcd, from PATH)
-  --before DIR     also measure the store of another checkout, in a second table
   --only REGEX     loads to run, such as "put, 1 " (all)
   --seconds N      length of each turn (3)
   --turns N        turns for each load and cluster (3)
   --keys N         distinct keys (20000)
-  --cpu-prof DIR   write CPU profiles of this checkout's members
+  --cpu-prof DIR   write CPU profiles of the store's members
 `;
 
 const options = {
   etcd: { type: "string", default: "etcd" },
-  before: { type: "string" },
   only: { type: "string", default: "." },
   seconds: { type: "string", default: "3" },
   turns: { type: "string", default: "3" },
@@ -43,15 +41,14 @@ const memorySampleMs = 100;
 const portBase = 27_900;
 const run = promisify(execFile);
 
-/** A cluster, and the tables that its figures go into. */
-type Contender = { readonly cluster: BenchCluster; readonly tables: readonly ComparisonTable[]; peakMb: number };
+type Contender = { readonly cluster: BenchCluster; peakMb: number };
 type Client = { readonly program: string; readonly tls: TlsFiles; readonly flags: readonly string[] };
 
 export async function storeGo(args: readonly string[]): Promise<void> {
   const { values } = parseArgs({ args: [...args], options });
   if (values.help) return void process.stdout.write(help);
   const directory = mkdtempSync(join(tmpdir(), "bench-store-go-"));
-  const [now, before] = [new ComparisonTable(), new ComparisonTable()];
+  const table = new ComparisonTable();
   const all: Contender[] = [];
   const sampling = setInterval(() => all.forEach(sampleMemory), memorySampleMs);
   try {
@@ -61,42 +58,36 @@ export async function storeGo(args: readonly string[]): Promise<void> {
     });
     const tls = await writeCertificates(directory);
     const client = { program, tls, flags: [`-keys=${values.keys}`, `-duration=${values.seconds}s`] };
-    const start = async (kind: ServerKind, tables: readonly ComparisonTable[], more: object): Promise<void> => {
-      const place = { directory: join(directory, String(all.length)), portBase: portBase + 10 * all.length };
-      all.push({ cluster: await startCluster({ kind, tls, ...place, ...more }), tables, peakMb: 0 });
-    };
-    await start("etcd", [now, before], { etcd: values.etcd });
-    await start("keelson", [now], { profileTo: values["cpu-prof"] });
-    if (values.before !== undefined) await start("keelson", [before], { checkout: values.before });
+    for (const [i, kind] of (["etcd", "keelson"] as const).entries()) {
+      const place = { directory: join(directory, kind), portBase: portBase + 10 * i };
+      const cluster = await startCluster({ kind, tls, ...place, etcd: values.etcd, profileTo: values["cpu-prof"] });
+      all.push({ cluster, peakMb: 0 });
+    }
     // Not counted: servers run for months, not for seconds.
     for (const load of ["fill", "swap"])
       for (const { cluster } of all) await measure(client, cluster, { load, inFlight: 256 });
-    await measureLoads(client, all, { only: new RegExp(values.only), turns: Number(values.turns) });
+    await measureLoads(client, all, { table, only: new RegExp(values.only), turns: Number(values.turns) });
   } finally {
     clearInterval(sampling);
     await Promise.all(all.map(({ cluster }) => cluster.stop()));
     rmSync(directory, { recursive: true, force: true });
   }
   const [version] = (await run(values.etcd, ["--version"])).stdout.split("\n");
-  process.stdout.write(`${version}\n\n${now.toString()}`);
-  if (values.before !== undefined) process.stdout.write(`\n${values.before}\n\n${before.toString()}`);
+  process.stdout.write(`${version}\n\n${table.toString()}`);
 }
 
 async function measureLoads(
   client: Client,
   all: readonly Contender[],
-  { only, turns }: { readonly only: RegExp; readonly turns: number },
+  { table, only, turns }: { readonly table: ComparisonTable; readonly only: RegExp; readonly turns: number },
 ): Promise<void> {
   for (const { name, wanted, ...order } of loads) {
     const row = { name: `${name}, ${order.inFlight} in flight`, unit: "/s", digits: 0, wanted };
     for (let turn = 0; turn < turns && only.test(row.name); turn++)
-      for (const { cluster, tables } of turn % 2 === 0 ? all : all.toReversed()) {
-        const figures = await measure(client, cluster, order);
-        for (const table of tables) table.note(row, cluster.kind, figures);
-      }
+      for (const { cluster } of turn % 2 === 0 ? all : all.toReversed())
+        table.note(row, cluster.kind, await measure(client, cluster, order));
   }
-  for (const { cluster, tables, peakMb } of all)
-    for (const table of tables) table.note(memoryRow, cluster.kind, { figure: peakMb });
+  for (const { cluster, peakMb } of all) table.note(memoryRow, cluster.kind, { figure: peakMb });
 }
 
 /** Requests per second, and the CPU time of all members for one request. */

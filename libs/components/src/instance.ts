@@ -39,7 +39,6 @@ type Service = {
   readonly flags: Flags;
   /** What `keelson status` shows; default: the health address. */
   readonly address?: string;
-  readonly nodeFlags?: readonly string[];
   readonly ownHealth?: boolean;
 };
 

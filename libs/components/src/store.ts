@@ -5,8 +5,8 @@ import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type
 /** The most disk space that a member uses for history, whatever the retention. A day of a hundred idle nodes takes less. */
 const historyBytesMax = 1 << 30;
 
-/** A young generation that fits what a busy store allocates per batch: fewer collections, fewer promotions. */
-const heapFlag = "--max-semi-space-size=32";
+/** By default glibc gives each thread its own malloc arena, and what one has freed cannot serve the others. */
+export const storeEnvironment: Readonly<Record<string, string>> = { MALLOC_ARENA_MAX: "1" };
 
 export type StoreOptions = {
   readonly memberName: string;
@@ -65,13 +65,13 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
       "peer-addresses-file": dynamicMembership.peerAddressesFile,
     }),
   };
-  return serviceProcess(instance, {
+  const spec = serviceProcess(instance, {
     service: "store",
     kind: "store",
     stage: 0,
     flags,
     address: options.clientUrl,
-    nodeFlags: [heapFlag],
     ownHealth: true,
   });
+  return { ...spec, env: { ...spec.env, ...storeEnvironment } };
 }

@@ -36,7 +36,7 @@ export const segmentBytes = 32 * 1024;
 export const segmentSlabBytes = 256 * 1024;
 
 /** Bytes of stored segments that stay cached, so that up-to-date watchers read from memory. */
-export const cachedSegmentBytesMax = 16 * 1024 * 1024;
+export const cachedSegmentBytesMax = 4 * 1024 * 1024;
 
 /** Fixed cost added to each key and value when live bytes are counted. */
 export const liveBytesPerKey = 64;

@@ -1,8 +1,8 @@
 // Three members of etcd or of the store as bare processes on fixed ports, each in a data directory of its own.
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { heapFlags, storeEnvironment } from "@keelson/components";
 import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import { endProcess } from "../../end-process.ts";
@@ -40,16 +40,14 @@ export type ClusterOptions = {
   readonly etcd?: string | undefined;
   /** With it, clients and peers use mutual TLS. */
   readonly tls?: TlsFiles;
-  /** Another checkout to run the store from. */
-  readonly checkout?: string | undefined;
 };
 
 const allNames = ["m1", "m2", "m3"] as const;
 /** As `keelson store up` starts a member. */
-const nodeFlags = ["--max-old-space-size=2048", "--max-semi-space-size=32", ownModulesFlag];
+const nodeFlags = [...heapFlags, ownModulesFlag];
 const readyMs = 60_000;
 const stopMs = 10_000;
-const thisCheckout = new URL("../../..", import.meta.url).pathname;
+const storeMain = new URL("../../../services/store/src/main.ts", import.meta.url).pathname;
 
 export async function startCluster(options: ClusterOptions): Promise<BenchCluster> {
   const children = new Map<string, ChildProcess>();
@@ -61,7 +59,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     mkdirSync(`${options.directory}/${name}`, { recursive: true, mode: 0o700 });
     const log = openSync(`${options.directory}/${name}.log`, "a");
     const [command, ...args] = commandOf(options, name, { names, clientPort });
-    const env = { ...process.env, NODE_COMPILE_CACHE: compileCache };
+    const env = { ...process.env, NODE_COMPILE_CACHE: compileCache, ...(options.kind === "keelson" && storeEnvironment) };
     children.set(name, spawn(command, args, { stdio: ["ignore", "ignore", log], env }));
     closeSync(log);
   };
@@ -106,7 +104,7 @@ function commandOf(
   name: string,
   { names, clientPort }: { readonly names: readonly string[]; readonly clientPort: (name: string) => number },
 ): [string, ...string[]] {
-  const { tls, checkout = thisCheckout } = options;
+  const { tls } = options;
   const url = (port: number): string => `${tls === undefined ? "http" : "https"}://127.0.0.1:${port}`;
   const secure = (side: string, { caFile, certFile, keyFile }: TlsFiles): string[] => [
     `--${side}trusted-ca-file=${caFile}`,
@@ -131,7 +129,7 @@ function commandOf(
     options.profileTo === undefined
       ? []
       : ["--cpu-prof", `--cpu-prof-dir=${options.profileTo}`, `--cpu-prof-name=${name}.cpuprofile`];
-  return [process.execPath, ...nodeFlags, ...profile, join(checkout, "services/store/src/main.ts"), ...flags];
+  return [process.execPath, ...nodeFlags, ...profile, storeMain, ...flags];
 }
 
 async function answering(port: number, what: string, tls: TlsFiles | undefined): Promise<void> {

@@ -9,15 +9,15 @@ export const keyBytesMax = 1900;
  */
 export const commitDelayMs = 3_000;
 
-/** Rows that trigger an immediate commit; handing one to lmdb takes about 1 µs on the event loop. */
-export const commitRowsMax = 20_000;
+/** Rows that trigger an immediate commit. Each may dirty a page, which lmdb holds in memory until the commit ends. */
+export const commitRowsMax = 5_000;
 /** Changes, counting repeated ones to a row, that trigger a commit; this bounds the replay after a restart. */
 export const commitChangesMax = 30_000;
 /** After a burst of this many changes, a short pause triggers a commit, so that a restart has less to replay. */
 export const burstChangesMin = 1_000;
 export const calmMs = 200;
-/** Bytes of changes that trigger a commit. */
-export const commitBytesMax = 40 * 1024 * 1024;
+/** Bytes of changes that trigger a commit. Under load, a member holds about four times this, garbage included. */
+export const commitBytesMax = 8 * 1024 * 1024;
 
 /** Uncommitted bytes at which the storage fails, because the disk cannot keep up. */
 export const backlogBytesMax = 512 * 1024 * 1024;

@@ -1,8 +1,8 @@
 // The limits and intervals of the member's loops.
 
 /** Recent revisions kept in memory for watchers; older ones are read from storage. */
-export const recentRevisionsMax = 16_384;
-export const recentBytesMax = 64 * 1024 * 1024;
+export const recentRevisionsMax = 8_192;
+export const recentBytesMax = 16 * 1024 * 1024;
 
 /** Revisions examined per step of a watcher that catches up; other work runs between two steps. */
 export const catchUpRevisionsMax = 256;
