@@ -12,7 +12,9 @@ function setUp() {
   const after: Clock["after"] = (_, callback) => (timers.add(callback), { cancel: () => void timers.delete(callback) });
   const clock: Clock = { after, monoMs: () => 0, wallMs: () => 0, soon: () => undefined };
   const outbox = new Outbox(clock, (_, messages) => {
-    const names = messages.map((one) => (one.kind === "raft" && "index" in one.message ? `${one.message.term}/${one.message.index}` : one.kind));
+    const names = messages.map((one) =>
+      one.kind === "raft" && "index" in one.message ? `${one.message.term}/${one.message.index}` : one.kind,
+    );
     frames.push(names.join(" "));
   });
   const ack = (term: number, index: number): void => {

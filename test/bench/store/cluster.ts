@@ -59,7 +59,11 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
     mkdirSync(`${options.directory}/${name}`, { recursive: true, mode: 0o700 });
     const log = openSync(`${options.directory}/${name}.log`, "a");
     const [command, ...args] = commandOf(options, name, { names, clientPort });
-    const env = { ...process.env, NODE_COMPILE_CACHE: compileCache, ...(options.kind === "keelson" && storeEnvironment) };
+    const env = {
+      ...process.env,
+      NODE_COMPILE_CACHE: compileCache,
+      ...(options.kind === "keelson" && storeEnvironment),
+    };
     children.set(name, spawn(command, args, { stdio: ["ignore", "ignore", log], env }));
     closeSync(log);
   };

@@ -108,6 +108,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: "if (false as boolean) {",
     finder: "raft",
     narrow: {},
+    seed: 11,
   },
   {
     name: "commits-by-counting-replicas",
@@ -118,7 +119,7 @@ const storeBugs: readonly PlantedBug[] = [
     setting: oneEntryPerMessage,
     finder: "raft",
     narrow: { ...contested, crash: 0.003, deliver: 4 },
-    seed: 72,
+    seed: 102,
   },
   {
     name: "next-behind-match",
@@ -148,6 +149,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: "const fresh = entries.findIndex((entry) => entry.index > this.#committed);",
     finder: "raft",
     narrow: {},
+    seed: 36,
   },
   {
     name: "commit-not-bounded",
@@ -168,6 +170,7 @@ const storeBugs: readonly PlantedBug[] = [
     replace: 'send(core, { ...reply, type: "append-accepted", index: taken.lastNew });',
     finder: "raft",
     narrow: { ...contested, crash: 0.01 },
+    seed: 5,
   },
   {
     name: "ack-before-fsync",
@@ -185,7 +188,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "await file.writeDurably(bytes, this.#offset);",
     replace: "await file.writeDurably(bytes, this.#offset).catch(() => undefined);",
     narrow: { ...crashes, faults: ["fsync-error", "power-loss", "all-power-loss"] },
-    seed: 4,
+    seed: 15,
   },
   {
     name: "directory-not-synced",
@@ -194,7 +197,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "    await file.datasync();\n    await this.#disk.syncDirectory(this.#directory);\n    return file;",
     replace: "    await file.datasync();\n    return file;",
     narrow: crashes,
-    seed: 6,
+    seed: 7,
   },
   {
     name: "tail-not-zeroed",
@@ -299,7 +302,7 @@ const storeBugs: readonly PlantedBug[] = [
           "    if (records === undefined) {\n      watcher.next = this.#hub.compactedRevision;\n      return true;\n    }\n    if (records === undefined) {\n",
       },
     ],
-    seed: 4,
+    seed: 1,
   },
   {
     name: "events-lost-at-install",
@@ -308,6 +311,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const next = this.#published + 1;",
     replace: "const next = this.revision + 1;",
     narrow: snapshots,
+    seed: 6,
   },
   {
     name: "back-in-time-after-install",
@@ -316,6 +320,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "watcher.next = Math.max(watcher.next, next);",
     replace: "watcher.next = Math.max(this.#hub.compactedRevision, 2, next - 3);",
     narrow: snapshots,
+    seed: 6,
   },
   {
     name: "progress-ahead-of-events",
@@ -333,6 +338,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "const unseen = firstAtLeast(revisions, watcher.next);",
     replace: "const unseen = 0;",
     narrow: snapshots,
+    seed: 11,
   },
   {
     name: "revision-split",
@@ -357,7 +363,7 @@ const storeBugs: readonly PlantedBug[] = [
     find: "if (lease === undefined || lease.deadlineMs > context.clusterTimeMs)",
     replace: "if (lease === undefined)",
     narrow: leases,
-    seed: 2,
+    seed: 6,
   },
   {
     name: "revoked-lease-renewed",
