@@ -1,7 +1,7 @@
 // Benchmarks pod throughput of a whole cluster: kubectl scales one Deployment, and its pods become Running on simulated
 // nodes. Prints pods per second, CPU time and writes per pod, and request latencies. If `kwok` is on PATH, repeats the
 // run on its nodes.
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -95,6 +95,8 @@ async function measure(
   const nodesBefore = await readySince(servers[0] as ApiClient);
   await sleep(settleMs);
   const processes = processesOf(cluster, others);
+  const turns = process.env["KEELSON_BENCH_TURNS"];
+  if (turns !== undefined) for (const { pid } of processes) writeFileSync(`${turns}/${pid}`, "");
   const before = processes.map(({ pid }) => cpuSeconds(pid));
   const requestsBefore = await readRequests(servers);
   const startedMs = performance.now();
@@ -115,11 +117,12 @@ async function measure(
   const stayed = [...nodesBefore].filter(([name, time]) => nodesAfter.get(name) === time).length;
   print(`${stayed} of ${nodesBefore.size} nodes stayed Ready meanwhile`);
   report(spent, requests, pods);
-  const turns = process.env["KEELSON_BENCH_TURNS"];
   if (turns === undefined) return;
-  print(`\n${"process".padEnd(22)} ${"longest turn, CPU ms".padStart(23)}`);
-  for (const { name, pid } of processes.filter(({ pid }) => existsSync(`${turns}/${pid}`)))
-    print(`${name.padEnd(22)} ${readFileSync(`${turns}/${pid}`, "utf8").padStart(23)}`);
+  print(`\n${"process".padEnd(22)} longest turns over 40 ms of CPU time`);
+  for (const { name, pid } of processes) {
+    const lengths = readFileSync(`${turns}/${pid}`, "utf8").split("\n").filter(Boolean).map(Number);
+    print(`${name.padEnd(22)} ${lengths.sort((a, b) => b - a).slice(0, 5).join(" ")}`);
+  }
 }
 
 /** The cluster is back when it has made one more pod run. */

@@ -13,7 +13,7 @@ import {
 const servicesDirectory = fileURLToPath(new URL("../../../services", import.meta.url));
 
 /** By default V8 lets the young generation of a busy process grow to 128 MB, more than most of them need in all. */
-export const heapFlags: readonly string[] = ["--max-old-space-size=2048", "--max-semi-space-size=8"];
+export const heapFlags: readonly string[] = ["--max-old-space-size=2048", "--max-semi-space-size=16"];
 
 /** The data directory that owns the process, and where its log goes. */
 export type ProcessHome = {
