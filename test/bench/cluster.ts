@@ -121,7 +121,12 @@ async function measure(
   print(`\n${"process".padEnd(22)} longest turns over 40 ms of CPU time`);
   for (const { name, pid } of processes) {
     const lengths = readFileSync(`${turns}/${pid}`, "utf8").split("\n").filter(Boolean).map(Number);
-    print(`${name.padEnd(22)} ${lengths.sort((a, b) => b - a).slice(0, 5).join(" ")}`);
+    print(
+      `${name.padEnd(22)} ${lengths
+        .sort((a, b) => b - a)
+        .slice(0, 5)
+        .join(" ")}`,
+    );
   }
 }
 
