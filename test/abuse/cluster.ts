@@ -7,7 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createGrpcClient } from "@keelson/adapters";
 import { utf8 } from "@keelson/base";
 import { createAuthority, issueCertificate } from "@keelson/pki";
-import { heapFlags } from "@keelson/components";
+import { heapFlags, storeNodeFlags } from "@keelson/components";
 import { RpcError, type RpcChannel, type TlsMaterial } from "@keelson/ports";
 import { etcdserverpb } from "@keelson/wire";
 import { freePorts } from "../free-ports.ts";
@@ -102,7 +102,12 @@ export class StoreCluster {
       ...this.#flags,
     };
     const log = openSync(this.#logFile(member), "a");
-    const args = [...heapFlags, storeMain, ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)];
+    const args = [
+      ...heapFlags,
+      ...storeNodeFlags,
+      storeMain,
+      ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
+    ];
     this.#children.set(member, spawn(process.execPath, args, { stdio: ["ignore", log, log] }));
     closeSync(log);
   }

@@ -39,6 +39,7 @@ type Service = {
   readonly flags: Flags;
   /** What `keelson status` shows; default: the health address. */
   readonly address?: string;
+  readonly nodeFlags?: readonly string[];
   readonly ownHealth?: boolean;
 };
 

@@ -34,7 +34,7 @@ export { proxySpec } from "./proxy.ts";
 export { type Restartable, restartServers } from "./rolling-restart.ts";
 export { schedulerSpec } from "./scheduler.ts";
 export { simulatedFleetSpec, simulatedRuntimeSpec } from "./simulated-runtime.ts";
-export { storeEnvironment, storeSpec } from "./store.ts";
+export { storeEnvironment, storeNodeFlags, storeSpec } from "./store.ts";
 export { disableFlag, disableProblems, partsByKind, withoutDisabled } from "./disable.ts";
 export { addStandardPlugins, sharedCniFolder } from "./containerd/shared-cni-folder.ts";
 export { findMetricsDatabase, type MetricsDatabase, type MonitoringOptions, withMonitoring } from "./monitoring.ts";

@@ -5,6 +5,9 @@ import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type
 /** The most disk space that a member uses for history, whatever the retention. A day of a hundred idle nodes takes less. */
 const historyBytesMax = 1 << 30;
 
+/** A busy member fills the young generation, which then takes two to three times this many MB. */
+export const storeNodeFlags: readonly string[] = ["--max-semi-space-size=8"];
+
 /** By default glibc gives each thread its own malloc arena, and what one has freed cannot serve the others. */
 export const storeEnvironment: Readonly<Record<string, string>> = { MALLOC_ARENA_MAX: "1" };
 
@@ -71,6 +74,7 @@ export function storeSpec(instance: Instance, options: StoreOptions): ProcessSpe
     stage: 0,
     flags,
     address: options.clientUrl,
+    nodeFlags: storeNodeFlags,
     ownHealth: true,
   });
   return { ...spec, env: { ...spec.env, ...storeEnvironment } };

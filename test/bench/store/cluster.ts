@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { heapFlags, storeEnvironment } from "@keelson/components";
+import { heapFlags, storeEnvironment, storeNodeFlags } from "@keelson/components";
 import { compileCache, ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import { etcdserverpb } from "@keelson/wire";
 import { endProcess } from "../../end-process.ts";
@@ -44,7 +44,7 @@ export type ClusterOptions = {
 
 const allNames = ["m1", "m2", "m3"] as const;
 /** As `keelson store up` starts a member. */
-const nodeFlags = [...heapFlags, ownModulesFlag];
+const nodeFlags = [...heapFlags, ...storeNodeFlags, ownModulesFlag];
 const readyMs = 60_000;
 const stopMs = 10_000;
 const storeMain = new URL("../../../services/store/src/main.ts", import.meta.url).pathname;
