@@ -25,6 +25,8 @@ export type Change = {
   readonly who: string;
   /** As the client named it: `kubectl set image`. */
   readonly command: string | undefined;
+  /** Equal for the changes of one run of a command; 0 if unknown. */
+  readonly commandId: number;
   /** `deployment/web`. */
   readonly object: string;
   readonly ref: ObjectRef;
@@ -74,6 +76,7 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     user: row.user,
     who: tool === "" ? user : `${user} (${tool})`,
     command: cause.command,
+    commandId: row.command,
     object: displayName(row.ref),
     ref: plainRef(row.ref),
     type: row.type,

@@ -3,14 +3,26 @@ export type { Change, Link } from "./change.ts";
 export { plainRef } from "./change.ts";
 export type { PatchLine } from "./diff/patch-lines.ts";
 export { patchLines } from "./diff/patch-lines.ts";
+export { yamlLines } from "./diff/yaml-lines.ts";
+export { revert } from "./diff/revert.ts";
 export type { HistorySource } from "./history.ts";
 export { History } from "./history.ts";
-export { fieldAt, listAt, objectAt, textAt, withField, withoutFields } from "./json.ts";
+export {
+  conditionOf,
+  controllerReference,
+  fieldAt,
+  isTerminating,
+  listAt,
+  objectAt,
+  textAt,
+  withField,
+  withoutFields,
+} from "./json.ts";
 export { pageItemsDefault, pageItemsMax } from "./limits.ts";
 export type { ObjectRef } from "./object-ref.ts";
 export { builtinRef, displayName, isResource, keyOfRef, parseObject, resourceName } from "./object-ref.ts";
 export type { Versions } from "./presentation.ts";
-export { forgottenAnnotation, isForgotten } from "./presentation.ts";
+export { forgottenAnnotation, hideSecretValues, isForgotten, isSecret, withoutBookkeeping } from "./presentation.ts";
 export type { Blame, BlameLine } from "./queries/blame.ts";
 export { blame, lastVersion } from "./queries/blame.ts";
 export type { ObjectDiff } from "./queries/diff.ts";
@@ -32,6 +44,8 @@ export { why } from "./queries/why.ts";
 export type { Authorize } from "./reader.ts";
 export { Reader } from "./reader.ts";
 export type { RevisionIndex } from "./revision-index.ts";
+export type { AppliedUndo, UndoSession } from "./undo/apply.ts";
+export { applyUndo } from "./undo/apply.ts";
 export type { ApiResponse, UndoClient } from "./undo/execute.ts";
 export { executeUndo } from "./undo/execute.ts";
 export type { Conflict, Remark, UndoPlan, UndoStep } from "./undo/plan.ts";

@@ -21,6 +21,8 @@ export type ReaderOptions = {
   readonly authorize: Authorize;
   /** The caller asked for the values of Secrets. */
   readonly showsSecrets: boolean;
+  /** The revision that counts as the present; by default the index's. */
+  readonly revision?: number;
 };
 
 /** A change with its values. Those of a Secret are not hidden yet. */
@@ -39,6 +41,20 @@ export class Reader {
     this.index = options.index;
     this.kinds = options.kinds;
     this.#options = options;
+  }
+
+  /** The same caller's view as of an earlier revision. */
+  at(revision: number): Reader {
+    return new Reader({ ...this.#options, revision });
+  }
+
+  get revision(): number {
+    return this.#options.revision ?? this.index.revision;
+  }
+
+  /** The changes of one key up to this view's revision, newest first. */
+  changesOf(key: string): IteratorObject<Row, undefined> {
+    return this.index.changesOf(key).filter(({ revision }) => revision <= this.revision);
   }
 
   /** Changes read and authorization decisions asked for, so far. */
@@ -89,8 +105,8 @@ export class Reader {
     });
   }
 
-  /** The object at a revision, by default the index's. Undefined if it does not exist or may not be read. */
-  async get(ref: ObjectRef, revision = this.index.revision): Promise<JsonObject | undefined> {
+  /** The object at a revision, by default this view's. Undefined if it does not exist or may not be read. */
+  async get(ref: ObjectRef, revision = this.revision): Promise<JsonObject | undefined> {
     if (ref.name === "" || !(await this.mayRead(ref))) return undefined;
     const { entry } = await this.#options.source.get(keyOfRef(ref), { revision });
     return entry && objectIn(entry);
@@ -98,7 +114,7 @@ export class Reader {
 
   /** The readable ones among the first `limit` current objects whose names start with `prefix.name`. */
   async list(prefix: ObjectRef, limit: number): Promise<Found[]> {
-    return (await this.page(keyOfRef(prefix), { after: "", limit, revision: this.index.revision })).found;
+    return (await this.page(keyOfRef(prefix), { after: "", limit, revision: this.revision })).found;
   }
 
   /** Reads `limit` keys below `prefix`. `last` is the last of them, if more follow. */

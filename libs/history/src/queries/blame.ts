@@ -32,7 +32,7 @@ export type Blame = {
 export async function lastVersion(reader: Reader, ref: ObjectRef): Promise<JsonObject> {
   await reader.require(ref);
   const object =
-    (await reader.get(ref)) ?? (await reader.load([...reader.index.changesOf(keyOfRef(ref)).take(1)]))[0]?.before;
+    (await reader.get(ref)) ?? (await reader.load([...reader.changesOf(keyOfRef(ref)).take(1)]))[0]?.before;
   if (object !== undefined) return object;
   const where = ref.namespace === "" ? "" : ` in the namespace ${JSON.stringify(ref.namespace)}`;
   throw new AppError(
@@ -126,9 +126,9 @@ function differs({ path, isPresence }: Field, before: JsonObject | undefined, af
 }
 
 /** The changes of the latest object with this name, newest first, back to its creation. */
-export function rowsOfLastObject({ index }: Reader, ref: ObjectRef): readonly Row[] {
+export function rowsOfLastObject(reader: Reader, ref: ObjectRef): readonly Row[] {
   const rows: Row[] = [];
-  for (const row of index.changesOf(keyOfRef(ref))) {
+  for (const row of reader.changesOf(keyOfRef(ref))) {
     rows.push(row);
     if (row.type === "create") break;
   }

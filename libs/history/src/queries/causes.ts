@@ -44,7 +44,8 @@ export async function effectsOf(
   const steps: Step[] = [];
   const expand = async (parent: Row): Promise<void> => {
     for (const child of reader.index.childrenOf(parent))
-      if (!isRoutine(child.ref) && (await reader.mayRead(child.ref))) queue.push({ row: child, inferred: undefined });
+      if (child.revision <= reader.revision && !isRoutine(child.ref) && (await reader.mayRead(child.ref)))
+        queue.push({ row: child, inferred: undefined });
     for (const child of await inferEffects(reader, parent)) queue.push({ row: child, inferred: parent.revision });
   };
   await expand(row);
@@ -94,7 +95,7 @@ async function inferEffects(reader: Reader, cause: Row): Promise<readonly Row[]>
   if (!isCustom(cause.ref) || cause.isStatus || reader.work >= pageReadsMax) return [];
   const { namespace } = cause.ref;
   const candidates: Row[] = [];
-  for (const row of reader.index.forward(cause.revision).take(inferenceRowsMax)) {
+  for (const row of reader.index.forward(cause.revision, reader.revision).take(inferenceRowsMax)) {
     if (row.timeMs > cause.timeMs + inferenceWindowMs || candidates.length === inferenceCandidatesMax) break;
     if (row.mayBeReaction && !isRoutine(row.ref) && (namespace === "" || row.ref.namespace === namespace))
       candidates.push(row);

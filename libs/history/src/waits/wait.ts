@@ -70,7 +70,7 @@ export async function ifMissing(reader: Reader, ref: ObjectRef, referrer: Found,
 export async function whoDeleted(reader: Reader, ref: ObjectRef): Promise<Change | undefined> {
   const path = ["metadata", "deletionTimestamp"];
   const [marked] = await findOrigins(reader, ref, [{ path, isPresence: true }]);
-  const [last] = await reader.load([...reader.index.changesOf(keyOfRef(ref)).take(1)]);
+  const [last] = await reader.load([...reader.changesOf(keyOfRef(ref)).take(1)]);
   const change = marked?.change ?? (last?.row.type === "delete" ? last : undefined);
   return change && changeOf(reader, change);
 }

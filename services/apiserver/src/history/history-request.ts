@@ -105,6 +105,12 @@ export class HistoryRequest {
     };
   }
 
+  /** The caller's view as of `until`. */
+  async readerUntil(): Promise<Reader> {
+    const until = this.text("until");
+    return until === "" ? this.reader : this.reader.at(await this.revision(until));
+  }
+
   revision(when: string, options: { readonly isStart?: boolean } = {}): Promise<number> {
     const tag = (name: string): Promise<number | undefined> => taggedRevision(this.store, name);
     return resolveWhen({ index: this.reader.index, nowMs: this.context.startedMs, tag }, when, options);

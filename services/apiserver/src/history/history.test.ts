@@ -50,6 +50,22 @@ it("lists what people changed, newest first, in pages", async () => {
   expect((await log("object=cm&limit=1"))[0]?.ref.name).toBe("derived");
 });
 
+it("with until, blame and why answer as they would have then", async () => {
+  await create(maps("default"), "m", { data: { color: "red" } });
+  const then = await write("PATCH", `${maps("default")}/m`, { data: { color: "green" } }, named("grace"));
+  await write("PATCH", `${maps("default")}/m`, { data: { color: "blue" } });
+  await write("DELETE", `${maps("default")}/m`);
+  const query = `object=cm/m&namespace=default&until=${then}`;
+  const { lines } = await askHistory<Blame>(test, `blames?${query}`);
+  expect(lines.find(({ path }) => path === "data.color")).toMatchObject({
+    text: "  color: green",
+    revision: then,
+    before: "red",
+  });
+  const { steps } = await askHistory<Explanation>(test, `explanations?${query}`);
+  expect(steps.map(({ user }) => user)).toEqual(["ada", "grace"]);
+});
+
 it("a watch delivers later changes, and names the revision to resume at", async () => {
   await create(maps("default"), "earlier");
   const watch = await test.send({ path: `${historyRoot}/changes?watch=true` });

@@ -25,8 +25,8 @@ export const queries: ReadonlyMap<string, Query> = new Map<string, Query>([
   ["get changes", showChange],
   ["get revisions", getRevision],
   ["list diffs", listDiffs],
-  ["list blames", async (request) => blame(request.reader, await request.object(), { hasStatus: request.flag("all") })],
-  ["list explanations", async (request) => why(request.reader, await request.object(), request.text("field"))],
+  ["list blames", getBlame],
+  ["list explanations", explain],
   ["list undoplans", planUndo],
   ["list events", listEvents],
   ["list states", listState],
@@ -71,7 +71,15 @@ async function listChanges(request: HistoryRequest): Promise<object> {
 }
 
 async function showChange(request: HistoryRequest): Promise<object> {
-  return show(request.reader, await request.revision(request.context.info.name));
+  return show(await request.readerUntil(), await request.revision(request.context.info.name));
+}
+
+async function getBlame(request: HistoryRequest): Promise<object> {
+  return blame(await request.readerUntil(), await request.object(), { hasStatus: request.flag("all") });
+}
+
+async function explain(request: HistoryRequest): Promise<object> {
+  return why(await request.readerUntil(), await request.object(), request.text("field"));
 }
 
 async function getRevision(request: HistoryRequest): Promise<object> {

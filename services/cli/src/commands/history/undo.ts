@@ -1,7 +1,15 @@
 // `keelson undo`: shows the server's plan, asks, and carries it out with ordinary writes.
 import { setTimeout as sleep } from "node:timers/promises";
-import { AppError, messageOf } from "@keelson/base";
-import { type Change, executeUndo, type Remark, type UndoClient, type UndoPlan, type UndoStep } from "@keelson/history";
+import { AppError } from "@keelson/base";
+import {
+  type AppliedUndo,
+  applyUndo,
+  type Change,
+  type Remark,
+  type UndoPlan,
+  type UndoSession,
+  type UndoStep,
+} from "@keelson/history";
 import { confirm } from "../../history/confirm.ts";
 import type { Connection, Parameters } from "../../history/connection.ts";
 import { historyCommand, namespaceFlag, scopeOf, takeObject } from "../../history/history-command.ts";
@@ -72,46 +80,20 @@ function withoutBodies({ action, object, ref, preview }: UndoStep): object {
   return { action, object, ref, ...preview };
 }
 
-/** Checks every step with a dry run first. If a write fails nevertheless, the earlier ones are taken back. */
-async function apply(
-  connection: Connection,
-  { steps, reason }: UndoPlan,
-  isForced: boolean,
-): Promise<{ readonly revision: number | undefined; readonly notes: readonly Remark[] }> {
-  const clientFor = (why: string): UndoClient => ({
-    send: (method, path, body) => connection.send(method, path, body, { "keelson-why": encodeURIComponent(why) }),
-    sleep,
-  });
-  await executeUndo(clientFor(reason), steps, { isDryRun: true, isForced }).catch((error: unknown) => {
-    throw new AppError("cli.undo", `${messageOf(error)}; nothing was changed`, { cause: error });
-  });
-  const since = await connection.revisionOf("now");
-  const firstWrite = async (): Promise<number | undefined> => {
-    const until = await connection.revisionOf("now");
-    for await (const { because, revision, command } of connection.items<Change>("changes", {
-      since,
-      until,
-      reverse: true,
-      all: true,
-    }))
-      if (because === reason && command === "keelson undo") return revision;
-    return undefined;
+async function apply(connection: Connection, plan: UndoPlan, isForced: boolean): Promise<AppliedUndo> {
+  const session: UndoSession = {
+    command: "keelson undo",
+    clientFor: (why) => ({
+      send: (method, path, body) => connection.send(method, path, body, { "keelson-why": encodeURIComponent(why) }),
+      sleep,
+    }),
+    latestRevision: () => connection.revisionOf("now"),
+    changes: (since, until) => connection.items<Change>("changes", { since, until, reverse: true, all: true }),
+    planOf: (revision) => planOf(connection, { revision }),
   };
-  try {
-    const notes = await executeUndo(clientFor(reason), steps, { isDryRun: false, isForced });
-    return { revision: await firstWrite(), notes };
-  } catch (error) {
-    const rollBack = async (revision: number | undefined): Promise<string> => {
-      if (revision === undefined) return "nothing was changed";
-      const back = await planOf(connection, { revision });
-      await executeUndo(clientFor(`rollback of a failed ${reason}`), back.steps, { isDryRun: false, isForced: false });
-      return "the earlier steps were taken back";
-    };
-    const outcome = await firstWrite()
-      .then(rollBack)
-      .catch((second: unknown) => `earlier steps may have taken effect (${messageOf(second)}): see keelson log`);
-    throw new AppError("cli.undo", `${messageOf(error)}; ${outcome}`, { cause: error });
-  }
+  const applied = await applyUndo(session, plan, isForced);
+  if (!applied.ok) throw new AppError("cli.undo", applied.message, { cause: applied.cause });
+  return applied;
 }
 
 function printPlan(output: Output, { changes, steps, conflicts, notes }: UndoPlan): void {

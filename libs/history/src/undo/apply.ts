@@ -1,0 +1,60 @@
+// Applies an undo plan whole or not at all: a dry run first, and a rollback if a write fails nevertheless.
+import { messageOf } from "@keelson/base";
+import type { Change } from "../change.ts";
+import { executeUndo, type UndoClient } from "./execute.ts";
+import type { Remark, UndoPlan } from "./plan.ts";
+
+export type UndoSession = {
+  /** The command that is recorded with the session's writes. */
+  readonly command: string;
+  /** A client that records `reason` with its writes. */
+  readonly clientFor: (reason: string) => UndoClient;
+  readonly latestRevision: () => Promise<number>;
+  /** All changes in the range, oldest first. */
+  readonly changes: (since: number, until: number) => AsyncIterable<Change>;
+  readonly planOf: (revision: number) => Promise<UndoPlan>;
+};
+
+/** `revision` is that of the first write, by which the undo can be undone. Undefined if nothing had to change. */
+export type AppliedUndo = {
+  readonly ok: true;
+  readonly revision: number | undefined;
+  readonly notes: readonly Remark[];
+};
+
+/** The message also says what state the cluster was left in. */
+export type FailedUndo = { readonly ok: false; readonly message: string; readonly cause: unknown };
+
+export async function applyUndo(
+  session: UndoSession,
+  { steps, reason }: UndoPlan,
+  isForced: boolean,
+): Promise<AppliedUndo | FailedUndo> {
+  try {
+    await executeUndo(session.clientFor(reason), steps, { isDryRun: true, isForced });
+  } catch (cause) {
+    return { ok: false, message: `${messageOf(cause)}; nothing was changed`, cause };
+  }
+  const since = await session.latestRevision();
+  const firstWrite = async (): Promise<number | undefined> => {
+    for await (const { because, revision, command } of session.changes(since, await session.latestRevision()))
+      if (because === reason && command === session.command) return revision;
+    return undefined;
+  };
+  try {
+    const notes = await executeUndo(session.clientFor(reason), steps, { isDryRun: false, isForced });
+    return { ok: true, revision: await firstWrite(), notes };
+  } catch (cause) {
+    const outcome = await firstWrite()
+      .then((revision) => rollBack(session, revision, reason))
+      .catch((second: unknown) => `earlier steps may have taken effect (${messageOf(second)}): see keelson log`);
+    return { ok: false, message: `${messageOf(cause)}; ${outcome}`, cause };
+  }
+}
+
+async function rollBack(session: UndoSession, revision: number | undefined, reason: string): Promise<string> {
+  if (revision === undefined) return "nothing was changed";
+  const { steps } = await session.planOf(revision);
+  await executeUndo(session.clientFor(`rollback of a failed ${reason}`), steps, { isDryRun: false, isForced: false });
+  return "the earlier steps were taken back";
+}
