@@ -33,6 +33,7 @@ export type {
 } from "./etcd-client/etcd-client.ts";
 export { createEtcdClient, prefixRange } from "./etcd-client/etcd-client.ts";
 export type { HistoryClient } from "./etcd-client/history-client.ts";
+export type { MemberStatus } from "./etcd-client/member-status.ts";
 export type { ChannelRotation } from "./etcd-client/endpoints.ts";
 export type { StoreWatchEnd, StoreWatchHandler, StoreWatchOptions } from "./etcd-client/watch.ts";
 export type { BalancedOptions } from "./members/balanced-channel.ts";

@@ -93,6 +93,11 @@ export class Endpoints {
     };
   }
 
+  /** One channel for each endpoint. */
+  channels(): readonly RpcChannel[] {
+    return this.#members.map(({ channel }) => channel);
+  }
+
   leave(index: number): void {
     if (this.#current !== index) return;
     this.#current = (index + 1) % this.#members.length;

@@ -9,6 +9,7 @@ import { causeMetadata, encodeCause, type WriteCause } from "../cause.ts";
 import { autoSync } from "./auto-sync.ts";
 import { type Attempt, type ChannelRotation, Endpoints, type EndpointsOptions } from "./endpoints.ts";
 import { createHistoryClient, type HistoryClient } from "./history-client.ts";
+import { type MemberStatus, memberStatuses } from "./member-status.ts";
 import { runStoreWatch, type StoreWatchEnd, type StoreWatchHandler, type StoreWatchOptions } from "./watch.ts";
 
 export type StoreEntry = {
@@ -85,6 +86,8 @@ export interface EtcdClient {
   progressIsTrue(): Promise<boolean>;
   /** Undefined for a store that records no causes. */
   readonly history?: HistoryClient;
+  /** The store's members and their state. Undefined for a store without members. */
+  readonly members?: () => Promise<readonly MemberStatus[]>;
   /** For externally managed streams: a channel to the next member on each call. */
   rotation(): ChannelRotation;
   close(): void;
@@ -156,6 +159,7 @@ export function createEtcdClient(options: EtcdClientOptions): ConnectedEtcdClien
       asked.catch(() => (progress = undefined)); // the caller sees the failure; the next call retries
       return asked;
     },
+    members: () => memberStatuses(endpoints.channels()),
     rotation: () => endpoints.rotation(),
     close: () => endpoints.close(),
   };

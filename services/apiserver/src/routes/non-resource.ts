@@ -27,11 +27,13 @@ import {
   openApiV2,
   openApiV3,
 } from "./api-documents.ts";
+import { controlPlaneStatus, type ControlPlaneParts } from "./control-plane.ts";
 import { health, healthMetrics, type HealthParts, isHealthPath } from "./health.ts";
 import { type ImageArchivesParts, imageArchivesPath, serveImageArchive } from "./image-archives.ts";
 
 export type NonResourceParts = AggregatedProxyParts &
   ImageArchivesParts &
+  ControlPlaneParts &
   HealthParts & {
     readonly aggregation: Aggregation;
     readonly config: {
@@ -55,6 +57,8 @@ export async function servePath(parts: NonResourceParts, context: RequestContext
       return answerObject({ paths: rootPaths(parts.kinds()) });
     case "/version":
       return answerObject(versionDocument(await parts.world.build));
+    case "/controlplane":
+      return answerObject(await controlPlaneStatus(parts));
     case "/metrics":
       return {
         kind: "bytes",
