@@ -4,6 +4,6 @@
 module.exports = [
   ["oxfmt", "--check", "."],
   ["oxlint", "--type-aware", "--deny-warnings"],
-  ...["f0", "f1", "f2", "f3", "world"].map((layer) => ["tsc", "-p", `tsconfig/${layer}.json`]),
+  ...["f0", "f1", "f2", "f3", "world", "web"].map((layer) => ["tsc", "-p", `tsconfig/${layer}.json`]),
   ["vitest", "run", "--config", "test/tidy/vitest.config.ts", "--reporter=dot"],
 ];

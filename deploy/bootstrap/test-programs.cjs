@@ -19,6 +19,7 @@ const quick = {
 
 /** What CI and the nightly run need as well, besides the container runtime. */
 const complete = {
+  chromium: "chromium",
   curl: "curl",
   "docker-registry": "docker-registry",
   faketime: "faketime",

@@ -35,7 +35,9 @@ const foreign = /musl|\.abi\d+\.|^node_modules\/(@types|undici-types)\//;
 
 /** Reads `dist/` as `npm pack` or deploy/package/main.ts built it. */
 export function installedFiles(): readonly InstalledFile[] {
-  const own = globSync("dist/**/*.{js,mjs,lines,json}", { cwd: checkout });
+  const own = globSync(["dist/**/*.{js,mjs,lines,json}", "dist/libs/dashboard/public/*.{html,css,svg,txt}"], {
+    cwd: checkout,
+  });
   const modules = [...moduleFolders()].flatMap((folder) =>
     globSync("**/*", { cwd: join(checkout, folder), exclude: (name) => name === "node_modules" }).map((path) =>
       join(folder, path),

@@ -46,6 +46,10 @@ for (const file of globSync(["**/*.js", "**/*.d.ts"], { cwd: output })) {
 
 writeFileSync(join(output, "build.json"), JSON.stringify(await sourceRevision()));
 
+const dashboard = [join(root, "libs/dashboard/build/main.ts"), join(output, "libs/dashboard/public")];
+if (spawnSync(process.execPath, dashboard, { stdio: ["ignore", 2, 2] }).status !== 0)
+  throw new Error("the dashboard could not be built");
+
 const bundler = spawnSync(process.execPath, [join(output, "libs/supervisor/src/bundles/main.js")], {
   stdio: ["ignore", 2, 2],
 });

@@ -1,6 +1,7 @@
 // `npm run bench -- NAME`: benchmarks are programs that print figures, never tests with a time limit.
 import { apiserver } from "./apiserver.ts";
 import { cluster } from "./cluster.ts";
+import { dashboard } from "./dashboard.ts";
 import { dns } from "./dns.ts";
 import { footprint } from "./footprint.ts";
 import { history } from "./history.ts";
@@ -24,6 +25,7 @@ const benches: Readonly<
     what: "10,000 pods of one Deployment on 1,000 simulated nodes: rate, CPU per pod by process",
     run: cluster,
   },
+  dashboard: { what: "100,000 pods in a browser: first page, scrolling, filtering, what is sent", run: dashboard },
   dns: { what: "cluster DNS: responses per second, and CPU time per response", run: dns },
   footprint: { what: "time from `up` to Ready nodes; memory and idle CPU of every process", run: footprint },
   history: { what: "log, blame and why with 100,000 and a million revisions; the cost of their index", run: history },

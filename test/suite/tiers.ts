@@ -33,7 +33,7 @@ export const groups: readonly Group[] = [
     name: "long",
     tier: "ci",
     include: [
-      "test/e2e/{earlier-clusters,failover,history,machines,manual,operator,package,real-nodes,store-membership,store-streaming}.test.ts",
+      "test/e2e/{dashboard,dashboard-oidc,earlier-clusters,failover,history,machines,manual,operator,package,real-nodes,store-membership,store-streaming}.test.ts",
       "test/event-log/faults.test.ts",
       "test/e2e/projects/*.test.ts",
     ],

@@ -102,6 +102,12 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
   "services/ingress": { layer: 5, libraries: ["re2js"] },
   "services/cli": { layer: 6, libraries: [/^node:/] },
   "deploy/images": { layer: 6, libraries: [/^node:/] },
+  "libs/dashboard": { layer: 6, libraries: [/^node:/, "ws", "rolldown"] },
+  // What runs in the browser.
+  "libs/dashboard/web": {
+    layer: 6,
+    libraries: [/^(?:react|react-dom\/client|wouter|cmdk|uplot)$/, /^@(?:codemirror|lezer|tanstack|xterm)\//],
+  },
   "libs/local": { layer: 6, libraries: [/^node:/] },
   "libs/machine": { layer: 6, libraries: [/^node:/, "yaml"] },
   "deploy/package": { layer: 6, libraries: [/^node:/] },

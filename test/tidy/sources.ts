@@ -17,7 +17,7 @@ export type Source = {
 
 /** Every TypeScript file that git knows or would add. */
 export function readSources(): readonly Source[] {
-  const listed = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts"], {
+  const listed = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.tsx"], {
     cwd: repository,
     encoding: "utf8",
   });

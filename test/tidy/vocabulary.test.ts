@@ -33,7 +33,7 @@ const retired: readonly (readonly [word: RegExp, standard: string])[] = [
 const exempt = /^test\/tidy\/vocabulary\.test\.ts$|\/deprecated\.ts$|^libs\/machine\/src\/api\/next-ca(\.test)?\.ts$/;
 
 test("no retired word is in a source or a document", () => {
-  const words = ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.cjs", "*.md", "*.proto"];
+  const words = ["ls-files", "--cached", "--others", "--exclude-standard", "*.ts", "*.tsx", "*.cjs", "*.md", "*.proto"];
   const paths = execFileSync("git", words, { cwd: repository, encoding: "utf8" })
     .split("\n")
     .filter((path) => path !== "" && !exempt.test(path) && existsSync(join(repository, path)));

@@ -29,6 +29,7 @@ import {
 import { certificatesOf, ensureCertificates } from "./certificates.ts";
 import { clearCluster } from "./clear-cluster.ts";
 import { type ClusterIdentity, loadOrCreateIdentity } from "./cluster-file.ts";
+import { offerDashboard } from "./dashboard.ts";
 import { describeCluster } from "./describe.ts";
 import { ports, portsInUse } from "./layout.ts";
 import { writeCloudConfig } from "./local-cloud.ts";
@@ -112,11 +113,15 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
         clock: createNodeClock(),
         connect: async () => (await import("./admin-client.ts")).adminClient(layout),
       });
+  const dashboard = identity.options.storeOnly
+    ? undefined
+    : await offerDashboard(layout, ports.dashboard(identity.options), (warning) => warnings.push(warning));
   let ended: Promise<void> | undefined;
   const end = (): Promise<void> => {
     renewal.stop();
     images?.stop();
     manifests?.stop();
+    dashboard?.close();
     stopReloading();
     ended ??= Promise.all([supervisor.stop(), forwarding?.stop()]).then(() =>
       realNodes === undefined ? undefined : powerOffAll(realNodes),
@@ -145,6 +150,7 @@ export async function startCluster(request: UpRequest, dataDir: string, hooks: S
         specs,
         states: supervisor.states(),
         nodes: nodeControl.list(),
+        dashboard: dashboard?.url,
         ...(realNodes === undefined ? {} : { sample: realNodes.sample }),
         warnings: [
           ...warnings,

@@ -4,7 +4,7 @@ import type { ClusterIdentity } from "./cluster-file.ts";
 import { ports } from "./layout.ts";
 import { apiserverUrls, natsUrls, storeClientUrls } from "./cluster-addresses.ts";
 
-export type Described = Pick<ClusterReport, "nodes" | "sample" | "warnings"> & {
+export type Described = Pick<ClusterReport, "dashboard" | "nodes" | "sample" | "warnings"> & {
   readonly identity: ClusterIdentity;
   readonly layout: Layout;
   readonly specs: readonly ProcessSpec[];
@@ -27,6 +27,7 @@ export async function describeCluster(described: Described): Promise<ClusterRepo
     dataDir: layout.dataDir,
     kubeconfig: options.storeOnly ? undefined : layout.adminKubeconfig,
     server: options.storeOnly ? undefined : `https://127.0.0.1:${ports.loadBalancer(options)}`,
+    dashboard: described.dashboard,
     apiservers: apiserverUrls(options),
     store: {
       endpoints: storeClientUrls(options),

@@ -17,6 +17,7 @@ export const ports = {
   natsClient: (options: ClusterOptions, index: number): number => options.portBase + 40 + index,
   logStore: (options: ClusterOptions): number => options.portBase + 47,
   logStoreMonitor: (options: ClusterOptions): number => options.portBase + 48,
+  dashboard: (options: ClusterOptions): number => options.portBase + 49,
   natsRoute: (options: ClusterOptions, index: number): number => options.portBase + 50 + index,
   natsMonitor: (options: ClusterOptions, index: number): number => options.portBase + 55 + index,
   schedulerHealth: (options: ClusterOptions, index: number): number => options.portBase + 60 + index,

@@ -16,6 +16,8 @@ export type ClusterReport = {
   readonly dataDir: string;
   readonly kubeconfig: string | undefined;
   readonly server: string | undefined;
+  /** With the key that grants the administrator's rights. Only a local cluster has one. */
+  readonly dashboard?: string | undefined;
   readonly apiservers: readonly string[];
   readonly store: {
     readonly endpoints: readonly string[];

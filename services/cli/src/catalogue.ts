@@ -8,6 +8,7 @@ import { certsRotateCommand } from "./commands/certs-rotate.ts";
 import { chaosCommand } from "./commands/chaos.ts";
 import { completionCommand } from "./commands/completion.ts";
 import { crictlCommand } from "./commands/crictl.ts";
+import { dashboardCommand } from "./commands/dashboard.ts";
 import { atCommand } from "./commands/history/at.ts";
 import { blameCommand } from "./commands/history/blame.ts";
 import { diffCommand } from "./commands/history/diff.ts";
@@ -45,6 +46,7 @@ export const commands: readonly Command[] = [
   ...processCommands,
   ...nodeCommands,
   ...imageCommands,
+  dashboardCommand,
   logCommand,
   showCommand,
   diffCommand,

@@ -8,7 +8,7 @@ export function clusterWelcome(report: ClusterReport, tookMs: number, last: stri
   return `${warnings}The cluster is ready (${(tookMs / 1000).toFixed(1)} s, ${report.processes.length} processes).
 
   kubeconfig  ${report.kubeconfig}
-  API server  ${report.server}
+  API server  ${report.server}${report.dashboard === undefined ? "" : `\n  dashboard   ${report.dashboard}`}
 
 Three things to try in another terminal:
   export KUBECONFIG=${report.kubeconfig}

@@ -1,0 +1,180 @@
+// The rows of one kind as the API server prints them, listed page by page and then kept current by a watch. A table
+// of a past revision is only listed. Rows keep no spec and no annotations.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { JsonObject, JsonValue } from "@keelson/api";
+import { controllerReference, listAt, objectAt, textAt } from "@keelson/history";
+import { firstPageRows, pageRows, retryMs, watchSeconds } from "../limits.ts";
+import { type Api, ApiError, hasStatus, withQuery } from "./api.ts";
+import { type Health, healthOfRow } from "./health.ts";
+import { atRevision, type KindInfo, pathOf } from "./kinds.ts";
+
+export type Column = { readonly name: string; readonly isWide: boolean };
+
+export type Row = {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly cells: readonly string[];
+  readonly health: Health;
+  readonly createdMs: number;
+  /** When the grace period of its deletion ends. */
+  readonly deletionMs: number | undefined;
+  /** `key=value`, separated by spaces. */
+  readonly labels: string;
+  /** The reference to its controller, or else to its first owner. */
+  readonly owner: JsonValue | undefined;
+};
+
+export type TableSource = {
+  readonly api: Api;
+  readonly kind: KindInfo;
+  readonly namespace: string;
+  readonly at: number | undefined;
+  /** Throws if the user's tables hold too many rows. */
+  readonly checkSize: () => void;
+};
+
+const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
+
+export class Table {
+  columns: readonly Column[] = [];
+  /** By `namespace/name`. */
+  rows = new Map<string, Row>();
+  /** Rows that the server has announced and not sent yet. Undefined before the first page. */
+  remaining: number | undefined;
+  /** The last failure, until a request succeeds again. */
+  error: unknown;
+  /** Increases with every change. */
+  version = 0;
+  readonly #source: TableSource;
+  readonly #stop = new AbortController();
+  #changed = Promise.withResolvers<void>();
+
+  constructor(source: TableSource) {
+    this.#source = source;
+    void this.#run();
+  }
+
+  /** Resolves at the next change. */
+  get changed(): Promise<void> {
+    return this.#changed.promise;
+  }
+
+  /** Resolves once it is listed whole, has failed, or was closed. */
+  async settled(): Promise<void> {
+    while (this.remaining !== 0 && this.error === undefined && !this.#stop.signal.aborted) await this.changed;
+  }
+
+  cell(row: Row, column: string): string {
+    return row.cells[this.columns.findIndex(({ name }) => name === column)] ?? "";
+  }
+
+  close(): void {
+    this.#stop.abort();
+    this.#notify();
+  }
+
+  async #run(): Promise<void> {
+    let revision: string | undefined;
+    for (let failures = 0; !this.#stop.signal.aborted;) {
+      try {
+        revision ??= await this.#list();
+        if (this.#source.at !== undefined) return;
+        await this.#watch(revision, (seen) => {
+          [revision, failures] = [seen, 0];
+        });
+        failures = 0;
+      } catch (error) {
+        if (hasStatus(error, 401, 403, 404, 410)) revision = undefined;
+        // A user who has lost a permission must not go on seeing what it allowed.
+        if (hasStatus(error, 401, 403, 404)) [this.rows, this.remaining] = [new Map(), undefined];
+        // A watch that broke once, as when an API server restarts, is resumed without a word.
+        if (failures > 0 || this.remaining !== 0) this.error = error;
+        this.#notify();
+        await sleep(retryMs * Math.min(failures++ + 0.1, 10), undefined, { ref: false });
+      }
+    }
+  }
+
+  /** The first list shows page by page. A later one replaces the rows when it is complete. */
+  async #list(): Promise<string> {
+    const { api, kind, namespace, at, checkSize } = this.#source;
+    const isFirst = this.remaining !== 0;
+    const rows = new Map<string, Row>();
+    let query: Record<string, string | number> = { limit: firstPageRows, ...atRevision(at) };
+    for (;;) {
+      const page = await api.get(pathOf(kind, namespace), query, { accept });
+      for (const row of this.#rowsOf(page)) rows.set(keyOf(row), row);
+      const token = this.#stop.signal.aborted ? "" : textAt(page, "metadata", "continue");
+      if (isFirst || token === "") {
+        const remaining = token === "" ? 0 : Number(textAt(page, "metadata", "remainingItemCount")) || 1;
+        [this.rows, this.remaining, this.error] = [rows, remaining, undefined];
+        this.#notify();
+      }
+      if (token === "") return textAt(page, "metadata", "resourceVersion");
+      checkSize();
+      query = { limit: pageRows, continue: token };
+    }
+  }
+
+  async #watch(resourceVersion: string, onRevision: (revision: string) => void): Promise<void> {
+    const { api, kind, namespace } = this.#source;
+    // After a failure, a short watch shows soon that the server answers again.
+    const timeoutSeconds = this.error === undefined ? watchSeconds : 1;
+    const query = { watch: true, allowWatchBookmarks: true, timeoutSeconds, resourceVersion };
+    for await (const lines of api.lines(withQuery(pathOf(kind, namespace), query), this.#stop.signal, { accept })) {
+      for (const line of lines.filter((one) => one !== "")) {
+        const { type, object } = JSON.parse(line) as { type: string; object: JsonObject };
+        if (type === "ERROR") throw new ApiError({ code: Number(textAt(object, "code")), body: object });
+        for (const row of type === "BOOKMARK" ? [] : this.#rowsOf(object)) {
+          if (type === "DELETED") this.rows.delete(keyOf(row));
+          else this.rows.set(keyOf(row), row);
+        }
+        const revision = textAt(object, "metadata", "resourceVersion");
+        if (revision !== "") onRevision(revision);
+      }
+      this.#notify();
+    }
+    this.error = undefined;
+    this.#notify();
+  }
+
+  #rowsOf(table: JsonObject): readonly Row[] {
+    const definitions = listAt(table, "columnDefinitions");
+    if (definitions.length > 0)
+      this.columns = definitions.map((one) => ({
+        name: textAt(one, "name"),
+        isWide: Number(textAt(one, "priority")) > 0,
+      }));
+    const indexes = new Map(this.columns.map(({ name }, index) => [name, index]));
+    return listAt(table, "rows").map((row) => {
+      const object = objectAt(row, "object");
+      const metadata = objectAt(object, "metadata");
+      // A time relative to the request, as in `3 (5m ago)`, would not stay true.
+      const cells = listAt(row, "cells").map((cell) => textAt(cell).replace(/ \(\w+ ago\)$/, ""));
+      return {
+        namespace: textAt(metadata, "namespace"),
+        name: textAt(metadata, "name"),
+        uid: textAt(metadata, "uid"),
+        cells,
+        health: healthOfRow(this.#source.kind.id, (column) => cells[indexes.get(column) ?? -1] ?? ""),
+        createdMs: Date.parse(textAt(metadata, "creationTimestamp")),
+        deletionMs: Date.parse(textAt(metadata, "deletionTimestamp")) || undefined,
+        labels: Object.entries(objectAt(metadata, "labels"))
+          .map(([key, value]) => `${key}=${textAt(value)}`)
+          .join(" "),
+        owner: controllerReference(object) ?? listAt(metadata, "ownerReferences")[0],
+      };
+    });
+  }
+
+  #notify(): void {
+    this.version++;
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+}
+
+function keyOf({ namespace, name }: Row): string {
+  return `${namespace}/${name}`;
+}

@@ -1,0 +1,46 @@
+// Limits on what one browser can make the dashboard's server hold or do.
+
+/** Open browser tabs, of all users. */
+export const socketsMax = 500;
+/** Operations that one tab runs at a time. */
+export const operationsMax = 64;
+/** One message from a browser: two versions of the largest object, as YAML. */
+export const messageBytesMax = 8 * 1024 * 1024;
+/** An operation waits while this much is unsent to its browser. */
+export const unsentBytesMax = 1024 * 1024;
+/** A connection must authenticate within this time. */
+export const helloTimeoutMs = 10_000;
+/** The body of a sign-in request. */
+export const signInBytesMax = 64 * 1024;
+
+/** Rows that a browser can ask for at once. */
+export const windowRowsMax = 300;
+/** Rows in the tables of one user. */
+export const cachedRowsMax = 400_000;
+/** The first page of a list is small, so that it shows soon. */
+export const firstPageRows = 200;
+export const pageRows = 2_000;
+/** A table that nobody looks at is kept this long. */
+export const tableIdleMs = 60_000;
+/** A watch is authorized again after this time. */
+export const watchSeconds = 240;
+
+export const requestTimeoutMs = 30_000;
+export const retryMs = 1_000;
+
+/** Unhealthy objects whose causes are looked up. */
+export const problemsExplainedMax = 40;
+/** Entries of the feed of changes. */
+export const changesMax = 1_000;
+/** Objects of one kind at the start of a timeline, changes read for it, and its rows. */
+export const timelineObjectsMax = 500;
+export const timelineRecordsMax = 20_000;
+export const timelineRowsMax = 1_000;
+/** Related objects that are listed by name. */
+export const relativesMax = 200;
+/** Log lines that are loaded, and that a browser keeps. */
+export const logLinesMax = 5_000;
+/** A drain stops waiting for disruption budgets after this time. */
+export const drainTimeoutMs = 120_000;
+/** The reason that a user gives for an action. */
+export const reasonLengthMax = 200;

@@ -1,0 +1,29 @@
+// The messages on the WebSocket between a browser tab and the dashboard's server, as JSON.
+
+export type BrowserMessage =
+  /** The first message. */
+  | { readonly type: "hello"; readonly token: string }
+  | { readonly type: "start"; readonly id: number; readonly operation: string; readonly parameters: object }
+  | { readonly type: "input"; readonly id: number; readonly input: unknown }
+  | { readonly type: "cancel"; readonly id: number };
+
+/** `status` is the API server's, or 0 if it gave none. */
+export type Failure = { readonly status: number; readonly message: string };
+
+export type ServerMessage =
+  | { readonly type: "welcome" }
+  /** Sent every few seconds, so that a browser notices a dead connection. */
+  | { readonly type: "heartbeat" }
+  | { readonly type: "result"; readonly id: number; readonly result: unknown }
+  | { readonly type: "failure"; readonly id: number; readonly failure: Failure }
+  | { readonly type: "end"; readonly id: number };
+
+export const heartbeatMs = 3_000;
+
+/** The WebSocket close code for a token that is not, or no longer, accepted. */
+export const unauthorizedCode = 4401;
+
+/** How users sign in: with the key in the printed address, with a bearer token, or also through an OpenID provider. */
+export type SignInMethod = "key" | "token" | "oidc";
+
+export type Tokens = { readonly token: string; readonly refreshToken?: string | undefined };

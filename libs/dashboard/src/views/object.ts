@@ -1,0 +1,166 @@
+// One object: its summary, its YAML with blame, its causes and its Events.
+import type { JsonObject, JsonValue } from "@keelson/api";
+import {
+  type Blame,
+  type Change,
+  type Explanation,
+  fieldAt,
+  listAt,
+  objectAt,
+  type PastEvent,
+  textAt,
+} from "@keelson/history";
+import { ApiError, orElse } from "../cluster/api.ts";
+import { type State, stateOf } from "../cluster/health.ts";
+import { historyScope, type Target } from "../cluster/kinds.ts";
+import type { User } from "../cluster/user.ts";
+import { type At, type Operation, poll } from "../operation.ts";
+
+export type ObjectParameters = At & { readonly target: Target };
+
+export type Condition = Record<"type" | "status" | "reason" | "message", string> & {
+  readonly sinceMs: number | undefined;
+};
+
+export type Container = Record<"name" | "image" | "state" | "restarts" | "requests" | "limits", string>;
+
+export type ActionName = "edit" | "scale" | "restart" | "cordon" | "uncordon" | "drain" | "delete";
+
+export type Summary = {
+  readonly kind: string;
+  readonly state: State;
+  readonly createdMs: number;
+  /** Set if the object no longer exists. The summary is then of its last version. */
+  readonly deletion: Change | undefined;
+  /** The scalar fields of its spec and status. */
+  readonly fields: readonly (readonly [string, string])[];
+  readonly labels: readonly (readonly [string, string])[];
+  readonly annotations: readonly (readonly [string, string])[];
+  readonly conditions: readonly Condition[];
+  /** Of the pod, or of the workload's template. */
+  readonly containers: readonly Container[];
+  readonly replicas: number;
+  /** What the user may do with it. Nothing can be done in the past. */
+  readonly actions: readonly ActionName[];
+  readonly mayExec: boolean;
+};
+
+type Version = { readonly object: JsonObject; readonly deletion: Change | undefined; readonly at: number | undefined };
+
+/** The object at a revision or, if it had been deleted by then, just before its deletion. */
+export async function lastVersion(user: User, { target, at }: ObjectParameters): Promise<Version> {
+  const current = await user.object(target, at);
+  if (current !== undefined) return { object: current, deletion: undefined, at };
+  const query = { ...historyScope(target), until: at, all: true, limit: 1 };
+  const [deletion] = (await user.api.history<{ items: Change[] }>("changes", query)).items;
+  const last = deletion && (await user.object(target, deletion.revision - 1));
+  if (deletion !== undefined && last !== undefined) return { object: last, deletion, at: deletion.revision - 1 };
+  const message = `${target.resource}/${target.name} ${at === undefined ? "does not exist" : "did not exist at that time"}`;
+  throw new ApiError({ code: 404, body: { message } });
+}
+
+export function podSpecOf(object: JsonObject): JsonValue | undefined {
+  const places = [["spec"], ["spec", "template", "spec"], ["spec", "jobTemplate", "spec", "template", "spec"]];
+  return places.map((path) => fieldAt(object, ...path)).find((spec) => listAt(spec, "containers").length > 0);
+}
+
+export const object: Operation<ObjectParameters, Summary> = (context, parameters) =>
+  poll(context, { at: parameters.at, intervalMs: 1_000 }, async (): Promise<Summary> => {
+    const { user } = context;
+    const { target } = parameters;
+    const { object: found, deletion, at } = await lastVersion(user, parameters);
+    const isLive = at === undefined;
+    const isRunning = isLive && target.resource === "pods" && textAt(found, "status", "phase") === "Running";
+    // Deployment tools keep copies of a Secret's values in annotations.
+    const annotations = target.resource === "secrets" ? {} : objectAt(found, "metadata", "annotations");
+    return {
+      kind: (await user.kind(target.resource)).kind,
+      state: deletion === undefined ? stateOf(target.resource, found) : { health: "done", label: "Deleted" },
+      createdMs: Date.parse(textAt(found, "metadata", "creationTimestamp")),
+      deletion,
+      fields: [...new Map(["status", "spec"].flatMap((part) => scalarsOf(objectAt(found, part))))],
+      labels: scalarsOf(objectAt(found, "metadata", "labels")),
+      annotations: scalarsOf(annotations).filter(([key]) => !key.endsWith("/last-applied-configuration")),
+      conditions: listAt(found, "status", "conditions").map(conditionFrom),
+      containers: containersOf(found),
+      replicas: Number(textAt(found, "spec", "replicas")),
+      actions: isLive ? await actionsOf(user, target, found) : [],
+      mayExec: isRunning && (await user.may("create", target, "exec")),
+    };
+  });
+
+function scalarsOf(map: JsonObject): (readonly [string, string])[] {
+  return Object.entries(map).flatMap(([key, value]) =>
+    typeof value === "object" ? [] : [[key, String(value)] as const],
+  );
+}
+
+function conditionFrom(condition: JsonValue): Condition {
+  const text = (field: string): string => textAt(condition, field);
+  const sinceMs = Date.parse(text("lastTransitionTime")) || undefined;
+  return { type: text("type"), status: text("status"), reason: text("reason"), message: text("message"), sinceMs };
+}
+
+function containersOf(found: JsonObject): readonly Container[] {
+  const statuses = ["initContainerStatuses", "containerStatuses"].flatMap((list) => listAt(found, "status", list));
+  const containers = ["containers", "initContainers"].flatMap((list) => listAt(podSpecOf(found), list));
+  return containers.map((container) => {
+    const status = statuses.find((one) => textAt(one, "name") === textAt(container, "name"));
+    const [state, detail] = Object.entries(objectAt(status, "state"))[0] ?? ["", {}];
+    const amounts = (part: string): string =>
+      scalarsOf(objectAt(container, "resources", part))
+        .map((entry) => entry.join(" "))
+        .join(", ");
+    return {
+      name: textAt(container, "name"),
+      image: textAt(container, "image"),
+      state: textAt(detail, "reason") || state,
+      restarts: textAt(status, "restartCount"),
+      requests: amounts("requests"),
+      limits: amounts("limits"),
+    };
+  });
+}
+
+const restartable: ReadonlySet<string> = new Set(["deployments.apps", "statefulsets.apps", "daemonsets.apps"]);
+
+async function actionsOf(user: User, target: Target, found: JsonObject): Promise<readonly ActionName[]> {
+  const { subresources } = await user.kind(target.resource);
+  const isNode = target.resource === "nodes";
+  const mayPatch = await user.may("patch", target);
+  const allowed: readonly (readonly [ActionName, boolean])[] = [
+    ["edit", await user.may("update", target)],
+    ["scale", subresources.includes("scale") && (await user.may("patch", target, "scale"))],
+    ["restart", restartable.has(target.resource) && mayPatch],
+    [fieldAt(found, "spec", "unschedulable") === true ? "uncordon" : "cordon", isNode && mayPatch],
+    [
+      "drain",
+      isNode && mayPatch && (await user.may("create", { resource: "pods", namespace: "", name: "" }, "eviction")),
+    ],
+    ["delete", await user.may("delete", target)],
+  ];
+  return allowed.flatMap(([name, isAllowed]) => (isAllowed ? [name] : []));
+}
+
+export const blame: Operation<ObjectParameters & { readonly hasStatus: boolean }, Blame> = (
+  context,
+  { target, at, hasStatus },
+) =>
+  poll(context, { at, intervalMs: 2_000 }, () =>
+    context.user.api.history<Blame>("blames", { ...historyScope(target), until: at, all: hasStatus }),
+  );
+
+export const causes: Operation<ObjectParameters, Explanation> = (context, { target, at }) =>
+  poll(context, { at, intervalMs: 2_000 }, () =>
+    context.user.api.history<Explanation>("explanations", { ...historyScope(target), until: at }),
+  );
+
+/** Newest first. An Event that repeats is listed once. */
+export const events: Operation<ObjectParameters, readonly PastEvent[]> = (context, { target, at }) =>
+  poll(context, { at, intervalMs: 3_000 }, async () => {
+    const query = { ...historyScope(target), until: at };
+    const { items } = await orElse(context.user.api.history<{ items: PastEvent[] }>("events", query), { items: [] });
+    return [...Map.groupBy(items, ({ reason, message }) => `${reason} ${message}`).values()].flatMap((same) =>
+      same.slice(0, 1),
+    );
+  });

@@ -1,0 +1,60 @@
+// Filters, sorts and counts the rows of a table. Pure.
+import type { Health } from "../cluster/health.ts";
+import type { Column, Row } from "../cluster/table.ts";
+
+export type Selection = {
+  /** Words that must all occur in a row's cells, namespace or labels, in any letter case. `-word` must not. */
+  readonly filter: string;
+  /** Only rows in this state; empty for all. */
+  readonly health: Health | "";
+  /** The name of a column, after a `-` for descending order. Empty for namespace and name. */
+  readonly sort: string;
+};
+
+export type Selected = {
+  readonly rows: readonly Row[];
+  /** Of the rows that match the words. */
+  readonly counts: Partial<Record<Health, number>>;
+  readonly seen: number;
+};
+
+export function selectRows(all: Iterable<Row>, columns: readonly Column[], selection: Selection): Selected {
+  const words = selection.filter
+    .toLowerCase()
+    .split(/\s+/)
+    .filter((word) => word !== "" && word !== "-");
+  const counts: Partial<Record<Health, number>> = {};
+  const rows: Row[] = [];
+  let seen = 0;
+  for (const row of all) {
+    seen++;
+    if (words.length > 0 && !matches(row, words)) continue;
+    counts[row.health] = (counts[row.health] ?? 0) + 1;
+    if (selection.health === "" || selection.health === row.health) rows.push(row);
+  }
+  rows.sort((a, b) => compare(a.namespace, b.namespace) || compare(a.name, b.name));
+  return { rows: selection.sort === "" ? rows : sorted(rows, columns, selection.sort), counts, seen };
+}
+
+function matches({ namespace, cells, labels }: Row, words: readonly string[]): boolean {
+  const text = `${namespace} ${cells.join(" ")} ${labels}`.toLowerCase();
+  return words.every((word) => (word.startsWith("-") ? !text.includes(word.slice(1)) : text.includes(word)));
+}
+
+function sorted(rows: readonly Row[], columns: readonly Column[], sort: string): readonly Row[] {
+  const [column, sign] = sort.startsWith("-") ? [sort.slice(1), -1] : [sort, 1];
+  const index = columns.findIndex(({ name }) => name === column);
+  const keyOf = (row: Row): string | number => {
+    if (column === "Age") return -row.createdMs;
+    const cell = column === "Namespace" ? row.namespace : (row.cells[index] ?? "");
+    return /^\d+(?:\/\d+)?$/.test(cell) ? Number.parseInt(cell, 10) : cell;
+  };
+  return rows
+    .map((row) => ({ row, key: keyOf(row) }))
+    .sort((a, b) => sign * (compare(typeof a.key, typeof b.key) || compare(a.key, b.key)))
+    .map(({ row }) => row);
+}
+
+function compare<T extends string | number>(a: T, b: T): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

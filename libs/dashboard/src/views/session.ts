@@ -1,0 +1,36 @@
+// Who the user is, and the kinds and namespaces that they can choose from.
+import { textAt } from "@keelson/history";
+import type { KindInfo } from "../cluster/kinds.ts";
+import { type Operation, poll } from "../operation.ts";
+
+export type Session = {
+  readonly user: string;
+  readonly server: string;
+  readonly kinds: readonly KindInfo[];
+  /** Undefined if the user may not list them. */
+  readonly namespaces: readonly string[] | undefined;
+  /** The namespace to start in. It is empty, for all, unless the user is limited to some. */
+  readonly namespace: string;
+};
+
+export const session: Operation<object, Session> = (context) => {
+  const { user, signal } = context;
+  const { api } = user;
+  let namespaces: ReturnType<typeof user.table> | undefined;
+  return poll(context, { at: undefined, intervalMs: 5_000 }, async () => {
+    const [review, kinds, isClusterWide] = await Promise.all([
+      api.call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {}),
+      user.kinds(),
+      user.may("list", { resource: "pods", namespace: "", name: "" }),
+    ]);
+    namespaces ??= user.table(await user.kind("namespaces"), "", undefined, signal);
+    await namespaces.settled();
+    return {
+      user: textAt(review, "status", "userInfo", "username"),
+      server: api.server.host,
+      kinds,
+      namespaces: namespaces.remaining === 0 ? [...namespaces.rows.values()].map(({ name }) => name).sort() : undefined,
+      namespace: isClusterWide ? "" : (api.namespace ?? "default"),
+    };
+  });
+};

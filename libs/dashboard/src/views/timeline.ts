@@ -1,0 +1,88 @@
+// The states of workloads, pods and nodes over time, including those that are gone, with Events and people's changes.
+import type { JsonObject } from "@keelson/api";
+import { type Change, type ChangeRecord, listAt, type PastEvent, resourceName, textAt } from "@keelson/history";
+import { hasStatus, orElse } from "../cluster/api.ts";
+import { atRevision, type KindInfo, pathOf, type Target } from "../cluster/kinds.ts";
+import type { User } from "../cluster/user.ts";
+import { timelineObjectsMax, timelineRecordsMax, timelineRowsMax } from "../limits.ts";
+import { type Operation, poll, type Scope } from "../operation.ts";
+import { resolveWhen, timeOf } from "./clock.ts";
+import { Lanes, type Lane } from "./lanes.ts";
+
+export type Timeline = {
+  readonly fromMs: number;
+  readonly lanes: readonly Lane[];
+  readonly isTruncated: boolean;
+};
+
+type Parameters = Scope & { readonly spanMs: number; readonly target: Target | undefined };
+
+const shown: ReadonlySet<string> = new Set([
+  ...["deployments.apps", "replicasets.apps", "statefulsets.apps", "daemonsets.apps"],
+  ...["cronjobs.batch", "jobs.batch", "pods", "nodes"],
+]);
+const marksMax = 1_000;
+
+export const timeline: Operation<Parameters, Timeline> = async (context, { at, spanMs, target, ...scope }) => {
+  const { user } = context;
+  const { api } = user;
+  const namespace = target?.namespace ?? scope.namespace;
+  const kinds = (await user.kinds()).filter(({ id, isNamespaced }) => {
+    const isInScope = target === undefined ? isNamespaced || namespace === "" : isNamespaced && namespace !== "";
+    return id === target?.resource || (shown.has(id) && isInScope);
+  });
+  const { oldest } = await resolveWhen(api, "now");
+  const fromMs = Math.max(oldest.atMs, (await timeOf(api, at)) - spanMs);
+  let since =
+    fromMs === oldest.atMs ? oldest.revision : (await resolveWhen(api, new Date(fromMs).toISOString())).revision;
+  const lanes = new Lanes(kinds);
+  let [isTruncated, read] = [false, 0];
+  for (const kind of kinds) {
+    const { objects, hasMore } = await objectsAt(user, kind, namespace, since);
+    for (const object of objects) lanes.update(kind.id, object, { atMs: fromMs, revision: since });
+    isTruncated ||= hasMore;
+  }
+  await poll(context, { at, intervalMs: 2_000 }, async () => {
+    const range = { namespace, since, until: at ?? (await resolveWhen(api, "now")).revision };
+    const recordsOf = async ({ id }: KindInfo): Promise<void> => {
+      for await (const { ref, revision, cause, object } of api.historyItems<ChangeRecord>("records", {
+        ...range,
+        object: id,
+        limit: 500,
+      })) {
+        if (++read > timelineRecordsMax) return void (isTruncated = true);
+        const moment = { atMs: cause.at ?? fromMs, revision };
+        if (object !== undefined) lanes.update(id, object, moment);
+        else lanes.remove({ resource: resourceName(ref), namespace: ref.namespace, name: ref.name }, moment);
+      }
+    };
+    if (read <= timelineRecordsMax) await Promise.all(kinds.map(recordsOf));
+    const [changes, events] = await Promise.all([
+      api.history<{ items: Change[] }>("changes", { ...range, limit: marksMax }),
+      api.history<{ items: PastEvent[] }>("events", { ...range, limit: marksMax }),
+    ]);
+    for (const change of changes.items) lanes.addChange(change);
+    for (const event of events.items) lanes.addEvent(event);
+    since = range.until;
+    const ordered = lanes.inOrder(target);
+    return {
+      fromMs,
+      lanes: ordered.slice(0, timelineRowsMax),
+      isTruncated: isTruncated || ordered.length > timelineRowsMax,
+    };
+  });
+};
+
+async function objectsAt(
+  { api }: User,
+  kind: KindInfo,
+  namespace: string,
+  revision: number,
+): Promise<{ readonly objects: readonly JsonObject[]; readonly hasMore: boolean }> {
+  const request = api.get(pathOf(kind, namespace), { limit: timelineObjectsMax, ...atRevision(revision) });
+  // The oldest revision can be compacted at any moment. Objects then appear at their first change.
+  const list = await orElse(request, {}).catch((error: unknown) =>
+    hasStatus(error, 410) ? {} : Promise.reject(error),
+  );
+  return { objects: listAt(list, "items") as JsonObject[], hasMore: textAt(list, "metadata", "continue") !== "" };
+}

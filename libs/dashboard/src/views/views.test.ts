@@ -1,0 +1,129 @@
+// Tests the pure parts of the views: selection of rows, health, suspects and the lanes of the timeline.
+import { describe, expect, it } from "vitest";
+import { healthOfRow, stateOf } from "../cluster/health.ts";
+import { type KindInfo, pathOf } from "../cluster/kinds.ts";
+import type { Row } from "../cluster/table.ts";
+import { Lanes } from "./lanes.ts";
+import { selectRows } from "./select-rows.ts";
+import { findSuspects } from "./suspects.ts";
+
+const kindOf = (id: string, kind: string): KindInfo => {
+  const [resource = "", group = ""] = id.split(".");
+  return { id, group, resource, kind, version: "v1", isNamespaced: true, shortNames: [], subresources: [] };
+};
+const kinds = [
+  kindOf("pods", "Pod"),
+  kindOf("replicasets.apps", "ReplicaSet"),
+  kindOf("deployments.apps", "Deployment"),
+];
+const owner = (kind: string, name: string) => ({ apiVersion: "apps/v1", kind, name, controller: true });
+const row = (name: string, more: Partial<Row> = {}): Row => ({
+  ...{ namespace: "shop", name, uid: name, cells: [name], health: "ok", labels: "" },
+  ...{ createdMs: 0, deletionMs: undefined, owner: undefined, ...more },
+});
+
+describe("selectRows", () => {
+  const columns = ["Name", "Restarts"].map((name) => ({ name, isWide: false }));
+  const rows = [
+    row("web-b", { cells: ["web-b", "10"], labels: "app=web", health: "failed", createdMs: 3 }),
+    row("db", { cells: ["db", "9"], labels: "app=db", createdMs: 1 }),
+    row("web-a", { cells: ["web-a", "100"], labels: "app=web", createdMs: 2 }),
+  ];
+  const select = (selection: object) => selectRows(rows, columns, { filter: "", health: "", sort: "", ...selection });
+
+  it.each([
+    [{}, "db web-a web-b"],
+    [{ sort: "Restarts" }, "db web-b web-a"],
+    [{ sort: "-Restarts" }, "web-a web-b db"],
+    [{ sort: "Age" }, "web-b web-a db"],
+    [{ filter: " APP=web  -100 " }, "web-b"],
+    [{ health: "failed" }, "web-b"],
+  ])("%j gives %s", (selection, names) => {
+    expect(
+      select(selection)
+        .rows.map(({ name }) => name)
+        .join(" "),
+    ).toBe(names);
+  });
+
+  it("counts the states of the rows that match the words, whichever state is chosen", () => {
+    expect(select({ filter: "web", health: "ok" }).counts).toEqual({ ok: 1, failed: 1 });
+  });
+});
+
+it.each([
+  ["pods", { Ready: "1/2", Status: "Running" }, "pending"],
+  ["pods", { Ready: "0/1", Status: "Init:CrashLoopBackOff" }, "failed"],
+  ["pods", { Ready: "0/1", Status: "Completed" }, "done"],
+  ["nodes", { Status: "NotReady,SchedulingDisabled" }, "failed"],
+  ["deployments.apps", { Ready: "3/3", "Up-to-date": "1" }, "pending"],
+  ["daemonsets.apps", { Desired: "2", Ready: "2" }, "ok"],
+  ["certificates.cert-manager.io", { Ready: "False" }, "failed"],
+  ["configmaps", { Data: "1" }, "none"],
+])("a row of %s with %j is %s", (resource, cells: Record<string, string>, health) => {
+  expect(healthOfRow(resource, (column) => cells[column] ?? "")).toBe(health);
+});
+
+it("a pod's state is that of its first container that does not run", () => {
+  const status = {
+    phase: "Pending",
+    initContainerStatuses: [{ state: { terminated: { reason: "Completed" } } }],
+    containerStatuses: [{ state: { waiting: { reason: "ErrImagePull" } } }],
+  };
+  expect(stateOf("pods", { status })).toEqual({ health: "failed", label: "ErrImagePull" });
+});
+
+it("the failing pods of one Deployment are one suspect, and a pod that is only starting is none", () => {
+  const failing = Array.from({ length: 50 }, (_, index) =>
+    row(`web-7f-${index}`, {
+      health: "failed",
+      labels: "pod-template-hash=7f",
+      owner: owner("ReplicaSet", "web-7f"),
+      createdMs: 50 - index,
+    }),
+  );
+  const pods = [
+    ...failing,
+    row("starting", { health: "pending", createdMs: 99_000 }),
+    row("stuck", { health: "pending" }),
+  ];
+  const table = (all: readonly Row[]) => ({
+    rows: new Map(all.map((one) => [`shop/${one.name}`, one])),
+    cell: () => "node-1",
+  });
+  const tables = new Map([
+    ["deployments.apps", table([row("web", { health: "pending" })])],
+    ["pods", table(pods)],
+  ]);
+  expect(findSuspects({ tables, kinds, namespace: "", nowMs: 100_000 })).toMatchObject([
+    { target: { resource: "deployments.apps", name: "web" }, pods: 50, sample: { name: "web-7f-49" } },
+    { target: { resource: "pods", name: "stuck" }, pods: 1 },
+  ]);
+});
+
+it("a timeline keeps a deleted pod below its owner, with one segment for each state", () => {
+  const lanes = new Lanes(kinds);
+  const moment = (revision: number) => ({ revision, atMs: revision });
+  const pod = (phase: string) => ({
+    metadata: { namespace: "shop", name: "p", ownerReferences: [owner("ReplicaSet", "set")] },
+    status: { phase },
+  });
+  for (const [index, phase] of ["Pending", "Pending", "Failed"].entries())
+    lanes.update("pods", pod(phase), moment(index + 2));
+  lanes.remove({ resource: "pods", namespace: "shop", name: "p" }, moment(5));
+  lanes.update("replicasets.apps", { metadata: { namespace: "shop", name: "set" } }, moment(1));
+  expect(
+    lanes
+      .inOrder(undefined)
+      .map(({ target, depth, segments }) => [target.name, depth, segments.map(({ state }) => state?.label)]),
+  ).toEqual([
+    ["set", 0, ["Scaled to 0"]],
+    ["p", 1, ["Pending", "Failed", undefined]],
+  ]);
+});
+
+it("a name cannot leave its place in a path", () => {
+  const [pods] = kinds as [KindInfo];
+  expect(pathOf(pods, "shop", "a?b#c")).toBe("/api/v1/namespaces/shop/pods/a%3Fb%23c");
+  for (const name of ["..", "a/exec"]) expect(() => pathOf(pods, "shop", name)).toThrow("is not a valid name");
+});

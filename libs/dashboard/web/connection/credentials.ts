@@ -1,0 +1,80 @@
+// Gets and keeps the token for the WebSocket. It is in storage and not in a cookie, because a browser sends the cookies
+// of localhost to every port.
+import type { SignInMethod, Tokens } from "../../src/protocol.ts";
+
+export const signInMethod = document.documentElement.dataset["signIn"] as SignInMethod;
+
+/** A personal key lasts, so that a bookmark works. A user's token ends with the tab. */
+const storage = signInMethod === "key" ? localStorage : sessionStorage;
+
+type PendingSignIn = { readonly state: string; readonly verifier: string; readonly returnTo: string };
+
+export function storedTokens(): Tokens | undefined {
+  return read<Tokens>(storage, "tokens");
+}
+
+export function storeTokens(tokens: Tokens | undefined): void {
+  if (tokens === undefined) storage.removeItem("tokens");
+  else storage.setItem("tokens", JSON.stringify(tokens));
+}
+
+/** Takes the key or the authorization code out of the address, if it has one. */
+export async function completeSignIn(): Promise<void> {
+  const key = new URLSearchParams(location.hash.slice(1)).get("key");
+  if (key !== null) {
+    history.replaceState(null, "", location.pathname + location.search);
+    return redeemKey(key);
+  }
+  if (location.pathname !== "/callback") return;
+  const answer = new URLSearchParams(location.search);
+  const pending = read<PendingSignIn>(sessionStorage, "sign-in");
+  sessionStorage.removeItem("sign-in");
+  history.replaceState(null, "", pending?.returnTo ?? "/");
+  if (pending === undefined || pending.state !== answer.get("state"))
+    throw new Error("this sign-in was not started in this tab");
+  if (answer.has("error")) throw new Error(answer.get("error_description") ?? answer.get("error") ?? "");
+  storeTokens(await post("code", { code: answer.get("code"), verifier: pending.verifier }));
+}
+
+export async function redeemKey(key: string): Promise<void> {
+  storeTokens(await post("key", { key }));
+}
+
+export async function startOidcSignIn(): Promise<void> {
+  const random = (): string => base64Url(crypto.getRandomValues(new Uint8Array(32)));
+  const pending: PendingSignIn = { state: random(), verifier: random(), returnTo: location.pathname + location.search };
+  const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(pending.verifier));
+  const { url } = await post<{ url: string }>("start", {
+    state: pending.state,
+    challenge: base64Url(new Uint8Array(digest)),
+  });
+  sessionStorage.setItem("sign-in", JSON.stringify(pending));
+  location.assign(url);
+}
+
+/** False if the user has to sign in again. */
+export async function refreshTokens(): Promise<boolean> {
+  const refreshToken = storedTokens()?.refreshToken;
+  const tokens =
+    refreshToken === undefined ? undefined : await post("refresh", { refreshToken }).catch(() => undefined);
+  storeTokens(tokens);
+  return tokens !== undefined;
+}
+
+async function post<Answer = Tokens>(step: string, body: object): Promise<Answer> {
+  const response = await fetch(`/auth/${step}`, { method: "POST", body: JSON.stringify(body) });
+  const answer = (await response.json()) as Answer & { message?: string };
+  if (!response.ok) throw new Error(answer.message);
+  return answer;
+}
+
+function read<T>(from: Storage, name: string): T | undefined {
+  return (JSON.parse(from.getItem(name) ?? "null") as T | null) ?? undefined;
+}
+
+function base64Url(bytes: Uint8Array): string {
+  return btoa(String.fromCharCode(...bytes))
+    .replaceAll("+", "-")
+    .replaceAll("/", "_")
+    .replaceAll("=", "");
+}

@@ -1,0 +1,106 @@
+// The first tab of an object: what it waits for, its containers, conditions, fields and Events.
+import type { ReactNode } from "react";
+import type { Wait } from "@keelson/history";
+import type { Target } from "../../src/cluster/kinds.ts";
+import type { Summary } from "../../src/views/object.ts";
+import { ChangeSentence, RevisionLink } from "../components/change.tsx";
+import { Age, Badge, Facts, Section, SimpleTable } from "../components/labels.tsx";
+import { Notice } from "../components/states.tsx";
+import { useOperation } from "../connection/use-operation.ts";
+import { capitalized } from "../format.ts";
+import { useScope } from "../shell/place.tsx";
+
+export function SummaryTab({ target, summary }: { readonly target: Target; readonly summary: Summary }): ReactNode {
+  const parameters = { at: useScope().at, target };
+  const waits = useOperation("causes", parameters).result?.waits ?? [];
+  const events = useOperation("events", parameters).result ?? [];
+  const { containers, conditions, fields, labels, annotations } = summary;
+  const isPod = target.resource === "pods";
+  return (
+    <>
+      {waits.length > 0 && (
+        <Notice tone="pending">
+          <Waits waits={waits} />
+        </Notice>
+      )}
+      {containers.length > 0 && (
+        <Section title="Containers">
+          <SimpleTable
+            columns={["Name", "Image", ...(isPod ? ["State", "Restarts"] : []), "Requests", "Limits"]}
+            rows={containers.map(({ name, image, state, restarts, requests, limits }) => [
+              name,
+              <code key="image">{image}</code>,
+              ...(isPod ? [capitalized(state), restarts] : []),
+              requests || "–",
+              limits || "–",
+            ])}
+          />
+        </Section>
+      )}
+      <div className="columns">
+        {fields.length > 0 && (
+          <Section title="Fields">
+            <Facts entries={fields} />
+          </Section>
+        )}
+        <div className="stack">
+          <Section title="Labels">
+            {labels.length === 0 ? <p className="muted">None</p> : <Facts entries={labels} />}
+          </Section>
+          {annotations.length > 0 && (
+            <Section title="Annotations">
+              <Facts entries={annotations} />
+            </Section>
+          )}
+        </div>
+      </div>
+      {conditions.length > 0 && (
+        <Section title="Conditions">
+          <SimpleTable
+            columns={["Type", "Status", "Reason", "Message", "For"]}
+            rows={conditions.map(({ type, status, reason, message, sinceMs }) => [
+              type,
+              status,
+              reason,
+              message,
+              <Age key="age" ms={sinceMs} />,
+            ])}
+          />
+        </Section>
+      )}
+      {events.length > 0 && (
+        <Section title="Events">
+          <SimpleTable
+            columns={["Reason", "Message", "Count", "Last"]}
+            rows={events.map(({ type, reason, message, count, atMs }) => [
+              <Badge key="reason" health={type === "Warning" ? "failed" : "done"}>
+                {reason}
+              </Badge>,
+              message,
+              count,
+              <Age key="age" ms={atMs} suffix=" ago" />,
+            ])}
+          />
+        </Section>
+      )}
+    </>
+  );
+}
+
+function Waits({ waits }: { readonly waits: readonly Wait[] }): ReactNode {
+  return (
+    <ul className="waits">
+      {waits.map(({ object, message, change, waits: inner }, index) => (
+        <li key={index}>
+          <strong>{object}</strong> {message}
+          {change && (
+            <p>
+              Caused by <ChangeSentence change={change} /> <RevisionLink revision={change.revision} />
+            </p>
+          )}
+          {inner.length > 0 && <Waits waits={inner} />}
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,165 @@
+// The frame around every page: navigation, namespace, connection status and the time slider.
+import { type ReactNode, use, useState } from "react";
+import { Route, Switch } from "wouter";
+import { ActionProvider } from "../actions/action-provider.tsx";
+import { Icon } from "../components/icon.tsx";
+import { Empty, ErrorBoundary, Notice } from "../components/states.tsx";
+import { signInMethod, storeTokens } from "../connection/credentials.ts";
+import { useConnectionStatus, useOperation } from "../connection/use-operation.ts";
+import { ObjectPage } from "../object/object-page.tsx";
+import { ChangePage, ChangesPage } from "../pages/changes.tsx";
+import { ControlPlanePage } from "../pages/control-plane.tsx";
+import { ListPage } from "../pages/list.tsx";
+import { LogsPage } from "../pages/logs.tsx";
+import { OverviewPage } from "../pages/overview.tsx";
+import { TimelinePage } from "../pages/timeline.tsx";
+import { Navigation } from "./navigation.tsx";
+import { Palette, Shortcuts } from "./palette.tsx";
+import { SessionContext, useNamespace, useScope, ViewedTimeContext } from "./place.tsx";
+import { SignIn } from "./sign-in.tsx";
+import { toggleTheme } from "./theme.ts";
+import { PastBanner, TimeSlider } from "./time-slider.tsx";
+import { useKeys } from "./use-keys.ts";
+
+export function App({ signInProblem }: { readonly signInProblem: string }): ReactNode {
+  const status = useConnectionStatus();
+  if (status === "signed-out") return <SignIn problem={signInProblem} />;
+  return status === "rejected" ? (
+    <SignIn problem="The credentials were not accepted, or have expired." />
+  ) : (
+    <SignedIn />
+  );
+}
+
+function SignedIn(): ReactNode {
+  const { result: session, failure } = useOperation("session", {});
+  const isLost = useConnectionStatus() === "lost";
+  const trouble = isLost
+    ? "The connection to the dashboard is lost."
+    : failure && `The cluster does not answer: ${failure.message}.`;
+  if (session === undefined)
+    return (
+      <main className="centered">
+        <Empty icon={trouble ? "offline" : "clock"} title={trouble ? "Not connected" : "Connecting…"}>
+          {trouble && `${trouble} Retrying…`}
+        </Empty>
+      </main>
+    );
+  return (
+    <SessionContext value={session}>
+      <Frame trouble={trouble} />
+    </SessionContext>
+  );
+}
+
+function Frame({ trouble }: { readonly trouble: string | undefined }): ReactNode {
+  const scope = useScope();
+  const clock = useOperation("clock", scope);
+  const [dialog, setDialog] = useState<"palette" | "shortcuts">();
+  const openPalette = (): void => setDialog("palette");
+  useKeys({ "mod+k": openPalette, ":": openPalette, "?": () => setDialog("shortcuts") });
+  const viewedMs = (scope.at === undefined ? clock.result?.nowMs : clock.result?.viewed.atMs) ?? Date.now();
+  return (
+    <ViewedTimeContext value={viewedMs}>
+      <ActionProvider>
+        <div className="frame" data-past={scope.at !== undefined} data-offline={trouble !== undefined}>
+          <a className="skip" href="#content">
+            Skip to content
+          </a>
+          <Navigation onAllKinds={openPalette} />
+          <TopBar onSearch={openPalette} onHelp={() => setDialog("shortcuts")} />
+          <main id="content" tabIndex={-1}>
+            {trouble !== undefined && (
+              <Notice tone="failed" icon="offline" isBanner>
+                <strong>{trouble}</strong> What you see may be out of date. Retrying…
+              </Notice>
+            )}
+            {scope.at !== undefined && <PastBanner at={scope.at} clock={clock.result} />}
+            <ErrorBoundary>
+              <Pages />
+            </ErrorBoundary>
+          </main>
+          <TimeSlider clock={clock.result} />
+        </div>
+        {dialog === "palette" && <Palette onClose={() => setDialog(undefined)} />}
+        {dialog === "shortcuts" && <Shortcuts onClose={() => setDialog(undefined)} />}
+      </ActionProvider>
+    </ViewedTimeContext>
+  );
+}
+
+function Pages(): ReactNode {
+  return (
+    <Switch>
+      <Route path="/" component={OverviewPage} />
+      <Route path="/changes" component={ChangesPage} />
+      <Route path="/changes/:revision">
+        {({ revision }) => <ChangePage key={revision} revision={Number(revision)} />}
+      </Route>
+      <Route path="/timeline" component={TimelinePage} />
+      <Route path="/logs" component={LogsPage} />
+      <Route path="/control-plane" component={ControlPlanePage} />
+      <Route path="/objects/:resource">{({ resource }) => <ListPage key={resource} resource={resource} />}</Route>
+      <Route path="/objects/:resource/:namespace/:name/:tab?">
+        {({ resource, namespace, name, tab = "" }) => {
+          // The router leaves reserved characters encoded, such as the colon in `system:node`.
+          const decoded = name.replaceAll(/%[0-7][\dA-F]/gi, decodeURIComponent);
+          const target = { resource, namespace: namespace === "-" ? "" : namespace, name: decoded };
+          return <ObjectPage key={JSON.stringify(target)} target={target} tab={tab} />;
+        }}
+      </Route>
+      <Route>
+        <Empty icon="search" title="There is no such page" />
+      </Route>
+    </Switch>
+  );
+}
+
+function TopBar({ onSearch, onHelp }: Record<"onSearch" | "onHelp", () => void>): ReactNode {
+  const session = use(SessionContext);
+  const [namespace, setNamespace] = useNamespace();
+  const signOut = (): void => {
+    storeTokens(undefined);
+    location.reload();
+  };
+  return (
+    <header className="top-bar">
+      <label className="field">
+        <span>Namespace</span>
+        {session?.namespaces === undefined ? (
+          <input
+            key={namespace}
+            defaultValue={namespace}
+            onBlur={({ target }) => setNamespace(target.value.trim().toLowerCase())}
+            onKeyDown={({ key, currentTarget }) => key === "Enter" && currentTarget.blur()}
+          />
+        ) : (
+          <select value={namespace} onChange={({ target }) => setNamespace(target.value, { isNewEntry: true })}>
+            {[...new Set(["", ...session.namespaces, namespace])].map((name) => (
+              <option key={name} value={name}>
+                {name || "All namespaces"}
+              </option>
+            ))}
+          </select>
+        )}
+      </label>
+      <button type="button" className="search-button" onClick={onSearch}>
+        <Icon name="search" /> Go to… <kbd>Ctrl K</kbd>
+      </button>
+      <span className="identity" title={`on ${session?.server}`}>
+        <Icon name="user" /> {session?.user}
+      </span>
+      <button type="button" className="quiet" aria-label="Keyboard shortcuts" onClick={onHelp}>
+        <Icon name="keyboard" />
+      </button>
+      <button type="button" className="quiet" aria-label="Switch between light and dark" onClick={toggleTheme}>
+        <Icon name="theme" />
+      </button>
+      {signInMethod !== "key" && (
+        <button type="button" onClick={signOut}>
+          Sign out
+        </button>
+      )}
+    </header>
+  );
+}
