@@ -1,5 +1,6 @@
 // The ports of a machine, those of Kubernetes and etcd where they have one. `listeners` is the one source for the preflight
 // checks, the firewall commands and the port table of docs/machines.md.
+import { disabledPartsOf } from "@keelson/lifecycle";
 import type { MachineSettings } from "./settings/machine-settings.ts";
 
 export const machinePorts = {
@@ -206,10 +207,20 @@ export const listeners: readonly Listener[] = [
   { ...scraped, port: ports.controllerManagerHealth, purpose: "controller manager metrics; health on loopback" },
 ];
 
+/** By the names of `--disable`. A replacement may listen on the same ports. */
+const portsOfParts: Readonly<Record<string, readonly number[]>> = {
+  "pod-network": [ports.overlay, ports.podNetworkHealth],
+  proxy: [ports.proxyHealth, ports.proxyHealthz, ports.proxyMetrics],
+  dns: [ports.dns, ports.dnsHealth],
+  ingress: [80, 443, ports.ingressHttp, ports.ingressHttps, ports.ingressHealth],
+};
+
 /** The listeners of one machine, with the numbers that its settings give them. */
 export function listenersOf(settings: MachineSettings, hasNatsServer: boolean): readonly Listener[] {
   const present = [undefined, settings.runtime, hasNatsServer ? "nats-server" : undefined];
+  const unused = disabledPartsOf(settings).flatMap((part) => portsOfParts[part] ?? []);
   return listeners
+    .filter(({ port }) => !unused.includes(port))
     .filter(({ on, needs }) => (on === "every machine" || settings.role === "control-plane") && present.includes(needs))
     .flatMap((listener) => configured(listener, settings) ?? []);
 }

@@ -1,5 +1,6 @@
 // Selects the proxy mode for this node.
 import { AppError } from "@keelson/base";
+import { guardInput } from "./announcer/input-guard.ts";
 import type { ProxyConfig } from "./config.ts";
 import type { Forwarder } from "./forwarder.ts";
 import { IptablesFilter, removeIptables } from "./iptables-filter.ts";
@@ -16,7 +17,7 @@ export async function chooseForwarder(world: UserspaceWorld, config: ProxyConfig
   const hasNft = await works(programs, ["nft", "list", "tables"]);
   const hasIptables = await works(programs, ["iptables-save", "-t", "nat"]);
   const mode = config.mode ?? (hasNft ? "nftables" : hasIptables ? "iptables" : "userspace");
-  if (mode !== "nftables" && hasNft) await removeRules(programs);
+  if (mode !== "nftables" && hasNft) await removeNft(programs);
   if (mode !== "iptables" && hasIptables) await removeIptables(programs);
   if (mode === "userspace") return new UserspaceForwarder(world);
   if (await works(programs, ["ip", "link", "show", dummyLink])) await removeDummyLink(programs);
@@ -26,8 +27,13 @@ export async function chooseForwarder(world: UserspaceWorld, config: ProxyConfig
 /** Removes what a proxy in any mode left on this node. */
 export async function removeAll({ programs }: Pick<UserspaceWorld, "programs">): Promise<void> {
   if (await works(programs, ["ip", "link", "show", dummyLink])) await removeDummyLink(programs);
-  if (await works(programs, ["nft", "list", "tables"])) await removeRules(programs);
+  if (await works(programs, ["nft", "list", "tables"])) await removeNft(programs);
   if (await works(programs, ["iptables-save", "-t", "nat"])) await removeIptables(programs);
+}
+
+async function removeNft(programs: UserspaceWorld["programs"]): Promise<void> {
+  await removeRules(programs);
+  await guardInput(programs, []);
 }
 
 async function works(

@@ -108,6 +108,7 @@ class Proxy implements Service {
       informers: this.#view.informers,
       nodeName,
       healthAddress: config.healthAddress,
+      guardsInput: world.forwarder.mode === "nftables",
       isForwarding: () => this.#rules.health.isHealthy,
     });
   }

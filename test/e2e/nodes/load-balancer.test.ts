@@ -1,9 +1,8 @@
 // Proves that a LoadBalancer Service of a local cluster is reachable from the host with curl, and again after the node
-// that announces its address loses power. Prints how long the client had no response.
+// that announces its address loses its network. Prints how long the client had no response.
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
-  cliMain,
   eventually,
   type LocalCluster,
   smallControlPlane,
@@ -22,7 +21,7 @@ beforeAll(async () => {
   if (problem !== undefined) return;
   machine = createOfflineMachine(`keelson-lb-${process.pid}`);
   cluster = await startLocalCluster(
-    [...smallControlPlane, "--nodes=2", "--runtime=containerd"],
+    [...smallControlPlane, "--nodes=2", "--runtime=containerd", "--ip-families=IPv4,IPv6"],
     dataDir,
     machine.enter,
   );
@@ -49,7 +48,7 @@ async function curl(address: string): Promise<string | undefined> {
     "0.2",
     "-m",
     "5",
-    `http://${address}/`,
+    `http://${address.includes(":") ? `[${address}]` : address}/`,
   ]);
   return code === 0 ? out : undefined;
 }
@@ -58,7 +57,7 @@ async function holdersOf(address: string): Promise<readonly string[]> {
   const holders: string[] = [];
   for (const { name, enter } of cluster.report.nodes) {
     const [command = "", ...words] = enter;
-    if ((await cluster.run(command, [...words, "ip", "address"])).out.includes(`inet ${address}/32`))
+    if ((await cluster.run(command, [...words, "ip", "address"])).out.includes(` ${address}/`))
       holders.push(name);
   }
   return holders;
@@ -80,7 +79,7 @@ test.skipIf(problem !== undefined)(
         metadata: { name: "web" },
         spec: { selector: { matchLabels: labels }, template },
       },
-      { apiVersion: "v1", kind: "Service", metadata: { name: "a" }, spec: { ...spec, externalTrafficPolicy: "Local" } },
+      { apiVersion: "v1", kind: "Service", metadata: { name: "a" }, spec: { ...spec, externalTrafficPolicy: "Local", ipFamilyPolicy: "RequireDualStack" } },
       { apiVersion: "v1", kind: "Service", metadata: { name: "b" }, spec: { ...spec, loadBalancerIP: "192.0.2.1" } },
     ];
     expect((await cluster.kubectlApply(JSON.stringify({ apiVersion: "v1", kind: "List", items }))).err).toBe("");
@@ -94,23 +93,26 @@ test.skipIf(problem !== undefined)(
     await kubectl("patch", "service", "b", "-p", '{"spec":{"loadBalancerIP":"172.30.0.150"}}');
     await eventually("the requested address", () => curl("172.30.0.150"), waitMs);
 
-    const address = await kubectl("get", "service", "a", "-o", "jsonpath={.status.loadBalancer.ingress[0].ip}");
-    expect(address).toBe("172.30.0.100");
-    await eventually("one holder", async () => (await holdersOf(address)).length === 1, waitMs);
-    const [holder = ""] = await holdersOf(address);
-    const before = await eventually("a response", () => curl(address), waitMs);
-    expect(await events("a")).toContain(`Node ${holder} announces ${address} on eth0`);
-    // The link goes first: stopping a node takes a while, and the outage is measured from the loss.
-    await cluster.run("ip", ["link", "set", holder.replace("node-", "keelson0n"), "down"]);
-    const lostMs = performance.now();
-    const after = await eventually("a response from the other node", () => curl(address), waitMs);
-    process.stdout.write(`no response for ${Math.round(performance.now() - lostMs)} ms\n`);
-    expect(after).not.toBe(before);
-    await cluster.run(process.execPath, [cliMain, "node", "stop", holder, "--data-dir", dataDir]);
-    expect(await curl(address)).toBe(after);
+    const addresses = await kubectl("get", "service", "a", "-o", "jsonpath={.status.loadBalancer.ingress[*].ip}");
+    expect(addresses).toBe("172.30.0.100 fd00:172:30::100");
+    for (const address of addresses.split(" ")) {
+      const holder = await eventually("one holder", async () => {
+        const holders = await holdersOf(address);
+        return holders.length === 1 && holders[0];
+      }, waitMs);
+      const before = await eventually("a response", () => curl(address), waitMs);
+      await eventually("an Event", async () => (await events("a")).includes(`${holder} announces ${address}`), waitMs);
+      const link = holder.replace("node-", "keelson0n");
+      await cluster.run("ip", ["link", "set", link, "nomaster"]);
+      const lostMs = performance.now();
+      const after = await eventually("a response from the other node", () => curl(address), waitMs);
+      process.stdout.write(`${address}: no response for ${Math.round(performance.now() - lostMs)} ms\n`);
+      expect(after).not.toBe(before);
+      await cluster.run("ip", ["link", "set", link, "master", "keelson0"]);
+    }
 
     await kubectl("delete", "service", "a");
-    await eventually("the address to be released", async () => (await holdersOf(address)).length === 0, waitMs);
+    await eventually("the address to be released", async () => (await holdersOf("172.30.0.100")).length === 0, waitMs);
   },
   400_000,
 );

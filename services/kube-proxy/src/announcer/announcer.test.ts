@@ -77,6 +77,7 @@ async function startNodes() {
       recorder: { record: ({ reason }) => void log.push(`${name} event ${reason}`) },
       nodeName: name,
       healthAddress: "0.0.0.0:10256",
+      guardsInput: true,
       isForwarding: () => true,
     });
     announcers.set(name, announcer);

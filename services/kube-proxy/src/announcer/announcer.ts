@@ -6,6 +6,7 @@ import type { EventRecorder } from "@keelson/control";
 import type { Clock, HttpClient, Logger, Programs, Scope } from "@keelson/ports";
 import { type VirtualIp, VirtualIps } from "@keelson/process";
 import { decide, type Report } from "./election.ts";
+import { guardInput } from "./input-guard.ts";
 import * as limits from "./limits.ts";
 import { readSubnets, type Subnet } from "./links.ts";
 import { Peers } from "./peers.ts";
@@ -23,6 +24,8 @@ export type AnnouncerWorld = {
   readonly healthAddress: string;
   /** Whether this node's rules are in place. */
   readonly isForwarding: () => boolean;
+  /** True in the mode nftables. In the others, a held address also reaches the node's own sockets. */
+  readonly guardsInput: boolean;
 };
 
 type Held = VirtualIp & { readonly service: Service; announcementsLeft: number; isAnnouncing: boolean };
@@ -38,6 +41,7 @@ export class Announcer {
   #reportedUnattached: ReadonlySet<string> = new Set();
   #links: { readonly subnets: readonly Subnet[]; readonly readMs: number } | undefined;
   #renewedMs = 0;
+  #guardedMs = 0;
   #wake: () => void = () => undefined;
 
   constructor(world: AnnouncerWorld) {
@@ -103,11 +107,16 @@ export class Announcer {
 
   /** Makes the kernel's addresses those of `wanted`. */
   async #hold(wanted: ReadonlyMap<string, Held>): Promise<void> {
-    const { clock, nodeName } = this.#world;
+    const { clock, nodeName, programs, guardsInput } = this.#world;
     const released = [...this.#held.values()].filter((held) => wanted.get(held.address) !== held);
     const taken = [...wanted.values()].filter((held) => this.#held.get(held.address) !== held);
     await this.#ips.remove(released);
     for (const { address } of released) this.#held.delete(address);
+    const isStale = wanted.size > 0 && clock.monoMs() - this.#guardedMs >= limits.guardEveryMs;
+    if (guardsInput && (taken.length + released.length > 0 || isStale)) {
+      await guardInput(programs, [...wanted.keys()]);
+      this.#guardedMs = clock.monoMs();
+    }
     if (taken.length === 0 && clock.monoMs() - this.#renewedMs < limits.renewEveryMs) return;
     for (const link of new Set(taken.filter(({ address }) => ipFamily(address) === 6).map((held) => held.link)))
       await this.#ips.advertiseIpv6On(link);

@@ -9,6 +9,8 @@ export const probeMissesMax = 3;
 /** The kernel removes an address that is not renewed. The lifetime outlasts a restart of the proxy. */
 export const lifetimeSeconds = 10;
 export const renewEveryMs = 3_000;
+/** The guard of the node's own sockets is written again, in case another program has deleted it. */
+export const guardEveryMs = 30_000;
 /** ARP is lossy, so an announcement is sent several times. */
 export const announcementsCount = 3;
 /** Concurrent runs of arping. */

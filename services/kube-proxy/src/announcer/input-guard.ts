@@ -1,0 +1,21 @@
+// Closes the node's own sockets on the load balancer addresses that it holds. Otherwise whatever listens on every
+// address, such as sshd, would be reachable on an address that is meant for one Service. A Service's traffic is not
+// affected: its destination has been translated before it reaches the input hook.
+import { ipFamily } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import type { Programs } from "@keelson/ports";
+
+const table = "inet keelson-load-balancers";
+
+/** Guards exactly these valid addresses; with none, the table is removed. Throws AppError `machine.command` or `program.*`. */
+export async function guardInput(programs: Programs, addresses: readonly string[]): Promise<void> {
+  const rules = ([4, 6] as const).flatMap((family) => {
+    const own = addresses.filter((address) => ipFamily(address) === family);
+    const match = `${family === 4 ? "ip" : "ip6"} daddr { ${own.join(", ")} }`;
+    return own.length === 0 ? [] : [`    ${match} meta l4proto { tcp, udp, sctp } reject\n`];
+  });
+  const chain = `  chain input {\n    type filter hook input priority -5;\n${rules.join("")}  }\n`;
+  const input = `table ${table}\ndelete table ${table}\n${rules.length === 0 ? "" : `table ${table} {\n${chain}}\n`}`;
+  const { code, stderr } = await programs.run("nft", ["-f", "-"], { input });
+  if (code !== 0) throw new AppError("machine.command", `nft: ${stderr.trim()}`);
+}
