@@ -85,6 +85,15 @@ describe.skipIf(problem !== undefined)("real nodes", () => {
     expect([...seen].sort()).toEqual(names.sort());
   });
 
+  test("a LoadBalancer Service gets an address that the host can reach", async () => {
+    await kubectl("expose", "deployment", "web", "--name=outside", "--type=LoadBalancer", "--port=80");
+    const answer = await eventually("an answer on its address", async () => {
+      const address = await kubectl("get", "service", "outside", "-o", "jsonpath={.status.loadBalancer.ingress[0].ip}");
+      return address !== "" && get(`http://${address}`);
+    });
+    expect(answer).toMatch(/^web-/);
+  });
+
   test("what runs on a node outlives its kubelet", async () => {
     const before = await kubectl("get", "pods", "-l", "app=web", "-o", "jsonpath={.items[*].status.containerStatuses}");
     await cluster.killHard("node-1");

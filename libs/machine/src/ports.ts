@@ -212,7 +212,7 @@ const portsOfParts: Readonly<Record<string, readonly number[]>> = {
   "pod-network": [ports.overlay, ports.podNetworkHealth],
   proxy: [ports.proxyHealth, ports.proxyHealthz, ports.proxyMetrics],
   dns: [ports.dns, ports.dnsHealth],
-  ingress: [80, 443, ports.ingressHttp, ports.ingressHttps, ports.ingressHealth],
+  ingress: [80, 443, ports.ingressHttp, ports.ingressHttps, ports.ingressHealth, gatewayPorts.port],
 };
 
 /** The listeners of one machine, with the numbers that its settings give them. */
