@@ -33,7 +33,7 @@ export class VirtualIps {
    */
   add(ips: readonly VirtualIp[], lifetimeSeconds: number): Promise<void> {
     return this.#batch(ips, (ip) => {
-      const flags = ipFamily(ip.address) === 6 ? " nodad noprefixroute" : "";
+      const flags = ipFamily(ip.address) === 6 ? " noprefixroute" : "";
       return `address replace ${cidrOf(ip)} dev ${ip.link} valid_lft ${lifetimeSeconds} preferred_lft 0${flags}`;
     });
   }
@@ -43,9 +43,13 @@ export class VirtualIps {
     return this.#batch(ips, (ip) => `address flush dev ${ip.link} to ${cidrOf(ip)}`);
   }
 
-  /** Makes the kernel send an unsolicited neighbour advertisement for each IPv6 address that is added to the link. */
+  /**
+   * Makes the kernel send an unsolicited neighbour advertisement for each IPv6 address that is added to the link.
+   * Duplicate address detection would delay that, and fail while the previous holder still has the address. It is
+   * turned off for the link, because an address with the flag `nodad` is not advertised.
+   */
   advertiseIpv6On(link: string): Promise<void> {
-    return this.#run(["sysctl", "-q", "-w", `net/ipv6/conf/${link}/ndisc_notify=1`]);
+    return this.#run(["sysctl", "-q", "-w", ...["ndisc_notify=1", "accept_dad=0"].map((one) => `net/ipv6/conf/${link}/${one}`)]);
   }
 
   /** Sends a gratuitous ARP for an IPv4 address that was added. Resolves a second later. */
