@@ -49,7 +49,12 @@ export class VirtualIps {
    * turned off for the link, because an address with the flag `nodad` is not advertised.
    */
   advertiseIpv6On(link: string): Promise<void> {
-    return this.#run(["sysctl", "-q", "-w", ...["ndisc_notify=1", "accept_dad=0"].map((one) => `net/ipv6/conf/${link}/${one}`)]);
+    return this.#run([
+      "sysctl",
+      "-q",
+      "-w",
+      ...["ndisc_notify=1", "accept_dad=0"].map((one) => `net/ipv6/conf/${link}/${one}`),
+    ]);
   }
 
   /** Sends a gratuitous ARP for an IPv4 address that was added. Resolves a second later. */

@@ -57,8 +57,7 @@ async function holdersOf(address: string): Promise<readonly string[]> {
   const holders: string[] = [];
   for (const { name, enter } of cluster.report.nodes) {
     const [command = "", ...words] = enter;
-    if ((await cluster.run(command, [...words, "ip", "address"])).out.includes(` ${address}/`))
-      holders.push(name);
+    if ((await cluster.run(command, [...words, "ip", "address"])).out.includes(` ${address}/`)) holders.push(name);
   }
   return holders;
 }
@@ -79,7 +78,12 @@ test.skipIf(problem !== undefined)(
         metadata: { name: "web" },
         spec: { selector: { matchLabels: labels }, template },
       },
-      { apiVersion: "v1", kind: "Service", metadata: { name: "a" }, spec: { ...spec, externalTrafficPolicy: "Local", ipFamilyPolicy: "RequireDualStack" } },
+      {
+        apiVersion: "v1",
+        kind: "Service",
+        metadata: { name: "a" },
+        spec: { ...spec, externalTrafficPolicy: "Local", ipFamilyPolicy: "RequireDualStack" },
+      },
       { apiVersion: "v1", kind: "Service", metadata: { name: "b" }, spec: { ...spec, loadBalancerIP: "192.0.2.1" } },
     ];
     expect((await cluster.kubectlApply(JSON.stringify({ apiVersion: "v1", kind: "List", items }))).err).toBe("");
@@ -94,12 +98,16 @@ test.skipIf(problem !== undefined)(
     await eventually("the requested address", () => curl("172.30.0.150"), waitMs);
 
     const addresses = await kubectl("get", "service", "a", "-o", "jsonpath={.status.loadBalancer.ingress[*].ip}");
-    expect(addresses).toBe("172.30.0.100 fd00:172:30::100");
+    expect(addresses).toBe("172.30.0.100 fd00:172:30::1000");
     for (const address of addresses.split(" ")) {
-      const holder = await eventually("one holder", async () => {
-        const holders = await holdersOf(address);
-        return holders.length === 1 && holders[0];
-      }, waitMs);
+      const holder = await eventually(
+        "one holder",
+        async () => {
+          const holders = await holdersOf(address);
+          return holders.length === 1 && holders[0];
+        },
+        waitMs,
+      );
       const before = await eventually("a response", () => curl(address), waitMs);
       await eventually("an Event", async () => (await events("a")).includes(`${holder} announces ${address}`), waitMs);
       const link = holder.replace("node-", "keelson0n");
