@@ -28,10 +28,14 @@ test.skipIf(!onPath("kubectl"))("profiles and the descheduler on machines", { ti
     return out;
   };
   const until = (selector: string, nodes: string) =>
-    eventually(`${selector} on ${nodes}`, async () => {
-      const found = await kubectl("get", "pods", "-l", selector, "-o", "jsonpath={.items[*].spec.nodeName}");
-      return found.split(" ").sort().join() === nodes;
-    }, 120_000);
+    eventually(
+      `${selector} on ${nodes}`,
+      async () => {
+        const found = await kubectl("get", "pods", "-l", selector, "-o", "jsonpath={.items[*].spec.nodeName}");
+        return found.split(" ").sort().join() === nodes;
+      },
+      120_000,
+    );
   try {
     const file = join(folder, "scheduler.yaml");
     writeFileSync(file, configuration);
@@ -42,7 +46,11 @@ test.skipIf(!onPath("kubectl"))("profiles and the descheduler on machines", { ti
     await until("app=web", "cp-1,cp-1,cp-1,cp-1");
     await lab.join(worker, lines.worker);
     const log = join(first.dataDir, "logs/scheduler.log");
-    await eventually("a refused eviction", async () => readFileSync(log, "utf8").includes("disruption budget"), 120_000);
+    await eventually(
+      "a refused eviction",
+      async () => readFileSync(log, "utf8").includes("disruption budget"),
+      120_000,
+    );
     await until("app=web", "cp-1,cp-1,cp-1,cp-1");
     await kubectl("patch", "pdb", "web", "-p", '{"spec":{"minAvailable":3}}');
     await until("app=web", "cp-1,cp-1,w-2,w-2");

@@ -15,9 +15,12 @@ import type { ScheduleInput } from "./schedule.ts";
 
 /** The first rejection by plug-ins that look at more than one node; undefined when none has anything to check. */
 export function crossNodeFilter(pod: PodInfo, view: ClusterView, profile: SchedulingProfile): SlotFilter | undefined {
-  const filters = profile.filters.flatMap((plugin) =>
-    "ofCluster" in plugin ? (plugin.ofCluster(pod, view) ?? []) : [],
-  );
+  // A plain loop: this runs for every pod, and most plug-ins have nothing to check.
+  const filters: SlotFilter[] = [];
+  for (const plugin of profile.filters) {
+    const filter = "ofCluster" in plugin ? plugin.ofCluster(pod, view) : undefined;
+    if (filter !== undefined) filters.push(filter);
+  }
   if (filters.length <= 1) return filters[0];
   return (slot) => {
     for (const filter of filters) {

@@ -42,7 +42,7 @@ type Disrupted = {
   /** The UIDs of its pods at the first eviction. Only these may still move. */
   readonly originals: ReadonlySet<string | undefined>;
   /** The last eviction, until the pod has been replaced. */
-  awaited: { readonly uid: string; readonly replicas: number } | undefined;
+  awaited: { readonly uid: string; readonly replicas: number; readonly sinceMs: number } | undefined;
   readonly untilMs: number;
 };
 
@@ -121,8 +121,10 @@ export class Descheduler {
     const [pods, disrupted] = [this.#podsOf(owner), this.#disrupted.get(owner)];
     if (!pods.every(isReady)) return false;
     if (disrupted?.awaited === undefined) return true;
-    const { uid, replicas } = disrupted.awaited;
-    if (pods.length < replicas || pods.some(({ metadata }) => metadata.uid === uid)) return false;
+    const { uid, replicas, sinceMs } = disrupted.awaited;
+    // A pod that is still ready long after its eviction got no response was not evicted.
+    const isInDoubt = this.#world.clock.monoMs() < sinceMs + replacementWaitMs;
+    if (pods.length < replicas || (isInDoubt && pods.some(({ metadata }) => metadata.uid === uid))) return false;
     disrupted.awaited = undefined;
     return true;
   }
@@ -134,7 +136,7 @@ export class Descheduler {
     const siblings = this.#podsOf(owner);
     const deleteOptions = { preconditions: { uid } };
     const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { name, namespace }, deleteOptions };
-    const options = { authority, cause: { why: `descheduler (${strategy}): ${why}` } };
+    const options = { authority, isRejectionFinal: true, cause: { why: `descheduler (${strategy}): ${why}` } };
     try {
       const outcome = await client.createSubresource(resources.pods, pod.key, "eviction", eviction, options);
       if (!outcome.ok) {
@@ -149,7 +151,7 @@ export class Descheduler {
     }
     this.#disrupted.set(owner, {
       originals: this.#disrupted.get(owner)?.originals ?? new Set(siblings.map(({ metadata }) => metadata.uid)),
-      awaited: { uid, replicas: siblings.length },
+      awaited: { uid, replicas: siblings.length, sinceMs: clock.monoMs() },
       untilMs: clock.monoMs() + replacementProtectedMs,
     });
     return true;

@@ -22,6 +22,7 @@ type Outcome = { readonly pod: Pod; readonly node: string; readonly why: string 
 const text = (value: string) => ({ type: "string", default: value }) as const;
 const options = { seed: text("1"), rounds: text("5"), pods: text("60"), "port-base": text("23400") };
 const { values } = parseArgs({ options });
+const print = (line: string): unknown => process.stdout.write(`${line}\n`);
 const placementMs = 90_000;
 const ourMain = new URL("../../../services/scheduler/src/main.ts", import.meta.url).pathname;
 const directory = mkdtempSync(join(tmpdir(), "keelson-scheduler-parity-"));
@@ -38,8 +39,8 @@ try {
   extender.close();
   await server.stop();
 }
-console.log(counts);
-if (counts.different > 0) console.log(`The logs are in ${directory}.`);
+print(JSON.stringify(counts));
+if (counts.different > 0) print(`The logs are in ${directory}.`);
 else rmSync(directory, { recursive: true });
 process.exit(counts.different === 0 && counts["one best node"] > 0 ? 0 : 1);
 
@@ -68,11 +69,11 @@ async function compare(seed: number): Promise<void> {
     else {
       counts.different++;
       const { metadata, spec } = their.pod;
-      console.log(`seed ${seed}, ${metadata.name} of ${spec?.schedulerName}: our best are [${best.join()}]`);
-      console.log(`  upstream: ${their.node}${their.why}\n  keelson:  ${our.node}${our.why}`);
+      print(`seed ${seed}, ${metadata.name} of ${spec?.schedulerName}: our best are [${best.join()}]`);
+      print(`  upstream: ${their.node}${their.why}\n  keelson:  ${our.node}${our.why}`);
     }
   }
-  console.log(`seed ${seed}: ${nodes.length} nodes, ${theirs.length} pods`);
+  print(`seed ${seed}: ${nodes.length} nodes, ${theirs.length} pods`);
 }
 
 /** After each decision the pod is moved to its node in `follow`, so that both runs see the same clusters. */

@@ -43,6 +43,8 @@ export type CallOptions = {
   readonly cause?: RequestCause | undefined;
   /** For the whole call including retries; default 10 s. */
   readonly timeoutMs?: number | undefined;
+  /** Returns a 429 or a `Retry-After` response at once, instead of trying again. */
+  readonly isRejectionFinal?: boolean | undefined;
   /** Set by callers that may only write while they are the leader. */
   readonly authority?: Authority | undefined;
 };

@@ -90,7 +90,7 @@ async function withRetries<T>(
       const timeoutMs = Math.min(Math.ceil(leftMs), attemptTimeoutMs);
       try {
         const outcome = await attempt(server, timeoutMs);
-        const waitMs = retryDelayOf(outcome);
+        const waitMs = call.options?.isRejectionFinal === true ? undefined : retryDelayOf(outcome);
         if (waitMs === undefined || clock.monoMs() + waitMs >= deadline) return outcome;
         pauseMs = Math.max(pauseMs, waitMs);
       } catch (error) {

@@ -15,7 +15,7 @@ const cases: readonly { readonly typed: readonly string[]; readonly offered: rea
   { typed: ["sta"], offered: ["start", "status"] },
   { typed: ["store", "s"], offered: ["snapshot"] },
   { typed: ["store", "snapshot", ""], offered: ["restore", "status"] },
-  { typed: ["up", "--sc"], offered: ["--schedulers"] },
+  { typed: ["up", "--sc"], offered: ["--scheduler-config", "--schedulers"] },
   { typed: ["up", "--runtime", "h"], offered: ["hollow"] },
   { typed: ["kill", "store-1", "--d"], offered: ["--data-dir"] },
   { typed: ["completion", ""], offered: ["bash", "fish", "zsh"] },

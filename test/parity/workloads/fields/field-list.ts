@@ -35,10 +35,10 @@ export type Coverage = "scenario" | "own test" | NonNullable<Field["notice"]> | 
 /** Upstream leaves these to add-ons, so it has no behaviour to record. The values are the tests that cover them. */
 const ownTests: Readonly<Record<string, string>> = {
   "ServiceSpec.loadBalancerIP": "test/e2e/nodes/load-balancer.test.ts",
-  "PodSpec.resourceClaims": "services/scheduler/src/devices.test.ts",
-  "PodResourceClaim.name": "services/scheduler/src/devices.test.ts",
-  "PodResourceClaim.resourceClaimName": "services/scheduler/src/devices.test.ts",
-  "PodResourceClaim.resourceClaimTemplateName": "services/scheduler/src/devices.test.ts",
+  "PodSpec.resourceClaims": "test/scheduler/devices.test.ts",
+  "PodResourceClaim.name": "test/scheduler/devices.test.ts",
+  "PodResourceClaim.resourceClaimName": "test/scheduler/devices.test.ts",
+  "PodResourceClaim.resourceClaimTemplateName": "test/scheduler/devices.test.ts",
   "ResourceRequirements.claims": "services/kubelet/src/dra/claim-manager.test.ts",
   "ResourceClaim.name": "services/kubelet/src/dra/claim-manager.test.ts",
   "ResourceClaim.request": "services/kubelet/src/dra/claim-manager.test.ts",

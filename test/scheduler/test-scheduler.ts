@@ -5,8 +5,8 @@ import { type ApiClient, createDecisionLog, createInformers, declareInformers, r
 import type { HttpClient } from "@keelson/ports";
 import { createScope } from "@keelson/process";
 import { createMemoryApi, createVirtualClock, silentTelemetry as telemetry } from "@keelson/sim";
-import { parseSchedulerConfig } from "../config.ts";
-import { prepareScheduler } from "../service.ts";
+import { parseSchedulerConfig } from "../../services/scheduler/src/config.ts";
+import { prepareScheduler } from "../../services/scheduler/src/service.ts";
 
 export type TestOptions = {
   readonly flags?: readonly string[];

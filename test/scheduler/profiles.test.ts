@@ -3,8 +3,8 @@ import { type Pod, resources } from "@keelson/api";
 import { text, utf8 } from "@keelson/base";
 import type { HttpClient } from "@keelson/ports";
 import { expect, test } from "vitest";
-import { parseSchedulerConfig } from "./config.ts";
-import { startTestScheduler, testNode, testPod } from "./testing/test-scheduler.ts";
+import { parseSchedulerConfig } from "../../services/scheduler/src/config.ts";
+import { startTestScheduler, testNode, testPod } from "./test-scheduler.ts";
 
 const header = "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n";
 const parse = (yaml: string, ...flags: string[]) =>

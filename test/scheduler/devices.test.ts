@@ -3,7 +3,7 @@ import { type Device, type DeviceClaim, type Pod, resources } from "@keelson/api
 import { deviceTaintEvictionController, resourceClaimController } from "@keelson/controllers";
 import "@keelson/cel";
 import { expect, test } from "vitest";
-import { startTestScheduler, testNode, testPod } from "./testing/test-scheduler.ts";
+import { startTestScheduler, testNode, testPod } from "./test-scheduler.ts";
 
 const driver = "gpu.example.com";
 const gpu = (name: string, more: Partial<Device> = {}, numa = 0): Device => ({

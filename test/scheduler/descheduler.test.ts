@@ -1,9 +1,10 @@
 // Tests that a node that returns gets its share, that nothing moves twice, and when pods must stay.
 import { type Pod, resources } from "@keelson/api";
+import { AppError } from "@keelson/base";
 import { expect, test } from "vitest";
-import { startTestScheduler, testNode, testPod } from "./testing/test-scheduler.ts";
+import { startTestScheduler, testNode, testPod } from "./test-scheduler.ts";
 
-type Behaviour = { refuses?: boolean; replaces?: boolean };
+type Behaviour = { refuses?: boolean; isLost?: boolean; replaces?: boolean };
 const ready = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
 
 function replica(name: string, owner: string, spec: Partial<Pod["spec"]>, cpu?: string): Pod {
@@ -27,6 +28,7 @@ async function start(
     client: (api) => ({
       createSubresource: async (type, key, subresource, body) => {
         if (subresource !== "eviction") return api.createSubresource(type, key, subresource, body);
+        if (behaviour.isLost === true) throw new AppError("api.uncertain", "the response was lost");
         const found = await api.get(resources.pods, key);
         if (!found.ok || behaviour.refuses === true)
           return { ok: false, status: { code: 429, reason: "TooManyRequests", message: "disruption budget" } };
@@ -67,8 +69,8 @@ test("a node that returns gets its share with the fewest evictions, and no repla
   await stop();
 });
 
-test("a refused eviction is tried again in a later pass", async () => {
-  const behaviour = { refuses: true };
+test.each(["refuses", "isLost"] as const)("an eviction that did not happen (%s) is tried again", async (failure) => {
+  const behaviour: Behaviour = { [failure]: true };
   const { addNode, clock, counts, stop } = await start(
     [...replicas(3, "a"), ...replicas(3, "b")],
     undefined,
@@ -76,8 +78,8 @@ test("a refused eviction is tried again in a later pass", async () => {
   );
   await addNode("c");
   expect(await counts()).toEqual({ a: 3, b: 3 });
-  behaviour.refuses = false;
-  await clock.advance(120_000);
+  behaviour[failure] = false;
+  await clock.advance(180_000);
   expect(await counts()).toEqual({ a: 2, b: 2, c: 2 });
   await stop();
 });

@@ -1,7 +1,7 @@
 // Tests that attach limits and reported storage capacity keep pods off nodes, and that pods go on when those change.
 import { type PersistentVolumeClaim, type Pod, resources } from "@keelson/api";
 import { expect, test } from "vitest";
-import { startTestScheduler, testNode, testPod } from "./testing/test-scheduler.ts";
+import { startTestScheduler, testNode, testPod } from "./test-scheduler.ts";
 
 const driver = "disks.example.com";
 const withClaim = (name: string, claimName = name): Pod =>
