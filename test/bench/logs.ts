@@ -52,9 +52,12 @@ export async function logs(args: readonly string[]): Promise<void> {
 
 /** Returns the containers' log files. */
 async function startPods(cluster: LocalCluster): Promise<readonly string[]> {
-  await cluster.kubectl("create", "deployment", "web", "--image=web", `--replicas=${pods}`);
+  // The simulated runtime creates a log file with its first line.
+  const command = ["--", "sh", "-c", "echo started; sleep 86400"];
+  await cluster.kubectl("create", "deployment", "web", "--image=web", `--replicas=${pods}`, ...command);
   const { code, err } = await cluster.kubectl("rollout", "status", "deployment/web", "--timeout=120s");
   if (code !== 0) throw new Error(err);
+  await sleep(1_000);
   const root = layoutOf(cluster.dataDir).data("pod-logs/node-1");
   return readdirSync(root)
     .filter((name) => name.startsWith("default_web-"))

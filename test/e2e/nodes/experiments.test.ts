@@ -47,7 +47,7 @@ beforeAll(async () => {
     return first.items.length === 2;
   });
   await cluster.down();
-  cluster = await startLocalCluster(["--nodes=3", "--disable="], dataDir, machine.enter);
+  cluster = await startLocalCluster([...flags, "--nodes=3", "--disable="], dataDir, machine.enter);
   await apply(hello(2));
   await kubectl("rollout", "status", "deployment/hello", "--timeout=60s");
 });

@@ -164,7 +164,8 @@ export class LogShipper {
     const json = JSON.stringify(Object.fromEntries(checkpoints));
     const isChanged = json !== this.#saved.json;
     this.#saved = { json, atMs: clock.monoMs() };
-    if (isChanged)
+    // A simulated runtime creates the directory only with the first line of output.
+    if (isChanged && (await disk.exists(this.#options.logRoot)))
       await saveCheckpoints(disk, this.#checkpointPath, json).catch((error: unknown) =>
         this.#warn("cannot save how far container logs have been shipped", error),
       );
