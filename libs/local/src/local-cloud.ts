@@ -5,7 +5,7 @@ import type { ClusterIdentity } from "./cluster-file.ts";
 import type { RealNodes } from "./machines/real-nodes.ts";
 
 export function cloudConfigFile(layout: Layout): string {
-  return layout.run("cloud.json");
+  return layout.run("cloud-config.json");
 }
 
 export type LocalCloud = {

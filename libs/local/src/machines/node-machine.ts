@@ -150,7 +150,7 @@ export async function powerOff(
   rmSync(runDirectory, { recursive: true, force: true });
 }
 
-/** Deletes the images, volumes and logs of a node that is off. Its configuration stays, so that it can be started anew. */
+/** Deletes the images, volumes and logs of a node that is off. Its configuration stays, so that it can be started again. */
 export function eraseDisk({ dataDirectory }: NodeMachine): void {
   rmSync(join(dataDirectory, "var"), { recursive: true, force: true });
 }

@@ -45,7 +45,7 @@ const destroy: Command = {
   name: "node destroy",
   summary: "power off a node of a local cluster and erase its disk",
   help: `keelson node destroy NAME: power off a node of a local cluster, and delete its images, volumes and logs. With --cloud-provider local,
-its Node is then deleted. keelson node start, or the next keelson up, creates it anew.
+its Node is then deleted. keelson node start, or the next keelson up, creates it again.
 
 ${flagsHelp(dataDirFlag)}`,
   flags: dataDirFlag,
