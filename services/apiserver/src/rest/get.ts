@@ -7,10 +7,11 @@ import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Conversions } from "../extensions/conversions.ts";
 import { futureRevisionWaitMs } from "../limits.ts";
 import type { Outcome } from "../outcome.ts";
-import { type Answer, answerFailure } from "../request/answer.ts";
+import { type Answer, answerFailure, answerJson } from "../request/answer.ts";
+import { formFor } from "../request/negotiate.ts";
 import type { RequestContext } from "../request/request-context.ts";
 import type { ObjectStore, Stored } from "../storage/object-store.ts";
-import { storedBytes, writtenBytes } from "./forms.ts";
+import { storedBytes } from "./forms.ts";
 import { present, type PresentParts } from "./present.ts";
 import { keyOfTarget, targetOf } from "./target.ts";
 
@@ -24,9 +25,11 @@ export async function get(parts: GetParts, context: RequestContext, kind: Kind):
   const found = await find(parts, context, kind);
   if (!found.ok) return answerFailure(found.status);
   const { value } = found;
-  const ready = (): Uint8Array | undefined =>
-    value instanceof CachedObject ? storedBytes(value, kind) : writtenBytes(value.object, kind);
-  return present(parts, context, kind, value.object, 200, ready);
+  // Most objects are cached only as bytes, which a JSON response can use without parsing them.
+  const form = formFor(context, kind.definition);
+  const isPlainJson = form.ok && form.value.media === "json" && form.value.shape.kind === "object";
+  const bytes = isPlainJson && value instanceof CachedObject ? storedBytes(value, kind) : undefined;
+  return bytes === undefined ? present(parts, context, kind, value.object, 200) : answerJson(bytes, 200);
 }
 
 /** The object that the path names, at least as fresh as the query requires. */
@@ -58,6 +61,7 @@ async function find(parts: GetParts, context: RequestContext, kind: Kind): Promi
     stored = parts.objects.inCache(key);
   }
   if (stored === undefined) return { ok: false, status: notFound(kind, target.name) };
+  if (kind.custom?.conversion === undefined) return { ok: true, value: stored };
   const failed = await parts.conversions.prepare(kind, [stored.object]);
   return failed === undefined ? { ok: true, value: stored } : { ok: false, status: failed };
 }

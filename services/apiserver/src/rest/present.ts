@@ -12,14 +12,12 @@ import type { Watches } from "./shared-frames.ts";
 
 export type PresentParts = { readonly watches: Watches };
 
-/** `ready` supplies the object's JSON if the caller already has it. */
 export function present(
   parts: PresentParts,
   context: RequestContext,
   kind: Kind,
   object: KubeObject,
   code: number,
-  ready = (): Uint8Array | undefined => writtenBytes(object, kind),
 ): Answer {
   const negotiated = formFor(context, kind.definition);
   if (!negotiated.ok) return answerFailure(negotiated.status);
@@ -32,7 +30,7 @@ export function present(
         const bytes = protobufBytes(parts.watches.frames, object, kind);
         return { kind: "bytes", code, contentType: protobufMedia, bytes };
       }
-      const bytes = form.media === "json" ? ready() : undefined;
+      const bytes = form.media === "json" ? writtenBytes(object, kind) : undefined;
       return bytes === undefined ? answerObject(current, code) : answerJson(bytes, code);
     }
     case "metadata":
