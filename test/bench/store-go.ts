@@ -111,7 +111,7 @@ function sampleMemory(contender: Contender): void {
 
 /** One certificate serves every member and the client. */
 async function writeCertificates(directory: string): Promise<TlsFiles> {
-  const ca = await createCa("bench");
+  const ca = await createCa("bench-ca");
   const own = await issueCertificate(ca, {
     commonName: "bench",
     addresses: ["127.0.0.1"],

@@ -85,7 +85,13 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
   };
   if (options.kind === "keelson") await ensureBundles();
   for (const name of names) start(name);
-  for (const name of names) await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
+  const stop = async (): Promise<void> => void (await Promise.all(names.map((name) => end(name, "SIGTERM"))));
+  try {
+    for (const name of names) await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
+  } catch (error) {
+    await stop();
+    throw error;
+  }
   return {
     kind: options.kind,
     get members() {
@@ -97,9 +103,7 @@ export async function startCluster(options: ClusterOptions): Promise<BenchCluste
       start(name);
       await answering(clientPort(name), `${options.kind} ${name}`, options.tls);
     },
-    stop: async () => {
-      await Promise.all(names.map((name) => end(name, "SIGTERM")));
-    },
+    stop,
   };
 }
 
