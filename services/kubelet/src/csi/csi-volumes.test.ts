@@ -205,7 +205,9 @@ test("without its driver, a restarted kubelet uses a mounted volume and does not
   first.kill();
   await t.unserve(`${root}/plugins_registry/disk.sock`);
   const second = t.start();
-  expect([await second.run(podOf("a")), await second.remove("a")]).toEqual([true, false]);
+  const told = t.events.length;
+  expect([await second.run(podOf("a")), t.events.slice(told)]).toEqual([true, []]);
+  expect(await second.remove("a")).toBe(false);
   expect([t.driver.mounted.size, await t.inUse()]).toEqual([2, [volumeName]]);
   await t.announce("disk.sock", t.info);
   expect([await second.remove("a"), t.driver.mounted.size, await t.inUse()]).toEqual([true, 0, []]);

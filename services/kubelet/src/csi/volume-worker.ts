@@ -62,11 +62,10 @@ export class VolumeWorker {
     const uid = use.pod.metadata?.uid ?? "";
     const consumer = this.#consumer(uid);
     if (consumer.use === undefined && consumer.leaving === undefined) {
-      Object.assign(consumer, { use, publishAtMs: 0 });
-      this.#wake?.();
       // After a kubelet restart, containers need not wait for the driver to register again.
-      const mounted = await this.#mounter.mountedPath(uid);
-      consumer.path ??= mounted;
+      const path = await this.#mounter.mountedPath(uid);
+      Object.assign(consumer, { use, path, publishAtMs: 0 });
+      this.#wake?.();
     }
     return consumer.path;
   }
