@@ -14,7 +14,7 @@ const passwordHash = "$2b$04$FzZOI351DaSUW.AGKJ.DFuKB8qsSYoSqg7pcgZPBaLTwFC3XSqy
 /** Sends every request to the registry on port 5001, whatever its host. */
 const proxyProgram = `const http = require("node:http");
 http.createServer((request, response) => {
-  console.log(request.url);
+  process.stdout.write(request.url + " ");
   const options = { host: "127.0.0.1", port: 5001, path: new URL(request.url).pathname, method: request.method, headers: request.headers };
   request.pipe(http.request(options, (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers))));
 }).listen(3128, "127.0.0.1");`;

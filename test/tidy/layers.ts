@@ -90,7 +90,11 @@ export const packageRules: Readonly<Record<string, PackageRule>> = {
     libraries: [/^node:/, "yaml", "jose", "@peculiar/x509", "reflect-metadata"],
   },
   "libs/backup": { layer: 4, libraries: [/^node:/, "aws4fetch"] },
-  "libs/components": { layer: 4, sameLayer: ["@keelson/supervisor", "@keelson/pki"], libraries: [/^node:/] },
+  "libs/components": {
+    layer: 4,
+    sameLayer: ["@keelson/supervisor", "@keelson/pki", "@keelson/adapters/whole-file"],
+    libraries: [/^node:/],
+  },
   // For programs of others: the store's client with the adapters it needs.
   "libs/client": { layer: 6, libraries: [/^node:/] },
   // The names of the first release, for programs of others.

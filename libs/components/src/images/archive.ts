@@ -25,7 +25,7 @@ export function archivePath(directory: string, digest: string): string {
   return join(directory, `${digest}.tar`);
 }
 
-/** Stores a Docker or OCI archive, which may be gzipped. Throws AppError `image.archive`, and then leaves no file. */
+/** Stores a Docker or OCI archive, which may be gzipped. Throws AppError `images.archive`, and then leaves no file. */
 export async function storeArchive(
   directory: string,
   source: AsyncIterable<Uint8Array>,
@@ -44,7 +44,7 @@ export async function storeArchive(
     await pipeline(hashed(), createWriteStream(partial, { mode: 0o600, flush: true }));
     const digest = hash.digest("hex");
     if (digest !== (expectedDigest ?? digest))
-      throw new AppError("image.archive", "the archive is damaged: its digest differs");
+      throw new AppError("images.archive", "the archive is damaged: its digest differs");
     const stored = { digest, names: await namesIn(partial), sizeBytes: (await stat(partial)).size };
     await rename(partial, archivePath(directory, digest));
     return stored;
@@ -52,7 +52,7 @@ export async function storeArchive(
     await rm(partial, { force: true });
     throw error instanceof AppError
       ? error
-      : new AppError("image.archive", `cannot store the archive: ${messageOf(error)}`, { cause: error });
+      : new AppError("images.archive", `cannot store the archive: ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -73,7 +73,7 @@ async function namesIn(file: string): Promise<readonly string[]> {
   const tar = async (...words: string[]): Promise<string> =>
     (await promisify(execFile)("tar", ["-f", file, ...words], { maxBuffer: 16 << 20 })).stdout;
   const invalid = (why: string): AppError =>
-    new AppError("image.archive", `${why}; create the archive with docker save NAME:TAG or podman save NAME:TAG`);
+    new AppError("images.archive", `${why}; create the archive with docker save NAME:TAG or podman save NAME:TAG`);
   const members = await tar("-t").then(
     (list) => list.split("\n"),
     () => Promise.reject(invalid("this is not a complete tar file")),

@@ -42,7 +42,7 @@ export async function readCatalog(client: ApiClient): Promise<readonly ImageArch
   return archivesIn(await getCatalog(client));
 }
 
-/** Throws what `change` throws, or AppError `image.refused`. */
+/** Throws what `change` throws, or AppError `images.refused`. */
 export async function changeCatalog(
   client: ApiClient,
   change: (archives: readonly ImageArchive[]) => readonly ImageArchive[],
@@ -51,7 +51,7 @@ export async function changeCatalog(
     const stored = await getCatalog(client);
     const archives = change(archivesIn(stored)).filter(({ references }) => references.length > 0);
     if (archives.length > archivesMax)
-      throw new AppError("image.refused", `at most ${archivesMax} archives can be loaded; see keelson image remove`);
+      throw new AppError("images.refused", `at most ${archivesMax} archives can be loaded; see keelson image remove`);
     const object = {
       metadata: { name: catalogName, namespace },
       ...stored,
@@ -88,7 +88,7 @@ export async function readRegistries(client: ApiClient): Promise<StoredRegistrie
   if (registries?.mirrors !== undefined && registries.configs !== undefined)
     return { ...registries, version: found.object.metadata.resourceVersion ?? "" };
   throw new AppError(
-    "image.registries",
+    "images.registries",
     `the Secret ${namespace}/${registriesName} is damaged; run keelson image registries FILE`,
   );
 }
@@ -111,7 +111,7 @@ export async function writeRegistries(client: ApiClient, registries: Registries 
 }
 
 export function refused({ code, message }: ApiFailure): AppError {
-  return new AppError(code === 403 ? "image.forbidden" : "image.refused", message);
+  return new AppError(code === 403 ? "images.forbidden" : "images.refused", message);
 }
 
 async function getCatalog(client: ApiClient): Promise<ConfigMap | undefined> {
@@ -130,7 +130,7 @@ function archivesIn(catalog: ConfigMap | undefined): readonly ImageArchive[] {
     /^[0-9a-f]{64}$/.test(one?.digest ?? "") && areNames(one?.names) && areNames(one?.references);
   if (Array.isArray(archives) && archives.every(isValid)) return archives;
   throw new AppError(
-    "image.refused",
+    "images.refused",
     `the ConfigMap ${namespace}/${catalogName} is damaged; undo its last change, or delete it`,
   );
 }

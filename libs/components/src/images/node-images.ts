@@ -103,7 +103,7 @@ export class NodeImages {
           .stdout;
       } catch (error) {
         throw new AppError(
-          "image.import",
+          "images.import",
           (error as { stderr?: string }).stderr?.trim().split("\n").at(-1) || messageOf(error),
         );
       }
@@ -138,7 +138,7 @@ export class NodeImages {
     const { runtime } = this.#node;
     if (runtime === undefined && registries === undefined) return;
     if (runtime === undefined)
-      throw new AppError("image.registries", "the registries file does not apply to a runtime given by --cri-socket");
+      throw new AppError("images.registries", "the registries file does not apply to a runtime given by --cri-socket");
     const { configFile, hostsDirectory } = runtime;
     replaceFiles(hostsDirectory.here, registries === undefined ? new Map() : hostFiles(registries));
     const before = readFileSync(configFile, "utf8");

@@ -28,7 +28,7 @@ export const hostPattern: RegExp = /^(\*|([a-z0-9]([a-z0-9.-]*[a-z0-9])?|\[[0-9a
 
 type ReadFile = (path: string) => string;
 
-/** Throws AppError `image.registries`, which names the field. */
+/** Throws AppError `images.registries`, which names the field. */
 export function parseRegistries(text: string, readFile: ReadFile): Registries {
   const parsed = parseYaml(text);
   // The parser's message can quote a line with a password.
@@ -122,5 +122,5 @@ function stringAt(value: unknown, path: string): string {
 }
 
 function invalid(path: string, problem: string): AppError {
-  return new AppError("image.registries", `${path} ${problem}`);
+  return new AppError("images.registries", `${path} ${problem}`);
 }

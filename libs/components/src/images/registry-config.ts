@@ -24,7 +24,7 @@ export function hostFiles({ mirrors, configs }: Registries): ReadonlyMap<string,
   const withTls = Object.keys(configs).filter((host) => configs[host]?.tls !== undefined);
   for (const registry of new Set([...Object.keys(mirrors), ...withTls])) {
     if (!hostPattern.test(registry))
-      throw new AppError("image.registries", `${JSON.stringify(registry)} is not a registry`);
+      throw new AppError("images.registries", `${JSON.stringify(registry)} is not a registry`);
     const folder = registry === "*" ? "_default" : registry;
     const tlsLines = (host: string, stem: string): string => {
       const tls: RegistryTls = configs[host]?.tls ?? configs["*"]?.tls ?? {};

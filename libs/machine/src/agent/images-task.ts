@@ -59,7 +59,7 @@ export function keepImages(context: AgentContext): RunningTask | undefined {
       return { againMs: syncEveryMs, warnings };
     } catch (error) {
       // The right to read them comes with the first upgraded control plane.
-      if (error instanceof AppError && error.code === "image.forbidden") return { againMs: syncEveryMs };
+      if (error instanceof AppError && error.code === "images.forbidden") return { againMs: syncEveryMs };
       throw error;
     } finally {
       client.close();
@@ -84,7 +84,7 @@ async function ensureArchive(files: MachineFiles, digest: string): Promise<void>
         target: `/image-archives/${digest}`,
         timeoutMs: responseTimeoutMs,
       });
-      if (status !== 200) throw new AppError("image.archive", `status ${status}`);
+      if (status !== 200) throw new AppError("images.archive", `status ${status}`);
       const watched = async function* (): AsyncGenerator<Uint8Array> {
         for await (const piece of body) {
           watchdog.refresh();
@@ -99,7 +99,7 @@ async function ensureArchive(files: MachineFiles, digest: string): Promise<void>
       origin.close();
     }
   }
-  throw new AppError("image.archive", `no control plane has sent the archive (${failures.join("; ")})`);
+  throw new AppError("images.archive", `no control plane has sent the archive (${failures.join("; ")})`);
 }
 
 async function apiServers(client: ApiClient): Promise<readonly string[]> {

@@ -3,10 +3,10 @@
 // so that a component that is down is seen to be down.
 import type { KubeObject } from "@keelson/api";
 import { AppError, messageOf } from "@keelson/base";
-import { prefixRange } from "@keelson/feeds";
 import type { Scope } from "@keelson/ports";
 import { child, items, numberAt, textAt } from "@keelson/rest";
 import { type EndpointsParts, put } from "../bootstrap/endpoints.ts";
+import { cachedNodes } from "../cache/cached-nodes.ts";
 import { ensure } from "../storage/system-writes.ts";
 import type { ComponentMetrics, ComponentName } from "./flags.ts";
 
@@ -44,7 +44,7 @@ export async function runComponentServices(
 }
 
 export async function publishComponents(parts: EndpointsParts, { components, ip: ownIp }: Publication): Promise<void> {
-  const nodeIps = cachedNodes(parts).flatMap((node) => {
+  const nodeIps = cachedNodes(parts.cache).flatMap((node) => {
     const address = items(child(node, "status"), "addresses").find((one) => textAt(one, "type") === "InternalIP");
     return address === undefined ? [] : [textAt(address, "address")];
   });
@@ -81,11 +81,6 @@ export async function publishComponents(parts: EndpointsParts, { components, ip:
     if (subsets.length > 0)
       await put(parts, key, { apiVersion: "v1", kind: "Endpoints", metadata, subsets }, ["subsets"]);
   }
-}
-
-export function cachedNodes({ cache }: Pick<EndpointsParts, "cache">): readonly KubeObject[] {
-  const { from, end } = prefixRange("/registry/minions/");
-  return [...cache.collection("minions").objects.range(from, end)].map(([, { object }]) => object);
 }
 
 function targetsOf(endpoints: KubeObject | undefined): readonly Target[] {

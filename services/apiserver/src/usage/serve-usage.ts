@@ -4,11 +4,10 @@ import { type KindTable } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import { child, first, forbiddenMessage, numberAt } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
+import { cachedNodes } from "../cache/cached-nodes.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { metricsGroup } from "../catalog/metrics-kinds.ts";
 import { kubeletOf } from "../egress/kubelet.ts";
-import { cachedNodes } from "../monitoring/component-services.ts";
-import type { MonitoringConfig } from "../monitoring/flags.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { usageFromDatabase } from "./from-database.ts";
@@ -18,7 +17,7 @@ import { parseUsageQuery, usageParameters } from "./usage-query.ts";
 export type UsageParts = KubeletsParts & {
   readonly authorizer: Authorizer;
   readonly cache: WatchCache;
-  readonly config: { readonly monitoring: MonitoringConfig };
+  readonly config: { readonly monitoring: { readonly databaseUrl: string | undefined } };
   readonly kinds: () => KindTable;
   readonly objects: ObjectStore;
 };
@@ -66,7 +65,7 @@ async function requireList(
 
 /** The nodes of a simulated fleet have no kubelet, and no port. */
 function kubeletsOf(parts: UsageParts): readonly Kubelet[] {
-  return cachedNodes(parts).flatMap((object) => {
+  return cachedNodes(parts.cache).flatMap((object) => {
     const node = object.metadata.name ?? "";
     const port = numberAt(child(child(child(object, "status"), "daemonEndpoints"), "kubeletEndpoint"), "Port");
     const url = kubeletOf(parts.objects, node);

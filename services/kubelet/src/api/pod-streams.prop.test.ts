@@ -41,6 +41,7 @@ beforeAll(async () => {
     telemetry: { ...silentTelemetry, logger: { ...silentTelemetry.logger, log } },
     logRoot: "/logs",
     components: { find: () => undefined },
+    nodeMetrics: { expose: () => Promise.resolve(undefined), recent: () => ({ node: [], containers: [] }) },
     pods: () => [{ metadata: { namespace: "d", name: "p", uid: "u" }, spec: { containers: [{ name: "c" }] } }],
     runtimePod: () => ({
       sandboxes: [{ id: "s", ready: true }],
