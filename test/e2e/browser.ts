@@ -1,8 +1,9 @@
 // Chromium for tests of the dashboard. It records every script error and every violation of the content security policy.
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { mkdirSync, writeFileSync } from "node:fs";
+
 import { join } from "node:path";
+import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 
 export type TestBrowser = {
@@ -43,11 +44,9 @@ export async function launchBrowser(folder: string, enter: readonly string[] = [
   };
 }
 
-const axeSource = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
-
 /** What axe-core calls serious or critical on the page as it is now. */
 export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
-  if (await page.evaluate("typeof axe === 'undefined'")) await page.evaluate(axeSource);
+  if (await page.evaluate("typeof axe === 'undefined'")) await page.evaluate(axe.source);
   type Violation = { id: string; impact: string; nodes: { html: string; failureSummary: string }[] };
   const violations = await page.evaluate<Violation[]>(
     "axe.run({ resultTypes: ['violations'], preload: false }).then((found) => found.violations)",

@@ -20,7 +20,11 @@ test.skipIf(chromiumPath() === undefined)(
   async () => {
     await using cleanup = new AsyncDisposableStack();
     const authority = await createAuthority("test");
-    const pair = await issueCertificate(authority, { commonName: "test", addresses: ["127.0.0.1"], usage: ["server"] });
+    const pair = await issueCertificate(authority, {
+      commonName: "server",
+      addresses: ["127.0.0.1"],
+      usage: ["server"],
+    });
     const tls = { cert: pair.certificate, key: pair.key };
     const state = { challenge: "", issued: 0, valid: "" };
 

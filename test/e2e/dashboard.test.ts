@@ -338,8 +338,10 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       await confirm("Drain");
       await sees("Done, as revision");
       await visit("/");
-      await page.getByRole("list", { name: "Problems" }).getByText("Node node-1 is cordoned").waitFor();
-      await page.getByRole("list", { name: "Problems" }).getByRole("button", { name: "Undo" }).click();
+      await page
+        .locator(".problem", { hasText: "Node node-1 is cordoned" })
+        .getByRole("button", { name: "Undo" })
+        .click();
       await confirm("Undo");
       await eventually(
         "the node to be schedulable",

@@ -28,7 +28,7 @@ test("relative imports stay inside their package", () => {
 
 test("only main.ts sees the adapters, and services never import services", () => {
   const wrong = sources
-    .filter(({ path }) => path.startsWith("services/") && !path.startsWith("services/cli/") && !isTest(path))
+    .filter(({ path }) => path.startsWith("services/") && !/^services\/(cli|[^/]+\/test)\//.test(path) && !isTest(path))
     .flatMap(({ path, imports }) =>
       imports
         .filter(

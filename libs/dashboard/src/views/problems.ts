@@ -112,10 +112,7 @@ async function explain(
       change,
       // Undoing a creation would delete the object, and a node's failure is nobody's command.
       mayUndo:
-        change !== undefined &&
-        change.type !== "create" &&
-        !change.user.startsWith("system:") &&
-        (await mayUndo(user, change)),
+        change !== undefined && change.type !== "create" && !isByComponent(change) && (await mayUndo(user, change)),
       affected: [{ target, pods }],
     })),
   );
@@ -123,9 +120,15 @@ async function explain(
 
 const isProgress = /^(?:is not rolled out|has \d+ of \d+ pods ready|has not finished)/;
 
+function isByComponent({ user }: Change): boolean {
+  return /^system:(?!serviceaccount:)/.test(user);
+}
+
 /** The ends of a tree of waits, each with the nearest change on its way. */
 function rootsOf(wait: Wait, above: Change | undefined): readonly Wait[] {
-  const change = wait.change ?? above;
+  // That a component created the object says nothing about why it fails.
+  const isRoutine = wait.change?.type === "create" && isByComponent(wait.change);
+  const change = (isRoutine ? undefined : wait.change) ?? above;
   return wait.waits.length === 0 ? [{ ...wait, change }] : wait.waits.flatMap((inner) => rootsOf(inner, change));
 }
 

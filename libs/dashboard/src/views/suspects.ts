@@ -35,7 +35,8 @@ export function findSuspects({ tables, kinds, namespace, nowMs }: Survey): reado
       const isElsewhere = resource === "namespaces" && namespace !== "" && row.name !== namespace;
       const isCordoned = resource === "nodes" && row.health === "pending";
       const waitMs = isPod && table.cell(row, "Node") === "<none>" ? schedulingPatienceMs : patienceMs;
-      const isRecent = row.health === "pending" && nowMs - (row.deletionMs ?? row.createdMs) < waitMs;
+      const isPassing = row.health === "pending" || row.deletionMs !== undefined;
+      const isRecent = isPassing && nowMs - (row.deletionMs ?? row.createdMs) < waitMs;
       if (isElsewhere || isCordoned || isRecent) continue;
       const own = { resource, namespace: row.namespace, name: row.name };
       const target = (isPod ? workloadOf(row, kinds, tables) : undefined) ?? own;

@@ -2,6 +2,7 @@
 import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 import { yaml } from "@codemirror/lang-yaml";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
+import { EditorState } from "@codemirror/state";
 import { EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 import { type ReactNode, useEffect, useEffectEvent, useRef, useState } from "react";
@@ -39,6 +40,7 @@ function Draft({ target, original }: { readonly target: Target; readonly origina
       extensions: [
         ...[lineNumbers(), highlightActiveLine(), history(), yaml(), syntaxHighlighting(highlighting)],
         keymap.of([{ key: "Mod-s", run: () => (onSave(), true) }, ...defaultKeymap, ...historyKeymap]),
+        EditorState.tabSize.of(2),
         EditorView.cspNonce.of(styleNonce()),
         EditorView.contentAttributes.of({ "aria-label": "YAML editor", tabindex: "0" }),
         EditorView.updateListener.of(({ docChanged, state }) => docChanged && setEdited(state.doc.toString())),

@@ -14,6 +14,8 @@ import { Link, listPath, useKind, useScope, useTravel } from "../shell/place.tsx
 import { ChangeFeed } from "./changes.tsx";
 
 const affectedShown = 6;
+/** If all went well for longer than this after a change, something else may be to blame. */
+const causeWindowMs = 600_000;
 const alwaysCounted = ["nodes", "deployments.apps", "pods"];
 
 export function OverviewPage(): ReactNode {
@@ -138,7 +140,9 @@ function ProblemCard({
       </span>
       {change && (
         <div className="cause">
-          <span className="muted">Caused by</span>
+          <span className="muted">
+            {sinceMs - (change.atMs ?? 0) < causeWindowMs ? "Caused by" : "Last related change"}
+          </span>
           <span className="grow">
             <ChangeSentence change={change} /> {change.because && <q>{change.because}</q>}{" "}
             <RevisionLink revision={change.revision} />

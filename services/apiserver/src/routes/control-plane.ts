@@ -2,12 +2,17 @@
 import { parseCertificate, pemBlocks } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { EtcdClient, MemberStatus } from "@keelson/feeds";
-import type { ApiserverConfig } from "../config.ts";
+import type { TlsFiles } from "../tls-files.ts";
 import type { ApiserverWorld, HostFiles } from "../world.ts";
 
 export type ControlPlaneParts = {
   readonly store: Pick<EtcdClient, "members">;
-  readonly config: Pick<ApiserverConfig, "advertiseAddress" | "serving" | "store" | "kubeletTlsFiles">;
+  readonly config: {
+    readonly advertiseAddress: string;
+    readonly serving: TlsFiles;
+    readonly store: { readonly tls: TlsFiles };
+    readonly kubeletTlsFiles: TlsFiles;
+  };
   readonly world: Pick<ApiserverWorld, "files">;
 };
 

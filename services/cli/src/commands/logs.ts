@@ -125,7 +125,7 @@ async function* read(connection: Connection, namespace: string, parameters: Para
 async function* follow(connection: Connection, namespace: string, first: Parameters): AsyncGenerator<LogEvent> {
   const reached = new Map<string, string>();
   // Lines that `tail` left out must not appear after a reconnection.
-  let floor = first["tail"] === undefined ? (first["since"] ?? "") : undefined;
+  let earliest = first["tail"] === undefined ? (first["since"] ?? "") : undefined;
   let parameters = first;
   let isLive = false;
   for (let failures = 0; ; await sleep(retryMs)) {
@@ -133,12 +133,12 @@ async function* follow(connection: Connection, namespace: string, first: Paramet
       for await (const event of read(connection, namespace, parameters)) {
         failures = 0;
         isLive ||= event.type === "live";
-        if (event.type === "live") floor ??= logTimeOf(Date.now());
+        if (event.type === "live") earliest ??= logTimeOf(Date.now());
         if (event.type === "line" || event.type === "dropped") {
           const run = `${event.uid}/${event.container}/${event.restart}`;
           if (event.time <= (reached.get(run) ?? "")) continue;
           reached.set(run, event.time);
-          floor ??= event.time;
+          earliest ??= event.time;
         }
         yield event;
       }
@@ -148,6 +148,6 @@ async function* follow(connection: Connection, namespace: string, first: Paramet
     const newest = [...reached.values()].sort().at(-1);
     const resumed = newest === undefined ? "" : logTimeOf(Date.parse(newest) - overlapMs);
     for (const [run, time] of reached) if (time < resumed) reached.delete(run);
-    parameters = { ...first, tail: undefined, since: resumed > (floor ?? "") ? resumed : floor };
+    parameters = { ...first, tail: undefined, since: resumed > (earliest ?? "") ? resumed : earliest };
   }
 }

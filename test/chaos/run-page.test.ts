@@ -1,8 +1,8 @@
 // Proves that the HTML report shows faults, leaders and verdicts, keeps text as text, and stays small.
 import { expect, test } from "vitest";
-import type { Scenario } from "../contract.ts";
-import type { RunResult } from "../result.ts";
-import { htmlReport } from "./run-page.ts";
+import type { Scenario } from "../../chaos/contract.ts";
+import type { RunResult } from "../../chaos/result.ts";
+import { htmlReport } from "../../chaos/html/run-page.ts";
 
 function resultWith(text: string, calls: number): RunResult {
   return {
