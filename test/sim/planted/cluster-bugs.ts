@@ -128,8 +128,8 @@ const bugs: readonly ClusterBug[] = [
     seed: 12,
     what: "a scheduler goes on binding after its lease has passed on",
     file: "services/scheduler/src/service.ts",
-    find: "component: config.schedulerName, authority }",
-    replace: "component: config.schedulerName, authority: undefined }",
+    find: "[{ client, clock, events, authority }",
+    replace: "[{ client, clock, events, authority: undefined }",
     narrow: deposed,
   },
   {
