@@ -48,7 +48,6 @@ describe("machines", () => {
     await eventually("ready nodes", async () => (await readyNodes(m3)).join(" ") === "m1 m2 m3 w4");
     const members = await keelson("etcdctl", "--data-dir", m2.dataDir, "member", "list");
     expect(members.out.match(/started/g)).toHaveLength(3);
-    await expect.poll(() => storedLog(replacement), { timeout: 60_000 }).toBe(bothLines);
   });
 
   test("a control plane applies its manifests, with the file as the reason", async () => {
@@ -149,6 +148,7 @@ describe("machines", () => {
     expect(members.out).toContain(replacement.address);
     expect(members.out).not.toContain(`${m1.address}:`);
     expect(members.out.match(/started/g)).toHaveLength(3);
+    await expect.poll(() => storedLog(replacement), { timeout: 60_000 }).toBe(bothLines);
   });
 
   test("a machine that is reset leaves nothing behind but its manifests, here and there", async () => {
