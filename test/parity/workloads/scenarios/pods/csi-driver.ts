@@ -71,6 +71,8 @@ export async function startDriver(t: Context, spec: CSIDriverSpec): Promise<Scen
       (one) => one.name === name,
     );
   });
-  t.observe("CSINode entry", Object.fromEntries(Object.entries(entry).filter(([, value]) => value !== null)));
+  // Upstream returns an empty list of topology keys as null, and Keelson as [].
+  const isSet = ([, value]: readonly [string, unknown]): boolean => !["null", "[]"].includes(JSON.stringify(value));
+  t.observe("CSINode entry", Object.fromEntries(Object.entries(entry).filter(isSet)));
   return { name, calls };
 }
