@@ -19,6 +19,26 @@ import { createOfflineMachine, type OfflineMachine, whyNoMachine } from "./offli
 
 const markup = '<img src=x onerror="document.title=1"><b>bold</b>';
 
+const definition = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  metadata: { name: "widgets.example.com" },
+  spec: {
+    group: "example.com",
+    scope: "Namespaced",
+    names: { plural: "widgets", kind: "Widget" },
+    versions: [
+      {
+        name: "v1",
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
+        additionalPrinterColumns: [{ name: "Colour", type: "string", jsonPath: ".spec.colour" }],
+      },
+    ],
+  },
+};
+
 function manifests(image: string): string {
   const script = `trap exit TERM; echo '${markup}'; echo "$HOSTNAME listens on port 8080"; while :; do echo "GET /cart 200"; sleep 5 & wait; done`;
   const workload = (name: string, replicas: number) => ({
@@ -57,6 +77,7 @@ function manifests(image: string): string {
     binding("ada", "edit", { kind: "User", name: "ada" }),
     workload("web", 2),
     workload("cart", 1),
+    definition,
   ];
   return JSON.stringify({ apiVersion: "v1", kind: "List", items });
 }
@@ -232,7 +253,11 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
 
     test("shows every other view, light and dark, without a serious accessibility violation", async () => {
       const web = "/objects/deployments.apps/shop/web";
+      const widget = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "first", namespace: "shop" } };
+      await cluster.kubectlApply(JSON.stringify({ ...widget, spec: { colour: "turquoise" } }));
       const views = [
+        ["custom-list", "/objects/widgets.example.com", "turquoise"],
+        ["custom-object", "/objects/widgets.example.com/shop/first/yaml", "example.com/v1"],
         ["pods", "/objects/pods", "Running"],
         ["timeline", "/timeline", "replicaset/"],
         ["logs", "/logs?namespace=shop", "GET /cart 200"],

@@ -35,9 +35,9 @@ export const perform: Operation<Order, Outcome> = async ({ user, emit }, { reque
   await emit({ revision: await firstWrite(user, run, since), notes });
 };
 
-async function firstWrite({ api }: User, run: Run, since: number): Promise<number | undefined> {
-  const review = await api.call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {});
-  const { username: by } = (review as { status: { userInfo: { username: string } } }).status.userInfo;
+async function firstWrite(user: User, run: Run, since: number): Promise<number | undefined> {
+  const { api } = user;
+  const by = await user.name();
   const until = (await resolveWhen(api, "now")).revision;
   for await (const { command, revision } of api.historyItems<Change>("changes", {
     since,

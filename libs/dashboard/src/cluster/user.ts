@@ -1,7 +1,7 @@
 // One user's view of the cluster, shared by their browser tabs and by nobody else: their client, kinds, tables and
 // permissions.
 import type { JsonObject } from "@keelson/api";
-import { fieldAt, listAt } from "@keelson/history";
+import { fieldAt, listAt, textAt } from "@keelson/history";
 import { cachedRowsMax, tableIdleMs } from "../limits.ts";
 import { type Api, ApiError } from "./api.ts";
 import { atRevision, discoverKinds, type KindInfo, pathOf, type Target } from "./kinds.ts";
@@ -19,6 +19,12 @@ export class User {
 
   constructor(api: Api) {
     this.api = api;
+  }
+
+  /** Asks the API server each time, so it also tells when the credentials have expired. */
+  async name(): Promise<string> {
+    const review = await this.api.call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {});
+    return textAt(review, "status", "userInfo", "username");
   }
 
   kinds(): Promise<readonly KindInfo[]> {

@@ -64,7 +64,13 @@ export function serveTab(socket: WebSocket, users: Users): void {
           ? users.signIn(message.token, closed.signal)
           : undefined;
       if (user === undefined) return socket.close(unauthorizedCode);
-      clearTimeout(deadline);
+      // Anybody can present a token. The connection is kept only if the API server accepts it.
+      if (users.hasOwnCredentials)
+        user.name().then(
+          () => clearTimeout(deadline),
+          (error: unknown) => fail(0, error),
+        );
+      else clearTimeout(deadline);
       return send({ type: "welcome" });
     }
     const entry = message.type === "hello" ? undefined : running.get(message.id);

@@ -1,6 +1,7 @@
 // Who the user is, and the kinds and namespaces that they can choose from.
-import { textAt } from "@keelson/history";
+
 import type { KindInfo } from "../cluster/kinds.ts";
+import type { Table } from "../cluster/table.ts";
 import { type Operation, poll } from "../operation.ts";
 
 export type Session = {
@@ -16,20 +17,20 @@ export type Session = {
 export const session: Operation<object, Session> = (context) => {
   const { user, signal } = context;
   const { api } = user;
-  let namespaces: ReturnType<typeof user.table> | undefined;
+  let namespaces: Table | undefined;
   return poll(context, { at: undefined, intervalMs: 5_000 }, async () => {
-    const [review, kinds, isClusterWide] = await Promise.all([
-      api.call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {}),
+    const [name, kinds, isClusterWide] = await Promise.all([
+      user.name(),
       user.kinds(),
       user.may("list", { resource: "pods", namespace: "", name: "" }),
     ]);
     namespaces ??= user.table(await user.kind("namespaces"), "", undefined, signal);
     await namespaces.settled();
     return {
-      user: textAt(review, "status", "userInfo", "username"),
+      user: name,
       server: api.server.host,
       kinds,
-      namespaces: namespaces.remaining === 0 ? [...namespaces.rows.values()].map(({ name }) => name).sort() : undefined,
+      namespaces: namespaces.remaining === 0 ? [...namespaces.rows.values()].map((row) => row.name).sort() : undefined,
       namespace: isClusterWide ? "" : (api.namespace ?? "default"),
     };
   });
