@@ -16,6 +16,11 @@ export const allowedSkips: readonly AllowedSkip[] = [
   { file: "deploy/images/src/machine-code/pause.test.ts", name: /^the arm64 program/, reason: needsEmulator },
   { file: "test/image/effective-uid.test.ts", name: /^the arm64 program/, reason: needsEmulator },
   {
+    file: "test/e2e/nodes/docker.test.ts",
+    name: /^a node with Docker \(needs .*docker/,
+    reason: "needs Docker Engine and cri-dockerd; Debian has no package of the latter",
+  },
+  {
     file: "services/kube-proxy/proof/packets.test.ts",
     name: /^a service in user space (?!\().*(local policy|source ranges|hint for this node)/,
     reason:

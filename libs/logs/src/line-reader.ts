@@ -1,6 +1,6 @@
 // Turns the CRI log of one run (`TIME STREAM F|P TEXT` per record) into lines: joins partial records, makes times
 // increase strictly, and replaces what exceeds the pod's rate limit with a count.
-import { concatBytes, emptyBytes, text } from "@keelson/base";
+import { concatBytes, emptyBytes, text, toCriLogRecord } from "@keelson/base";
 import type { Line } from "./chunk.ts";
 import { lineBytesMax } from "./limits.ts";
 import type { RateLimit } from "./rate-limit.ts";
@@ -33,7 +33,7 @@ export class LineReader {
     const bytes = this.#rest.length === 0 ? piece : concatBytes([this.#rest, piece]);
     let start = 0;
     for (let end = bytes.indexOf(newline); end >= 0; end = bytes.indexOf(newline, start)) {
-      this.#record(bytes.subarray(start, end));
+      this.#record(toCriLogRecord(bytes.subarray(start, end)));
       start = end + 1;
     }
     // No runtime writes records this long.

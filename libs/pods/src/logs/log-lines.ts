@@ -1,6 +1,6 @@
 // Parses CRI log files: `<time> <stream> <F|P> <text>` per line, where P marks a partial line. The text is never
-// decoded, so binary output is preserved.
-import { concatBytes, emptyBytes, text } from "@keelson/base";
+// decoded, so binary output is preserved. Docker's JSON records are converted first.
+import { concatBytes, emptyBytes, text, toCriLogRecord } from "@keelson/base";
 import { parseTime } from "@keelson/api";
 import { logLineBytesMax } from "../limits.ts";
 import type { LogOptions } from "./log-options.ts";
@@ -48,7 +48,8 @@ export class LogLines {
     return rest.length === 0 ? rest : this.#limit(this.#line(rest));
   }
 
-  #line(line: Uint8Array): Uint8Array {
+  #line(record: Uint8Array): Uint8Array {
+    const line = toCriLogRecord(record);
     const timeEnd = line.indexOf(space);
     const streamEnd = timeEnd < 0 ? -1 : line.indexOf(space, timeEnd + 1);
     const tagEnd = streamEnd < 0 ? -1 : line.indexOf(space, streamEnd + 1);

@@ -9,7 +9,12 @@ import { LogTail } from "./log-tail.ts";
 const time = "2026-01-01T00:00:00.000000001Z";
 const written = fc.array(fc.stringMatching(/^[a-c P]{0,8}$/), { minLength: 1, maxLength: 4 });
 
-test("the tail is the last written lines", () => {
+const formats: Readonly<Record<string, (part: string, isLast: boolean) => string>> = {
+  CRI: (part, isLast) => `${time} stdout ${isLast ? "F" : "P"} ${part}`,
+  Docker: (part, isLast) => JSON.stringify({ log: isLast ? `${part}\n` : part, stream: "stdout", time }),
+};
+
+test.each(Object.entries(formats))("the tail is the last written lines, in %s's format", (_, format) => {
   fc.assert(
     fc.property(
       fc.array(written, { maxLength: 8 }),
@@ -20,7 +25,7 @@ test("the tail is the last written lines", () => {
         const stored = lines.flatMap((parts, line) =>
           parts.map((part, i) => {
             const isLast = i === parts.length - 1 && !(isUnfinished && line === lines.length - 1);
-            return `${time} stdout ${isLast ? "F" : "P"} ${part}\n`;
+            return `${format(part, isLast)}\n`;
           }),
         );
         const file = utf8(stored.join(""));

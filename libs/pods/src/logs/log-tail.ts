@@ -1,18 +1,18 @@
 // Finds where the last lines of a CRI log begin by scanning backwards. A line is one that the container wrote, which
 // may span several partial records. Chunks are pushed from last to first.
-import { concatBytes, emptyBytes } from "@keelson/base";
+import { concatBytes, emptyBytes, toCriLogRecord } from "@keelson/base";
 
 const newline = 10;
 const space = 32;
 const partialTag = 80;
-/** Time, stream and tag are within the first bytes of a line. */
-const headBytes = 64;
+/** Enough for a CRI record's tag and for a whole Docker record, which has up to 16 KiB of text, escaped. */
+const headBytes = 128 * 1024;
 
 export class LogTail {
   readonly #wanted: number;
   /** Bytes pushed so far. */
   #seen = 0;
-  /** The first bytes of the previous chunk, into which a record's header may extend. */
+  /** The first bytes of the previous chunk, into which a record may extend. */
   #head: Uint8Array = emptyBytes;
   /** End of the record whose start is being searched for, as an offset from the end of the log. */
   #lineEnd: number | undefined;
@@ -43,14 +43,16 @@ export class LogTail {
 
   /** Handles a record that starts here. A full (F) record ends one of the container's lines. */
   #beginsAt(piece: Uint8Array, start: number): number | undefined {
-    if (this.#lineEnd === undefined || isPartial(this.#from(piece, start))) return undefined;
+    if (this.#lineEnd === undefined || isPartial(toCriLogRecord(this.#from(piece, start)))) return undefined;
     this.#linesAfter = this.#lineEnd === 0 ? 0 : (this.#linesAfter ?? 0) + 1;
     return this.#linesAfter === this.#wanted ? this.#lineEnd : undefined;
   }
 
+  /** The record that starts here. */
   #from(piece: Uint8Array, start: number): Uint8Array {
-    const own = piece.subarray(start, start + headBytes);
-    return own.length === headBytes ? own : concatBytes([own, this.#head]).subarray(0, headBytes);
+    const end = piece.indexOf(newline, start);
+    const record = end >= 0 ? piece.subarray(start, end) : concatBytes([piece.subarray(start), this.#head]);
+    return record.subarray(0, headBytes);
   }
 }
 

@@ -24,6 +24,7 @@ test.each([
   ["containerd", "v2.1.0", true],
   ["cri-o", "1.30.4", false],
   ["cri-o", "1.33.0", true],
+  ["docker", "20.10.24", false],
   ["another", "0.1", true],
 ])("%s %s mounts images: %s", (name, version, mounts) => {
   expect(mountsImages({ name, version })).toBe(mounts);

@@ -10,6 +10,8 @@ export type NodeFeatures = {
   readonly imageVolumes: boolean;
   readonly recursiveReadOnlyMounts: boolean;
   readonly supplementalGroupsPolicy: boolean;
+  /** The runtime does not create a container's log directory, as containerd does. */
+  readonly needsLogDirectory?: boolean;
 };
 
 /** Undefined if the node can run the pod as specified. */
@@ -31,6 +33,7 @@ export function featureVerdict(pod: Pod, features: NodeFeatures): Verdict | unde
 
 /** CRI has no feature flag for image volumes. A runtime that is not known to lack them is asked, and may refuse. */
 export function mountsImages(runtime: { readonly name: string; readonly version: string }): boolean {
+  if (runtime.name === "docker") return false;
   const since = ({ containerd: 2_001, "cri-o": 1_031 } as Readonly<Record<string, number>>)[runtime.name] ?? 0;
   const [, major = "0", minor = "0"] = /(\d+)\.(\d+)/.exec(runtime.version) ?? [];
   return Number(major) * 1_000 + Number(minor) >= since;

@@ -60,3 +60,22 @@ test("a following reader misses nothing across a rotation", async () => {
   expect(await rest(files)).toBe("e");
   await files.close();
 });
+
+test.each(["renames", "truncates"])("a following reader continues when Docker %s the file", async (how) => {
+  const record = (line: string): string => `{"log":"${line}\\n","stream":"stdout","time":"2026-01-01T00:00:00Z"}\n`;
+  const begin = async (content: string): Promise<void> => {
+    const file = await disk.open(path, { create: true });
+    await file.truncate(0);
+    await file.write(utf8(content), 0);
+    await file.close();
+  };
+  const files = new LogFiles(disk, path);
+  await begin(record("a") + record("b"));
+  expect(await rest(files)).toBe((record("a") + record("b")).trim());
+  expect(await rest(files)).toBe("");
+  if (how === "renames") await disk.rename(path, "/logs/c/elsewhere");
+  await begin(record("c"));
+  expect(await rest(files)).toBe(record("c").trim());
+  expect(await rest(files)).toBe("");
+  await files.close();
+});

@@ -1,9 +1,12 @@
 // Reads the log of one container run as a single byte stream: the rotated files (`0.log.<time>`), then the active file
 // (`0.log`). When the active file is rotated, a following reader finishes it and continues with the new one.
-import { AppError, emptyBytes } from "@keelson/base";
+// Under Docker, the active file is a symlink to a file that Docker itself rotates or truncates.
+import { AppError, emptyBytes, equalBytes, isDockerLogRecord } from "@keelson/base";
 import type { Disk, DiskFile } from "@keelson/ports";
 import { LogTail } from "@keelson/pods";
 import { logReadBytesMax } from "../limits.ts";
+
+const newline = 10;
 
 export class LogFiles {
   readonly #disk: Disk;
@@ -18,6 +21,8 @@ export class LogFiles {
   #offset = 0;
   /** The rotated files that existed when the active file was opened. */
   #rotated: readonly string[] = [];
+  /** The first record of the open file, which identifies it; empty unless Docker writes the file. */
+  #firstRecord: Uint8Array | undefined;
 
   constructor(disk: Disk, path: string) {
     const slash = path.lastIndexOf("/");
@@ -61,7 +66,9 @@ export class LogFiles {
       if (this.#next?.length === 0) {
         const fresh = (await this.#listRotated()).filter((name) => !this.#rotated.includes(name));
         // The runtime keeps writing to the rotated file until the new one exists.
-        if (fresh.length === 0 || !(await this.#disk.exists(`${this.#folder}/${this.#current}`))) return emptyBytes;
+        const hasSuccessor =
+          fresh.length > 0 ? await this.#disk.exists(`${this.#folder}/${this.#current}`) : await this.#isReplaced();
+        if (!hasSuccessor) return emptyBytes;
         const last = await this.#readOn();
         if (last.length > 0) return last;
         this.#next = [...fresh.slice(1), this.#current];
@@ -80,6 +87,23 @@ export class LogFiles {
     const piece = (await this.#file?.read(this.#offset, logReadBytesMax)) ?? emptyBytes;
     this.#offset += piece.length;
     return piece;
+  }
+
+  /** Whether Docker has begun a new file under the active name. */
+  async #isReplaced(): Promise<boolean> {
+    if (this.#firstRecord === undefined && this.#offset > 0) {
+      const head = (await this.#file?.read(0, logReadBytesMax)) ?? emptyBytes;
+      const length = isDockerLogRecord(head) ? head.indexOf(newline) + 1 || head.length : 0;
+      if (head.length > 0) this.#firstRecord = Uint8Array.from(head.subarray(0, length));
+    }
+    const known = this.#firstRecord;
+    if (known === undefined || known.length === 0) return false;
+    const file = await this.#open(this.#current);
+    try {
+      return file !== undefined && !equalBytes(await file.read(0, known.length), known);
+    } finally {
+      await file?.close();
+    }
   }
 
   /** False when there is no file to read yet. */
@@ -102,6 +126,7 @@ export class LogFiles {
         }
       }
       this.#file = file;
+      this.#firstRecord = undefined;
       this.#offset = this.#start;
       this.#start = 0;
       return true;

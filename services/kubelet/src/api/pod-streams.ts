@@ -40,6 +40,8 @@ export async function servePodStreams(options: PodStreamsOptions, asked: StreamR
     return refuse(response, isNotFound(error) ? 404 : 500, describeFailure(error));
   }
   if (url === undefined) return refuse(response, 500, missing(asked));
+  // cri-dockerd's URLs have no scheme.
+  if (url.startsWith("//")) url = `http:${url}`;
   const target = url.replace(/^https?:\/\/[^/]*/, "");
   let origin: HttpOrigin | undefined;
   try {

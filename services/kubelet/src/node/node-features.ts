@@ -27,5 +27,6 @@ async function detect({ files, runtime }: World): Promise<NodeFeatures> {
     imageVolumes: mountsImages({ name: runtimeName, version: runtimeVersion }),
     recursiveReadOnlyMounts: defaultHandler?.features?.recursiveReadOnlyMounts === true,
     supplementalGroupsPolicy: status.features?.supplementalGroupsPolicy === true,
+    needsLogDirectory: runtimeName === "docker",
   };
 }

@@ -69,7 +69,8 @@ export class ImageCollector {
   /** Removable images, least recently used first. */
   #idle(images: readonly criv1.Image[]): readonly criv1.Image[] {
     const nowMs = this.#options.clock.monoMs();
-    const inUse = this.#options.inUse();
+    // cri-dockerd puts `docker://` or `docker-pullable://` before a container's image reference.
+    const inUse = new Set([...this.#options.inUse()].map((name) => name.replace(/^docker(-pullable)?:\/\//, "")));
     const isUsed = ({ id, repoDigests, repoTags }: criv1.Image): boolean =>
       [id, ...repoDigests, ...repoTags].some((name) => inUse.has(name));
     this.#seen = new Map(

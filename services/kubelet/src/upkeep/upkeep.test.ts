@@ -28,7 +28,7 @@ test("unused images are removed until enough space is free, except the sandbox i
   const scope = createScope("test", { clock: time, onFailure: () => undefined });
   const image = (name: string): criv1.Image =>
     criv1.Image.decode(criv1.Image.encode({ id: name, repoTags: [`${name}:1`], size: 10 }));
-  const images = new Map(["pause", "used", "old", "new"].map((name) => [name, image(name)]));
+  const images = new Map(["pause", "used", "docker", "old", "new"].map((name) => [name, image(name)]));
   const collector = new ImageCollector({
     runtime: {
       images: () => Promise.resolve([...images.values()]),
@@ -40,15 +40,15 @@ test("unused images are removed until enough space is free, except the sandbox i
     logger,
     high: 0.85,
     low: 0.75,
-    inUse: () => new Set(["used:1"]),
+    inUse: () => new Set(["used:1", "docker://docker"]),
   });
   scope.run("collect", (own) => collector.follow(own));
   await time.advance(60_000);
-  expect([...images.keys()]).toEqual(["pause", "used", "old", "new"]);
+  expect([...images.keys()]).toEqual(["pause", "used", "docker", "old", "new"]);
   expect(await collector.free()).toBe(false);
   await time.advance(600_000);
   expect(await collector.free()).toBe(true);
-  expect([...images.keys()]).toEqual(["pause", "used"]);
+  expect([...images.keys()]).toEqual(["pause", "used", "docker"]);
   await scope.stop();
 });
 

@@ -16,16 +16,19 @@ export async function readTerminationMessage(files: FileTree, status: criv1.Cont
   const { annotations, exitCode, logPath, message: runtimeMessage, mounts } = status;
   const path = annotations[terminationMessagePathAnnotation];
   const hostPath = mounts.find(({ containerPath }) => containerPath === path)?.hostPath;
-  const file = hostPath === undefined ? emptyBytes : await endOf(files, hostPath, terminationFileBytesMax);
+  const file =
+    hostPath === undefined ? emptyBytes : await endOf(files, hostPath, { lastBytes: terminationFileBytesMax });
   const wantsLog = logPath !== "" && fallsBackToLogs(annotations[terminationMessagePolicyAnnotation], exitCode);
-  const log = wantsLog && file.length === 0 ? await endOf(files, logPath, terminationLogReadBytes) : undefined;
+  // Under Docker, the log is a symlink. The message file, which the container can write, is never followed.
+  const ofLog = { lastBytes: terminationLogReadBytes, follow: true };
+  const log = wantsLog && file.length === 0 ? await endOf(files, logPath, ofLog) : undefined;
   return terminationMessage({ runtimeMessage, file, log });
 }
 
 /** Empty when there is no such file (any more). */
-async function endOf(files: FileTree, path: string, lastBytes: number): Promise<Uint8Array> {
+async function endOf(files: FileTree, path: string, options: Parameters<FileTree["read"]>[1]): Promise<Uint8Array> {
   try {
-    return await files.read(path, { lastBytes });
+    return await files.read(path, options);
   } catch (error) {
     if (error instanceof AppError) return emptyBytes;
     throw error;

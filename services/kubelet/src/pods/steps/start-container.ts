@@ -11,6 +11,7 @@ import {
   extendedLimits,
   imageState,
   isStatic,
+  podLogDirectory,
   postStartBegan,
   postStartEnded,
   runningContainer,
@@ -81,6 +82,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const span = spanOf(world, host, "start container", container);
   let created: string;
   try {
+    await makeLogDirectory(world, host, container);
     created = await world.runtime.createContainer(
       action.sandboxId,
       withDevices({ ...config, CDIDevices: claimed.map((name) => ({ name })) }, devices),
@@ -108,6 +110,13 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   if (hook === undefined) return;
   host.setMemory(postStartBegan(host.memory(), { id: created, name: container.name }));
   world.scope.run("post start", () => postStart(world, host, { container, hook, id: created }));
+}
+
+async function makeLogDirectory(world: ExecutorWorld, host: ExecutorHost, container: Container): Promise<void> {
+  const { logRoot } = world.sandboxes;
+  if (logRoot === "" || (await world.features()).needsLogDirectory !== true) return;
+  const { namespace = "", name = "", uid = "" } = host.pod.metadata ?? {};
+  await world.disk.makeDirectory(`${podLogDirectory(logRoot, { namespace, name, uid })}/${container.name}`);
 }
 
 function problemOf(error: unknown): string {
