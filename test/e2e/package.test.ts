@@ -21,6 +21,24 @@ beforeAll(() => {
 
 afterAll(() => rmSync(home, { recursive: true, force: true }));
 
+/** The page, and the files that it names, are served without a bundler. */
+async function checkDashboard(program: string, env: Record<string, string>): Promise<void> {
+  const [port = 0] = await freePorts(1);
+  const origin = `http://127.0.0.1:${port}`;
+  const child = spawn(
+    program,
+    ["dashboard", `--public-url=${origin}`, `--port=${port}`, "--server=https://127.0.0.1:1"],
+    { env, stdio: "ignore" },
+  );
+  try {
+    const page = await eventually("the dashboard", async () => (await fetch(origin)).text());
+    const statuses = page.match(/\/assets\/[^"]+/g)?.map(async (path) => (await fetch(origin + path)).status);
+    expect(await Promise.all(statuses ?? [])).toEqual([200, 200, 200]);
+  } finally {
+    child.kill();
+  }
+}
+
 test("an installed package has every program of package.json, and every module that they load", async () => {
   const modules = join(home, "node_modules");
   mkdirSync(modules);
@@ -63,6 +81,7 @@ test.skipIf(!onPath("dpkg-deb"))(
     expect(said).toBe(`keelson ${productVersion}\n`);
     const installed = join(root, "usr/lib/keelson");
     expect(await loadLateModules(join(installed, "dist/programs"), join(installed, "bin/node"))).toContain("bcrypt");
+    await checkDashboard(join(root, "usr/bin/keelson"), env);
     const [client = 0, peer = 0] = await freePorts(2);
     const settings = {
       ETCD_DATA_DIR: join(home, "store"),

@@ -1,4 +1,5 @@
 // A client of the API server with one user's credentials.
+import { TextDecoder } from "node:util";
 import { createNodeHttpClient } from "@keelson/adapters/http";
 import { productVersion } from "@keelson/adapters/node";
 import { isJsonObject, type JsonObject, parseExactJson } from "@keelson/api";
