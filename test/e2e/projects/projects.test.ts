@@ -74,9 +74,12 @@ describe.skipIf(!onPath("kubectl") || !onPath("etcdctl"))("projects (needs kubec
   /** Everything that a user could see, without what comes and goes by itself: groups of definitions stay known for a while. */
   const keys = async (): Promise<string[]> => {
     const { out } = await cluster.etcdctl("get", "/registry/", "--prefix", "--keys-only");
+    const isComponent = (key: string): boolean => /^\/registry\/pods\/kube-system\/.*-node-1$/.test(key);
     return lines(out).filter(
       (key) =>
-        key !== "" && !/^\/registry\/(events|leases|masterleases|apiregistration\.k8s\.io\/apiservices)\//.test(key),
+        key !== "" &&
+        !isComponent(key) &&
+        !/^\/registry\/(events|leases|masterleases|apiregistration\.k8s\.io\/apiservices)\//.test(key),
     );
   };
 
