@@ -45,7 +45,7 @@ function commands(root: string): readonly string[] {
     ...names.flatMap((name) => [
       `command keelson ${name}`,
       // The tools' own help would be theirs.
-      ...(["kubectl", "etcdctl"].includes(name) ? [] : flags(`keelson ${name}`, help(cli, name.split(" ")))),
+      ...(["kubectl", "etcdctl", "crictl"].includes(name) ? [] : flags(`keelson ${name}`, help(cli, name.split(" ")))),
     ]),
     ...globSync("services/*/src/main.ts", { cwd: root })
       .filter((main) => main !== cli)
