@@ -8,7 +8,7 @@ import { createNodeClock } from "@keelson/adapters/node";
 import { createPrng, utf8 } from "@keelson/base";
 import { createEtcdClient } from "@keelson/feeds";
 import { silentTelemetry } from "@keelson/sim";
-import { ownModulesFlag } from "@keelson/supervisor";
+import { ensureBundles, ownModulesFlag } from "@keelson/supervisor";
 import type { Page } from "playwright-core";
 import { launchBrowser } from "../e2e/browser.ts";
 import { cliMain, temporaryDirectory } from "../e2e/local-cluster.ts";
@@ -19,6 +19,7 @@ import { residentMb } from "./store/cluster.ts";
 const options = { pods: { type: "string", default: "100000" } } as const;
 const portBase = 27_700;
 const writers = 200;
+const waitMsMax = 120_000;
 const scrolledFrames = 300;
 
 export async function dashboard(args: readonly string[]): Promise<void> {
@@ -28,6 +29,7 @@ export async function dashboard(args: readonly string[]): Promise<void> {
     rmSync(path, { recursive: true, force: true }),
   );
   const server = cleanup.adopt(await startServer("keelson", directory, portBase), (one) => one.stop());
+  await ensureBundles();
   await writePods(server.storeUrl, pods);
   // The API server's cache and history index have caught up with the bulk load.
   for (const path of ["/api/v1/pods?limit=1", "/apis/history.keelson.io/v1/revisions/now"])
@@ -55,7 +57,10 @@ async function measure(page: Page, url: string, pods: number): Promise<void> {
   );
   // In the page, so that the polling of the test driver adds nothing.
   const until = (condition: string): Promise<unknown> =>
-    page.waitForFunction(condition, undefined, { polling: "raf", timeout: 300_000 });
+    page.evaluate(`(async () => {
+      for (const endMs = performance.now() + ${waitMsMax}; !(${condition}); await new Promise(requestAnimationFrame))
+        if (performance.now() > endMs) throw new Error("timed out");
+    })()`);
   const note = "document.querySelector('.page-note')?.textContent";
   const firstRow = "document.querySelector('.grid-body [role=row]')?.textContent";
   const time = async (name: string, step: () => Promise<unknown>): Promise<void> => {

@@ -112,25 +112,26 @@ export class OrderedMap<V> {
   /** Entries with from <= key < to, ascending (`to` undefined: no upper end). */
   *range(from: Uint8Array, to: Uint8Array | undefined): IterableIterator<[Uint8Array, V]> {
     const end = to === undefined ? undefined : byteString(to);
-    let position = this.#find(byteString(from));
+    let { block: index, at } = this.#find(byteString(from));
     let version = this.#version;
     let last: string | undefined;
     for (;;) {
       if (version !== this.#version) {
-        if (last !== undefined) position = after(this.#find(last));
+        if (last !== undefined) ({ block: index, at } = after(this.#find(last)));
         version = this.#version;
       }
-      const block = this.#blocks[position.block];
+      const block = this.#blocks[index];
       if (block === undefined) return;
-      if (position.at >= block.names.length) {
-        position = { block: position.block + 1, at: 0, found: false };
+      if (at >= block.names.length) {
+        index++;
+        at = 0;
         continue;
       }
-      const name = block.names[position.at] as string;
+      const name = block.names[at] as string;
       if (end !== undefined && name >= end) return;
       last = name;
-      yield [block.keys[position.at] as Uint8Array, block.values[position.at] as V];
-      position = after({ ...position, found: true });
+      yield [block.keys[at] as Uint8Array, block.values[at] as V];
+      at++;
     }
   }
 

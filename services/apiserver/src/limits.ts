@@ -31,7 +31,7 @@ export const historyEventsMin = 512;
 /** Changes older than this are dropped once more than `historyEventsMin` are kept. */
 export const historyAgeMs = 300_000;
 /** Encoded size of the objects that stay parsed; older ones are parsed again on access. */
-export const parsedBytesMax = 4 * 1024 * 1024;
+export const parsedBytesMax = 16 * 1024 * 1024;
 /** Events that one watch writes before yielding to the event loop. */
 export const watchEventsPerTurn = 500;
 /** Number of objects whose encoded events are cached for other watches, and their total size. */
@@ -71,7 +71,7 @@ export const updateAttemptsMax = 32;
 /** Names tried for generateName. */
 export const generateNameAttemptsMax = 8;
 /** Lists longer than this are encoded while they are sent, in chunks of the size below. */
-export const listObjectsAtOnce = 128;
+export const listObjectsAtOnce = 1_000;
 export const listChunkBytes = 256 * 1024;
 /** Objects that a selector examines before yielding to the event loop. */
 export const selectedPerTurn = 1_000;

@@ -24,9 +24,9 @@ type Labels = Readonly<Record<string, string>> | undefined;
 
 /** True when the labels satisfy the selector. */
 export function selectorMatches(selector: Selector, labels: Labels): boolean {
-  return (
-    !selector.nothing && selector.requirements.every((requirement) => requirementMatches(requirement, labels ?? {}))
-  );
+  if (selector.nothing) return false;
+  for (const requirement of selector.requirements) if (!requirementMatches(requirement, labels ?? {})) return false;
+  return true;
 }
 
 function requirementMatches({ key, operator, values }: Requirement, labels: Readonly<Record<string, string>>): boolean {

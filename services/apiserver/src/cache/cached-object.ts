@@ -1,7 +1,7 @@
 // One stored object at one revision. It is parsed lazily and encoded once per API version. Both results are shared by
 // all lists and watches and must not be mutated.
 import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
-import { decodeStored, isJsonObject, type KubeObject, outlineOf } from "@keelson/api";
+import { decodeStored, isJsonObject, type KubeObject, type Labels, outlineOf } from "@keelson/api";
 import { encryptedPrefix } from "../encryption/provider.ts";
 import type { ParsedObjects } from "./parsed-objects.ts";
 
@@ -14,6 +14,8 @@ export type CachedParts = {
   readonly parsed?: ParsedObjects | undefined;
 };
 
+const noLabels: Labels = {};
+
 export class CachedObject {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -24,6 +26,7 @@ export class CachedObject {
   #parsed: ParsedObjects | undefined;
   #object: KubeObject | undefined;
   #outline: KubeObject | undefined;
+  #labels: Labels | undefined;
   #encoded: Map<string, Uint8Array> | undefined;
 
   constructor(key: Uint8Array, value: Uint8Array, revision: number, createRevision: number, parts: CachedParts = {}) {
@@ -61,6 +64,11 @@ export class CachedObject {
   get outline(): KubeObject {
     if (this.#object !== undefined || this.#parsed === undefined) return this.object;
     return (this.#outline ??= outlineOf(parseStored(this.value, this.revision)));
+  }
+
+  /** Kept apart, because a label selector reads nothing else of most objects. */
+  get labels(): Labels {
+    return (this.#labels ??= this.outline.metadata.labels ?? noLabels);
   }
 
   #hold(object: KubeObject): KubeObject {

@@ -11,9 +11,12 @@ import { atVersion } from "../extensions/at-version.ts";
  */
 export function itemPieces(cached: CachedObject, kind: Kind, isKept = true): readonly Uint8Array[] {
   const fields = fieldsOf(cached, kind);
-  if (fields !== undefined) return [utf8(`{"metadata":{"resourceVersion":"${cached.revision}",`), fields];
+  if (fields !== undefined) return [beforeRevision, utf8(String(cached.revision)), afterRevision, fields];
   return [isKept ? itemBytes(cached, kind) : cached.passing(variantOf(kind), (object) => itemText(object, kind))];
 }
+
+const beforeRevision = utf8('{"metadata":{"resourceVersion":"');
+const afterRevision = utf8('",');
 
 function itemBytes(cached: CachedObject, kind: Kind): Uint8Array {
   return cached.encoded(variantOf(kind), (object) => itemText(object, kind));

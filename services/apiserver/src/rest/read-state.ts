@@ -133,7 +133,7 @@ async function pageFromCache(parts: ReadStateParts, request: PageRequest, revisi
     if (entry.done === true) break;
     if (request.limit > 0 && found.length === request.limit)
       return { revision, objects: found, next: nextStart(prefix, found), remaining };
-    const [, object] = entry.value;
+    const object = entry.value[1];
     if (matches(object)) found.push(object);
     if (!selective || read === 0 || read % selectedPerTurn !== 0) continue;
     if (read === selectedPerTurn) entries = [...entries].values();

@@ -43,9 +43,9 @@ export function selectorOf(
   const selective = labels !== "" || fields !== "" || name !== "";
   const apiVersion = formatApiVersion(kind);
   const matches = (cached: CachedObject): boolean => {
+    if (labels !== "" && !selectorMatches(byLabel.selector, cached.labels)) return false;
     const { outline } = cached;
     if (name !== "" && outline.metadata.name !== name) return false;
-    if (labels !== "" && !selectorMatches(byLabel.selector, outline.metadata.labels)) return false;
     if (fields === "") return true;
     // At another version the fields have other names.
     const seen = outline.kind === kind.kind && outline.apiVersion === apiVersion ? outline : cached.object;
