@@ -3,6 +3,9 @@ import type { ProcessSpec } from "@keelson/supervisor";
 import { type EventLogAccess, eventLogFlags, type Instance, serviceProcess, type TlsFiles } from "./instance.ts";
 import { type LogStoreAccess, logStoreFlags } from "./nats/log-store.ts";
 
+/** Reads allocate so fast that a smaller young generation costs them a tenth of their rate. */
+export const apiserverNodeFlags: readonly string[] = ["--max-semi-space-size=32"];
+
 export type ApiserverOptions = {
   readonly bindAddress: string;
   readonly extraBindAddresses?: readonly string[];
@@ -66,5 +69,12 @@ export function apiserverSpec(instance: Instance, options: ApiserverOptions): Pr
     ...eventLogFlags(options.eventLog),
     ...logStoreFlags(options.logStore),
   };
-  return serviceProcess(instance, { service: "apiserver", kind: "apiserver", stage: 1, flags, address: options.url });
+  return serviceProcess(instance, {
+    service: "apiserver",
+    kind: "apiserver",
+    stage: 1,
+    flags,
+    address: options.url,
+    nodeFlags: apiserverNodeFlags,
+  });
 }

@@ -1,5 +1,5 @@
 // One specification per component: how it is started, given its paths and addresses.
-export { apiserverSpec } from "./apiserver.ts";
+export { apiserverNodeFlags, apiserverSpec } from "./apiserver.ts";
 export { cloudControllerManagerSpec } from "./cloud-controller-manager.ts";
 export { containerdSpec } from "./containerd/containerd.ts";
 export { containerdConfig, mirrorConfig } from "./containerd/containerd-config.ts";

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { heapFlags } from "@keelson/components";
+import { apiserverNodeFlags, heapFlags } from "@keelson/components";
 import { createAuthority, createSigningKey, issueCertificate, renderKubeconfig } from "@keelson/pki";
 import { endProcess } from "../../end-process.ts";
 import { type BenchCluster, cpuSeconds, residentMb, startCluster } from "../store/cluster.ts";
@@ -51,7 +51,9 @@ export async function startServer(
   const flags = render({ ...usualFlags(directory, port, store), ...more });
   const profile = profileTo === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profileTo}`];
   const [command, ...args] =
-    kind === "keelson" ? [process.execPath, ...heapFlags, ...profile, main, ...flags] : ["kube-apiserver", ...flags];
+    kind === "keelson"
+      ? [process.execPath, ...heapFlags, ...apiserverNodeFlags, ...profile, main, ...flags]
+      : ["kube-apiserver", ...flags];
   const log = openSync(join(directory, "apiserver.log"), "a");
   const child = spawn(command as string, args, { stdio: ["ignore", log, log] });
   closeSync(log);
