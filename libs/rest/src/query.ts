@@ -33,6 +33,7 @@ export function flag(query: Query, name: string): boolean {
 
 /** Percent-decoding of one path segment; undefined when it is malformed. */
 export function decodeSegment(segment: string): string | undefined {
+  if (!segment.includes("%")) return segment;
   try {
     return decodeURIComponent(segment);
   } catch {
