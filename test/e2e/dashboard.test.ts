@@ -161,12 +161,20 @@ describe.skipIf(whyNoMachine() !== undefined || chromiumPath() === undefined)(
       const { x = 0, y = 0, width = 0 } = (await slider.boundingBox()) ?? {};
       const { oldest } = JSON.parse(await kubectl("get", "--raw", "/apis/history.keelson.io/v1/revisions/now"));
       const createdMs = Date.parse(await field("web", ".metadata.creationTimestamp")) + 1_000;
-      const fraction = ((createdMs + brokenMs) / 2 - oldest.atMs) / (Date.now() - oldest.atMs);
-      await page.mouse.move(x + width - 8, y + 10);
-      await page.mouse.down();
-      await page.mouse.move(x + 8 + (width - 16) * fraction, y + 10, { steps: 3 });
-      await page.mouse.up();
-      await page.getByRole("cell", { name: image }).waitFor();
+      // The slider's end can be two seconds behind, which matters less as the history grows.
+      await eventually(
+        "the earlier image",
+        async () => {
+          const fraction = ((createdMs + brokenMs) / 2 - oldest.atMs) / (Date.now() - oldest.atMs);
+          await page.mouse.move(x + width - 8, y + 10);
+          await page.mouse.down();
+          await page.mouse.move(x + 8 + (width - 16) * fraction, y + 10, { steps: 3 });
+          await page.mouse.up();
+          await page.getByRole("cell", { name: image }).waitFor({ timeout: 5_000 });
+          return true;
+        },
+        90_000,
+      );
       await sees("You are viewing the past");
       expect(await button("Delete").count()).toBe(0);
       await checkView("past");
