@@ -81,7 +81,7 @@ function withoutCounts(listing: string): string {
   return listing.replace(/ packets \d+ bytes \d+/g, "");
 }
 
-/** Removes the tables, whoever wrote them. */
+/** Removes the tables, regardless of which process created them. */
 export async function removeTable(programs: Programs): Promise<void> {
   const present = (await run(programs, "nft", ["list", "tables"])).split("\n");
   for (const table of Object.values(tables))

@@ -6,7 +6,7 @@ import { User } from "../cluster/user.ts";
 import { tableIdleMs } from "../limits.ts";
 
 export type Access =
-  /** Whoever has the key acts with the kubeconfig's credentials. It is read again when they are rejected. */
+  /** Anyone with the key acts with the kubeconfig's credentials. It is read again when they are rejected. */
   | { readonly mode: "personal"; readonly key: string; readonly loadKubeconfig: () => ClientConfig }
   /** Each user brings a bearer token, which the API server authenticates. */
   | { readonly mode: "shared"; readonly server: string; readonly ca: string | undefined };

@@ -47,7 +47,7 @@ export const dashboardCommand: Command = {
   summary: "open the web dashboard",
   help: `keelson dashboard [FLAGS]
 
-Serves the dashboard until Ctrl-C. It acts with the kubeconfig's credentials, for whoever has the key in the printed address.
+Serves the dashboard until Ctrl-C. It acts with the kubeconfig's credentials, for anyone with the key in the printed address.
 With --public-url it has no credentials, and each user signs in.
 
 ${flagsHelp(flags)}`,
