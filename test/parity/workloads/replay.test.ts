@@ -9,7 +9,12 @@ test.skipIf(problem !== undefined)(
   `the quick scenarios match their recordings${problem === undefined ? "" : ` (${problem})`}`,
   { timeout: 900_000 },
   async () => {
-    // It prints its report, so that a scenario that needed a second attempt shows in the log.
-    expect(await compareWorkloads(["--replay", "--quick"])).toBe(0);
+    const report: string[] = [];
+    const code = await compareWorkloads(["--replay", "--quick"], (line) => {
+      report.push(line);
+      // A scenario that needed a second attempt shows in the log even if the test passes.
+      process.stdout.write(`${line}\n`);
+    });
+    expect(code, report.join("\n")).toBe(0);
   },
 );

@@ -96,7 +96,8 @@ export const scenarios: readonly Scenario[] = [
     const journal = new Journal(t);
     await journal.pod({
       restartPolicy: "Never",
-      containers: [shell("main", `echo first; ${untilSet("go")}; seq 5000`)],
+      // Less than 4 KiB: at the exit, containerd 1.6 may drop what it has not yet read from the container.
+      containers: [shell("main", `echo first; ${untilSet("go")}; seq 500`)],
     });
     await t.ready("p");
     const lines: string[] = [];
