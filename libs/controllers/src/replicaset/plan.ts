@@ -2,6 +2,7 @@
 // are claimed by label and owner reference, created with slow start, and deleted least useful first.
 import {
   idlePlan,
+  keyOf,
   resources,
   type Action,
   type ObjectKey,
@@ -67,6 +68,10 @@ function planReplicas(view: ObjectView, subject: Subject): Plan {
   const before = context.memory as Memory | undefined;
   const pods = view.by(resources.pods, "owner", owner.metadata.uid ?? "");
   const census = takeCensus(owner, { pods, nowMs: context.nowMs, previous: before?.census });
+  if (!census.isComplete) {
+    const memory: Memory = { hasCreated: before?.hasCreated === true, census };
+    return { ...idlePlan(), wakeAtMs: context.nowMs, memory };
+  }
   const { creates = false, ...plan } = planFromCensus(view, subject, { census, hasCreated: before?.hasCreated });
   const memory: Memory = { hasCreated: creates, census: pods.length < censusPodsMin ? undefined : census };
   return creates || memory.census !== undefined ? { ...plan, memory } : plan;
@@ -108,7 +113,7 @@ function planFromCensus(
   const burst = Math.max(burstReplicas, Math.floor(active * burstFraction));
   if (missing > 0) {
     const count = Math.min(missing, burst);
-    const actions = creations(subject, count);
+    const actions = creations(view, subject, count);
     // Skip slow start if the previous batch succeeded.
     const skipsSlowStart = hasCreated === true && context.failure === undefined;
     return {
@@ -134,13 +139,14 @@ function planFromCensus(
   };
 }
 
-function creations({ type, owner, context: { prng } }: Subject, count: number): readonly Action[] {
+/** Avoids names that are taken. Among a hundred thousand pods, every batch would otherwise draw some. */
+function creations(view: ObjectView, { type, owner, context: { prng } }: Subject, count: number): readonly Action[] {
   const maker: PodMaker = { ownerType: type, owner, template: owner.spec?.template };
   const base = `${owner.metadata.name ?? ""}-`;
   const pods = new Map<string, Pod>();
   while (pods.size < count) {
     const pod = podFromTemplate(maker, { base, prng });
-    pods.set(pod.metadata.name ?? "", pod);
+    if (view.get(resources.pods, keyOf(pod)) === undefined) pods.set(pod.metadata.name ?? "", pod);
   }
   return [...pods.values()].map((pod) => createPod(maker, pod));
 }
@@ -149,9 +155,12 @@ function creations({ type, owner, context: { prng } }: Subject, count: number): 
 function siblings(view: ObjectView, owner: ReplicaSet, own: readonly Pod[]): readonly Pod[] {
   const deployment = controllerReferenceOf(owner);
   if (deployment === undefined) return own;
-  return view
+  const others = view
     .by(resources.replicasets, "owner", deployment.uid)
-    .flatMap((sibling) => view.by(resources.pods, "owner", sibling.metadata.uid ?? "").filter(isActive));
+    .filter(({ metadata }) => metadata.uid !== owner.metadata.uid);
+  return own.concat(
+    ...others.map(({ metadata }) => view.by(resources.pods, "owner", metadata.uid ?? "").filter(isActive)),
+  );
 }
 
 /** When the first of these pods becomes available. */

@@ -18,22 +18,24 @@ export function podsToDelete(
     if (node !== "") perNode.set(node, (perNode.get(node) ?? 0) + 1);
   }
   const ageOf = ageClasses(request.nowMs);
-  // Pods that tie on everything but the UID are grouped, so that only the groups at the front need sorting.
-  const groups = new Map<string, { readonly rank: Rank; readonly pods: Pod[] }>();
+  const { count } = request;
+  // At most twice as many pods as are wanted are sorted at a time; most lose against the last one kept.
+  let kept: Ranked[] = [];
+  let last: Ranked | undefined;
   for (const pod of active) {
-    const rank = rankOf(pod, perNode.get(pod.spec?.nodeName ?? "") ?? 0, ageOf);
-    const key = rank.join();
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, { rank, pods: [pod] });
-    else group.pods.push(pod);
+    const ranked = { pod, rank: rankOf(pod, perNode.get(pod.spec?.nodeName ?? "") ?? 0, ageOf) };
+    if (last !== undefined && compare(ranked, last) >= 0) continue;
+    if (kept.push(ranked) < 2 * count) continue;
+    kept = kept.sort(compare).slice(0, count);
+    last = kept.at(-1);
   }
-  const chosen: Pod[] = [];
-  for (const { pods } of [...groups.values()].sort((a, b) => compare(a.rank, b.rank))) {
-    if (chosen.length >= request.count) break;
-    for (const pod of firstByUid(pods, request.count - chosen.length)) chosen.push(pod);
-  }
-  return chosen;
+  return kept
+    .sort(compare)
+    .slice(0, count)
+    .map(({ pod }) => pod);
 }
+
+type Ranked = { readonly pod: Pod; readonly rank: Rank };
 
 /** Criteria by priority; the pod with the lower number goes first. */
 type Rank = readonly number[];
@@ -53,9 +55,10 @@ function rankOf(pod: Pod, onItsNode: number, ageOf: (time: string | undefined) =
   ];
 }
 
-function compare(a: Rank, b: Rank): number {
-  const at = a.findIndex((value, index) => value !== b[index]);
-  return (a[at] ?? 0) - (b[at] ?? 0);
+/** The lower UID breaks a tie. */
+function compare(a: Ranked, b: Ranked): number {
+  const at = a.rank.findIndex((value, index) => value !== b.rank[index]);
+  return at === -1 ? byUid(a.pod, b.pod) : (a.rank[at] as number) - (b.rank[at] as number);
 }
 
 function bound(pod: Pod): number {
@@ -68,11 +71,12 @@ function deletionCost(pod: Pod): number {
 }
 
 function restarts(statuses: readonly ContainerStatus[] = []): number {
-  return Math.max(0, ...statuses.map(({ restartCount }) => restartCount));
+  return statuses.reduce((most, { restartCount }) => Math.max(most, restartCount), 0);
 }
 
 function sidecarStatuses({ spec, status }: Pod): readonly ContainerStatus[] {
-  const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === "Always");
+  if (spec?.initContainers === undefined) return [];
+  const sidecars = spec.initContainers.filter(({ restartPolicy }) => restartPolicy === "Always");
   return (status?.initContainerStatuses ?? []).filter(({ name }) => sidecars.some((one) => one.name === name));
 }
 
@@ -90,19 +94,6 @@ function ageClasses(nowMs: number): (time: string | undefined) => number {
     }
     return age;
   };
-}
-
-/** The `count` pods with the lowest UIDs, in order. At most twice as many are sorted at a time. */
-function firstByUid(pods: readonly Pod[], count: number): readonly Pod[] {
-  let kept: Pod[] = [];
-  let last: Pod | undefined;
-  for (const pod of pods) {
-    if (last !== undefined && byUid(pod, last) >= 0) continue;
-    if (kept.push(pod) < 2 * count) continue;
-    kept = kept.sort(byUid).slice(0, count);
-    last = kept.at(-1);
-  }
-  return kept.sort(byUid).slice(0, count);
 }
 
 function byUid(a: Pod, b: Pod): number {

@@ -3,7 +3,7 @@ import { resources, type Plan, type PlanContext, type Pod, type ReplicaSet } fro
 import { createPrng } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
-import { censusPodsMin } from "../limits.ts";
+import { censusChangesMax, censusPodsMin } from "../limits.ts";
 import { orphanPods } from "../shared/indexes.ts";
 import { controllerReference } from "../shared/owners.ts";
 import { slowStart } from "../shared/pod-from-template.ts";
@@ -226,7 +226,8 @@ it.each([
   [40_000, 0, 1_000],
 ])("with %i pods and %i wanted one plan makes or deletes %i", (present, wanted, count) => {
   const pods = Array.from({ length: present }, (_, i) => pod(`p${i}`));
-  expect(plan([replicaSet(wanted), ...pods]).steps.flat()).toHaveLength(count);
+    const { memory } = plan([replicaSet(wanted), ...pods]); // counting 40,000 pods takes two plans
+  expect(plan([replicaSet(wanted), ...pods], { memory }).steps.flat()).toHaveLength(count);
 });
 
 describe("slow start", () => {
@@ -336,6 +337,33 @@ describe("a large ReplicaSet", () => {
     const next = plan([replicaSet(pods.length), ...pods.with(7, pod("p7"))], { memory });
     expect([...read]).toEqual(["p7"]);
     expect(next.why).toBe(`${pods.length - 1} of ${pods.length} replicas ready`);
+  });
+
+  it("counts very many changes over several plans, and acts only on the whole count", () => {
+    const some = (prefix: string, ready: boolean): Pod[] =>
+      Array.from({ length: censusChangesMax * 0.75 }, (_, index) => pod(`${prefix}${index}`, { ready }));
+    const kept = some("b", true);
+    let memory: unknown;
+    const whys = (objects: readonly (ReplicaSet | Pod)[], plans: number): string[] =>
+      Array.from({ length: plans }, () => {
+        const made = plan(objects, { memory });
+        ({ memory } = made);
+        if (made.why === "") expect(made).toMatchObject({ steps: [], wakeAtMs: noon });
+        return made.why;
+      });
+    const wanted = 2 * kept.length;
+    const set = replicaSet(wanted);
+    expect(whys([set, ...some("a", false), ...kept], 2)).toEqual(["", `${kept.length} of ${wanted} replicas ready`]);
+    expect(whys([set, ...kept, ...some("c", true)], 2)).toEqual(["", `${wanted} of ${wanted} replicas ready`]);
+  });
+
+  it("does not draw the name of an existing pod", () => {
+    const drawn = (objects: readonly Pod[]): (string | undefined)[] =>
+      plan([replicaSet(objects.length + 1), ...objects])
+        .steps.flat()
+        .map((action) => (action.verb === "create" ? action.object.metadata?.name : undefined));
+    const [taken = ""] = drawn([]);
+    expect(drawn([pod(taken)])).toEqual([expect.not.stringContaining(taken)]);
   });
 
   it("deletes the first pods of the whole ranking", () => {
