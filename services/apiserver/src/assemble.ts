@@ -24,6 +24,7 @@ import { createTransformer } from "./encryption/reloading-transformer.ts";
 import { Conversions } from "./extensions/conversions.ts";
 import { createFairness } from "./fairness/fairness.ts";
 import { createInFlightLimits } from "./fairness/in-flight.ts";
+import { NodeLeaseBatches } from "./fairness/node-lease-batches.ts";
 import { createHistory } from "./history/source.ts";
 import { uuid } from "./ids.ts";
 import { metricsFreshMs } from "./limits.ts";
@@ -116,6 +117,7 @@ export function assemble(
     fairness: config.fairness.isFair
       ? createFairness(cache, config.fairness, { clock, telemetry, idle })
       : createInFlightLimits(config.fairness, idle),
+    nodeLeaseBatches: new NodeLeaseBatches(clock),
     auditor: createAuditor(world, config.audit),
     services,
     hooksOf: createHooks({ config, objects, services, tokens }),

@@ -4,6 +4,8 @@
 export const bodyBytesMax = 3 * 1024 * 1024;
 /** Maximum wait for Priority and Fairness seats; then 429 with Retry-After. */
 export const seatWaitMs = 15_000;
+/** Once more than `sizeMin` nodes renew their Leases in a window, renewals wait for its end or for `sizeMax` of them. */
+export const nodeLeaseBatch = { windowMs: 50, sizeMin: 4, sizeMax: 32 } as const;
 /** Interval for reconciling FlowSchemas and priority levels. */
 export const flowStatusEveryMs = 10_000;
 /** Timeouts of the authentication and authorization webhooks. */

@@ -14,6 +14,7 @@ import type { ApiserverConfig } from "./config.ts";
 import type { Transformer } from "./encryption/transformer.ts";
 import type { Conversions } from "./extensions/conversions.ts";
 import type { Fairness } from "./fairness/fairness.ts";
+import type { NodeLeaseBatches } from "./fairness/node-lease-batches.ts";
 import type { NodeSummaries } from "./metrics-api/node-summaries.ts";
 import type { HooksOf } from "./rest/kind-hooks.ts";
 import type { Watches } from "./rest/shared-frames.ts";
@@ -41,6 +42,8 @@ export type ApiServer = {
   /** Converts between versions of custom resources. */
   readonly conversions: Conversions;
   readonly fairness: Fairness;
+  readonly nodeLeaseBatches: NodeLeaseBatches;
+
   /** Undefined if auditing is off. */
   readonly auditor: Auditor | undefined;
   /** For the Metrics API. */

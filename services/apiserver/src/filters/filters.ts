@@ -6,6 +6,7 @@ import { authenticate, type AuthenticatorOptions } from "../auth/authenticate.ts
 import type { Authorizer } from "../auth/authorizer.ts";
 import { impersonate } from "../auth/impersonate.ts";
 import type { Fairness } from "../fairness/fairness.ts";
+import { isNodeLeaseRenewal, type NodeLeaseBatches } from "../fairness/node-lease-batches.ts";
 import { seatRequestOf, type WidthParts } from "../fairness/width.ts";
 import { observeHead } from "../request/head-observer.ts";
 import { attributesOf, type Filtered, type RequestContext } from "../request/request-context.ts";
@@ -15,6 +16,7 @@ export type FilterParts = WidthParts & {
   readonly authenticator: AuthenticatorOptions;
   readonly authorizer: Authorizer;
   readonly fairness: Fairness;
+  readonly nodeLeaseBatches: NodeLeaseBatches;
 };
 
 type Filter = (parts: FilterParts, context: RequestContext) => Promise<Filtered>;
@@ -41,6 +43,8 @@ async function actAs(parts: FilterParts, context: RequestContext): Promise<Filte
 /** A forbidden request also waits for a seat, so that Priority and Fairness limits those too. */
 async function authorizeAndQueue(parts: FilterParts, context: RequestContext): Promise<Filtered> {
   const refusal = await authorize(parts, context, context.user);
+  // Before the seat is taken, so that waiting for the batch holds up no other request.
+  if (refusal === undefined && isNodeLeaseRenewal(context.info)) await parts.nodeLeaseBatches.join();
   const isWatch = context.info.isResource && context.info.verb === "watch";
   if (isLongRunning(context.info) && !isWatch) return { context, refusal };
   const seat = await parts.fairness.enter(seatRequestOf(parts, context));
