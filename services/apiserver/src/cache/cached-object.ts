@@ -1,13 +1,13 @@
 // One stored object at one revision. It is parsed lazily and encoded once per API version. Both results are shared by
 // all lists and watches and must not be mutated.
-import { AppError, startsWithBytes, text, utf8 } from "@keelson/base";
+import { AppError, startsWithBytes, utf8 } from "@keelson/base";
 import { decodeStored, isJsonObject, type KubeObject, type Labels, outlineOf } from "@keelson/api";
 import { encryptedPrefix } from "../encryption/provider.ts";
 import type { ParsedObjects } from "./parsed-objects.ts";
 
 export type CachedParts = {
-  /** The stored cause of this revision; undefined if the object came from a snapshot. */
-  readonly cause?: Uint8Array | undefined;
+  /** The stored cause of this revision, as JSON; undefined if the object came from a snapshot. */
+  readonly cause?: string | undefined;
   /** The parsed value, if already available. */
   readonly object?: KubeObject | undefined;
   /** The cache that limits how long the object stays parsed; if undefined, it stays parsed. */
@@ -22,7 +22,7 @@ export class CachedObject {
   /** The mod revision: the object's resourceVersion. */
   readonly revision: number;
   readonly createRevision: number;
-  readonly #cause: Uint8Array | undefined;
+  readonly #cause: string | undefined;
   #parsed: ParsedObjects | undefined;
   #object: KubeObject | undefined;
   #outline: KubeObject | undefined;
@@ -42,7 +42,7 @@ export class CachedObject {
   /** Trace of the request that wrote this revision. */
   get traceparent(): string | undefined {
     if (this.#cause === undefined) return undefined;
-    const { trace } = JSON.parse(text(this.#cause)) as { readonly trace?: unknown };
+    const { trace } = JSON.parse(this.#cause) as { readonly trace?: unknown };
     return typeof trace === "string" ? trace : undefined;
   }
 
@@ -142,8 +142,11 @@ export function keepEncoding(object: KubeObject, value: Uint8Array): KubeObject 
   return object;
 }
 
-export function encodingOf(object: KubeObject): Uint8Array | undefined {
-  return encodings.get(object);
+/** Forgets them, because a full garbage collection pauses longer for every entry of a WeakMap. */
+export function takeEncoding(object: KubeObject): Uint8Array | undefined {
+  const value = encodings.get(object);
+  encodings.delete(object);
+  return value;
 }
 
 function decode(value: Uint8Array): KubeObject {

@@ -20,7 +20,12 @@ export class OwnWrite {
     const resourceVersion = String(revision);
     if (this.#object.metadata.resourceVersion !== resourceVersion)
       this.#object = withMeta(this.#object, { resourceVersion });
-    return keepEncoding(this.#object, this.value);
+    return this.#object;
+  }
+
+  /** The same for the writer, whose response can reuse the stored bytes. */
+  written(revision: number): KubeObject {
+    return keepEncoding(this.at(revision), this.value);
   }
 }
 

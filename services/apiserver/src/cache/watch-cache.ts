@@ -1,6 +1,6 @@
 // The API server's copy of the store: every key, at one revision, with recent history per resource. It is fed in
 // order and without gaps by the event log or the store's watch; everything here is synchronous.
-import { utf8 } from "@keelson/base";
+import { text, utf8 } from "@keelson/base";
 import { erasuresPrefix, resourceOfKey } from "@keelson/wire";
 import type { RevisionRecord } from "@keelson/wire";
 import type { Clock, Timer } from "@keelson/ports";
@@ -87,7 +87,7 @@ export class WatchCache {
   apply(record: RevisionRecord): void {
     const nowMs = this.#clock.monoMs();
     const touched = new Set<Collection>();
-    const cause = record.cause?.slice();
+    const cause = record.cause === undefined ? undefined : text(record.cause);
     const { revision } = record;
     for (const { type, key, value, createRevision } of record.events) {
       const collection = this.collection(resourceOfKey(key));
@@ -97,7 +97,7 @@ export class WatchCache {
         this.#collections.get(resourceOfKey(erased))?.forget(erased);
       }
       if (type === "put") {
-        const ownKey = key.slice();
+        const ownKey = collection.objects.get(key)?.key ?? key.slice();
         const own = this.ownWrites.take(ownKey, value);
         const parts = { cause, object: own?.at(revision), parsed: this.#parsedOf(collection) };
         collection.put(new CachedObject(ownKey, own?.value ?? value.slice(), revision, createRevision, parts), nowMs);

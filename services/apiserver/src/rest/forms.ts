@@ -2,7 +2,7 @@
 // per object and API version, and shared by all readers.
 import { formatApiVersion, type Kind, type KubeObject } from "@keelson/api";
 import { concatBytes, startsWithBytes, utf8 } from "@keelson/base";
-import { type CachedObject, encodingOf } from "../cache/cached-object.ts";
+import { type CachedObject, takeEncoding } from "../cache/cached-object.ts";
 import { atVersion } from "../extensions/at-version.ts";
 
 /**
@@ -43,7 +43,7 @@ export function storedBytes(cached: CachedObject, kind: Kind): Uint8Array | unde
 
 /** The same for an object that was written just now. */
 export function writtenBytes(object: KubeObject, kind: Kind): Uint8Array | undefined {
-  const value = encodingOf(object);
+  const value = takeEncoding(object);
   const fields = value === undefined ? undefined : storedFields(value, kind);
   const { resourceVersion } = object.metadata;
   return fields === undefined || resourceVersion === undefined

@@ -130,7 +130,7 @@ export class ObjectStore {
       guard: options.guard,
       ...(lease === undefined ? {} : { lease }),
     });
-    return written.ok ? write.at(written.revision) : undefined;
+    return written.ok ? write.written(written.revision) : undefined;
   }
 
   async modify(
@@ -170,7 +170,7 @@ export class ObjectStore {
       if (written.ok) {
         return {
           ok: true,
-          object: write?.at(written.revision) ?? atRevision(wanted.object ?? stored.object, written.revision),
+          object: write?.written(written.revision) ?? atRevision(wanted.object ?? stored.object, written.revision),
           removed: wanted.kind === "remove",
           revision: written.revision,
         };
