@@ -112,6 +112,7 @@ export class FollowerLoop {
       news(now);
       this.machine.tick(now);
     });
+    this.#reportSource();
     this.#tickAtMs = Number.POSITIVE_INFINITY;
     this.#tickWithin(this.machine.restMs(this.#options.clock.monoMs()));
   }
@@ -146,7 +147,6 @@ export class FollowerLoop {
       this.#running = false;
     }
     if (this.machine.isPressed) this.#tickWithin(eventLogLimits.watchdogTickMs);
-    this.#reportSource();
   }
 
   #execute(effect: FollowerEffect): void {
