@@ -32,8 +32,14 @@ export function tableView(objects: readonly ObjectLike[], options: TableOptions 
     if (index === undefined) throw new Error(`no index ${name} of ${resourceId(type)}`);
     return index.values;
   };
+    const byKey = new Map<string, ReadonlyMap<string, ObjectLike>>();
+  const get = (type: ResourceType, key: string): ObjectLike | undefined => {
+    const id = `${resourceId(type)} ${type.version}`;
+    if (!byKey.has(id)) byKey.set(id, new Map(of(type).map((object) => [keyOf(object), object])));
+    return byKey.get(id)?.get(key);
+  };
   return {
-    get: (type, key) => of(type).find((object) => keyOf(object) === key) as never,
+    get: (type, key) => get(type, key) as never,
     list: (type, namespace) =>
       of(type).filter((object) => namespace === undefined || object.metadata?.namespace === namespace) as never,
     by: (type, name, value) => of(type).filter((object) => values(type, name)(object).includes(value)) as never,
