@@ -2,12 +2,12 @@
 // reader), a new one replaces it with the same subscriptions. Handlers never throw into the library, whose reader would
 // stop silently.
 import { randomInt } from "node:crypto";
-import { messageOf, utf8 } from "@keelson/base";
+import { messageOf } from "@keelson/base";
 import type { BusSubscription, Logger } from "@keelson/ports";
 import type { ConnectionOptions, Msg, NatsConnection, Subscription } from "nats";
-import { connect, Events, nkeyAuthenticator, usernamePasswordAuthenticator } from "nats";
+import { connect, Events, usernamePasswordAuthenticator } from "nats";
 import { natsLimits } from "./limits.ts";
-import { natsUserKeyOf } from "./nkey.ts";
+import { natsAuthenticator } from "./nkey.ts";
 import { UnconfirmedBytes } from "./unconfirmed-bytes.ts";
 
 export type NatsCredentials =
@@ -171,7 +171,7 @@ function connectionOptions(options: NatsOptions, inboxPrefix: string): Connectio
   const { reconnectWaitMinMs, reconnectWaitMaxMs } = natsLimits;
   const authenticator =
     credentials.kind === "nkey"
-      ? nkeyAuthenticator(utf8(natsUserKeyOf(credentials.seed).seed))
+      ? natsAuthenticator(credentials.seed)
       : credentials.kind === "password"
         ? usernamePasswordAuthenticator(credentials.user, credentials.password)
         : undefined;
