@@ -116,6 +116,7 @@ async function measure(
   );
   const stayed = [...nodesBefore].filter(([name, time]) => nodesAfter.get(name) === time).length;
   print(`${stayed} of ${nodesBefore.size} nodes stayed Ready meanwhile`);
+  print(`the leaders have missed ${missedRenewals(cluster)} renew deadlines since they started`);
   report(spent, requests, pods);
   if (turns === undefined) return;
   print(`\n${"process".padEnd(22)} longest turns over 40 ms of CPU time`);
@@ -128,6 +129,12 @@ async function measure(
         .join(" ")}`,
     );
   }
+}
+
+function missedRenewals({ report: { processes } }: LocalCluster): number {
+  const leaders = processes.filter(({ kind }) => kind === "scheduler" || kind === "controller-manager");
+  const logs = leaders.map(({ logFile }) => readFileSync(logFile, "utf8")).join("");
+  return logs.match(/missed the renew deadline|leadership ended/g)?.length ?? 0;
 }
 
 /** The cluster is back when it has made one more pod run. */

@@ -8,8 +8,6 @@ import { defaultLeadershipTerms, type Leadership } from "../src/leadership/contr
 import { createLeadership } from "../src/leadership/leader-elector.ts";
 import { createScope } from "@keelson/process";
 
-const silent: Logger = { log: () => undefined, with: () => silent };
-
 /** A process's clock and its connection to the API. */
 export class Machine {
   readonly clock: Clock;
@@ -102,6 +100,9 @@ export function createClock(): VirtualClock {
 }
 
 export class Election {
+  /** The messages that the candidates have logged. */
+  readonly logged: string[] = [];
+  readonly #logger: Logger = { log: (_level, message) => void this.logged.push(message), with: () => this.#logger };
   readonly clock = createClock();
   readonly api = createMemoryApi(this.clock);
   readonly candidates: Candidate[] = [];
@@ -115,7 +116,7 @@ export class Election {
       },
     });
     const leadership = createLeadership(
-      { client: machine.client, clock: machine.clock, prng: createPrng(identity), logger: silent, lifelines },
+      { client: machine.client, clock: machine.clock, prng: createPrng(identity), logger: this.#logger, lifelines },
       { namespace: "kube-system", name: "lock", identity, releaseOnCancel: true, ...defaultLeadershipTerms },
     );
     const terms: number[] = [];

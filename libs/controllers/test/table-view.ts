@@ -32,7 +32,7 @@ export function tableView(objects: readonly ObjectLike[], options: TableOptions 
     if (index === undefined) throw new Error(`no index ${name} of ${resourceId(type)}`);
     return index.values;
   };
-    const byKey = new Map<string, ReadonlyMap<string, ObjectLike>>();
+  const byKey = new Map<string, ReadonlyMap<string, ObjectLike>>();
   const get = (type: ResourceType, key: string): ObjectLike | undefined => {
     const id = `${resourceId(type)} ${type.version}`;
     if (!byKey.has(id)) byKey.set(id, new Map(of(type).map((object) => [keyOf(object), object])));

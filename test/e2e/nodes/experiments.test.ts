@@ -209,7 +209,7 @@ describe.skipIf(problem !== undefined)("experiments", () => {
   );
 
   test("the log of a job that is deleted as it ends is stored", async () => {
-        // The pause lets containerd 1.6 read the burst, whose end it may otherwise drop at the exit.
+    // The pause lets containerd 1.6 read the burst, whose end it may otherwise drop at the exit.
     const script = "seq 3000; head -c 40000 /dev/zero | tr '\\0' x; sleep 1; echo";
     const containers = [{ name: "c", image: cluster.report.sample?.image, command: ["sh", "-c", script] }];
     const spec = { ttlSecondsAfterFinished: 0, template: { spec: { restartPolicy: "Never", containers } } };

@@ -211,6 +211,8 @@ describe("leadership", () => {
     await election.clock.advance(500);
     expect(election.acting).toEqual([leader]);
     expect(election.terms).toBe(1);
+    await election.clock.advance(10_000);
+    expect(election.logged.filter((message) => message === "missed the renew deadline")).toHaveLength(1);
     await election.stop();
   });
 });

@@ -190,12 +190,17 @@ class LeaderElector implements Leadership {
   async #hold(scope: Scope): Promise<void> {
     while (!scope.stopped) {
       const dueMs = this.#renewedMs + this.#options.retryPeriodMs;
+      const deadlineMs = this.#actsUntilMs;
+
       await scope.sleep(Math.max(0, dueMs - this.#world.clock.monoMs()));
       while (!scope.stopped && !(await this.#stillHolds(dueMs)) && !(await this.#tryWrite(dueMs))) {
         if (this.#isDeposed()) return;
         await scope.sleep(this.#attemptPauseMs);
       }
-      if (!scope.stopped) this.#followers = this.#world.lifelines?.beat(this.#durationMs()) ?? 0;
+      if (scope.stopped) return;
+      this.#followers = this.#world.lifelines?.beat(this.#durationMs()) ?? 0;
+      const pausedMs = Math.round(this.#world.clock.monoMs() - deadlineMs);
+      if (pausedMs > 0) this.#world.logger.log("warn", "missed the renew deadline", { lease: this.#key, pausedMs });
     }
   }
 

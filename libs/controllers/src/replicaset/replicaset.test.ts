@@ -226,7 +226,7 @@ it.each([
   [40_000, 0, 1_000],
 ])("with %i pods and %i wanted one plan makes or deletes %i", (present, wanted, count) => {
   const pods = Array.from({ length: present }, (_, i) => pod(`p${i}`));
-    const { memory } = plan([replicaSet(wanted), ...pods]); // counting 40,000 pods takes two plans
+  const { memory } = plan([replicaSet(wanted), ...pods]); // counting 40,000 pods takes two plans
   expect(plan([replicaSet(wanted), ...pods], { memory }).steps.flat()).toHaveLength(count);
 });
 
