@@ -8,13 +8,14 @@
 //
 // Every Lease write is a revision that all watchers receive. While standbys are connected to its lifeline, the holder
 // therefore writes rarely: in between it reads the Lease to confirm that it still holds it, and sends a heartbeat.
-import { apiVersionOf, objectKey, resourceType, type ObjectLike } from "@keelson/api";
+import { apiVersionOf, objectKey } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
 import { followWatch } from "../informer/watch-stream.ts";
 import { lifelineAnnotation, type Lead, type Leadership, type LeadershipOptions } from "./contract.ts";
 import { HolderMonitor } from "./holder-monitor.ts";
+import { type Lease, leases, type LeaseSpec, microTime } from "./lease.ts";
 import {
   PeakLatency,
   heartbeatLeaseRemainingMs,
@@ -36,15 +37,6 @@ export function createLeadership(world: LeadershipWorld, options: LeadershipOpti
   return new LeaderElector(world, options);
 }
 
-type LeaseSpec = {
-  readonly holderIdentity?: string | undefined;
-  readonly leaseDurationSeconds?: number | undefined;
-  readonly acquireTime?: string | undefined;
-  readonly renewTime?: string | undefined;
-  readonly leaseTransitions?: number | undefined;
-};
-type Lease = ObjectLike & { readonly spec?: LeaseSpec | undefined };
-
 /** Delay after a failed attempt, unless the retry period is shorter. */
 const attemptPauseMaxMs = 250;
 /** Delay after a failed attempt to replace a holder whose process has exited. */
@@ -53,8 +45,6 @@ const takeoverRetryMs = 20;
 const requestTimeoutMinMs = 100;
 /** After this many fast retries, the failure is not a race with the dead holder's last renewal. */
 const takeoverAttemptsMax = 50;
-
-const leases = resourceType<Lease>("coordination.k8s.io", "v1", "leases", "Lease", true);
 
 class LeaderElector implements Leadership {
   readonly #world: LeadershipWorld;
@@ -443,9 +433,4 @@ class LeaderElector implements Leadership {
       }
     });
   }
-}
-
-/** The API's MicroTime. */
-function microTime(wallMs: number): string {
-  return new Date(wallMs).toISOString().replace("Z", "000Z");
 }
