@@ -21,6 +21,7 @@ export {
 export { allocateBytes, ByteSlab } from "./byte-slab.ts";
 export { crc32c } from "./crc32c.ts";
 export { Deque } from "./deque.ts";
+export { InFlightMap } from "./in-flight-map.ts";
 export { isDockerLogRecord, toCriLogRecord } from "./docker-log.ts";
 export { documentText } from "./document-text.ts";
 export { formatDuration, parseDuration } from "./duration.ts";

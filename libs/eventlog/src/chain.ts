@@ -1,7 +1,7 @@
 // The ordering rule for one chain (the whole log, or one resource): a change is applied only if it directly follows the
 // last one applied. Changes beyond a gap are held, and older ones are duplicates. Invariants: `last` only increases,
 // and `next` returns each revision once, in order.
-import { assert } from "@keelson/base";
+import { assert, InFlightMap } from "@keelson/base";
 
 /** What became of an offered change. */
 export type Offer =
@@ -26,7 +26,7 @@ export class Chain<T> {
   #complete = 0;
   #heldBytes = 0;
   /** Keyed by predecessor, which is unique within a chain. */
-  readonly #held = new Map<number, Held<T>>();
+  readonly #held = new InFlightMap<number, Held<T>>();
   #search = false;
   #heldUpTo = 0;
   #heldFrom = Number.MAX_SAFE_INTEGER;

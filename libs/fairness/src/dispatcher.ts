@@ -1,5 +1,6 @@
 // Dispatches requests across all priority levels: each is executed, queued or rejected. A level's non-lendable seats
 // are always available to it. Lendable seats form a pool, in which levels below their nominal limit come first.
+import { InFlightMap } from "@keelson/base";
 import type { Level, LevelSeats } from "./level.ts";
 import { seatsOfLevels } from "./level.ts";
 import { FairQueues } from "./queues.ts";
@@ -22,7 +23,7 @@ export class Dispatcher {
   readonly #idle: () => number;
   readonly #states = new Map<string, State>();
   /** The level state of each executing request, which outlives the removal of its level. */
-  readonly #running = new Map<Ticket, State>();
+  readonly #running = new InFlightMap<Ticket, State>();
 
   /** `idle` counts requests that hold seats but are blocked on something else; they do not hold back other requests. */
   constructor(total: number, levels: readonly Level[], idle: () => number = () => 0) {

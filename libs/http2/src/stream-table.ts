@@ -1,5 +1,6 @@
 // The streams of a connection by id (RFC 9113 §5.1): open, closed or idle, and how they close. Each side's ids only
 // increase, so the two highest ids tell an idle stream from a closed one.
+import { InFlightMap } from "@keelson/base";
 import type { PeerBudgets } from "./budget.ts";
 import { EndedStreams } from "./ended-streams.ts";
 import { ConnectionError, errorCode } from "./errors.ts";
@@ -14,7 +15,7 @@ export class StreamTable {
   readonly #sender: Sender;
   readonly #budgets: PeerBudgets;
   readonly #onEmpty: () => void;
-  readonly #open = new Map<number, Stream>();
+  readonly #open = new InFlightMap<number, Stream>();
   readonly #ended = new EndedStreams();
   /** Highest stream that the peer has opened. */
   lastOfPeer = 0;

@@ -4,7 +4,7 @@
 //      entry, and no entry of term T can follow it. So it is sent again.
 //   3. Within T it may be sent twice, after a reconnect. The leader deduplicates it (proposal-intake.ts).
 // A proposal is therefore applied at most once, and a leader failure costs latency, not an error.
-import { AppError, logIndex, type LogIndex } from "@keelson/base";
+import { AppError, InFlightMap, logIndex, type LogIndex } from "@keelson/base";
 import type { ProposalWaiter } from "./contract.ts";
 import type { MemberId } from "./member.ts";
 import { pendingProposalBytesMax, pendingProposalsMax, tickMs } from "./limits.ts";
@@ -29,7 +29,7 @@ export interface ProposeRequest {
 export class ProposalTracker {
   readonly #leaderWaitMs: number;
   /** In order of sequence. */
-  readonly #pending = new Map<number, Pending>();
+  readonly #pending = new InFlightMap<number, Pending>();
   /** The sequences that are waiting to be sent, in order. */
   #waiting: number[] = [];
   #nextSequence = 1;

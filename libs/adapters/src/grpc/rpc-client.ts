@@ -1,5 +1,6 @@
 // The RpcClient port over @keelson/http2: one connection per channel, opened by the first call and again after each
 // loss. Calls fail with RpcError; while the server cannot be reached they fail at once with UNAVAILABLE.
+import { InFlightMap } from "@keelson/base";
 import type { Init } from "@keelson/base";
 import { HeaderList } from "@keelson/http2";
 import {
@@ -27,7 +28,7 @@ class GrpcChannel implements RpcChannel, CallOwner {
   readonly #tls: Partial<TlsMaterial> | undefined;
   readonly #serverName: string | undefined;
   readonly #heads = new Map<string, HeaderList>();
-  readonly #calls = new Set<ClientCall>();
+  readonly #calls = new InFlightMap<ClientCall, true>();
   /** Calls that wait for a connection. */
   #pending: ClientCall[] = [];
   #link: ClientLink<ClientCall> | undefined;
@@ -78,14 +79,14 @@ class GrpcChannel implements RpcChannel, CallOwner {
 
   close(): void {
     this.#closed = true;
-    for (const call of this.#calls) call.cancel(rpcStatus.canceled, "Cancelled on client");
+    for (const call of this.#calls.keys()) call.cancel(rpcStatus.canceled, "Cancelled on client");
     this.#link?.retire();
     this.#link = undefined;
   }
 
   #start(path: string, options: RpcCallOptions, events: Pick<CallOptions, "onMessage" | "onStatus">): ClientCall {
     const call = new ClientCall(this, { head: this.#head(path, options), timeoutMs: options.timeoutMs, ...events });
-    this.#calls.add(call);
+    this.#calls.set(call, true);
     return call;
   }
 

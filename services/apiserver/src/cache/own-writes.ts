@@ -1,7 +1,7 @@
 // Objects that this server has written but not yet seen in the watch stream. When the same bytes arrive, watchers reuse
 // the writer's parsed object and encodings instead of parsing them again.
 import { isJsonObject, type KubeObject } from "@keelson/api";
-import { byteString, equalBytes, utf8 } from "@keelson/base";
+import { byteString, equalBytes, InFlightMap, utf8 } from "@keelson/base";
 import { withMeta } from "@keelson/rest";
 import { ownWritesMax } from "../limits.ts";
 import { encodeStored, keepEncoding } from "./cached-object.ts";
@@ -31,7 +31,7 @@ export class OwnWrite {
 
 export class OwnWrites {
   /** By key, oldest first. */
-  readonly #writes = new Map<string, OwnWrite>();
+  readonly #writes = new InFlightMap<string, OwnWrite>();
 
   /** Registers a write before it is sent to the store, which may still reject it. */
   begin(key: string, object: KubeObject): OwnWrite {

@@ -1,4 +1,5 @@
 // A cache of recently encoded watch events, so that each is encoded once for all watchers.
+import { InFlightMap } from "@keelson/base";
 import type { KubeObject } from "@keelson/api";
 import type { CachedObject } from "../cache/cached-object.ts";
 import { sharedFrameBytesMax, sharedFramesMax } from "../limits.ts";
@@ -12,7 +13,7 @@ type Frames = { readonly byVariant: Map<string, Uint8Array>; bytes: number };
 export type Watches = { open: number; readonly frames: SharedFrames };
 
 export class SharedFrames {
-  readonly #kept = new Map<Source, Frames>();
+  readonly #kept = new InFlightMap<Source, Frames>();
   #bytes = 0;
   // The last lookup, which is usually also the next one.
   #object: Source | undefined;
