@@ -23,6 +23,7 @@ import {
   effectiveLeaseMs,
   wholeSeconds,
 } from "./lease-duration.ts";
+import { type Renewal, SentRenewals } from "./sent-renewals.ts";
 
 export type LeadershipWorld = {
   readonly client: ApiClient;
@@ -72,6 +73,7 @@ class LeaderElector implements Leadership {
   #onDeposed: (() => void) | undefined;
   /** The leaseTransitions value of our latest term; unique per term. */
   #transitions = -1;
+  readonly #sent = new SentRenewals();
   #wakeUp: (() => void) | undefined;
   readonly #holderMonitor: HolderMonitor;
 
@@ -180,17 +182,13 @@ class LeaderElector implements Leadership {
   async #hold(scope: Scope): Promise<void> {
     while (!scope.stopped) {
       const dueMs = this.#renewedMs + this.#options.retryPeriodMs;
-      const deadlineMs = this.#actsUntilMs;
 
       await scope.sleep(Math.max(0, dueMs - this.#world.clock.monoMs()));
       while (!scope.stopped && !(await this.#stillHolds(dueMs)) && !(await this.#tryWrite(dueMs))) {
         if (this.#isDeposed()) return;
         await scope.sleep(this.#attemptPauseMs);
       }
-      if (scope.stopped) return;
-      this.#followers = this.#world.lifelines?.beat(this.#durationMs()) ?? 0;
-      const pausedMs = Math.round(this.#world.clock.monoMs() - deadlineMs);
-      if (pausedMs > 0) this.#world.logger.log("warn", "missed the renew deadline", { lease: this.#key, pausedMs });
+      if (!scope.stopped) this.#followers = this.#world.lifelines?.beat(this.#durationMs()) ?? 0;
     }
   }
 
@@ -209,9 +207,17 @@ class LeaderElector implements Leadership {
     if (!(await this.#attempt(() => this.#readLease()))) return false;
     if (term !== this.#term || this.#seen === undefined || this.#isDeposed()) return false;
     this.#latency.note(clock.monoMs() - dueMs);
-    this.#renewedMs = startedMs;
-    this.#actsUntilMs = startedMs + (this.#durationMs() * renewDeadlineMs) / leaseDurationMs;
+    const actsUntilMs = startedMs + (this.#durationMs() * renewDeadlineMs) / leaseDurationMs;
+    this.#renewed({ startedMs, actsUntilMs, writtenUntilMs: this.#writtenUntilMs });
     return true;
+  }
+
+  #renewed({ startedMs, actsUntilMs, writtenUntilMs }: Renewal): void {
+    const pausedMs = this.#inTerm ? Math.round(this.#world.clock.monoMs() - this.#actsUntilMs) : 0;
+    if (pausedMs > 0) this.#world.logger.log("warn", "missed the renew deadline", { lease: this.#key, pausedMs });
+    this.#renewedMs = startedMs;
+    this.#writtenUntilMs = writtenUntilMs;
+    this.#actsUntilMs = actsUntilMs;
   }
 
   get #attemptPauseMs(): number {
@@ -266,7 +272,10 @@ class LeaderElector implements Leadership {
       if (this.#inTerm) this.#actsUntilMs = Math.min(this.#actsUntilMs, actsUntilMs);
       const writtenMs = this.#usesHeartbeats ? Math.max(lengthMs, heartbeatLeaseMs) : lengthMs;
       const spec = this.#nextSpec(writtenMs);
+      const renewal = { startedMs, actsUntilMs, writtenUntilMs: startedMs + writtenMs };
+      if (this.#inTerm) this.#sent.add(spec, renewal);
       const outcome = await this.#write(this.#seen?.lease, spec);
+
       if (!outcome.ok) {
         // Another process wrote in between: re-read before the next attempt.
         if (outcome.status.code === 409 || outcome.status.code === 404) await this.#readLease();
@@ -278,9 +287,7 @@ class LeaderElector implements Leadership {
       if (term !== this.#term) return false;
       this.#latency.note(clock.monoMs() - dueMs);
       this.#transitions = spec.leaseTransitions;
-      this.#renewedMs = startedMs;
-      this.#writtenUntilMs = startedMs + writtenMs;
-      this.#actsUntilMs = actsUntilMs;
+      this.#renewed(renewal);
       return true;
     });
   }
@@ -354,6 +361,8 @@ class LeaderElector implements Leadership {
     this.#seen = { lease, atMs: this.#world.clock.monoMs() };
     this.#holderMonitor.of(this.#heldByOther() ? lease.metadata?.annotations?.[lifelineAnnotation] : undefined);
     if (this.#heldByOther()) this.#latency.is(0);
+    const renewal = this.#inTerm && !this.#isDeposed() ? this.#sent.take(lease.spec) : undefined;
+    if (renewal !== undefined) this.#renewed(renewal);
   }
 
   /** Follows the Lease, so that a standby learns of a release at once. */

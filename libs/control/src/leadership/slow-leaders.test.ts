@@ -48,6 +48,16 @@ test("a leader stays while the API server takes seconds for every answer, and th
   await election.stop();
 });
 
+test("a leader keeps writing when its renewals are applied but their responses come too late", async () => {
+  const [election, leader] = await three();
+  leader.machine.answerMs = () => 900;
+  for (let waitedMs = 0; waitedMs < 20_000; waitedMs += 20) {
+    await election.clock.advance(20);
+    expect(election.acting).toEqual([leader]);
+  }
+  await election.stop();
+});
+
 test("a leader stays on a machine whose answers take anything from nothing to four seconds", async () => {
   for (const seed of [1, 2, 3, 4, 5]) {
     const [election, leader] = await three();
