@@ -12,6 +12,7 @@ import { assemble } from "./assemble.ts";
 import { type EndpointReconciler, startEndpointReconciler } from "./bootstrap/endpoints.ts";
 import { bootstrapSystem } from "./bootstrap/system-objects.ts";
 import { feedCache } from "./cache/feeder.ts";
+import { indexByNode } from "./cache/index-by-node.ts";
 import type { WatchCache } from "./cache/watch-cache.ts";
 import type { ApiserverConfig } from "./config.ts";
 import { runCrdController } from "./extensions/definitions.ts";
@@ -66,6 +67,8 @@ export function createApiserverService(
       if (autoSyncIntervalMs > 0)
         world.scope.run("store members", (scope) => store.autoSync(autoSyncIntervalMs, scope));
       follower = await retry(world, () => feedCache(running.server, world));
+      // Otherwise the first request of a kubelet would build it in one step, to be authorized.
+      await indexByNode(running.server.cache.collection("pods"), clock);
       const handler = createHandler(
         running.server,
         createRequestMetrics(world.telemetry.metrics, running.server.kinds),

@@ -116,6 +116,22 @@ describe("watch cache", () => {
     expect(wokenBy(remove(14, "p"))).toEqual(["a/", "a/p", "n2"]);
   });
 
+  it("indexes pods by node in steps, whatever changes in between", () => {
+    const cache = filled();
+    const pods = cache.collection("pods");
+    for (const [at, name] of ["p", "q", "r", "s"].entries()) cache.apply(put(11 + at, name, podOn("n1")));
+    expect(pods.indexByNode(pods.objects.size - 2)).toBe(false);
+    const changes = [put(15, "p", podOn("n2")), put(16, "r", podOn("n2")), remove(17, "s"), put(18, "o", podOn("n1"))];
+    for (const change of changes) cache.apply(change);
+    const namesOn = (node: string) =>
+      pods.onNode(node).flatMap(({ object }) => (object.kind === "Pod" ? object.metadata.name : []));
+    expect([namesOn("n1"), namesOn("n2")]).toEqual([
+      ["o", "q"],
+      ["p", "r"],
+    ]);
+    expect(pods.indexByNode(1)).toBe(true);
+  });
+
   it("holds only the latest objects parsed, and those that somebody keeps", () => {
     const cache = filled();
     const pods = cache.collection("pods");

@@ -54,6 +54,11 @@ export class CachedObject {
     return this.#object ?? this.#hold(parseStored(this.value, this.revision));
   }
 
+  /** Like `object`, but does not keep it parsed. For callers that go through many objects once. */
+  get transient(): KubeObject {
+    return this.#object ?? parseStored(this.value, this.revision);
+  }
+
   /** The object, pinned in parsed form. For callers that read the same objects repeatedly. */
   get kept(): KubeObject {
     this.#parsed = undefined;
@@ -93,14 +98,14 @@ export class CachedObject {
 
   /** Like `encoded`, but caches nothing. For callers that iterate over very many objects. */
   passing(variant: string, encode: (object: KubeObject) => string): Uint8Array {
-    return this.#encoded?.get(variant) ?? utf8(encode(this.#object ?? parseStored(this.value, this.revision)));
+    return this.#encoded?.get(variant) ?? utf8(encode(this.transient));
   }
 
   /** Like `encoded`, for a binary encoding. Does not keep the object parsed. */
   binary(variant: string, encode: (object: KubeObject) => Uint8Array): Uint8Array {
     let bytes = this.#encoded?.get(variant);
     if (bytes === undefined) {
-      bytes = encode(this.#object ?? parseStored(this.value, this.revision));
+      bytes = encode(this.transient);
       (this.#encoded ??= new Map()).set(variant, bytes);
     }
     return bytes;

@@ -1,6 +1,6 @@
 // The objects of one resource and their recent changes. Changes are applied synchronously, so readers see state and
 // history at the same revision. A watcher is a position in the history.
-import { Deque, equalBytes, OrderedMap } from "@keelson/base";
+import { Deque, emptyBytes, equalBytes, OrderedMap } from "@keelson/base";
 import { historyAgeMs, historyEventsMax, historyEventsMin } from "../limits.ts";
 import type { CachedObject } from "./cached-object.ts";
 import { PodsByNode } from "./pods-by-node.ts";
@@ -30,8 +30,8 @@ export class Collection {
   #firstSequence = 0;
   /** Every change with a greater revision is in the history. */
   #historyStart: number;
-  /** Built on first use. */
-  #byNode: PodsByNode | undefined;
+  /** Built on first use, from `unread`. Changes are applied to it from the start. */
+  #byNode: { readonly index: PodsByNode; readonly unread: Iterator<[Uint8Array, CachedObject]> } | undefined;
 
   constructor(name: string, revision: number) {
     this.name = name;
@@ -57,22 +57,26 @@ export class Collection {
     return this.#firstSequence + this.#history.size;
   }
 
-  /** If false, `onNode` must first parse every object to build its index. */
-  get knowsNodes(): boolean {
-    return this.#byNode !== undefined;
+  /** Adds up to `count` more pods to the index by node, which parses them. Returns true once it is complete. */
+  indexByNode(count: number): boolean {
+    this.#byNode ??= { index: new PodsByNode(), unread: this.objects.range(emptyBytes, undefined) };
+    for (let added = 0; added < count; added++) {
+      const next = this.#byNode.unread.next();
+      if (next.done === true) return true;
+      this.#byNode.index.add(next.value[1]);
+    }
+    return false;
   }
 
   /** The pods of one node, in key order. */
   onNode(node: string): readonly CachedObject[] {
-    if (this.#byNode !== undefined) return this.#byNode.on(node);
-    const byNode = new PodsByNode();
-    this.objects.forEach((_key, pod) => byNode.add(pod));
-    return (this.#byNode = byNode).on(node);
+    this.indexByNode(Number.POSITIVE_INFINITY);
+    return this.#byNode?.index.on(node) ?? [];
   }
 
   put(next: CachedObject, nowMs: number): void {
     const previous = this.objects.set(next.key, next);
-    this.#byNode?.add(next);
+    this.#byNode?.index.add(next);
     this.#record({
       type: previous === undefined ? "ADDED" : "MODIFIED",
       revision: next.revision,
@@ -110,7 +114,7 @@ export class Collection {
 
   #record(change: Change): void {
     const { object, previous } = change;
-    if (previous !== undefined) this.#byNode?.delete(previous);
+    if (previous !== undefined) this.#byNode?.index.delete(previous);
     this.watchers.note(this.end, object, previous);
     previous?.shrink();
     this.#history.pushBack(change);

@@ -85,7 +85,11 @@ export async function prepareAll(
 }
 
 function shaped(context: RequestContext, kind: Kind, page: Page, metadata: ListMetadata, shape: Shape): unknown {
-  const objects = page.objects.map((cached) => atVersion(cached.object, kind));
+  // The pages of a long list would only push each other out of the cache of parsed objects.
+  const isLong = page.next !== undefined || page.objects.length > listObjectsAtOnce;
+  const objects = page.objects.map((cached) =>
+    atVersion(isLong && kind.custom === undefined ? cached.transient : cached.object, kind),
+  );
   switch (shape.kind) {
     case "object":
       return { kind: kind.listKind, apiVersion: formatApiVersion(kind), metadata, items: objects };

@@ -14,7 +14,7 @@ import { type ContinueToken, encodeContinue, type ListOptions } from "@keelson/r
 import { CachedObject } from "../cache/cached-object.ts";
 import { collectionOf } from "../cache/collection-of.ts";
 import type { Collection } from "../cache/collection.ts";
-import { nodeOf } from "../cache/pods-by-node.ts";
+import { indexByNode } from "../cache/index-by-node.ts";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import type { Topic } from "../cache/watchers.ts";
 import { futureRevisionWaitMs, selectedPerTurn, storePageKeys } from "../limits.ts";
@@ -74,7 +74,7 @@ export async function readPage(
   request: PageRequest,
 ): Promise<Outcome<Page>> {
   const { cache } = parts;
-  if (request.selector.topic.by === "node") await outlinePods(parts, collectionOf(parts.cache, request.kind));
+  if (request.selector.topic.by === "node") await indexByNode(collectionOf(cache, request.kind), parts.world.clock);
   switch (wanted.kind) {
     case "any":
       return { ok: true, value: await pageFromCache(parts, request, cache.revision) };
@@ -168,16 +168,6 @@ function fewOf(collection: Collection, topic: Topic): readonly CachedObject[] | 
   if (topic.by === "nothing" || topic.key.endsWith("/")) return undefined;
   const one = collection.objects.get(utf8(topic.key));
   return one === undefined ? [] : [one];
-}
-
-/** The first query for a node's pods must parse every pod, so it yields to the event loop in between. */
-async function outlinePods({ world }: ReadStateParts, pods: Collection): Promise<void> {
-  let read = 0;
-  for (const [, pod] of pods.objects.range(new Uint8Array(0), undefined)) {
-    if (pods.knowsNodes) return;
-    nodeOf(pod);
-    if (++read % selectedPerTurn === 0) await new Promise<void>((resolve) => world.clock.soon(resolve));
-  }
 }
 
 async function pageAtRevision(parts: ReadStateParts, request: PageRequest, revision: number): Promise<Outcome<Page>> {
