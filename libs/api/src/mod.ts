@@ -16,6 +16,7 @@ export type {
   PlanContext,
   PlanFailure,
   UpdateAction,
+  Yielding,
 } from "./plan/plan.ts";
 export { idlePlan } from "./plan/plan.ts";
 export type { MetaLike, ObjectKey, ObjectLike, OwnerReferenceLike, ResourceType } from "./plan/resource-type.ts";

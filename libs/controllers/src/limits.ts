@@ -8,8 +8,8 @@ export const burstReplicas = 500;
 export const burstFraction = 1 / 40;
 /** From this many pods on, a ReplicaSet is planned from the pods that changed. */
 export const censusPodsMin = 256;
-/** Changed pods that one plan of a ReplicaSet reads. With more, it only counts, and the next plan continues. */
-export const censusChangesMax = 20_000;
+/** Objects that a plan reads before it lets other work run. */
+export const objectsPerYield = 2_000;
 /** Quarantine before a pod whose node does not exist is deleted, counted from the pod's last update. */
 export const orphanQuarantineMs = 40_000;
 /** A pod status this recent may come from a kubelet whose node heartbeat is about to arrive. */

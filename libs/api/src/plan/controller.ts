@@ -1,6 +1,6 @@
 // A controller is a pure planner plus the rules that turn changes of objects into keys to plan. The control loop
 // in libs/control feeds it; planners themselves never see a clock, a socket or a promise.
-import type { ObjectView, Plan, PlanContext } from "./plan.ts";
+import type { ObjectView, Plan, PlanContext, Yielding } from "./plan.ts";
 import type { ObjectKey, ObjectLike, ResourceType } from "./resource-type.ts";
 
 /** One change of one object, as an informer reports it. */
@@ -63,6 +63,11 @@ export type ControllerSpec = {
   readonly indexes?: readonly ViewIndex[] | undefined;
   readonly triggers: readonly Trigger[];
   readonly plan: (view: ObjectView, key: ObjectKey, context: PlanContext) => Plan;
-  /** Keys planned at the same time; default 4. */
+  /**
+   * The same plan with pauses, which the control loop prefers. The view changes during a pause, so lists that must
+   * agree with each other are read before the first one.
+   */
+  readonly planYielding?: ((view: ObjectView, key: ObjectKey, context: PlanContext) => Yielding<Plan>) | undefined;
+  /** Keys planned at the same time; default 8. */
   readonly concurrency?: number | undefined;
 };

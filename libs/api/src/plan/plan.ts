@@ -103,6 +103,9 @@ export type Plan = {
   readonly causeRevision?: number;
 };
 
+/** A computation that may pause, so that other work gets a turn. */
+export type Yielding<T> = Generator<undefined, T, undefined>;
+
 /** Nothing to do. */
 export function idlePlan(why = ""): Plan {
   return { steps: [], why };

@@ -42,6 +42,7 @@ import { Pacing } from "./pacing.ts";
 import { Expectations } from "./expectations.ts";
 import { untilStopped } from "@keelson/process";
 import { queueMetrics } from "./queue-metrics.ts";
+import { runYielding } from "./run-yielding.ts";
 import { type KeyCause, type QueueItem, WorkQueue } from "./work-queue.ts";
 
 export type ControlLoopWorld = {
@@ -186,14 +187,18 @@ class ControlLoop {
     }
     const nowMs = this.#world.clock.wallMs();
     const beganMs = this.#world.clock.monoMs();
-    const first = this.#plan(item);
+    const begun = this.#beginPlan(item);
+    const first = begun instanceof Promise ? await begun : begun;
+
     this.#pacing.planned(key, { beganMs, endedMs: this.#world.clock.monoMs() });
     const isIdle = first.why === "" && first.steps.length === 0 && first.status === undefined;
     const viewRevision = isIdle && first.asks === undefined ? 0 : this.#world.informers.revision();
     const plan =
       first.asks === undefined
         ? first
-        : await withLiveReads(this.#world.client, first, (answers) => this.#plan(item, answers));
+        : await withLiveReads(this.#world.client, first, (answers) =>
+            this.#spec.plan(this.#world.informers, key, this.#contextOf(item, answers)),
+          );
     const actions = plan.steps.reduce((sum, step) => sum + step.length, plan.status === undefined ? 0 : 1);
     const ending: ReconcileResult = actions === 0 ? { outcome: "done" } : await this.#executePlan(scope, item, plan);
     for (const event of plan.events ?? []) this.#world.recorder.record(event, this.#spec.component);
@@ -212,9 +217,17 @@ class ControlLoop {
     });
   }
 
-  #plan({ key, attempt }: QueueItem, answers?: PlanContext["answers"]): Plan {
+  /** A promise only if the plan pauses. */
+  #beginPlan(item: QueueItem): Plan | Promise<Plan> {
     const { clock, informers } = this.#world;
-    return this.#spec.plan(informers, key, {
+    const { plan, planYielding } = this.#spec;
+    if (planYielding === undefined) return plan(informers, item.key, this.#contextOf(item));
+    return runYielding(planYielding(informers, item.key, this.#contextOf(item)), clock);
+  }
+
+  #contextOf({ key, attempt }: QueueItem, answers?: PlanContext["answers"]): PlanContext {
+    const { clock } = this.#world;
+    return {
       nowMs: clock.wallMs(),
       monoMs: clock.monoMs(),
       prng: this.#prng.fork(`${key}#${this.#plans++}`),
@@ -223,7 +236,7 @@ class ControlLoop {
       attempt,
       answers,
       memory: this.#memories.get(key),
-    });
+    };
   }
 
   /** Requeues the key, with its original cause, when its expectations may be met. Does not block a worker. */

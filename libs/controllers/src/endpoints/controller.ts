@@ -11,6 +11,7 @@ import {
   type ObjectView,
   type Plan,
   type Service,
+  type Yielding,
 } from "@keelson/api";
 import { endpointsMax } from "../limits.ts";
 import { sameJson, stableJson } from "../shared/names.ts";
@@ -22,6 +23,7 @@ import {
   type Backend,
   type BackendPort,
 } from "../shared/service-endpoints.ts";
+import { filterYielding, yieldingPlan } from "../shared/yielding.ts";
 
 const headlessLabel = "service.kubernetes.io/headless";
 const leaderAnnotation = "control-plane.alpha.kubernetes.io/leader";
@@ -36,11 +38,11 @@ export const endpointsController: ControllerSpec = {
       change.kind === "updated" ? [change.key] : change.kind === "deleted" ? [change.key] : [],
     ),
   ],
-  plan: planEndpoints,
+  ...yieldingPlan(planEndpoints),
 };
 
 /** Reconciles one Service. */
-export function planEndpoints(view: ObjectView, key: string): Plan {
+function* planEndpoints(view: ObjectView, key: string): Yielding<Plan> {
   const service = view.get(resources.services, key);
   const present = view.get(resources.endpoints, key);
   if (service === undefined) {
@@ -58,7 +60,7 @@ export function planEndpoints(view: ObjectView, key: string): Plan {
   }
   if (Object.keys(service.spec?.selector ?? {}).length === 0 || service.spec?.type === "ExternalName")
     return idlePlan();
-  const subsets = subsetsOf(service, backendsOf(view, service));
+  const subsets = yield* subsetsOf(service, yield* backendsOf(view, service));
   const labels = {
     ...service.metadata.labels,
     "endpoints.kubernetes.io/managed-by": "endpoint-controller",
@@ -86,16 +88,15 @@ export function planEndpoints(view: ObjectView, key: string): Plan {
   };
 }
 
-function subsetsOf(service: Service, backends: readonly Backend[]): readonly EndpointSubset[] {
+function* subsetsOf(service: Service, backends: readonly Backend[]): Yielding<readonly EndpointSubset[]> {
   const groups = new Map<
     string,
     { ports: readonly BackendPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }
   >();
   // Endpoints have only the Service's primary family.
   const isIpv6 = service.spec?.ipFamilies?.[0] === "IPv6";
-  const eligible = backends
-    .map((backend) => ({ ...backend, addresses: backend.addresses.filter((ip) => ip.includes(":") === isIpv6) }))
-    .filter(({ addresses, ready, terminating }) => addresses.length > 0 && (ready || !terminating));
+  const ipOf = ({ addresses }: Backend): string | undefined => addresses.find((ip) => ip.includes(":") === isIpv6);
+  const eligible = yield* filterYielding(backends, (one) => ipOf(one) !== undefined && (one.ready || !one.terminating));
   const isFull = eligible.length > endpointsMax;
   // When truncating, prefer ready addresses.
   const sorted = isFull ? eligible.toSorted((a, b) => Number(b.ready) - Number(a.ready)) : eligible;
@@ -105,7 +106,7 @@ function subsetsOf(service: Service, backends: readonly Backend[]): readonly End
     const id = stableJson(ports);
     const group = groups.get(id) ?? { ports, ready: [], notReady: [] };
     groups.set(id, group);
-    (backend.ready ? group.ready : group.notReady).push(addressOf(backend));
+    (backend.ready ? group.ready : group.notReady).push(addressOf(backend, ipOf(backend) ?? ""));
   }
   return [...groups.values()].map(({ ports, ready, notReady }) => ({
     ...(ready.length === 0 ? {} : { addresses: ready }),
@@ -116,9 +117,9 @@ function subsetsOf(service: Service, backends: readonly Backend[]): readonly End
   }));
 }
 
-function addressOf({ pod, addresses, hostname }: Backend): EndpointAddress {
+function addressOf({ pod, hostname }: Backend, ip: string): EndpointAddress {
   return {
-    ip: addresses[0] ?? "",
+    ip,
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
     ...(hostname === "" ? {} : { hostname }),
     targetRef: targetRef(pod),

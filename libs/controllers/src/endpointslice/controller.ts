@@ -14,17 +14,20 @@ import {
   type Plan,
   type PlanContext,
   type Service,
+  type Yielding,
 } from "@keelson/api";
-import { endpointsPerSlice } from "../limits.ts";
-import { generatedName, sameJson, stableJson } from "../shared/names.ts";
+import { endpointsPerSlice, objectsPerYield } from "../limits.ts";
+import { generatedName, sameJson } from "../shared/names.ts";
 import { controllerReference } from "../shared/owners.ts";
 import { backendsOf, portsOf, servicesOf, targetRef, type Backend } from "../shared/service-endpoints.ts";
+import { forEachYielding, yieldingPlan } from "../shared/yielding.ts";
 
 const serviceLabel = "kubernetes.io/service-name";
 const managedLabel = "endpointslice.kubernetes.io/managed-by";
 const manager = "endpointslice-controller.k8s.io";
 const headlessLabel = "service.kubernetes.io/headless";
 const zoneLabel = "topology.kubernetes.io/zone";
+const slicesPerYield = Math.ceil(objectsPerYield / endpointsPerSlice);
 
 const slicesByService = viewIndex(resources.endpointslices, "service", (slice) =>
   slice.metadata.labels?.[managedLabel] === manager
@@ -47,11 +50,11 @@ export const endpointSliceController: ControllerSpec = {
         : [];
     }),
   ],
-  plan: planEndpointSlices,
+  ...yieldingPlan(planEndpointSlices),
 };
 
 /** Reconciles one Service. */
-export function planEndpointSlices(view: ObjectView, key: string, context: PlanContext): Plan {
+function* planEndpointSlices(view: ObjectView, key: string, context: PlanContext): Yielding<Plan> {
   const service = view.get(resources.services, key);
   const present = view.by(resources.endpointslices, "service", key);
   if (
@@ -65,9 +68,9 @@ export function planEndpointSlices(view: ObjectView, key: string, context: PlanC
   const families = service.spec?.ipFamilies ?? ["IPv4"];
   const actions: Action[] = [];
   const kept = new Set<EndpointSlice>();
-  const backends = backendsOf(view, service);
+  const backends = yield* backendsOf(view, service);
   for (const family of families)
-    actions.push(...planFamily(view, { service, family, backends, present, kept, context }));
+    actions.push(...(yield* planFamily(view, { service, family, backends, present, kept, context })));
   for (const slice of present) {
     if (!kept.has(slice))
       actions.push({ verb: "delete", type: resources.endpointslices, key: keyOf(slice), uid: slice.metadata.uid });
@@ -93,27 +96,17 @@ type Request = {
   readonly context: PlanContext;
 };
 
-function planFamily(view: ObjectView, request: Request): readonly Action[] {
+type Group = { readonly ports: readonly EndpointPort[]; readonly endpoints: Endpoint[] };
+
+function* planFamily(view: ObjectView, request: Request): Yielding<readonly Action[]> {
   const { service, family, present, kept, context } = request;
-  const groups = new Map<string, { readonly ports: readonly EndpointPort[]; readonly endpoints: Endpoint[] }>();
-  for (const backend of request.backends) {
-    const address = backend.addresses.find((ip) => ip.includes(":") === (family === "IPv6"));
-    if (address === undefined) continue;
-    const ports = portsOf(service, backend.pod);
-    const id = stableJson(ports);
-    const group = groups.get(id) ?? { ports, endpoints: [] };
-    groups.set(id, group);
-    group.endpoints.push(withHints(endpointOf(view, backend, address), service));
-  }
-  // A Service without pods gets one placeholder slice, so that consumers can tell that it is empty.
-  if (groups.size === 0) groups.set("", { ports: [], endpoints: [] });
   const labels = labelsOf(service);
   const actions: Action[] = [];
-  for (const { ports, endpoints } of groups.values()) {
+  for (const { ports, endpoints } of yield* groupByPorts(view, request)) {
     const own = present.filter(
       (slice) => slice.addressType === family && !kept.has(slice) && samePorts(slice.ports, ports),
     );
-    for (const [slice, chunk] of assign(own, endpoints)) {
+    const write = ([slice, chunk]: Assignment): void => {
       if (slice === undefined) actions.push(creation(service, { family, ports, endpoints: chunk, labels, context }));
       else {
         kept.add(slice);
@@ -121,34 +114,52 @@ function planFamily(view: ObjectView, request: Request): readonly Action[] {
         if (!sameJson(slice.endpoints ?? [], chunk) || !sameJson(slice.metadata.labels ?? {}, labels))
           actions.push({ verb: "update", type: resources.endpointslices, object: next });
       }
-    }
+    };
+    yield* forEachYielding(yield* assign(own, endpoints), write, slicesPerYield);
   }
   return actions;
 }
 
+function* groupByPorts(view: ObjectView, { backends, family, service }: Request): Yielding<Iterable<Group>> {
+  const groups = new Map<string, Group>();
+  yield* forEachYielding(backends, (backend) => {
+    const address = backend.addresses.find((ip) => ip.includes(":") === (family === "IPv6"));
+    if (address === undefined) return;
+    const ports = portsOf(service, backend.pod);
+    const id = JSON.stringify(ports);
+    const group = groups.get(id) ?? { ports, endpoints: [] };
+    groups.set(id, group);
+    group.endpoints.push(withHints(endpointOf(view, backend, address), service));
+  });
+  // A Service without pods gets one placeholder slice, so that consumers can tell that it is empty.
+  return groups.size === 0 ? [{ ports: [], endpoints: [] }] : groups.values();
+}
+
+/** A slice, or undefined for a new one, and the endpoints that it is to have. */
+type Assignment = readonly [slice: EndpointSlice | undefined, endpoints: Endpoint[]];
+
 /** Existing endpoints stay in their slice; new ones fill the free space, then new slices. */
-function assign(
-  slices: readonly EndpointSlice[],
-  endpoints: readonly Endpoint[],
-): readonly (readonly [EndpointSlice | undefined, readonly Endpoint[]])[] {
-  const byPod = new Map(
-    endpoints.map((endpoint) => [endpoint.targetRef?.uid ?? endpoint.addresses[0] ?? "", endpoint]),
-  );
-  const filled = slices.map((slice): [EndpointSlice | undefined, Endpoint[]] => {
+function* assign(slices: readonly EndpointSlice[], endpoints: readonly Endpoint[]): Yielding<readonly Assignment[]> {
+  const idOf = ({ targetRef: target, addresses }: Endpoint): string => target?.uid ?? addresses[0] ?? "";
+  const byPod = new Map<string, Endpoint>();
+  yield* forEachYielding(endpoints, (endpoint) => byPod.set(idOf(endpoint), endpoint));
+  const filled: Assignment[] = [];
+  const keepEndpoints = (slice: EndpointSlice): void => {
     const staying: Endpoint[] = [];
-    for (const { targetRef: target, addresses } of slice.endpoints ?? []) {
-      const id = target?.uid ?? addresses[0] ?? "";
+    for (const id of (slice.endpoints ?? []).map(idOf)) {
       const endpoint = byPod.get(id);
       if (endpoint === undefined) continue;
       byPod.delete(id);
       staying.push(endpoint);
     }
-    return [slice, staying];
-  });
+    filled.push([slice, staying]);
+  };
+  yield* forEachYielding(slices, keepEndpoints, slicesPerYield);
   const rest = [...byPod.values()];
+  let at = 0;
   for (const [, staying] of filled)
-    while (staying.length < endpointsPerSlice && rest.length > 0) staying.push(rest.shift() as Endpoint);
-  while (rest.length > 0) filled.push([undefined, rest.splice(0, endpointsPerSlice)]);
+    while (staying.length < endpointsPerSlice && at < rest.length) staying.push(rest[at++] as Endpoint);
+  for (; at < rest.length; at += endpointsPerSlice) filled.push([undefined, rest.slice(at, at + endpointsPerSlice)]);
   const used = filled.filter(([, staying]) => staying.length > 0);
   if (used.length > 0) return used;
   return [filled[0] ?? [undefined, []]];

@@ -13,6 +13,7 @@ import { orphanPods } from "../shared/indexes.ts";
 import { controllerReferenceOf } from "../shared/owners.ts";
 import { isActive, isStopping, podCondition } from "../shared/pods.ts";
 import { ownersOfChange, podTrigger } from "../shared/triggers.ts";
+import { yieldingPlan } from "../shared/yielding.ts";
 import { planReplicaSet, planReplicationController } from "./plan.ts";
 
 export const replicaSetController: ControllerSpec = {
@@ -23,7 +24,7 @@ export const replicaSetController: ControllerSpec = {
     trigger(resources.replicasets, (change) => [change.key]),
     trigger(resources.pods, (change, view) => (isRelevantChange(change) ? podsOwners.keys(change, view) : [])),
   ],
-  plan: planReplicaSet,
+  ...yieldingPlan(planReplicaSet),
 };
 
 const podsOwners = podTrigger(resources.replicasets);
@@ -56,5 +57,5 @@ export const replicationController: ControllerSpec = {
       return [...ownersOfChange(resources.replicationcontrollers, change), ...adopters.map(keyOf)];
     }),
   ],
-  plan: planReplicationController,
+  ...yieldingPlan(planReplicationController),
 };

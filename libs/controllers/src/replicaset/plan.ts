@@ -17,6 +17,7 @@ import {
   type ReplicationController,
   type ResourceType,
   formatTime,
+  type Yielding,
 } from "@keelson/api";
 import { burstReplicas, burstFraction, censusPodsMin } from "../limits.ts";
 import { claim, controllerReferenceOf } from "../shared/owners.ts";
@@ -24,23 +25,26 @@ import { createPod, deletePod, podFromTemplate, slowStart, type PodMaker } from 
 import { availableAtMs, isActive, isTerminating } from "../shared/pods.ts";
 import { rejectionBackoffEndMs } from "../shared/rejected-pods.ts";
 import { earliest, statusUpdate, withStatus } from "../shared/status.ts";
+import { filterYielding } from "../shared/yielding.ts";
 import { type Census, countPods, type PodCounts, takeCensus } from "./census.ts";
 import { podsToDelete } from "./ranking.ts";
 
 /** Reconciles one ReplicaSet. */
-export function planReplicaSet(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
+export function* planReplicaSet(view: ObjectView, key: ObjectKey, context: PlanContext): Yielding<Plan> {
   const set = view.get(resources.replicasets, key);
-  return set === undefined ? idlePlan() : planReplicas(view, { type: resources.replicasets, owner: set, context });
+  return set === undefined
+    ? idlePlan()
+    : yield* planReplicas(view, { type: resources.replicasets, owner: set, context });
 }
 
 /** Reconciles one ReplicationController. Its selector is a label map that defaults to the template's labels. */
-export function planReplicationController(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
+export function* planReplicationController(view: ObjectView, key: ObjectKey, context: PlanContext): Yielding<Plan> {
   const controller = view.get(resources.replicationcontrollers, key);
   if (controller?.spec === undefined) return idlePlan();
   const { selector, ...spec } = controller.spec;
   const matchLabels = selector ?? spec.template?.metadata?.labels ?? {};
   const asSet: ReplicaSet = { ...controller, spec: { ...spec, selector: { matchLabels } } };
-  const plan = planReplicas(view, { type: resources.replicationcontrollers, owner: asSet, context });
+  const plan = yield* planReplicas(view, { type: resources.replicationcontrollers, owner: asSet, context });
   if (plan.status?.verb !== "update") return plan;
   return {
     ...plan,
@@ -63,36 +67,36 @@ type Subject = {
   readonly context: PlanContext;
 };
 
-function planReplicas(view: ObjectView, subject: Subject): Plan {
+function* planReplicas(view: ObjectView, subject: Subject): Yielding<Plan> {
   const { owner, context } = subject;
   const before = context.memory as Memory | undefined;
   const pods = view.by(resources.pods, "owner", owner.metadata.uid ?? "");
-  const census = takeCensus(owner, { pods, nowMs: context.nowMs, previous: before?.census });
-  if (!census.isComplete) {
-    const memory: Memory = { hasCreated: before?.hasCreated === true, census };
-    return { ...idlePlan(), wakeAtMs: context.nowMs, memory };
-  }
-  const { creates = false, ...plan } = planFromCensus(view, subject, { census, hasCreated: before?.hasCreated });
+  // Read together with `pods`, so that a pod that is adopted or released during a pause is in exactly one of them.
+  const orphans = view.by(resources.pods, "orphans", owner.metadata.namespace ?? "");
+  const census = yield* takeCensus(owner, { pods, nowMs: context.nowMs, previous: before?.census });
+  const found = { census, orphans, hasCreated: before?.hasCreated };
+  const { creates = false, ...plan } = yield* planFromCensus(view, subject, found);
   const memory: Memory = { hasCreated: creates, census: pods.length < censusPodsMin ? undefined : census };
   return creates || memory.census !== undefined ? { ...plan, memory } : plan;
 }
 
-function planFromCensus(
+type Found = { readonly census: Census; readonly orphans: readonly Pod[]; readonly hasCreated: boolean | undefined };
+
+function* planFromCensus(
   view: ObjectView,
   subject: Subject,
-  { census, hasCreated }: { readonly census: Census; readonly hasCreated: boolean | undefined },
-): Plan & { readonly creates?: boolean } {
+  { census, orphans, hasCreated }: Found,
+): Yielding<Plan & { readonly creates?: boolean }> {
   const { owner, context } = subject;
   const type = subject.type as ResourceType<ReplicaSet>;
-  const orphans = view.by(resources.pods, "orphans", owner.metadata.namespace ?? "").filter(isActive);
   const claims = claim({
     ownerType: type,
     owner,
     selector: owner.spec?.selector,
     type: resources.pods,
-    candidates: [...census.unsettled, ...orphans],
+    candidates: [...census.unsettled, ...orphans.filter(isActive)],
   });
-  const counts = countPods(owner, claims.mine, { from: census.settled, sign: 1 });
+  const counts = yield* countPods(owner, claims.mine, { from: census.settled, sign: 1 });
   const { active } = counts;
   const wanted = owner.spec?.replicas ?? 1;
   const counted = nextStatus(owner, { counts, available: census.settled.ready }, context);
@@ -126,10 +130,10 @@ function planFromCensus(
   if (missing < 0) {
     const count = Math.min(-missing, burst);
     // Nothing is to be adopted or released here, so all of these are its own.
-    const own = census.pods.filter(isActive);
-    const actions = podsToDelete(own, siblings(view, owner, own), { count, nowMs: context.nowMs }).map((pod) =>
-      deletePod(type, owner, pod),
-    );
+    const own = yield* filterYielding(census.pods, isActive);
+    const related = own.concat(yield* filterYielding(podsOfSiblings(view, owner), isActive));
+    const chosen = yield* podsToDelete(own, related, { count, nowMs: context.nowMs });
+    const actions = chosen.map((pod) => deletePod(type, owner, pod));
     return { steps: [actions], ...rest, why: `${wanted} replicas wanted, ${active} there: delete ${count}` };
   }
   return {
@@ -151,16 +155,14 @@ function creations(view: ObjectView, { type, owner, context: { prng } }: Subject
   return [...pods.values()].map((pod) => createPod(maker, pod));
 }
 
-/** Active pods of all ReplicaSets of the same Deployment. */
-function siblings(view: ObjectView, owner: ReplicaSet, own: readonly Pod[]): readonly Pod[] {
+/** The pods of the other ReplicaSets of the same Deployment. */
+function podsOfSiblings(view: ObjectView, owner: ReplicaSet): readonly Pod[] {
   const deployment = controllerReferenceOf(owner);
-  if (deployment === undefined) return own;
-  const others = view
+  if (deployment === undefined) return [];
+  return view
     .by(resources.replicasets, "owner", deployment.uid)
-    .filter(({ metadata }) => metadata.uid !== owner.metadata.uid);
-  return own.concat(
-    ...others.map(({ metadata }) => view.by(resources.pods, "owner", metadata.uid ?? "").filter(isActive)),
-  );
+    .filter(({ metadata }) => metadata.uid !== owner.metadata.uid)
+    .flatMap(({ metadata }) => view.by(resources.pods, "owner", metadata.uid ?? ""));
 }
 
 /** When the first of these pods becomes available. */

@@ -1,34 +1,35 @@
 // Ranks pods for scale-down, least useful first, in upstream's order.
-import { type ContainerStatus, parseTime, type Pod } from "@keelson/api";
+import { type ContainerStatus, parseTime, type Pod, type Yielding } from "@keelson/api";
 import { isReady, podCondition } from "../shared/pods.ts";
+import { forEachYielding } from "../shared/yielding.ts";
 
 const deletionCostAnnotation = "controller.kubernetes.io/pod-deletion-cost";
 const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 };
 
 /** The `count` pods to delete. Pods on nodes with many `related` pods (those of sibling owners) go first. */
-export function podsToDelete(
+export function* podsToDelete(
   active: readonly Pod[],
   related: readonly Pod[],
   request: { readonly count: number; readonly nowMs: number },
-): readonly Pod[] {
+): Yielding<readonly Pod[]> {
   if (request.count >= active.length) return active;
   const perNode = new Map<string, number>();
-  for (const pod of related) {
+  yield* forEachYielding(related, (pod) => {
     const node = pod.spec?.nodeName ?? "";
     if (node !== "") perNode.set(node, (perNode.get(node) ?? 0) + 1);
-  }
+  });
   const ageOf = ageClasses(request.nowMs);
   const { count } = request;
   // At most twice as many pods as are wanted are sorted at a time; most lose against the last one kept.
   let kept: Ranked[] = [];
   let last: Ranked | undefined;
-  for (const pod of active) {
+  yield* forEachYielding(active, (pod) => {
     const ranked = { pod, rank: rankOf(pod, perNode.get(pod.spec?.nodeName ?? "") ?? 0, ageOf) };
-    if (last !== undefined && compare(ranked, last) >= 0) continue;
-    if (kept.push(ranked) < 2 * count) continue;
+    if (last !== undefined && compare(ranked, last) >= 0) return;
+    if (kept.push(ranked) < 2 * count) return;
     kept = kept.sort(compare).slice(0, count);
     last = kept.at(-1);
-  }
+  });
   return kept
     .sort(compare)
     .slice(0, count)

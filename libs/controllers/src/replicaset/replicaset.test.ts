@@ -3,12 +3,16 @@ import { resources, type Plan, type PlanContext, type Pod, type ReplicaSet } fro
 import { createPrng } from "@keelson/base";
 import { describe, expect, it } from "vitest";
 import { contextAt, noon, tableView } from "../../test/table-view.ts";
-import { censusChangesMax, censusPodsMin } from "../limits.ts";
+import { censusPodsMin, objectsPerYield } from "../limits.ts";
 import { orphanPods } from "../shared/indexes.ts";
 import { controllerReference } from "../shared/owners.ts";
 import { slowStart } from "../shared/pod-from-template.ts";
+import { runToEnd } from "../shared/yielding.ts";
+import { replicaSetController } from "./controller.ts";
 import { planReplicaSet } from "./plan.ts";
-import { podsToDelete } from "./ranking.ts";
+import { podsToDelete as rank } from "./ranking.ts";
+
+const podsToDelete = (...given: Parameters<typeof rank>): readonly Pod[] => runToEnd(rank(...given));
 
 const labels = { app: "web" };
 
@@ -73,7 +77,7 @@ function pod(name: string, facts: PodFacts = {}): Pod {
 }
 
 function plan(objects: readonly (ReplicaSet | Pod)[], more: Parameters<typeof contextAt>[1] = {}): Plan {
-  return planReplicaSet(tableView(objects, { indexes: [orphanPods] }), "d/web", contextAt(noon, more));
+  return replicaSetController.plan(tableView(objects, { indexes: [orphanPods] }), "d/web", contextAt(noon, more));
 }
 
 function statusOf(made: Plan): ReplicaSet["status"] {
@@ -226,8 +230,7 @@ it.each([
   [40_000, 0, 1_000],
 ])("with %i pods and %i wanted one plan makes or deletes %i", (present, wanted, count) => {
   const pods = Array.from({ length: present }, (_, i) => pod(`p${i}`));
-  const { memory } = plan([replicaSet(wanted), ...pods]); // counting 40,000 pods takes two plans
-  expect(plan([replicaSet(wanted), ...pods], { memory }).steps.flat()).toHaveLength(count);
+  expect(plan([replicaSet(wanted), ...pods]).steps.flat()).toHaveLength(count);
 });
 
 describe("slow start", () => {
@@ -247,14 +250,18 @@ describe("slow start", () => {
 
 it("starts slowly once, and again after a failure", () => {
   const sizes = (more: Partial<PlanContext>): readonly number[] => {
-    const { steps } = planReplicaSet(
+    const { steps } = replicaSetController.plan(
       tableView([replicaSet(7)], { indexes: [orphanPods] }),
       "d/web",
       contextAt(noon, more),
     );
     return steps.map((step) => step.length);
   };
-  const { memory } = planReplicaSet(tableView([replicaSet(7)], { indexes: [orphanPods] }), "d/web", contextAt());
+  const { memory } = replicaSetController.plan(
+    tableView([replicaSet(7)], { indexes: [orphanPods] }),
+    "d/web",
+    contextAt(),
+  );
   expect([sizes({}), sizes({ memory })]).toEqual([[1, 2, 4], [7]]);
   const action = { verb: "create", type: resources.pods, object: {} } as const;
   const failure = { action, code: 403, reason: "Forbidden", message: "exceeded quota" };
@@ -272,7 +279,7 @@ it("pods that nodes refuse are replaced later each time", () => {
     };
   };
   const planFor = (...pods: Pod[]): Plan =>
-    planReplicaSet(tableView([replicaSet(1), ...pods], { indexes: [orphanPods] }), "d/web", contextAt());
+    replicaSetController.plan(tableView([replicaSet(1), ...pods], { indexes: [orphanPods] }), "d/web", contextAt());
   const creates = ({ steps }: Plan): number => steps.flat().filter(({ verb }) => verb === "create").length;
   expect(creates(planFor(refused("a", 1)))).toBe(1);
   const waiting = planFor(refused("a", 60), refused("b", 30), refused("c", 3));
@@ -311,7 +318,7 @@ describe("a large ReplicaSet", () => {
       }
       const view = tableView([set, ...pods.values()], { indexes: [orphanPods] });
       const [fresh, next] = [undefined, memory].map((given) =>
-        planReplicaSet(view, "d/web", contextAt(noon + step * 1000, { memory: given })),
+        replicaSetController.plan(view, "d/web", contextAt(noon + step * 1000, { memory: given })),
       );
       // Only slow start depends on the previous plan.
       const outcome = (one: Plan | undefined): unknown => [
@@ -339,22 +346,18 @@ describe("a large ReplicaSet", () => {
     expect(next.why).toBe(`${pods.length - 1} of ${pods.length} replicas ready`);
   });
 
-  it("counts very many changes over several plans, and acts only on the whole count", () => {
-    const some = (prefix: string, ready: boolean): Pod[] =>
-      Array.from({ length: censusChangesMax * 0.75 }, (_, index) => pod(`${prefix}${index}`, { ready }));
-    const kept = some("b", true);
-    let memory: unknown;
-    const whys = (objects: readonly (ReplicaSet | Pod)[], plans: number): string[] =>
-      Array.from({ length: plans }, () => {
-        const made = plan(objects, { memory });
-        ({ memory } = made);
-        if (made.why === "") expect(made).toMatchObject({ steps: [], wakeAtMs: noon });
-        return made.why;
-      });
-    const wanted = 2 * kept.length;
-    const set = replicaSet(wanted);
-    expect(whys([set, ...some("a", false), ...kept], 2)).toEqual(["", `${kept.length} of ${wanted} replicas ready`]);
-    expect(whys([set, ...kept, ...some("c", true)], 2)).toEqual(["", `${wanted} of ${wanted} replicas ready`]);
+  it("pauses while it counts and ranks its pods", () => {
+    const read = new Set<number>();
+    const pods = Array.from({ length: 3 * objectsPerYield }, (_, index) => {
+      const { status, ...rest } = pod(`p${index}`, { ready: true });
+      return Object.defineProperty(rest, "status", { get: () => read.add(index) && status }) as Pod;
+    });
+    const work = planReplicaSet(tableView([replicaSet(1), ...pods], { indexes: [orphanPods] }), "d/web", contextAt());
+    for (let next = work.next(); ; next = work.next()) {
+      expect(read.size).toBeLessThanOrEqual(objectsPerYield);
+      read.clear();
+      if (next.done === true) return expect(next.value.why).toBe(`1 replicas wanted, ${pods.length} there: delete 500`);
+    }
   });
 
   it("does not draw the name of an existing pod", () => {

@@ -1,6 +1,6 @@
 // Generated names, using upstream's alphabet without vowels and look-alikes. The plan generates the name rather than
 // the server, so a create that is retried after a lost response fails with AlreadyExists instead of making a duplicate.
-import { jsonEqual } from "@keelson/api";
+
 import type { Prng } from "@keelson/base";
 import { utf8 } from "@keelson/base";
 
@@ -54,5 +54,13 @@ export function stableJson(value: unknown): string {
 
 /** Compares JSON values, ignoring field order and treating null as absent. */
 export function sameJson(a: unknown, b: unknown): boolean {
-  return jsonEqual(a as never, b as never) || stableJson(a) === stableJson(b);
+  if ((a ?? null) === (b ?? null)) return true;
+  if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
+  if (Array.isArray(a) || Array.isArray(b))
+    return Array.isArray(a) && Array.isArray(b) && a.length === b.length && a.every((one, at) => sameJson(one, b[at]));
+  const field = (of: object, name: string): unknown => (Object.hasOwn(of, name) ? Reflect.get(of, name) : undefined);
+  return (
+    Object.keys(a).every((name) => sameJson(field(a, name), field(b, name))) &&
+    Object.keys(b).every((name) => Object.hasOwn(a, name) || sameJson(undefined, field(b, name)))
+  );
 }

@@ -1,6 +1,15 @@
 // The pods and ports that back a Service; shared by the Endpoints and EndpointSlice controllers.
-import { resources, type ObjectView, type Pod, type Service, type ServicePort, hasLabels } from "@keelson/api";
+import {
+  resources,
+  type ObjectView,
+  type Pod,
+  type Service,
+  type ServicePort,
+  hasLabels,
+  type Yielding,
+} from "@keelson/api";
 import { isReady, isTerminating, isFinished } from "./pods.ts";
+import { forEachYielding } from "./yielding.ts";
 
 export type Backend = {
   readonly pod: Pod;
@@ -20,21 +29,21 @@ export type BackendPort = {
 };
 
 /** Pods selected by the service that have an address, in key order. */
-export function backendsOf(view: ObjectView, service: Service): readonly Backend[] {
+export function* backendsOf(view: ObjectView, service: Service): Yielding<readonly Backend[]> {
   const selector = service.spec?.selector ?? {};
   const always = service.spec?.publishNotReadyAddresses === true;
   const backends: Backend[] = [];
-  for (const pod of view.list(resources.pods, service.metadata.namespace ?? "")) {
-    if (!hasLabels(pod.metadata.labels, selector)) continue;
+  yield* forEachYielding(view.list(resources.pods, service.metadata.namespace ?? ""), (pod) => {
+    if (!hasLabels(pod.metadata.labels, selector)) return;
     const addresses =
       pod.status?.podIPs?.map(({ ip }) => ip) ?? (pod.status?.podIP === undefined ? [] : [pod.status.podIP]);
-    if (addresses.length === 0 || isFinished(pod)) continue;
+    if (addresses.length === 0 || isFinished(pod)) return;
     const terminating = isTerminating(pod);
     const serving = isReady(pod);
     // A pod has a hostname only in the Service that matches its subdomain.
     const hostname = pod.spec?.subdomain === service.metadata.name ? (pod.spec?.hostname ?? "") : "";
     backends.push({ pod, addresses, hostname, serving, terminating, ready: always || (serving && !terminating) });
-  }
+  });
   return backends;
 }
 
