@@ -67,6 +67,14 @@ describe("pods of a Job", () => {
   });
 });
 
+it.each([
+  ["2026-01-01T11:00:00Z", "2026-01-01T12:00:00Z"],
+  ["2026-01-01T13:00:00Z", "2026-01-01T13:00:00Z"],
+])("at noon, a Job that started at %s completes at %s", (startTime, completionTime) => {
+  const done = job({}, { startTime, succeeded: 1, conditions: [{ type: "SuccessCriteriaMet", status: "True" }] });
+  expect(plan([done]).status).toMatchObject({ object: { status: { startTime, completionTime } } });
+});
+
 describe("an Indexed Job with fewer completions than before", () => {
   const indexed = (completions: number, completedIndexes: string): Job => {
     const made = job({}, { completedIndexes, succeeded: 2 });

@@ -2,6 +2,7 @@
 // FailureTarget) is set first, and the terminal one once no pod is running and every finished pod is counted.
 import {
   formatTime,
+  parseTime,
   idlePlan,
   keyOf,
   resources,
@@ -159,7 +160,9 @@ function planEnding(facts: Facts, verdict: Verdict): Plan {
     job,
     settled ? [first, condition(job, verdict.kind, verdict, context.nowMs)] : [first],
   );
-  const ended = settled && verdict.kind === "Complete" ? { completionTime: formatTime(context.nowMs) } : {};
+  // The start may be by a clock that was ahead of this one, and the API rejects a completion before it.
+  const endMs = Math.max(context.nowMs, parseTime(job.status?.startTime) ?? 0);
+  const ended = settled && verdict.kind === "Complete" ? { completionTime: formatTime(endMs) } : {};
   const status: JobStatus = { startTime: formatTime(context.nowMs), ...countedStatus(facts), conditions, ...ended };
   const events = settled ? [endEvent(job, verdict)] : [];
   return {
