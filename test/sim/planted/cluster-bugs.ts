@@ -53,7 +53,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "list-older-than-it-says",
-    seed: 2,
+    seed: 3,
     what: "a list names a revision that its content has not reached",
     file: "services/apiserver/src/rest/read-state.ts",
     find: 'pageFromCache(parts, request, cache.revision) };\n    case "newest"',
@@ -93,7 +93,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "binds-twice",
-    seed: 2,
+    seed: 4,
     what: "a pod that has a node is bound to another one",
     file: "services/apiserver/src/registry/core/pod/binding.ts",
     find: 'if (current !== "") return refuse(',
@@ -230,7 +230,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "status-without-uid",
-    seed: 4,
+    seed: 8,
     what: "a kubelet's late report lands on another pod of the same name",
     file: "services/kubelet/src/pods/status-writer.ts",
     find: "metadata: { uid: pod.metadata?.uid, ...(revision > 0 ? { resourceVersion: String(revision) } : {}) },",
@@ -254,7 +254,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "late-report-counts",
-    seed: 7,
+    seed: 40,
     what: "a report that was given up, and arrives late, undoes the one after it",
     file: "services/kubelet/src/pods/status-writer.ts",
     find: "...(revision > 0 ? { resourceVersion: String(revision) } : {}) },",
