@@ -43,7 +43,8 @@ export const operationScenarios: readonly StoreScenario[] = [
     invariant: "it receives a snapshot and serves again; its watchers miss nothing",
     objectiveMs: 500,
     objective: gapOfWrites,
-    seconds: 8,
+    // Away for half of it. A compaction waits up to 3 s for a commit, and the one under way at the kill is not enough.
+    seconds: 16,
     run: beAwayForLong,
   },
   {
