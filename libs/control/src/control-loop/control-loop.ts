@@ -189,7 +189,6 @@ class ControlLoop {
     const beganMs = this.#world.clock.monoMs();
     const begun = this.#beginPlan(item);
     const first = begun instanceof Promise ? await begun : begun;
-
     this.#pacing.planned(key, { beganMs, endedMs: this.#world.clock.monoMs() });
     const isIdle = first.why === "" && first.steps.length === 0 && first.status === undefined;
     const viewRevision = isIdle && first.asks === undefined ? 0 : this.#world.informers.revision();

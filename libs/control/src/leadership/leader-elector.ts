@@ -182,7 +182,6 @@ class LeaderElector implements Leadership {
   async #hold(scope: Scope): Promise<void> {
     while (!scope.stopped) {
       const dueMs = this.#renewedMs + this.#options.retryPeriodMs;
-
       await scope.sleep(Math.max(0, dueMs - this.#world.clock.monoMs()));
       while (!scope.stopped && !(await this.#stillHolds(dueMs)) && !(await this.#tryWrite(dueMs))) {
         if (this.#isDeposed()) return;
@@ -275,7 +274,6 @@ class LeaderElector implements Leadership {
       const renewal = { startedMs, actsUntilMs, writtenUntilMs: startedMs + writtenMs };
       if (this.#inTerm) this.#sent.add(spec, renewal);
       const outcome = await this.#write(this.#seen?.lease, spec);
-
       if (!outcome.ok) {
         // Another process wrote in between: re-read before the next attempt.
         if (outcome.status.code === 409 || outcome.status.code === 404) await this.#readLease();

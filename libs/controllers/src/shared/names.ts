@@ -1,6 +1,5 @@
 // Generated names, using upstream's alphabet without vowels and look-alikes. The plan generates the name rather than
 // the server, so a create that is retried after a lost response fails with AlreadyExists instead of making a duplicate.
-
 import type { Prng } from "@keelson/base";
 import { utf8 } from "@keelson/base";
 
