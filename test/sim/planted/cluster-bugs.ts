@@ -296,7 +296,7 @@ const bugs: readonly ClusterBug[] = [
   },
   {
     name: "makes-twins",
-    seed: 5,
+    seed: 11,
     what: "a creation whose answer was lost is planned again under another name before the view shows the first",
     file: "libs/control/src/control-loop/execute.ts",
     find: 'reason !== "AlreadyExists") return undefined;',
