@@ -8,14 +8,14 @@
 //
 // Every Lease write is a revision that all watchers receive. While standbys are connected to its lifeline, the holder
 // therefore writes rarely: in between it reads the Lease to confirm that it still holds it, and sends a heartbeat.
-import { apiVersionOf, objectKey } from "@keelson/api";
+import { apiVersionOf, formatMicroTime, objectKey } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
 import type { Clock, Lifelines, Logger, Scope } from "@keelson/ports";
 import type { ApiClient, ApiOutcome, Authority } from "../client/contract.ts";
 import { followWatch } from "../informer/watch-stream.ts";
 import { lifelineAnnotation, type Lead, type Leadership, type LeadershipOptions } from "./contract.ts";
 import { HolderMonitor } from "./holder-monitor.ts";
-import { type Lease, leases, type LeaseSpec, microTime } from "./lease.ts";
+import { type Lease, leases, type LeaseSpec } from "./lease.ts";
 import {
   PeakLatency,
   heartbeatLeaseRemainingMs,
@@ -308,7 +308,7 @@ class LeaderElector implements Leadership {
   /** Regaining a lost Lease starts a new term even for the same holder, so that the old term's writes are fenced. */
   #nextSpec(lengthMs: number): LeaseSpec & { readonly leaseTransitions: number } {
     const before = this.#seen?.lease.spec;
-    const now = microTime(this.#world.clock.wallMs());
+    const now = formatMicroTime(this.#world.clock.wallMs());
     return {
       holderIdentity: this.#options.identity,
       leaseDurationSeconds: wholeSeconds(lengthMs),
@@ -414,7 +414,7 @@ class LeaderElector implements Leadership {
   async #release(): Promise<void> {
     const seen = this.#seen?.lease;
     if (seen?.spec?.holderIdentity !== this.#options.identity) return;
-    const now = microTime(this.#world.clock.wallMs());
+    const now = formatMicroTime(this.#world.clock.wallMs());
     const spec = { ...seen.spec, holderIdentity: "", leaseDurationSeconds: 1, renewTime: now, acquireTime: now };
     try {
       await this.#write(seen, spec);

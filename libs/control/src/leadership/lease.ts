@@ -12,8 +12,3 @@ export type LeaseSpec = {
 export type Lease = ObjectLike & { readonly spec?: LeaseSpec | undefined };
 
 export const leases = resourceType<Lease>("coordination.k8s.io", "v1", "leases", "Lease", true);
-
-/** The API's MicroTime. */
-export function microTime(wallMs: number): string {
-  return new Date(wallMs).toISOString().replace("Z", "000Z");
-}
