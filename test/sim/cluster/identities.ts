@@ -27,7 +27,10 @@ export function kubeconfig(apiservers: readonly string[], name: string): string 
     kind: "Config",
     "current-context": "here",
     contexts: [{ name: "here", context: { cluster: apiservers[0], user: name } }],
-    clusters: apiservers.map((host) => ({ name: host, cluster: { server: `https://${host}:${apiserverPort}` } })),
+    clusters: apiservers.map((host) => ({
+      name: host,
+      cluster: { server: `https://${host}:${apiserverPort}`, "certificate-authority-data": btoa("the cluster's CA") },
+    })),
     users: [{ name, user: { token: tokenOf(name) } }],
   });
 }

@@ -44,6 +44,33 @@ describe("parseKubeconfig", () => {
     });
   });
 
+  it.each([
+    ["neither has a CA", "", '{server: "https://b"}', "two"],
+    [
+      "a context uses it",
+      ", certificate-authority-data: Q0E=",
+      '{server: "https://b", certificate-authority-data: Q0E=}',
+      "other",
+    ],
+    [
+      "it has no TLS",
+      ", certificate-authority-data: Q0E=",
+      '{server: "http://b", certificate-authority-data: Q0E=}',
+      "two",
+    ],
+    [
+      "its CA is a file that is missing",
+      ", certificate-authority-data: Q0E=",
+      '{server: "https://b", certificate-authority: gone}',
+      "two",
+    ],
+  ])("does not fail over to another cluster if %s", (_, ca, other, name) => {
+    const text =
+      config(`clusters: [{name: one, cluster: {server: "https://a"${ca}}}, {name: ${name}, cluster: ${other}}]
+users: [{name: u, user: {token: t}}]`);
+    expect(parseKubeconfig(text, noFiles).servers).toEqual(["https://a"]);
+  });
+
   it("refuses by name what would change whom it asks, or as whom", () => {
     const text = config(`clusters: [{name: one, cluster: {server: "https://h:1", proxy-url: "http://p"}}]
 users: [{name: u, user: {exec: {command: login}}}]

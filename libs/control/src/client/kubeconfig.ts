@@ -1,6 +1,6 @@
-// Kubeconfig files, read the way kubectl reads them, with one addition: every cluster entry that trusts the same
-// CA as the current context's cluster is another address of the same API, to fail over to. Pure: files that the
-// configuration points to come in through `readFile`.
+// Kubeconfig files, read the way kubectl reads them, with one addition: a cluster entry can be another address of the
+// context's cluster, to fail over to (see `otherAddresses`). Pure: files that the configuration points to come in
+// through `readFile`.
 import { AppError, decodeBase64Loose, messageOf, text as decodeText } from "@keelson/base";
 import { parseYaml } from "@keelson/process/yaml";
 
@@ -37,12 +37,7 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
   if (server === undefined) throw invalid(`cluster "${clusterName}" has no server`);
   rejectUnsupported(cluster, `cluster "${clusterName}"`, ["insecure-skip-tls-verify", "tls-server-name", "proxy-url"]);
   const ca = material(cluster, "certificate-authority", readFile);
-  const servers = [server];
-  for (const [name, other] of clusters) {
-    const address = string(other["server"]);
-    if (name === clusterName || address === undefined || servers.includes(address)) continue;
-    if (material(other, "certificate-authority", readFile) === ca) servers.push(address);
-  }
+  const servers = [...new Set([server, ...otherAddresses(cluster, { clusters, contexts })])];
   const userName = string(context["user"]);
   const user = userName === undefined ? {} : users.get(userName);
   if (user === undefined) throw invalid(`user "${userName ?? ""}" of context "${contextName ?? ""}" is not defined`);
@@ -69,6 +64,33 @@ export function parseKubeconfig(text: string, readFile: ReadFile): ClientConfig 
     namespace: string(context["namespace"]),
   };
 }
+
+/**
+ * The servers of the entries that differ from `own` only in their address, and that no context uses. Credentials are
+ * sent to these, so a common CA alone is not enough: several clusters may have certificates of one company's CA. Without
+ * a CA, nothing shows that two entries are the same cluster.
+ */
+function otherAddresses(
+  own: Fields,
+  { clusters, contexts }: Readonly<Record<"clusters" | "contexts", ReadonlyMap<string, Fields>>>,
+): readonly string[] {
+  if (string(own["certificate-authority-data"]) === undefined && string(own["certificate-authority"]) === undefined)
+    return [];
+  const used = new Set([...contexts.values()].map((context) => context["cluster"]));
+  return [...clusters].flatMap(([name, other]) => {
+    const address = string(other["server"]) ?? "";
+    const isSame = connectionFields.every((field) => other[field] === own[field]);
+    return isSame && !used.has(name) && address.startsWith("https://") ? [address] : [];
+  });
+}
+
+const connectionFields = [
+  "certificate-authority",
+  "certificate-authority-data",
+  "insecure-skip-tls-verify",
+  "proxy-url",
+  "tls-server-name",
+];
 
 /** Rejects unsupported settings that would change the client's identity or connection, rather than ignoring them. */
 function rejectUnsupported(fields: Fields, owner: string, names: readonly string[]): void {
