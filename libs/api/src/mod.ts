@@ -295,6 +295,7 @@ export {
   builtInLoadBalancerClass,
   loadBalancerCondition,
   loadBalancerIpsOf,
+  loadBalancerSourceRangesOf,
   localTrafficNodes,
   takesLoadBalancerTraffic,
 } from "./groups/core/service/load-balancer.ts";

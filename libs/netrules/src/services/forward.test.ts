@@ -85,3 +85,20 @@ describe("forwards of a service", () => {
     ]);
   });
 });
+
+describe("the annotation load-balancer-source-ranges", () => {
+  it.each([
+    ["restricts the clients", " 10.0.0.0/8, 192.0.2.0/24 ", undefined, ["10.0.0.0/8", "192.0.2.0/24"]],
+    ["admits nobody of a family that it does not name", "2001:db8::/64", undefined, []],
+    ["yields to the field", "10.0.0.0/8", ["192.0.2.0/24"], ["192.0.2.0/24"]],
+    ["admits everybody when it is blank", " ", undefined, undefined],
+  ])("%s", (_, annotation, loadBalancerSourceRanges, allowed) => {
+    const { metadata, spec } = service({ type: "LoadBalancer", loadBalancerSourceRanges });
+    const annotated = {
+      metadata: { ...metadata, annotations: { "service.beta.kubernetes.io/load-balancer-source-ranges": annotation } },
+      spec,
+      status: { loadBalancer: { ingress: [{ ip: "203.0.113.7" }] } },
+    };
+    expect(only(forwardsOf(annotated, [], node)).sourceRanges.get("203.0.113.7")).toEqual(allowed);
+  });
+});

@@ -1,7 +1,13 @@
 // A forward is one Service port as this node proxies it: its addresses and its endpoints. All proxy modes work from
 // this. Addresses, ports and names are validated here, so that no user-supplied text reaches the packet filter
 // unchecked.
-import { type EndpointSlice, type Service, type ServicePort, specialRangeOf } from "@keelson/api";
+import {
+  type EndpointSlice,
+  loadBalancerSourceRangesOf,
+  type Service,
+  type ServicePort,
+  specialRangeOf,
+} from "@keelson/api";
 import { addressesOf, prefixesOf, readAddress, type Family } from "./addresses.ts";
 import { chooseEndpoints, isPort, type Endpoint, type ThisNode } from "./endpoints.ts";
 import { protocolOf, type Protocol } from "./protocol.ts";
@@ -16,7 +22,7 @@ export type Forward = {
   readonly clusterIp: string;
   /** The Service's external IPs and load balancer IPs. */
   readonly externalIps: readonly string[];
-  /** `loadBalancerSourceRanges`: address → the client prefixes that may use it. */
+  /** `loadBalancerSourceRanges` or its annotation: address → the client prefixes that may use it. */
   readonly sourceRanges: ReadonlyMap<string, readonly string[]>;
   readonly nodePort: number | undefined;
   /** The timeout of ClientIP session affinity; undefined without affinity. */
@@ -69,7 +75,8 @@ type Place = Pick<Forward, "clusterIp" | "family" | "name" | "protocol"> & {
   readonly port: ServicePort;
 };
 
-function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
+function forwardOf(service: Service, place: Place): Forward {
+  const { spec = {}, status } = service;
   const { slices, node, name, clusterIp, family, port, protocol } = place;
   const checkPort = spec.healthCheckNodePort;
   const isExternalLocal = spec.externalTrafficPolicy === "Local";
@@ -82,7 +89,7 @@ function forwardOf({ spec = {}, status }: Service, place: Place): Forward {
         family,
       )
     : [];
-  const ranges = spec.loadBalancerSourceRanges ?? [];
+  const ranges = loadBalancerSourceRangesOf(service);
   const allowed = prefixesOf(ranges, family);
   return {
     name,

@@ -20,6 +20,15 @@ export function loadBalancerIpsOf({ status }: Service): readonly string[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
+export const sourceRangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges";
+
+/** The clients that may use the load balancer; empty means all. The field takes precedence over the annotation. */
+export function loadBalancerSourceRangesOf({ metadata, spec }: Service): readonly string[] {
+  const ranges = spec?.loadBalancerSourceRanges ?? [];
+  const annotated = metadata.annotations?.[sourceRangesAnnotation]?.trim() ?? "";
+  return (ranges.length > 0 || annotated === "" ? ranges : annotated.split(",")).map((range) => range.trim());
+}
+
 /** Whether the node is ready, is not being removed, and has not opted out. */
 export function takesLoadBalancerTraffic({ metadata, spec, status }: Node): boolean {
   const excluded = metadata.labels?.["node.kubernetes.io/exclude-from-external-load-balancers"];

@@ -12,11 +12,11 @@ import { validateLabels } from "../../../validation/object-meta-validation.ts";
 import type { Problems } from "../../../validation/problems.ts";
 import { specialAddressProblems } from "../../../validation/special-address-validation.ts";
 import { validateLoadBalancerStatus } from "../load-balancer-status.ts";
+import { sourceRangesAnnotation } from "./load-balancer.ts";
 import { hasHealthCheck, isExternallyAccessible, isHeadless } from "./service-types.ts";
 
 const topologyHints = "service.kubernetes.io/topology-aware-hints";
 const topologyMode = "service.kubernetes.io/topology-mode";
-const sourceRanges = "service.beta.kubernetes.io/load-balancer-source-ranges";
 const affinitySecondsMax = 86_400;
 const onlyLoadBalancer = "may only be used when `type` is 'LoadBalancer'";
 
@@ -100,14 +100,14 @@ function validateLoadBalancer({ metadata, spec = {} }: Service, problems: Proble
     for (const field of ["allocateLoadBalancerNodePorts", "loadBalancerClass"] as const)
       if (spec[field] !== undefined) problems.at("spec").at(field).forbidden(onlyLoadBalancer);
 
-  const annotated = metadata.annotations?.[sourceRanges]?.trim();
+  const annotated = metadata.annotations?.[sourceRangesAnnotation]?.trim();
   if (spec.loadBalancerSourceRanges !== undefined) {
     // Upstream's errors spell the field with a capital.
     const at = problems.at("spec.LoadBalancerSourceRanges");
     if (!isLoadBalancer) at.forbidden(onlyLoadBalancer);
     at.each(spec.loadBalancerSourceRanges, (range, rangeAt) => rangeAt.optionalText(range.trim(), cidrProblems));
   } else if (annotated !== undefined) {
-    const at = problems.at("metadata.annotations").key(sourceRanges);
+    const at = problems.at("metadata.annotations").key(sourceRangesAnnotation);
     if (!isLoadBalancer) at.forbidden(onlyLoadBalancer);
     for (const range of annotated === "" ? [] : annotated.split(",")) at.optionalText(range.trim(), cidrProblems);
   }
