@@ -235,6 +235,7 @@ export { isFullyBound, volumeAnnotations } from "./volumes/annotations.ts";
 export type { CsiVolumeId, Sha256Hex } from "./volumes/csi-names.ts";
 export { csiVolumeName, parseCsiVolumeName, volumeAttachmentName } from "./volumes/csi-names.ts";
 export { defaultClass } from "./volumes/default-class.ts";
+export { hasKeptData, keepsDeletedData, restoredVolume } from "./volumes/deleted-data.ts";
 export { localPath } from "./volumes/local-path.ts";
 export type { PodResourceClaimRef } from "./devices/resource-claims.ts";
 export { claimFinalizer, deviceTaints, isReservedFor, poolKey, resourceClaimsOf } from "./devices/resource-claims.ts";

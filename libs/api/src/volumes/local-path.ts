@@ -9,4 +9,10 @@ export const localPath = {
   nodeLabel: "keelson.dev/node",
   /** On a volume: the node has not cleaned up its data yet. */
   finalizer: "keelson.dev/local-volume",
+  /** Parameter of a StorageClass: "true" keeps the data of its deleted volumes, so that they can be restored. */
+  keepParameter: "keepDeletedData",
+  /** On a volume: "true" if its node is to keep the data after the volume is deleted. */
+  keepAnnotation: "keelson.dev/keep-deleted-data",
+  /** On a Node: the names of the deleted volumes whose data it still has, separated by commas. */
+  keptAnnotation: "keelson.dev/deleted-volumes",
 } as const;

@@ -9,6 +9,7 @@ import {
   resources,
   volumeAnnotations,
   type Action,
+  type EventNote,
   type Node,
   type ObjectKey,
   type ObjectView,
@@ -27,6 +28,8 @@ const claims = resources.persistentvolumeclaims;
 const volumes = resources.persistentvolumes;
 /** Default for nodes that do not advertise a directory, i.e. simulated nodes, which store no data. */
 const directoryDefault = "/var/lib/keelson/local-volumes";
+/** NAME_MAX of Linux. */
+const fileNameLengthMax = 255;
 
 /** Reconciles one PersistentVolumeClaim. */
 export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanContext): Plan {
@@ -38,7 +41,7 @@ export function planLocalClaim(view: ObjectView, key: ObjectKey, context: PlanCo
   if (!asked || storageClass?.provisioner !== localPath.provisioner || (claim.spec?.volumeName ?? "") !== "")
     return idlePlan();
   if (view.get(volumes, nameFor(claim)) !== undefined) return idlePlan();
-  const problem = unsupported(claim);
+  const problem = unsupported(claim) ?? invalidParameter(storageClass);
   if (problem !== undefined) return refuse(claim, problem);
   const selected = claim.metadata.annotations?.[volumeAnnotations.selectedNode];
   if (selected === undefined && storageClass.volumeBindingMode === "WaitForFirstConsumer") return idlePlan();
@@ -58,6 +61,26 @@ function unsupported({ spec }: PersistentVolumeClaim): string | undefined {
   return spec?.dataSource === undefined && spec?.dataSourceRef === undefined
     ? undefined
     : "data sources are not supported";
+}
+
+function invalidParameter({ parameters }: StorageClass): string | undefined {
+  const value = parameters?.[localPath.keepParameter] ?? "false";
+  return /^(?:true|false)$/i.test(value)
+    ? undefined
+    : `the parameter ${localPath.keepParameter} must be "true" or "false", not ${JSON.stringify(value)}`;
+}
+
+function unknownParameterEvents(claim: PersistentVolumeClaim, { metadata, parameters }: StorageClass): EventNote[] {
+  const unknown = Object.keys(parameters ?? {}).filter((name) => name !== localPath.keepParameter);
+  if (unknown.length === 0) return [];
+  const message = `StorageClass ${JSON.stringify(metadata.name)} has parameters without an effect: ${unknown.join(", ")}`;
+  return [eventAbout(claims, claim, { type: "Warning", reason: "UnknownParameters", message })];
+}
+
+/** The data of a generic ephemeral volume ends with its pod. */
+function isKeptAfterDeletion({ metadata }: PersistentVolumeClaim, { parameters }: StorageClass): boolean {
+  const isEphemeral = metadata.ownerReferences?.some(({ kind, controller }) => kind === "Pod" && controller === true);
+  return parameters?.[localPath.keepParameter]?.toLowerCase() === "true" && isEphemeral !== true;
 }
 
 function refuse(claim: PersistentVolumeClaim, problem: string): Plan {
@@ -94,6 +117,7 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
   const { namespace = "", name = "", uid, resourceVersion } = claim.metadata;
   const volumeName = nameFor(claim);
   const directory = node.metadata.annotations?.[localPath.directoryAnnotation];
+  const directoryName = `${volumeName}_${namespace}_${name}`.slice(0, fileNameLengthMax);
   const host = node.metadata.labels?.["kubernetes.io/hostname"] ?? node.metadata.name ?? "";
   const object: PersistentVolume = {
     apiVersion: "v1",
@@ -101,7 +125,10 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
     metadata: {
       name: volumeName,
       labels: { [localPath.nodeLabel]: node.metadata.name ?? "" },
-      annotations: { [volumeAnnotations.provisionedBy]: localPath.provisioner },
+      annotations: {
+        [volumeAnnotations.provisionedBy]: localPath.provisioner,
+        ...(isKeptAfterDeletion(claim, storageClass) && { [localPath.keepAnnotation]: "true" }),
+      },
       ...(directory === undefined ? {} : { finalizers: [localPath.finalizer] }),
     },
     spec: {
@@ -109,7 +136,7 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
       capacity: { storage: claim.spec?.resources?.requests?.["storage"] ?? "0" },
       claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid, resourceVersion },
       hostPath: {
-        path: `${directory ?? directoryDefault}/${volumeName}_${namespace}_${name}`,
+        path: `${directory ?? directoryDefault}/${directoryName}`,
         type: "DirectoryOrCreate",
       },
       nodeAffinity: {
@@ -138,7 +165,8 @@ function create(claim: PersistentVolumeClaim, storageClass: StorageClass, node: 
       message: `failed to provision volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}: {error}`,
     }),
   };
-  return { steps: [[creation]], why: `provisions ${volumeName} on ${node.metadata.name ?? ""}` };
+  const events = unknownParameterEvents(claim, storageClass);
+  return { steps: [[creation]], events, why: `provisions ${volumeName} on ${node.metadata.name ?? ""}` };
 }
 
 /** A directory has no size, so expansion only updates the capacity: first the volume's, then the claim's. */

@@ -101,6 +101,39 @@ it("a released volume is deleted, and gone once its node has removed the data, o
   expect(written(plan("pvc-X", leaving, node("n2")))?.metadata?.finalizers).toEqual(["a"]);
 });
 
+it("the class's parameter marks a volume's data to be kept, and nothing on the claim does", () => {
+  const withParameters = (parameters: Record<string, string>) => ({ ...storageClass("Immediate"), parameters });
+  const mark = (made: Plan) => written(made)?.metadata?.annotations?.[localPath.keepAnnotation];
+  const keeping = withParameters({ keepDeletedData: "True" });
+  expect(mark(plan("d/data", claim(asked), keeping, node("n1")))).toBe("true");
+  const forged = claim({ ...asked, [localPath.keepAnnotation]: "true" });
+  expect(mark(plan("d/data", forged, withParameters({ keepDeletedData: "false" }), node("n1")))).toBeUndefined();
+  const owner = { apiVersion: "v1", kind: "Pod", name: "web", uid: "P", controller: true };
+  const ephemeral = claim(asked, { metadata: { ...claim(asked).metadata, ownerReferences: [owner] } });
+  expect(mark(plan("d/data", ephemeral, keeping, node("n1")))).toBeUndefined();
+  expect(plan("d/data", claim(asked), withParameters({ keepDeletedData: "24h" }), node("n1"))).toMatchObject({
+    steps: [],
+    events: [{ message: expect.stringContaining('keepDeletedData must be "true" or "false", not "24h"') }],
+  });
+  expect(plan("d/data", claim(asked), withParameters({ keepDeleted: "true" }), node("n1")).events).toMatchObject([
+    { type: "Warning", message: expect.stringContaining("without an effect: keepDeleted") },
+  ]);
+});
+
+it("the longest claim name still gives a valid directory name", () => {
+  const name = "a".repeat(253);
+  const long = claim(asked, { metadata: { ...claim(asked).metadata, name } });
+  expect(written(plan(`d/${name}`, long, storageClass("Immediate"), node("n1", "/v")))).toMatchObject({
+    spec: { hostPath: { path: expect.stringMatching(/^\/v\/pvc-C_d_a{247}$/) } },
+  });
+});
+
+it("a restored volume gets its node's finalizer, unless the node is simulated", () => {
+  const restored = volume({ phase: "Bound" }, { labels: { [localPath.nodeLabel]: "n1" } });
+  expect(written(plan("pvc-X", restored, node("n1", "/v")))?.metadata?.finalizers).toEqual([localPath.finalizer]);
+  expect(plan("pvc-X", restored, node("n1")).steps).toEqual([]);
+});
+
 it("a claim that asks for more gets it", () => {
   const bound = claim(
     { [volumeAnnotations.bindCompleted]: "yes" },

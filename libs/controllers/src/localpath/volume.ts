@@ -19,11 +19,17 @@ export function planLocalVolume(view: ObjectView, key: ObjectKey): Plan {
   const volume = view.get(type, key);
   if (volume?.metadata.annotations?.[volumeAnnotations.provisionedBy] !== localPath.provisioner) return idlePlan();
   const { finalizers = [], labels, resourceVersion, uid } = volume.metadata;
+  const node = labels?.[localPath.nodeLabel] ?? "";
   if (!isTerminating(volume)) {
+    const storesData =
+      view.get(resources.nodes, node)?.metadata.annotations?.[localPath.directoryAnnotation] !== undefined;
+    if (storesData && !finalizers.includes(localPath.finalizer)) {
+      const metadata = { ...volume.metadata, finalizers: [localPath.finalizer, ...finalizers] };
+      return { steps: [[updateOf(type, { ...volume, metadata })]], why: "was restored without its node's finalizer" };
+    }
     const isOver = volume.status?.phase === "Released" && volume.spec?.persistentVolumeReclaimPolicy === "Delete";
     return isOver ? { steps: [[{ verb: "delete", type, key, uid }]], why: "its claim is gone" } : idlePlan();
   }
-  const node = labels?.[localPath.nodeLabel] ?? "";
   if (!finalizers.includes(localPath.finalizer)) return idlePlan();
   if (view.get(resources.nodes, node) !== undefined) return idlePlan("its node deletes the data");
   const needsRevision = Number(resourceVersion ?? 0);

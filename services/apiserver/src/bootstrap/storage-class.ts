@@ -13,6 +13,7 @@ const localPathClass: KubeObject = {
   kind: "StorageClass",
   metadata: { name: "local-path", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
   provisioner: "keelson.dev/local-path",
+  parameters: { [localPath.keepParameter]: "true" },
   reclaimPolicy: "Delete",
   volumeBindingMode: "WaitForFirstConsumer",
   allowVolumeExpansion: true,
