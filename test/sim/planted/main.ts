@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { plantedBugs } from "./bugs.ts";
-import type { PlantedBug } from "./planted-bug.ts";
+import { historyJudges, type PlantedBug } from "./planted-bug.ts";
 
 /** Exit code of a hunt that used up its time. */
 const outOfTime = 3;
@@ -24,7 +24,20 @@ else {
   // Time of the processor: a busy machine finds as much as an idle one.
   const budget = Number(process.env["SIM_CPU_SECONDS"]);
   setInterval(() => cpuSeconds() > budget && process.exit(outOfTime), 1_000).unref();
-  await import(isOfModel(plantedBug) ? `../${plantedBug.finder}/main.ts` : "../main.ts");
+  await import(mainOf(plantedBug));
+}
+
+function mainOf(bug: PlantedBug): string {
+  if (isOfHistory(bug)) return `../../history/${bug.finder}/main.ts`;
+  return isOfModel(bug) ? `../${bug.finder}/main.ts` : "../main.ts";
+}
+
+function isOfHistory({ finder }: PlantedBug): boolean {
+  return historyJudges.some((judge) => judge === finder);
+}
+
+function worldOf({ finder = "store" }: PlantedBug): string {
+  return finder === "raft" || finder === "wal" ? "store" : finder;
 }
 
 function isOfModel({ finder }: PlantedBug): boolean {
@@ -47,10 +60,9 @@ async function huntAll(): Promise<void> {
     },
   });
   const ofCluster = values.world === "cluster";
-  const worldOf = ({ finder }: PlantedBug): string =>
-    finder === "cluster" || finder === "lifecycle" ? finder : "store";
   const ofWorld = plantedBugs.filter((bug) => worldOf(bug) === values.world);
-  if (ofWorld.length === 0) throw new Error(`there is no world "${values.world}": store, cluster or lifecycle`);
+  const worlds = [...new Set(plantedBugs.map(worldOf))].join(", ");
+  if (ofWorld.length === 0) throw new Error(`there is no world "${values.world}": ${worlds}`);
   const bugs = positionals.length === 0 ? ofWorld : positionals.map(bugOf);
   const startedMs = performance.now();
   say("| bug | what | found by | seed | seeds | CPU s |");

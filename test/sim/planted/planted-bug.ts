@@ -32,7 +32,13 @@ export type PlantedBug = Edit & {
     | { readonly finder: "lifecycle"; readonly narrow?: Partial<LifecycleOptions> }
     /** The whole cluster of `../cluster`. */
     | { readonly finder: "cluster"; readonly narrow?: ClusterCorner }
+    /** A judge of the history in `../../history`. */
+    | { readonly finder: HistoryJudge; readonly narrow?: object }
   );
+
+/** Each is a directory of `test/history` with a `main.ts` that calls `runModelSeeds`. */
+export const historyJudges = ["rights", "why", "undo"] as const;
+type HistoryJudge = (typeof historyJudges)[number];
 
 export function editsOf(bug: PlantedBug, control: boolean): readonly Edit[] {
   const setting = bug.setting ?? [];
