@@ -1,5 +1,6 @@
 // A pod worker's in-memory state, which the runtime does not have: image pulls, backoffs, pending stops and probe
 // results. It is plain data with one function per transition. A kubelet restart loses it, which resets the backoffs.
+// Its times are monotonic, so that no backoff or deadline changes when the wall clock is set.
 import type { Container, Pod } from "@keelson/api";
 import {
   crashBackoffResetMs,
@@ -10,8 +11,8 @@ import {
   setupRetryMaxMs,
   setupRetryMinMs,
 } from "./limits.ts";
-import { initContainers, mainContainers } from "./pod-spec.ts";
-import type { RuntimePod } from "./runtime-view.ts";
+import { initContainers, isTerminating, mainContainers } from "./pod-spec.ts";
+import type { RuntimeContainer, RuntimePod } from "./runtime-view.ts";
 
 /** `image` is the name that the container's spec had. */
 export type ImageState =
@@ -66,6 +67,12 @@ export type PodMemory = {
   readonly verdict: Verdict | undefined;
   /** When this kubelet accepted the pod. */
   readonly acceptedMs: number;
+  /** The same moment on the wall clock. */
+  readonly acceptedWallMs: number;
+  /** When this kubelet learned that the pod must stop. */
+  readonly endingMs: number | undefined;
+  /** When containers exited, by container ID. */
+  readonly exits: ReadonlyMap<string, number>;
   /** By container name. */
   readonly images: ReadonlyMap<string, ImageState>;
   readonly restarts: ReadonlyMap<string, RestartBackoff>;
@@ -87,10 +94,13 @@ export type PodMemory = {
   readonly resized: ReadonlyMap<string, string>;
 };
 
-export function newMemory(acceptedMs: number): PodMemory {
+export function newMemory(acceptedMs: number, acceptedWallMs: number = acceptedMs): PodMemory {
   return {
     verdict: undefined,
     acceptedMs,
+    acceptedWallMs,
+    endingMs: undefined,
+    exits: new Map(),
     images: new Map(),
     restarts: new Map(),
     setup: new Map(),
@@ -103,6 +113,24 @@ export function newMemory(acceptedMs: number): PodMemory {
     preStops: new Map(),
     resized: new Map(),
   };
+}
+
+/** Notes the monotonic time of new exits and of the start of termination, which are reported in wall-clock time. */
+export function timesObserved(
+  memory: PodMemory,
+  seen: { readonly pod: Pod; readonly runtime: RuntimePod; readonly nowMs: number; readonly wallMs: number },
+): PodMemory {
+  const { pod, runtime, nowMs, wallMs } = seen;
+  const exits = runtime.containers
+    .filter(({ phase }) => phase === "exited")
+    .map(({ id, finishedMs }) => [id, memory.exits.get(id) ?? nowMs - Math.max(0, wallMs - finishedMs)] as const);
+  const isEnding = isTerminating(pod) || memory.verdict !== undefined;
+  return { ...memory, exits: new Map(exits), endingMs: memory.endingMs ?? (isEnding ? nowMs : undefined) };
+}
+
+/** When the container exited. Without `timesObserved`, the two clocks are taken to be the same. */
+export function exitMs(memory: PodMemory, { id, finishedMs }: RuntimeContainer): number {
+  return memory.exits.get(id) ?? finishedMs;
 }
 
 /** Records the decision to fail the pod. The first one wins. */

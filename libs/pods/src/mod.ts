@@ -63,6 +63,7 @@ export {
   startFailed,
   stopRequested,
   stopFailed,
+  timesObserved,
 } from "./memory.ts";
 export type { NodeFeatures } from "./node/node-features.ts";
 export { featureVerdict, mountsImages } from "./node/node-features.ts";
@@ -134,7 +135,7 @@ export {
 export type { MountEntry } from "./volumes/mount-table.ts";
 export { mountsUnder, parseMountTable } from "./volumes/mount-table.ts";
 export { usedVolumes, volumeImageName, volumeImages } from "./volumes/used-volumes.ts";
-export { tokenLifetime } from "./volumes/token-lifetime.ts";
+export { tokenIssuedMs, tokenLifetime } from "./volumes/token-lifetime.ts";
 export type {
   FilesSource,
   VolumeFile,

@@ -1,7 +1,7 @@
 // The restart backoff (CrashLoopBackOff). A container that the kubelet stopped itself (failed liveness probe, lost
 // sandbox) restarts immediately unless its previous run also exited recently, as upstream.
 import { crashBackoffResetMs } from "./limits.ts";
-import type { PodMemory } from "./memory.ts";
+import { exitMs, type PodMemory } from "./memory.ts";
 import type { RuntimePod } from "./runtime-view.ts";
 
 type Known = { readonly memory: PodMemory; readonly runtime: RuntimePod };
@@ -10,7 +10,7 @@ type Known = { readonly memory: PodMemory; readonly runtime: RuntimePod };
 export function countedEndMs({ memory, runtime }: Known, container: string): number | undefined {
   const [newest, before] = runtime.containers.filter(({ name }) => name === container);
   const counted = newest !== undefined && memory.restarting.has(newest.id) ? before : newest;
-  return counted?.phase === "exited" ? counted.finishedMs : undefined;
+  return counted?.phase === "exited" ? exitMs(memory, counted) : undefined;
 }
 
 /** When the container may run again; 0: at any time. */

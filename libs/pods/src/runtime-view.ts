@@ -39,7 +39,7 @@ export type RuntimePod = {
   readonly name: string;
   /** Newest first. */
   readonly sandboxes: readonly RuntimeSandbox[];
-  /** Newest first. */
+  /** The runs of each container are in order, newest first. */
   readonly containers: readonly RuntimeContainer[];
 };
 

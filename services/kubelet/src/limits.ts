@@ -47,8 +47,6 @@ export const newNodeMs = 30_000;
 export const nodeStatusReportMs = 300_000;
 /** Wait between attempts to reach the runtime at the start. */
 export const runtimeRetryMs = 500;
-/** A sandbox or container whose pod is unknown is removed once it is this old. */
-export const orphanAgeMs = 2_000;
 /** Cache lifetimes and size for the kubelet API's authentication and authorization results. */
 export const accessAllowedTtlMs = 120_000;
 export const accessDeniedTtlMs = 10_000;
@@ -98,8 +96,10 @@ export const nodeStatusPollMs = 100;
 /** Polling interval for a signed certificate, and the delay before a rejected request is repeated. */
 export const certificateLookMs = 1_000;
 export const certificateRetryMs = 5_000;
-/** Longest interval between checks for certificate rotation, since the wall clock can jump. */
-export const renewalLookMs = 3_600_000;
+/** Longest interval between checks of a certificate or token, since the wall clock can jump. */
+export const renewalLookMs = 60_000;
+/** A change of the wall clock by this much makes the kubelet replace its pods' tokens and certificates. */
+export const clockStepMinMs = 30_000;
 /** Delay before a new PodCertificateRequest, after the signer denied or failed one. */
 export const certificateDeniedRetryMs = 5 * 60_000;
 /** Bytes of an HTTP probe's response that are read. */

@@ -47,6 +47,7 @@ export type PlanInput = {
   readonly pod: Pod;
   readonly runtime: RuntimePod;
   readonly memory: PodMemory;
+  /** Monotonic, like the times in `memory`. */
   readonly nowMs: number;
   /** Why the requested resize is not possible now; undefined if it is. */
   readonly resizeVerdict?: ResizeVerdict | undefined;
@@ -86,13 +87,15 @@ export function planRemoval(runtime: RuntimePod, memory: PodMemory, grace: numbe
 /** When activeDeadlineSeconds expires. */
 export function activeDeadlineMs({ pod, memory }: Pick<PlanInput, "pod" | "memory">): number | undefined {
   const seconds = pod.spec?.activeDeadlineSeconds;
-  return seconds === undefined ? undefined : startMs(pod, memory) + seconds * 1000;
+  if (seconds === undefined) return undefined;
+  const ageWhenAcceptedMs = Math.max(0, memory.acceptedWallMs - startMs(pod, memory));
+  return memory.acceptedMs - ageWhenAcceptedMs + seconds * 1000;
 }
 
-/** `status.startTime`, or when this kubelet accepted the pod. */
+/** `status.startTime`, or when this kubelet accepted the pod, on the wall clock. */
 export function startMs(pod: Pod, memory: PodMemory): number {
   const stated = Date.parse(pod.status?.startTime ?? "");
-  return Number.isNaN(stated) ? memory.acceptedMs : stated;
+  return Number.isNaN(stated) ? memory.acceptedWallMs : stated;
 }
 
 function planEnd(input: PlanInput, why: string): PodPlan {

@@ -22,7 +22,10 @@ const sidecarGraceMinSeconds = 2;
 export function endingOf(input: { readonly pod: Pod; readonly memory: PodMemory; readonly nowMs: number }): Ending {
   const { pod, memory, nowMs } = input;
   const podGraceSeconds = Math.min(graceSeconds(pod), memory.verdict?.graceSeconds ?? Number.POSITIVE_INFINITY);
-  const untilMs = Date.parse(pod.metadata?.deletionTimestamp ?? "");
+  const untilMs =
+    memory.endingMs === undefined
+      ? Date.parse(pod.metadata?.deletionTimestamp ?? "")
+      : memory.endingMs + podGraceSeconds * 1000;
   const leftSeconds = Number.isNaN(untilMs) ? podGraceSeconds : Math.ceil((untilMs - nowMs) / 1000);
   const sidecarGraceSeconds = Math.min(podGraceSeconds, Math.max(sidecarGraceMinSeconds, leftSeconds));
   return { podGraceSeconds, sidecars: initContainers(pod).filter(isSidecar), sidecarGraceSeconds };

@@ -49,6 +49,8 @@ export class RecentUsage {
     }
     const trim = (points: UsagePoint[]): void => {
       while ((points[0]?.[0] ?? Infinity) < node.atMs - this.#keptMs) points.shift();
+      // After the clock was set back, some earlier samples are in the future.
+      points.splice(0, points.length, ...points.filter(([atMs]) => atMs <= node.atMs));
     };
     trim(this.#node);
     for (const [key, { points }] of this.#containers) {

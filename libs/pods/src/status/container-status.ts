@@ -9,7 +9,7 @@ import {
 } from "@keelson/api";
 import { pullErrorShownMs } from "../limits.ts";
 import { isPermanentlyTerminated } from "../ended.ts";
-import { imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
+import { exitMs, imageState, postStartState, setupRetryAtMs, type PodMemory } from "../memory.ts";
 import type { NodeFeatures } from "../node/node-features.ts";
 import { initContainers, isSidecar, podLabel } from "../pod-spec.ts";
 import { actualResources, type ResizeVerdict } from "../resources/resize.ts";
@@ -154,7 +154,7 @@ function waitingState(
   if (newest?.phase === "exited") {
     const wait = memory.restarts.get(container.name);
     // Also while the next start is under way.
-    if (wait === undefined || restartAtMs(input, container.name) <= newest.finishedMs)
+    if (wait === undefined || restartAtMs(input, container.name) <= Math.max(0, exitMs(memory, newest)))
       return memory.restarting.has(newest.id) ? { reason: "ContainerCreating" } : undefined;
     return {
       reason: "CrashLoopBackOff",

@@ -30,7 +30,10 @@ export type PodStatusInput = {
   readonly pod: Pod;
   readonly runtime: RuntimePod;
   readonly memory: PodMemory;
+  /** Monotonic, like the times in `memory`. */
   readonly nowMs: number;
+  /** For timestamps; by default `nowMs`. */
+  readonly wallMs?: number;
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   /** For a pod whose spec has the requested resources. Prefer `pendingResize`, with the granted ones in the spec. */
@@ -212,7 +215,9 @@ function conditionsOf(input: PodStatusInput, facts: Facts): readonly PodConditio
   const previous = pod.status?.conditions ?? [];
   const { generation } = pod.metadata;
   const seen = generation === undefined ? {} : { observedGeneration: generation };
-  const merged = own.map((condition) => withTransition({ ...condition, ...seen }, previous, input.nowMs));
+  const merged = own.map((condition) =>
+    withTransition({ ...condition, ...seen }, previous, input.wallMs ?? input.nowMs),
+  );
   const foreign = previous.filter(
     ({ type }) => !resizeConditionTypes.includes(type) && !own.some((one) => one.type === type),
   );

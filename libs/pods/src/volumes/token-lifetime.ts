@@ -13,14 +13,20 @@ const ageMaxMs = 24 * 3_600_000;
 
 /** Undefined unless the token is a JWT with `iat` and `exp`. */
 export function tokenLifetime(token: string): TokenLifetime | undefined {
-  const claims = decodeBase64Loose(token.split(".")[1] ?? "");
-  if (claims === undefined || claims.length === 0) return undefined;
-  const { iat, exp } = times(text(claims));
+  const { iat, exp } = times(token);
   if (iat === undefined || exp === undefined) return undefined;
   return { expiresMs: exp * 1000, refreshMs: iat * 1000 + Math.min(ageMaxMs, (exp - iat) * 1000 * lifeShare) };
 }
 
-function times(json: string): { readonly iat?: number; readonly exp?: number } {
+/** The token's `iat`, on the API server's clock. */
+export function tokenIssuedMs(token: string): number | undefined {
+  const { iat } = times(token);
+  return iat === undefined ? undefined : iat * 1000;
+}
+
+function times(token: string): { readonly iat?: number; readonly exp?: number } {
+  const claims = decodeBase64Loose(token.split(".")[1] ?? "");
+  const json = claims === undefined ? "" : text(claims);
   const find = (name: string): number | undefined => {
     const found = new RegExp(`"${name}"\\s*:\\s*(\\d+)`).exec(json)?.[1];
     return found === undefined ? undefined : Number(found);

@@ -7,7 +7,7 @@ import type { KubeletConfig } from "../config.ts";
 import { renewalLookMs, certificateRetryMs } from "../limits.ts";
 import { servingTls } from "../serving-tls.ts";
 import { ClientIdentity, type IdentityWorld } from "./client-identity.ts";
-import { renewalMs } from "./renewal.ts";
+import { renewalTimes } from "./renewal.ts";
 import { ServingCertificate } from "./serving-certificate.ts";
 
 export type CredentialsWorld = IdentityWorld &
@@ -86,14 +86,17 @@ type Renewal = {
 function keepRenewed(world: CredentialsWorld, { use, names, current, renew }: Renewal): void {
   const errors = world.telemetry.metrics.counter(renewalErrorMetrics[use], "Failed renewals of the certificate.");
   const { certificates, chance, clock, logger } = world;
-  const dueMs = (): number => {
-    const certificate = current();
-    return renewalMs(certificate === undefined ? undefined : certificates.read(certificate), names, chance());
-  };
   world.scope.run("certificate renewal", async (scope: Scope) => {
+    let replaced: string | undefined;
     while (!scope.stopped) {
-      const atMs = dueMs();
-      while (!scope.stopped && clock.wallMs() < atMs) await scope.sleep(Math.min(renewalLookMs, atMs - clock.wallMs()));
+      const certificate = current();
+      const facts = certificate === undefined ? undefined : certificates.read(certificate);
+      const isNew = replaced !== undefined && replaced !== certificate;
+      const due = renewalTimes(facts, names, { random: chance(), wallMs: clock.wallMs(), isNew });
+      const untilMs = clock.monoMs() + due.afterMs;
+      const leftMs = (): number => Math.min(due.atWallMs - clock.wallMs(), untilMs - clock.monoMs());
+      while (!scope.stopped && leftMs() > 0) await scope.sleep(Math.min(renewalLookMs, leftMs()));
+      replaced = certificate;
       if (scope.stopped) return;
       try {
         await renew();

@@ -94,8 +94,8 @@ export class RuntimeClient {
       if (details !== undefined) pod?.containers.push(details);
     }
     for (const pod of pods.values()) {
-      pod.sandboxes.sort((a, b) => b.createdMs - a.createdMs || b.attempt - a.attempt);
-      pod.containers.sort((a, b) => b.createdMs - a.createdMs || b.attempt - a.attempt);
+      pod.sandboxes.sort(newestFirst);
+      pod.containers.sort(newestFirst);
     }
     if (uid === undefined) this.#forgetExcept(sandboxes, containers);
     return pods;
@@ -325,6 +325,11 @@ export class RuntimeClient {
 }
 
 const phases: Readonly<Record<number, ContainerPhase>> = { 0: "created", 1: "running", 2: "exited", 3: "unknown" };
+
+/** By attempt, since creation times come from a wall clock that may have been set back between two attempts. */
+function newestFirst(a: RuntimeSandbox | RuntimeContainer, b: RuntimeSandbox | RuntimeContainer): number {
+  return b.attempt - a.attempt || b.createdMs - a.createdMs;
+}
 
 function milliseconds(nanoseconds: bigint): number {
   return Number(nanoseconds / 1_000_000n);

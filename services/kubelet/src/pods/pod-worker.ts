@@ -21,6 +21,7 @@ import {
   sandboxStarted,
   settled,
   specUpdated,
+  timesObserved,
   waitsChangeMs,
   wantedAllocation,
   withAllocation,
@@ -85,8 +86,8 @@ export class PodWorker implements ExecutorHost {
     this.#pod = pod;
     this.#lastPod = pod;
     this.traceparent = traceparent;
-    this.#seenMs = world.executor.clock.wallMs();
-    this.#memory = newMemory(this.#seenMs);
+    this.#seenMs = world.executor.clock.monoMs();
+    this.#memory = newMemory(this.#seenMs, world.executor.clock.wallMs());
     this.#probes = new ProbeRunner(world.executor, this);
     this.#events = new StatusEvents(world.executor, this);
     this.#allocation = pod === undefined ? new Map() : reportedAllocation(pod);
@@ -164,7 +165,8 @@ export class PodWorker implements ExecutorHost {
       this.#features ??= await this.#world.executor.features().catch(() => undefined);
       this.#woken = false;
       const runtime = this.runtimePod();
-      this.#memory = settled(this.#memory, runtime);
+      const seen = { pod: this.pod, runtime, nowMs: this.#nowMs(), wallMs: this.#world.executor.clock.wallMs() };
+      this.#memory = timesObserved(settled(this.#memory, runtime), seen);
       this.#adopt();
       this.#allocate();
       const plan = this.#plan();
@@ -240,6 +242,7 @@ export class PodWorker implements ExecutorHost {
       runtime: this.runtimePod(),
       memory: this.#memory,
       nowMs: this.#nowMs(),
+      wallMs: this.#world.executor.clock.wallMs(),
       runtimeName,
       hostIps,
       pendingResize: this.#pendingResize,
@@ -380,7 +383,7 @@ export class PodWorker implements ExecutorHost {
   }
 
   #nowMs(): number {
-    return this.#world.executor.clock.wallMs();
+    return this.#world.executor.clock.monoMs();
   }
 }
 

@@ -70,8 +70,9 @@ export class ProbeRunner {
     if (kind === "startup" && started === true) return;
     let state = initialProbeState(kind);
     if (kind === "readiness" && ready === true) state = { ...state, passing: true };
-    const firstMs = running.startedMs + (probe.initialDelaySeconds ?? 0) * 1000;
-    await scope.sleep(Math.max(0, firstMs - clock.wallMs()));
+    // The start is in the future if the clock has been set back since.
+    const ageMs = Math.max(0, clock.wallMs() - running.startedMs);
+    await scope.sleep(Math.max(0, (probe.initialDelaySeconds ?? 0) * 1000 - ageMs));
     while (!scope.stopped && this.#isRunning(running.id)) {
       // A pod that is being stopped gets its whole grace period.
       if (kind === "liveness" && isTerminating(this.#host.pod)) return;

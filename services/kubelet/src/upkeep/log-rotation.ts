@@ -46,7 +46,8 @@ async function rotate(
   // The limit includes the active file and the one being rotated.
   for (const old of rotatedFiles.slice(0, Math.max(0, rotatedFiles.length - (filesMax - 2))))
     await files.remove(`${folder}/${old}`);
-  const rotated = `${path}.${stamp(clock.wallMs())}`;
+  // Readers order the files by name, also after the clock has been set back.
+  const rotated = `${path}.${stamp(Math.max(clock.wallMs(), stampMs(rotatedFiles.at(-1)) + 1_000))}`;
   await files.rename(path, rotated);
   try {
     await runtime.reopenLog(id);
@@ -60,4 +61,10 @@ async function rotate(
 /** `20260131-235959`. */
 function stamp(wallMs: number): string {
   return new Date(wallMs).toISOString().slice(0, 19).replace(/[-:]/g, "").replace("T", "-");
+}
+
+/** The time in a rotated file's name; 0 if it has none. */
+function stampMs(name = ""): number {
+  const [, year, month, day, hour, minute, second] = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)/.exec(name) ?? [];
+  return Date.parse(`${year}-${month}-${day}T${hour}:${minute}:${second}Z`) || 0;
 }

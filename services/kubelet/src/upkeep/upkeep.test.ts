@@ -95,6 +95,8 @@ test("a log that grew too large is rotated, and the oldest files are deleted", a
   for (const path of ["/var/d_p_u", folder]) await files.makeDirectory(path, 0o755);
   const fill = () => files.write(`${folder}/0.log`, utf8("x".repeat(200)), 0o640);
   await fill();
+  // Rotated before the clock was set back.
+  await files.write(`${folder}/0.log.20991231-235959`, utf8("x"), 0o640);
   const pod = {
     uid: "u",
     namespace: "d",
@@ -116,7 +118,7 @@ test("a log that grew too large is rotated, and the oldest files are deleted", a
   const names = await files.list(folder);
   expect(names).toHaveLength(3);
   expect(names[0]).toBe("0.log");
-  expect(names[2]).toMatch(/^0\.log\.\d{8}-\d{6}$/);
+  expect(names[2]).toBe(`0.log.21000101-00000${reopened - 1}`);
   await scope.stop();
 });
 

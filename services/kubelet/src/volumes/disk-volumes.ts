@@ -17,7 +17,7 @@ import {
 import type { Clock, FileTree, Logger, Programs, Scope, Timer } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
 import type { CsiVolumes } from "../csi/csi-volumes.ts";
-import { volumeRetryMs, volumeWaitMs } from "../limits.ts";
+import { renewalLookMs, volumeRetryMs, volumeWaitMs } from "../limits.ts";
 import { Semaphore } from "../pods/semaphore.ts";
 import { setupOfClaim } from "./claims.ts";
 import type { ContainerMounts, ContainerMountsRequest, PodVolumes, VolumeProblem } from "./contract.ts";
@@ -305,11 +305,15 @@ export class DiskVolumes implements PodVolumes {
   #planRefresh(known: Known, problem: VolumeProblem | undefined): void {
     known.refresh?.cancel();
     const { clock } = this.#world;
-    const refreshes = [known.tokens.refreshMs, known.certificates.refreshMs].filter((ms) => ms !== undefined);
-    const refreshMs = refreshes.length === 0 ? undefined : Math.min(...refreshes);
-    const dueMs = problem === undefined ? refreshMs : clock.wallMs() + (known.ready ? volumeRetryMs : volumeWaitMs);
-    if (dueMs === undefined || this.#pods.get(uidOf(known.pod)) !== known) return;
-    known.refresh = clock.after(Math.max(1, dueMs - clock.wallMs()), () => this.#update(uidOf(known.pod)));
+    const uid = uidOf(known.pod);
+    if (this.#pods.get(uid) !== known) return;
+    const leftMs = (): number => Math.min(known.tokens.refreshInMs, known.certificates.refreshInMs);
+    if (problem !== undefined)
+      known.refresh = clock.after(known.ready ? volumeRetryMs : volumeWaitMs, () => this.#update(uid));
+    else if (Number.isFinite(leftMs()))
+      known.refresh = clock.after(Math.min(renewalLookMs, Math.max(1, leftMs())), () =>
+        leftMs() === 0 ? this.#update(uid) : this.#planRefresh(known, undefined),
+      );
   }
 }
 

@@ -18,6 +18,7 @@ import type { ApiClient, ApiOutcome } from "@keelson/control";
 import type { PodCredential } from "@keelson/pods";
 import type { Clock, NewPodKey } from "@keelson/ports";
 import { certificateDeniedRetryMs, volumeWaitMs } from "../limits.ts";
+import { RefreshTime } from "./refresh-time.ts";
 
 export type PodCertificatesWorld = {
   readonly client: ApiClient;
@@ -34,7 +35,7 @@ type State = {
   next: Awaited<ReturnType<NewPodKey>> | undefined;
   request: ObjectKey | undefined;
   /** When to create or poll a request. */
-  dueMs: number;
+  due: RefreshTime;
   problem: string;
 };
 
@@ -51,9 +52,9 @@ export class PodCertificates {
     this.#onRefreshProblem = onRefreshProblem;
   }
 
-  /** When `get` next has something to do; undefined if there are no projections. */
-  get refreshMs(): number | undefined {
-    return this.#states.size === 0 ? undefined : Math.min(...[...this.#states.values()].map(({ dueMs }) => dueMs));
+  /** The time until `get` next has something to do; infinite if there are no projections. */
+  get refreshInMs(): number {
+    return Math.min(...[...this.#states.values()].map(({ due }) => due.leftMs));
   }
 
   /** `volume.read` returns a file that an earlier kubelet left in the volume. */
@@ -63,17 +64,17 @@ export class PodCertificates {
     volume: { readonly directory: string; readonly read: (path: string) => Promise<string | undefined> },
   ): Promise<PodCredential> {
     const id = JSON.stringify([volume.directory, projection]);
-    const state = this.#states.get(id) ?? (await stateOnDisk(projection, volume.read));
+    const { clock } = this.#world;
+    const state = this.#states.get(id) ?? (await stateOnDisk(clock, projection, volume.read));
     this.#states.set(id, state);
-    const nowMs = this.#world.clock.wallMs();
-    if (nowMs >= state.dueMs) {
+    if (state.due.leftMs === 0) {
       // A pod that waits for its volumes is retried at this interval, so the next retry must find the poll due.
-      state.dueMs = nowMs + volumeWaitMs;
+      state.due = new RefreshTime(clock, volumeWaitMs);
       state.problem = await this.#advance(pod, projection, state).catch((error: unknown) => {
         if (error instanceof AppError) return error.message;
         throw error;
       });
-      if (state.issued !== undefined && state.issued.expiresMs <= nowMs)
+      if (state.issued !== undefined && state.issued.expiresMs <= clock.wallMs())
         this.#onRefreshProblem(`the certificate from ${projection.signerName} has expired: ${state.problem}`);
       else if (state.issued !== undefined && state.problem !== notIssued)
         this.#onRefreshProblem(`the certificate from ${projection.signerName} was not refreshed: ${state.problem}`);
@@ -98,7 +99,7 @@ export class PodCertificates {
     if (decision === undefined) return notIssued;
     state.request = undefined;
     if (decision.type !== "Issued") {
-      state.dueMs = clock.wallMs() + certificateDeniedRetryMs;
+      state.due = new RefreshTime(clock, certificateDeniedRetryMs);
       const verdict = decision.type === "Denied" ? "was denied" : "failed";
       return `PodCertificateRequest ${verdict}: reason=${JSON.stringify(decision.reason)} message=${JSON.stringify(decision.message)}`;
     }
@@ -108,7 +109,8 @@ export class PodCertificates {
       expiresMs: parseTime(notAfter) ?? 0,
     };
     state.next = undefined;
-    state.dueMs = Math.max(state.dueMs, parseTime(beginRefreshAt) ?? 0);
+    const issuedMs = parseTime(decision.lastTransitionTime) ?? clock.wallMs();
+    state.due = new RefreshTime(clock, Math.max(state.due.leftMs, (parseTime(beginRefreshAt) ?? 0) - issuedMs));
     return notIssued;
   }
 
@@ -144,6 +146,7 @@ export class PodCertificates {
 
 /** The signer's refresh time is not on disk, so a certificate from there is refreshed at half its lifetime. */
 async function stateOnDisk(
+  clock: Clock,
   projection: PodCertificateProjection,
   read: (path: string) => Promise<string | undefined>,
 ): Promise<State> {
@@ -154,12 +157,13 @@ async function stateOnDisk(
   const chain = pemCertificates(pem).join("");
   const [leaf] = pemBlocks(chain).map(({ bytes }) => parseCertificate(bytes));
   const idle = { next: undefined, request: undefined, problem: notIssued };
-  if (leaf === undefined) return { ...idle, issued: undefined, dueMs: 0 };
+  if (leaf === undefined) return { ...idle, issued: undefined, due: new RefreshTime(clock, 0) };
   const key = pem.slice(0, pem.indexOf("-----BEGIN CERTIFICATE-----"));
+  const isFromFuture = leaf.notBeforeMs > clock.wallMs();
   return {
     ...idle,
     issued: { key, chain, expiresMs: leaf.notAfterMs },
-    dueMs: (leaf.notBeforeMs + leaf.notAfterMs) / 2,
+    due: new RefreshTime(clock, isFromFuture ? 0 : (leaf.notBeforeMs + leaf.notAfterMs) / 2 - clock.wallMs()),
   };
 }
 

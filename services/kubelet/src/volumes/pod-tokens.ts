@@ -2,13 +2,15 @@
 // still valid if the API is unavailable.
 import { resources, type Pod, type ServiceAccountTokenProjection } from "@keelson/api";
 import { AppError, type Prng } from "@keelson/base";
-import { tokenLifetime } from "@keelson/pods";
+import { tokenIssuedMs, tokenLifetime } from "@keelson/pods";
 import type { Clock } from "@keelson/ports";
 import type { ApiClient } from "@keelson/control";
-import { tokenJitterMs, volumeRetryMs } from "../limits.ts";
+import { clockStepMinMs, tokenJitterMs, volumeRetryMs } from "../limits.ts";
+import { RefreshTime } from "./refresh-time.ts";
 
 type World = { readonly client: ApiClient; readonly clock: Clock; readonly prng: Prng };
-type Held = { readonly token: string; readonly refreshMs: number; readonly expiresMs: number };
+/** `expiresMs` is monotonic. */
+type Held = { readonly token: string; readonly refresh: RefreshTime; readonly expiresMs: number };
 export type TokenAnswer = { readonly token: string } | { readonly problem: string };
 
 export class PodTokens {
@@ -19,9 +21,9 @@ export class PodTokens {
     this.#world = world;
   }
 
-  /** When the next one is to be replaced; undefined: there is none. */
-  get refreshMs(): number | undefined {
-    return this.#held.size === 0 ? undefined : Math.min(...[...this.#held.values()].map(({ refreshMs }) => refreshMs));
+  /** The time until the next one is to be replaced; infinite if there is none. */
+  get refreshInMs(): number {
+    return Math.min(...[...this.#held.values()].map(({ refresh }) => refresh.leftMs));
   }
 
   /** `onDisk`: what an earlier kubelet left in the volume for this request. */
@@ -31,23 +33,35 @@ export class PodTokens {
     onDisk: () => Promise<string | undefined>,
   ): Promise<TokenAnswer> {
     const id = JSON.stringify([request.audience ?? "", request.expirationSeconds ?? 0]);
-    const nowMs = this.#world.clock.wallMs();
-    const held = this.#held.get(id) ?? this.#hold(id, await onDisk());
-    if (held !== undefined && nowMs < held.refreshMs) return held;
+    const { clock } = this.#world;
+    const held = this.#held.get(id) ?? this.#adopt(id, await onDisk());
+    if (held !== undefined && held.refresh.leftMs > 0) return held;
     const answer = await this.#ask(pod, request);
-    if ("token" in answer) return this.#hold(id, answer.token) ?? answer;
-    if (held === undefined || nowMs >= held.expiresMs) return answer;
-    this.#held.set(id, { ...held, refreshMs: nowMs + volumeRetryMs });
-    return held;
+    if ("token" in answer) return this.#hold(id, answer.token, 0) ?? answer;
+    if (held === undefined) return answer;
+    const isExpired = clock.monoMs() >= held.expiresMs;
+    if (isExpired) this.#held.delete(id);
+    else this.#held.set(id, { ...held, refresh: new RefreshTime(clock, volumeRetryMs) });
+    return isExpired ? answer : held;
   }
 
-  #hold(id: string, token: string | undefined): Held | undefined {
-    const life = token === undefined ? undefined : tokenLifetime(token);
-    if (token === undefined || life === undefined) return undefined;
+  /** The age of a token from the future is unknown, so it is replaced at once. */
+  #adopt(id: string, token = ""): Held | undefined {
+    const ageMs = this.#world.clock.wallMs() - (tokenIssuedMs(token) ?? 0);
+    const held = this.#hold(id, token, Math.max(0, ageMs));
+    return held === undefined || ageMs > -clockStepMinMs
+      ? held
+      : { ...held, refresh: new RefreshTime(this.#world.clock, 0) };
+  }
+
+  #hold(id: string, token: string, ageMs: number): Held | undefined {
+    const { clock, prng } = this.#world;
+    const [life, issuedMs] = [tokenLifetime(token), tokenIssuedMs(token)];
+    if (life === undefined || issuedMs === undefined) return undefined;
     const held = {
       token,
-      expiresMs: life.expiresMs,
-      refreshMs: life.refreshMs - this.#world.prng.below(tokenJitterMs),
+      expiresMs: clock.monoMs() + life.expiresMs - issuedMs - ageMs,
+      refresh: new RefreshTime(clock, life.refreshMs - issuedMs - ageMs - prng.below(tokenJitterMs)),
     };
     this.#held.set(id, held);
     return held;

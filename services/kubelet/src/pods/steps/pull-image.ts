@@ -18,7 +18,7 @@ export async function pullImage(
     note(world, host, type, reason, message, container.name.startsWith(volumeImageName("")) ? undefined : container);
   const fail = (reason: string, message: string): void => {
     say("Warning", "Failed", `Error: ${reason}`);
-    host.setMemory(pullFailed(host.memory(), container, { reason, message, nowMs: world.clock.wallMs() }));
+    host.setMemory(pullFailed(host.memory(), container, { reason, message, nowMs: world.clock.monoMs() }));
   };
   const invalid = world.imageNameProblem(image);
   if (invalid !== undefined) {

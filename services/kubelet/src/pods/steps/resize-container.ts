@@ -29,7 +29,7 @@ export async function resizeContainer(world: ExecutorWorld, host: ExecutorHost, 
   } catch (error) {
     const message = `cannot resize container ${name}: ${describeFailure(error)}`;
     note(world, host, "Warning", "FailedResize", message, container);
-    host.setMemory(containerFailed(host.memory(), name, { reason: "FailedResize", message, nowMs: clock.wallMs() }));
+    host.setMemory(containerFailed(host.memory(), name, { reason: "FailedResize", message, nowMs: clock.monoMs() }));
   }
   await limitPod(world, host);
 }

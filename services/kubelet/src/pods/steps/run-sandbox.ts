@@ -33,7 +33,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
   const refusal = world.unsupportedReason(pod);
   if (refusal !== undefined) {
     note(world, host, "Warning", "Failed", `Error: ${refusal}`);
-    const failure = { reason: "CreateContainerConfigError", message: refusal, nowMs: world.clock.wallMs() };
+    const failure = { reason: "CreateContainerConfigError", message: refusal, nowMs: world.clock.monoMs() };
     return host.setMemory(podRejected(host.memory(), [...initContainers(pod), ...mainContainers(pod)], failure));
   }
   const problem = await world.metrics.timeVolumes(world.volumes.prepare(pod));
@@ -41,7 +41,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     const { message } = problem;
     if (problem.isPending !== true) note(world, host, "Warning", "FailedMount", message);
     return host.setMemory(
-      sandboxFailed(host.memory(), { reason: "FailedMount", message, nowMs: world.clock.wallMs() }),
+      sandboxFailed(host.memory(), { reason: "FailedMount", message, nowMs: world.clock.monoMs() }),
     );
   }
   const unprepared =
@@ -51,7 +51,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
   if (unprepared !== undefined) {
     const [reason, message] = ["FailedPrepareDynamicResources", `Failed to prepare dynamic resources: ${unprepared}`];
     note(world, host, "Warning", reason, message);
-    return host.setMemory(sandboxFailed(host.memory(), { reason, message, nowMs: world.clock.wallMs() }));
+    return host.setMemory(sandboxFailed(host.memory(), { reason, message, nowMs: world.clock.monoMs() }));
   }
   const span = spanOf(world, host, "run pod sandbox");
   try {
@@ -71,7 +71,7 @@ export async function runSandbox(world: ExecutorWorld, host: ExecutorHost, attem
     const message = describeFailure(error);
     note(world, host, "Warning", "FailedCreatePodSandBox", `Failed to create pod sandbox: ${message}`);
     host.setMemory(
-      sandboxFailed(host.memory(), { reason: "CreatePodSandboxError", message, nowMs: world.clock.wallMs() }),
+      sandboxFailed(host.memory(), { reason: "CreatePodSandboxError", message, nowMs: world.clock.monoMs() }),
     );
   }
 }

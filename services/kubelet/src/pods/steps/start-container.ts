@@ -39,7 +39,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
   const { container, attempt, imageRef } = action;
   const fail = (reason: string, message: string): void => {
     note(world, host, "Warning", "Failed", `Error: ${message}`, container);
-    host.setMemory(containerFailed(host.memory(), container.name, { reason, message, nowMs: world.clock.wallMs() }));
+    host.setMemory(containerFailed(host.memory(), container.name, { reason, message, nowMs: world.clock.monoMs() }));
   };
   const insecure = securityProblem(pod, container);
   if (insecure !== undefined) return fail("CreateContainerConfigError", insecure);
@@ -99,7 +99,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     span.end(error);
     const message = messageOf(error);
     note(world, host, "Warning", "Failed", `Error: ${message}`, container);
-    const failure = { reason: "RunContainerError", message, nowMs: world.clock.wallMs() };
+    const failure = { reason: "RunContainerError", message, nowMs: world.clock.monoMs() };
     const replacedFinishedMs = action.replacesFinishedMs;
     return host.setMemory(startFailed(host.memory(), container.name, { ...failure, replacedFinishedMs }));
   }
