@@ -1,12 +1,19 @@
 // Limits on the work and the size of one answer.
 
+/** A request fails beyond these: objects read and authorization decisions, their size, and rows of the index visited. */
+export const requestWorkMax = 100_000;
+export const requestBytesMax = 512 * 1024 * 1024;
+export const requestRowsMax = 10_000_000;
+/** Namespaces that are searched for those in which a caller has rights. */
+export const namespacesMax = 20_000;
+
 /** Items on a page, if the caller names no limit, and at most. */
 export const pageItemsDefault = 100;
 export const pageItemsMax = 1_000;
 /** A page ends early, with a continue token, once this many changes were read or objects authorized. */
 export const pageReadsMax = 4_000;
-/** Or once this many changes were passed over because the caller may not read them. */
-export const pageRowsMax = 50_000;
+/** Or once this many rows of the index were examined. */
+export const pageRowsMax = 250_000;
 /** A page of objects or patches also ends once its objects have this size. */
 export const pageBytesMax = 16 * 1024 * 1024;
 /** Changes that are read from the store at once. */

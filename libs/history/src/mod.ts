@@ -1,4 +1,5 @@
 // Queries over a cluster's history, and undo.
+export type { Authorize } from "./access.ts";
 export type { Change, Link } from "./change.ts";
 export { plainRef } from "./change.ts";
 export type { PatchLine } from "./diff/patch-lines.ts";
@@ -41,9 +42,8 @@ export type { StoredObject } from "./queries/state.ts";
 export { state } from "./queries/state.ts";
 export type { Explanation } from "./queries/why.ts";
 export { why } from "./queries/why.ts";
-export type { Authorize } from "./reader.ts";
 export { Reader } from "./reader.ts";
-export type { RevisionIndex } from "./revision-index.ts";
+export type { IndexView, RevisionIndex } from "./revision-index.ts";
 export type { AppliedUndo, UndoSession } from "./undo/apply.ts";
 export { applyUndo } from "./undo/apply.ts";
 export type { ApiResponse, UndoClient } from "./undo/execute.ts";

@@ -1,28 +1,32 @@
 // One caller's view of the history. Queries read objects and changes only through it, and it returns only those that
-// the caller may read.
+// the caller may read. A reader and its views of earlier revisions share one budget.
 import { decodeStored, type JsonObject, type KindTable } from "@keelson/api";
 import { AppError, text, utf8 } from "@keelson/base";
 import { prefixRange, type StoreEntry, type WriteCause } from "@keelson/feeds";
-import { mvccpb } from "@keelson/wire";
+import { mvccpb, type storepb } from "@keelson/wire";
+import { Access, type Authorize } from "./access.ts";
+import { Budget } from "./budget.ts";
 import { parseCause } from "./cause.ts";
 import type { HistorySource } from "./history.ts";
-import { withField } from "./json.ts";
-import { displayName, keyOfRef, type ObjectRef, refOfKey, resourceName } from "./object-ref.ts";
+import { textAt, withField } from "./json.ts";
+import { namespacesMax, readBatch } from "./limits.ts";
+import { builtinRef, displayName, keyOfRef, type ObjectRef, refOfKey } from "./object-ref.ts";
 import { hideSecretValues, isSecret, type Versions } from "./presentation.ts";
-import type { RevisionIndex, Row } from "./revision-index.ts";
-
-/** An empty name asks about all objects of the resource, and an empty namespace about all namespaces. */
-export type Authorize = (verb: "get" | "list", ref: ObjectRef) => Promise<boolean>;
+import type { IndexView, Row } from "./revision-index.ts";
 
 export type ReaderOptions = {
   readonly source: HistorySource;
-  readonly index: RevisionIndex;
+  readonly index: IndexView;
   readonly kinds: KindTable;
   readonly authorize: Authorize;
   /** The caller asked for the values of Secrets. */
   readonly showsSecrets: boolean;
   /** The revision that counts as the present; by default the index's. */
   readonly revision?: number;
+  /** Set if the caller is the kubelet of this node. */
+  readonly nodeName?: string | undefined;
+  /** True once nobody waits for the answer. */
+  readonly isCancelled?: () => boolean;
 };
 
 /** A change with its values. Those of a Secret are not hidden yet. */
@@ -30,116 +34,196 @@ export type LoadedChange = Versions & { readonly row: Row; readonly cause: Write
 
 export type Found = { readonly ref: ObjectRef; readonly object: JsonObject };
 
+/** Every method can throw AppError `history.cancelled` or `history.too-large`. */
 export class Reader {
-  readonly index: RevisionIndex;
+  /** Not filtered: a row may go into an answer only after `load` has returned it or `maySee` has allowed it. */
+  readonly index: IndexView;
   readonly kinds: KindTable;
   readonly #options: ReaderOptions;
-  readonly #decisions = new Map<string, Promise<boolean>>();
-  #reads = 0;
+  readonly #budget: Budget;
+  readonly #access: Access;
 
-  constructor(options: ReaderOptions) {
-    this.index = options.index;
-    this.kinds = options.kinds;
+  constructor(options: ReaderOptions, parent?: Reader) {
+    const { authorize, nodeName, isCancelled = () => false } = options;
     this.#options = options;
+    this.kinds = options.kinds;
+    this.#budget = parent ? parent.#budget : new Budget(isCancelled);
+    this.index = parent ? parent.index : this.#budget.meter(options.index);
+    this.#access = parent
+      ? parent.#access
+      : new Access({ index: this.index, budget: this.#budget, authorize, nodeName });
   }
 
   /** The same caller's view as of an earlier revision. */
   at(revision: number): Reader {
-    return new Reader({ ...this.#options, revision });
+    return new Reader({ ...this.#options, revision }, this);
   }
 
   get revision(): number {
     return this.#options.revision ?? this.index.revision;
   }
 
-  /** The changes of one key up to this view's revision, newest first. */
+  /** The changes of one key up to this view's revision, newest first. Like the index, it is not filtered. */
   changesOf(key: string): IteratorObject<Row, undefined> {
     return this.index.changesOf(key).filter(({ revision }) => revision <= this.revision);
   }
 
-  /** Changes read and authorization decisions asked for, so far. */
+  /** Objects read and authorization decisions asked for, so far. */
   get work(): number {
-    return this.#reads + this.#decisions.size;
+    return this.#budget.work;
   }
 
+  /** Whether the caller may read this change. Without the verb `list`, the object must have been named first. */
+  async maySee(row: Row): Promise<boolean> {
+    if (await this.#access.allows(row.ref, row.revision)) return true;
+    return (await this.#access.nodeOf(row.ref)) !== undefined && (await this.load([row])).length > 0;
+  }
+
+  /** The rows that the caller may see, in the given order. */
+  async visible(rows: Iterable<Row>): Promise<Row[]> {
+    const visible: Row[] = [];
+    for (const row of rows) if (await this.maySee(row)) visible.push(row);
+    return visible;
+  }
+
+  /** Whether the caller may read the object in this view; with an empty name, whether it may list the resource. */
   async mayRead(ref: ObjectRef): Promise<boolean> {
-    return (await this.#may("get", { ...ref, name: "" })) || (ref.name !== "" && this.#may("get", ref));
+    if (await this.#access.allows(ref, this.revision)) return true;
+    const node = ref.name === "" ? undefined : await this.#access.nodeOf(ref);
+    if (node === undefined) return false;
+    const [last] = this.changesOf(keyOfRef(ref));
+    return last === undefined ? (await this.#read(ref, this.revision)) !== undefined : this.maySee(last);
+  }
+
+  /** Like `mayRead`, for a name that the caller gave or that is in an object that it may read: `get` is enough. */
+  mayGet(ref: ObjectRef): Promise<boolean> {
+    this.#access.learnName(ref);
+    return this.mayRead(ref);
   }
 
   mayReadEverything(): Promise<boolean> {
-    return this.#may("get", { group: "*", resource: "*", namespace: "", name: "" });
+    return this.#access.allows({ group: "*", resource: "*", namespace: "", name: "" }, 0);
   }
 
-  /** Throws AppError `history.forbidden`, whether or not the object ever existed. */
+  /** Throws AppError `history.forbidden` unless the caller may get the object now, whether or not it ever existed. */
   async require(ref: ObjectRef): Promise<void> {
-    if (await this.mayRead(ref)) return;
+    if (await this.at(this.index.revision).mayGet(ref)) return;
     const where = ref.namespace === "" ? "" : ` in the namespace ${JSON.stringify(ref.namespace)}`;
     throw new AppError("history.forbidden", `you may not get ${displayName(ref)}${where}, and so not its history`);
   }
 
   /** Earlier values of a Secret need `list`, the verb with which the ordinary API serves past states. */
-  async maySeeValues(ref: ObjectRef): Promise<boolean> {
-    return !isSecret(ref) || (this.#options.showsSecrets && (await this.#may("list", ref)));
+  async maySeeValues(ref: ObjectRef, revision = this.revision): Promise<boolean> {
+    return !isSecret(ref) || (this.#options.showsSecrets && (await this.#access.allowsList(ref, revision)));
   }
 
   /** The versions as the caller may see them. */
   async present(ref: ObjectRef, versions: Versions): Promise<Versions> {
-    return (await this.maySeeValues(ref)) ? versions : hideSecretValues(versions);
+    const revisions = [versions.before, versions.after].map((one) => textAt(one, "metadata", "resourceVersion"));
+    const oldest = Math.min(this.revision, ...revisions.filter((one) => one !== "").map(Number));
+    return (await this.maySeeValues(ref, oldest)) ? versions : hideSecretValues(versions);
   }
 
   /** In the given order. Changes that the caller may not read, or that were compacted meanwhile, are left out. */
   async load(rows: readonly Row[]): Promise<LoadedChange[]> {
-    const visible: Row[] = [];
-    for (const row of rows) if (await this.mayRead(row.ref)) visible.push(row);
-    this.#reads += visible.length;
-    const stored = await this.#options.source.revisions([...new Set(visible.map(({ revision }) => revision))]);
-    const byRevision = new Map(stored.map((one) => [one.revision, one]));
-    return visible.flatMap((row) => {
-      const record = byRevision.get(row.revision);
-      const event = record?.events.find(({ kv }) => kv !== undefined && text(kv.key) === row.key);
-      if (record === undefined || event === undefined) return [];
-      const { kv, prevKv } = event;
-      const after = kv === undefined || event.type === mvccpb.EventType.DELETE ? undefined : objectIn(kv);
-      const bytes = (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
-      return { row, cause: parseCause(record.cause), before: prevKv && objectIn(prevKv), after, bytes };
+    const wanted: { readonly row: Row; readonly node: string | undefined }[] = [];
+    for (const row of rows) {
+      const isAllowed = await this.#access.allows(row.ref, row.revision);
+      const node = isAllowed ? undefined : await this.#access.nodeOf(row.ref);
+      if (isAllowed || node !== undefined) wanted.push({ row, node });
+    }
+    const records = await this.#revisions([...new Set(wanted.map(({ row }) => row.revision))]);
+    return wanted.flatMap(({ row, node }) => {
+      const change = changeIn(records.get(row.revision), row);
+      return change !== undefined && (node === undefined || isOn(change.after ?? change.before, node)) ? change : [];
     });
   }
 
-  /** The object at a revision, by default this view's. Undefined if it does not exist or may not be read. */
-  async get(ref: ObjectRef, revision = this.revision): Promise<JsonObject | undefined> {
-    if (ref.name === "" || !(await this.mayRead(ref))) return undefined;
-    const { entry } = await this.#options.source.get(keyOfRef(ref), { revision });
-    return entry && objectIn(entry);
+  /**
+   * The object at a revision, by default this view's. Undefined if it does not exist or may not be read. The name must
+   * come from the caller, or from an object or a change that it may read: `get` is enough.
+   */
+  get(ref: ObjectRef, revision = this.revision): Promise<JsonObject | undefined> {
+    this.#access.learnName(ref);
+    return this.#read(ref, revision);
   }
 
-  /** The readable ones among the first `limit` current objects whose names start with `prefix.name`. */
+  /** The first `limit` objects whose names start with `prefix.name`; none if the caller may not list them. */
   async list(prefix: ObjectRef, limit: number): Promise<Found[]> {
+    if (!(await this.mayRead({ ...prefix, name: "" }))) return [];
     return (await this.page(keyOfRef(prefix), { after: "", limit, revision: this.revision })).found;
   }
 
-  /** Reads `limit` keys below `prefix`. `last` is the last of them, if more follow. */
+  /** Reads `limit` keys below `prefix`. `last` is the last of them, if more follow, and may be that of a hidden object. */
   async page(
     prefix: string,
     { after, limit, revision }: { readonly after: string; readonly limit: number; readonly revision: number },
   ): Promise<{ readonly found: Found[]; readonly last: string | undefined }> {
     const { from, end } = prefixRange(prefix);
     const start = after.startsWith(prefix) ? utf8(`${after}\0`) : from;
+    this.#budget.spend(1);
     const { entries, count } = await this.#options.source.range(start, end, { limit, revision });
     const found: Found[] = [];
     for (const entry of entries) {
+      this.#budget.received(1, entry.value.length);
       const ref = refOfKey(text(entry.key));
-      if (ref !== undefined && (await this.mayRead(ref))) found.push({ ref, object: objectIn(entry) });
+      if (ref !== undefined && (await this.#access.allows(ref, revision))) found.push({ ref, object: objectIn(entry) });
     }
     const last = count > entries.length ? entries.at(-1) : undefined;
     return { found, last: last && text(last.key) };
   }
 
-  #may(verb: "get" | "list", ref: ObjectRef): Promise<boolean> {
-    const id = `${verb} ${resourceName(ref)}/${ref.namespace}/${ref.name}`;
-    const known = this.#decisions.get(id) ?? this.#options.authorize(verb, ref);
-    this.#decisions.set(id, known);
-    return known;
+  /** The names of all namespaces in this view, to find those in which the caller has rights. Not for an answer. */
+  async namespaceNames(): Promise<string[]> {
+    const { from, end } = prefixRange(keyOfRef(builtinRef("namespaces", "", "")));
+    this.#budget.spend(1);
+    const options = { limit: namespacesMax, revision: this.revision, keysOnly: true };
+    const { entries, count } = await this.#options.source.range(from, end, options);
+    if (count > entries.length)
+      throw new AppError("history.too-large", `there are more than ${namespacesMax} namespaces: name one`);
+    return entries.map(({ key }) => text(key.subarray(from.length)));
   }
+
+  async #read(ref: ObjectRef, revision: number): Promise<JsonObject | undefined> {
+    if (ref.name === "" || ref.name.includes("/")) return undefined;
+    const isAllowed = await this.#access.allows(ref, revision);
+    const node = isAllowed ? undefined : await this.#access.nodeOf(ref);
+    if (!isAllowed && node === undefined) return undefined;
+    this.#budget.spend(1);
+    const { entry } = await this.#options.source.get(keyOfRef(ref), { revision });
+    this.#budget.received(0, entry?.value.length ?? 0);
+    const object = entry && objectIn(entry);
+    return node === undefined || isOn(object, node) ? object : undefined;
+  }
+
+  async #revisions(wanted: readonly number[]): Promise<ReadonlyMap<number, storepb.StoredRevision>> {
+    const records = new Map<number, storepb.StoredRevision>();
+    for (let at = 0; at < wanted.length; at += readBatch) {
+      const batch = wanted.slice(at, at + readBatch);
+      this.#budget.spend(batch.length);
+      for (const record of await this.#options.source.revisions(batch)) {
+        for (const event of record.events) this.#budget.received(0, sizeOf(event));
+        records.set(record.revision, record);
+      }
+    }
+    return records;
+  }
+}
+
+function changeIn(record: storepb.StoredRevision | undefined, row: Row): LoadedChange | undefined {
+  const event = record?.events.find(({ kv }) => kv !== undefined && text(kv.key) === row.key);
+  if (record === undefined || event === undefined) return undefined;
+  const { kv, prevKv } = event;
+  const after = kv === undefined || event.type === mvccpb.EventType.DELETE ? undefined : objectIn(kv);
+  return { row, cause: parseCause(record.cause), before: prevKv && objectIn(prevKv), after, bytes: sizeOf(event) };
+}
+
+function sizeOf({ kv, prevKv }: mvccpb.Event): number {
+  return (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+}
+
+function isOn(pod: JsonObject | undefined, node: string): boolean {
+  return textAt(pod, "spec", "nodeName") === node;
 }
 
 /** A value that cannot be decoded, such as one whose encryption key is gone, reads as an object without a kind. */

@@ -27,6 +27,9 @@ export type Row = {
   readonly mayBeReaction: boolean;
 };
 
+/** What queries use of the index. */
+export type IndexView = Omit<RevisionIndex, "add">;
+
 type IndexedObject = ObjectRef & { readonly key: string; last: number };
 
 const pageRows = 4_096;
@@ -87,7 +90,7 @@ export class RevisionIndex {
   }
 
   /** The rows after revision `after` up to `until`, oldest first. */
-  *forward(after: number, until = Infinity): Generator<Row, void> {
+  *forward(after: number, until = Infinity): IteratorObject<Row, undefined> {
     for (let row = this.#row(this.#firstAfter(after)); row !== undefined; row = this.#row(row.id + 1)) {
       if (row.revision > until) return;
       yield row;
@@ -95,7 +98,7 @@ export class RevisionIndex {
   }
 
   /** The rows from revision `until` back to the one after `after`. */
-  *backward(until: number, after = 0): Generator<Row, void> {
+  *backward(until: number, after = 0): IteratorObject<Row, undefined> {
     for (let row = this.#row(this.#firstAfter(until) - 1); row !== undefined; row = this.#row(row.id - 1)) {
       if (row.revision <= after) return;
       yield row;
@@ -103,7 +106,7 @@ export class RevisionIndex {
   }
 
   /** The changes of one key, newest first, including those of earlier objects with the same name. */
-  *changesOf(key: string): Generator<Row, void> {
+  *changesOf(key: string): IteratorObject<Row, undefined> {
     for (let row = this.#row(this.#objects.get(key)?.last ?? -1); row !== undefined; row = this.previousOf(row))
       yield row;
   }
@@ -118,7 +121,7 @@ export class RevisionIndex {
   }
 
   /** The changes whose writers said that they reacted to this one, newest first. */
-  *childrenOf({ id }: Row): Generator<Row, void> {
+  *childrenOf({ id }: Row): IteratorObject<Row, undefined> {
     for (let row = this.#follow(id, "lastChildren", 1); row !== undefined;) {
       yield row;
       row = this.#follow(row.id, "previousSiblings", -1);

@@ -1,9 +1,9 @@
 // Resolves WHEN, a revision, a time, a time ago or a tag, to a revision that is still kept.
 import { AppError, parseDuration } from "@keelson/base";
-import type { RevisionIndex } from "./revision-index.ts";
+import type { IndexView } from "./revision-index.ts";
 
 export type WhenContext = {
-  readonly index: RevisionIndex;
+  readonly index: IndexView;
   readonly nowMs: number;
   /** The revision of a tag; undefined if there is no such tag. */
   readonly tag: (name: string) => Promise<number | undefined>;
@@ -37,13 +37,13 @@ export async function resolveWhen(context: WhenContext, when: string, { isStart 
   return revision;
 }
 
-function keptRevision(index: RevisionIndex, revision: number): number {
+function keptRevision(index: IndexView, revision: number): number {
   if (revision < Math.max(index.compacted, 1)) throw compacted(index, `revision ${revision}`);
   if (revision <= index.revision) return revision;
   throw new AppError("history.bad-request", `there is no revision ${revision} yet: the latest is ${index.revision}`);
 }
 
-export function compacted(index: RevisionIndex, what: string): AppError {
+export function compacted(index: IndexView, what: string): AppError {
   const { oldestTimeMs } = index;
   const time = oldestTimeMs === undefined ? "" : `, of ${new Date(oldestTimeMs).toISOString()}`;
   const oldest = `the oldest kept revision is ${index.compacted + 1}${time}`;

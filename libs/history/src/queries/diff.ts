@@ -36,13 +36,12 @@ export async function diff(
 ): Promise<{ readonly items: readonly ObjectDiff[]; readonly next: number | undefined }> {
   const isWanted = (row: Row): boolean =>
     query.isAll || (!row.isStatus && (query.object !== undefined || !isRoutine(row.ref)));
-  const all = spansOf(Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
-  const spans = all.filter(({ first }) => first.revision >= query.start);
-  const isHidden = async (span: Span | undefined): Promise<boolean> =>
-    span !== undefined && !(await reader.mayRead(span.first.ref));
+  const rows = await reader.visible(Iterator.from(rowsForward(reader.index, query, query)).filter(isWanted));
+  const spans = spansOf(rows).filter(({ first }) => first.revision >= query.start);
+  const workMax = reader.work + pageReadsMax;
   const items: ObjectDiff[] = [];
   let [at, bytes] = [0, 0];
-  while (at < spans.length && items.length < query.limit && reader.work < pageReadsMax && bytes < pageBytesMax) {
+  while (at < spans.length && items.length < query.limit && reader.work < workMax && bytes < pageBytesMax) {
     let end = Math.min(at + readBatch, spans.length);
     while (end < spans.length && spans[end]?.first.revision === spans[end - 1]?.first.revision) end++;
     for (const { ref, size, ...versions } of await loadSpans(reader, spans.slice(at, end))) {
@@ -51,8 +50,6 @@ export async function diff(
       bytes += size;
     }
     at = end;
-    // A hidden object does not make a full page continue, which would reveal that it changed.
-    while (reader.work < pageReadsMax && (await isHidden(spans[at]))) at++;
   }
   return { items, next: spans[at]?.first.revision };
 }

@@ -30,8 +30,8 @@ export function searchEvents(reader: Reader, query: EventQuery): Promise<Page<Pa
   const { object } = query;
   const kind = object && reader.kinds.preferred(object.group, object.resource)?.kind.toLowerCase();
   const text = query.text.toLowerCase();
-  const rows = reader.index.backward(query.until, query.after).filter((row) => isCandidate(query, row));
-  return fillPage(reader, rows, query.limit, async (loaded) => {
+  const rows = reader.index.backward(query.until, query.after);
+  return fillPage(reader, { rows, isWanted: (row) => isCandidate(query, row), limit: query.limit }, async (loaded) => {
     const event = eventOf(loaded);
     const [subject, name] = event.object.split("/");
     if (object !== undefined && (subject !== (kind ?? subject) || (object.name !== "" && name !== object.name)))

@@ -5,7 +5,7 @@ import { objectAt } from "../json.ts";
 import type { LoadedChange, Reader } from "../reader.ts";
 import type { Row } from "../revision-index.ts";
 import { fillPage, type Page } from "./page.ts";
-import { isRoutine, type Range, rowsBackward, rowsForward, type Scope } from "./scope.ts";
+import { candidatesBackward, candidatesForward, isInScope, isRoutine, type Range, type Scope } from "./scope.ts";
 
 export type LogQuery = Scope &
   Range & {
@@ -21,9 +21,9 @@ export type LogQuery = Scope &
   };
 
 export function log(reader: Reader, query: LogQuery): Promise<Page<Change>> {
-  const rows = (query.isOldestFirst ? rowsForward : rowsBackward)(reader.index, query, query);
-  const wanted = Iterator.from(rows).filter((row) => isWanted(query, row));
-  return fillPage(reader, wanted, query.limit, async (loaded) => {
+  const rows = (query.isOldestFirst ? candidatesForward : candidatesBackward)(reader.index, query, query);
+  const isWanted = (row: Row): boolean => isInScope(query, row.ref) && isListed(query, row);
+  return fillPage(reader, { rows, isWanted, limit: query.limit }, async (loaded) => {
     if (!hasLabels(loaded, query.selector)) return undefined;
     const change = await changeOf(reader, loaded, query);
     const isStatus = change.fields.length > 0 && change.fields.every((path) => /^status\b/.test(path));
@@ -31,7 +31,7 @@ export function log(reader: Reader, query: LogQuery): Promise<Page<Change>> {
   });
 }
 
-function isWanted({ object, by, isAll }: LogQuery, row: Row): boolean {
+function isListed({ object, by, isAll }: LogQuery, row: Row): boolean {
   if (by !== "" && row.user !== by) return false;
   if (isAll) return true;
   if (row.isStatus) return false;

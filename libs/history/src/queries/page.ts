@@ -9,11 +9,17 @@ export type Page<Item> = {
   readonly last: number | undefined;
 };
 
+export type PageQuery = {
+  /** Not filtered yet: all of them count towards the limit, so where a page ends says nothing about hidden changes. */
+  readonly rows: Iterable<Row>;
+  readonly isWanted: (row: Row) => boolean;
+  readonly limit: number;
+};
+
 /** `itemOf` returns undefined for a change that the page leaves out. A page never ends inside a revision. */
 export async function fillPage<Item>(
   reader: Reader,
-  rows: Iterable<Row>,
-  limit: number,
+  { rows, isWanted, limit }: PageQuery,
   itemOf: (change: LoadedChange) => Promise<Item | undefined>,
 ): Promise<Page<Item>> {
   const items: Item[] = [];
@@ -30,10 +36,10 @@ export async function fillPage<Item>(
   let [last, examined] = [0, 0];
   for (const row of rows) {
     // A hidden row does not make a full page continue, which would reveal that it exists.
-    const isVisible = await reader.mayRead(row.ref);
+    const isVisible = isWanted(row) && (await reader.maySee(row));
     const isExhausted = ++examined > pageRowsMax || reader.work >= pageReadsMax;
     const isBatchFull = isVisible && batch.length >= Math.min(readBatch, limit - items.length);
-    if (row.revision !== last && (isBatchFull || isExhausted)) {
+    if (last !== 0 && row.revision !== last && (isBatchFull || isExhausted)) {
       await flush();
       if (items.length >= limit || isExhausted || bytes >= pageBytesMax) return { items, last };
     }

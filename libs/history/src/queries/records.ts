@@ -4,8 +4,9 @@ import type { WriteCause } from "@keelson/feeds";
 import { changeOf } from "../change.ts";
 import { isResource, type ObjectRef } from "../object-ref.ts";
 import type { Reader } from "../reader.ts";
+import type { Row } from "../revision-index.ts";
 import { fillPage, type Page } from "./page.ts";
-import { type Range, rowsForward, type Scope } from "./scope.ts";
+import { candidatesForward, isInScope, type Range, type Scope } from "./scope.ts";
 import { storedObject } from "./state.ts";
 
 export type ChangeRecord = {
@@ -21,13 +22,14 @@ export function records(
   reader: Reader,
   query: Scope & Range & { readonly limit: number },
 ): Promise<Page<ChangeRecord>> {
-  const rows = Iterator.from(rowsForward(reader.index, query, query)).filter(
-    ({ ref, type }) => type !== "update" || !isResource(ref, "leases.coordination.k8s.io"),
-  );
-  return fillPage(reader, rows, query.limit, async (loaded) => {
+  const rows = candidatesForward(reader.index, query, query);
+  const isWanted = ({ ref, type }: Row): boolean =>
+    isInScope(query, ref) && (type !== "update" || !isResource(ref, "leases.coordination.k8s.io"));
+  return fillPage(reader, { rows, isWanted, limit: query.limit }, async (loaded) => {
     const { revision, ref, because, cause: parent } = await changeOf(reader, loaded);
     const { parent: _parent, why: _why, ...rest } = loaded.cause;
     const cause = { ...rest, ...(because === "" ? {} : { why: because }), ...(parent && { parent: parent.revision }) };
-    return { revision, ref, cause, ...(loaded.after && (await storedObject(reader, { ref, object: loaded.after }))) };
+    const stored = loaded.after && (await storedObject(reader.at(revision), { ref, object: loaded.after }));
+    return { revision, ref, cause, ...stored };
   });
 }

@@ -1,6 +1,6 @@
 // Which objects a query is about.
 import { isResource, keyOfRef, type ObjectRef } from "../object-ref.ts";
-import type { RevisionIndex, Row } from "../revision-index.ts";
+import type { IndexView, Row } from "../revision-index.ts";
 
 export type Scope = {
   /** One object, or with an empty name all of one resource. */
@@ -35,19 +35,24 @@ export function isRoutine({ group, resource }: ObjectRef): boolean {
 /** A range of revisions: `after` is excluded and `until` included. */
 export type Range = { readonly after: number; readonly until: number };
 
-/** The scope's rows in the range, newest first. For one object, only its own rows are visited. */
-export function* rowsBackward(index: RevisionIndex, scope: Scope, { after, until }: Range): Generator<Row, void> {
-  const { object } = scope;
+/** The rows in the range that may be in the scope, newest first. For one object, only its own rows are visited. */
+export function* candidatesBackward(index: IndexView, { object }: Scope, range: Range): IteratorObject<Row, undefined> {
+  const { after, until } = range;
   const rows =
     object === undefined || object.name === "" ? index.backward(until, after) : index.changesOf(keyOfRef(object));
   for (const row of rows) {
     if (row.revision <= after) return;
-    if (row.revision <= until && isInScope(scope, row.ref)) yield row;
+    if (row.revision <= until) yield row;
   }
 }
 
 /** The same rows, oldest first. */
-export function rowsForward(index: RevisionIndex, scope: Scope, range: Range): Iterable<Row> {
-  if (scope.object !== undefined && scope.object.name !== "") return [...rowsBackward(index, scope, range)].reverse();
-  return index.forward(range.after, range.until).filter(({ ref }) => isInScope(scope, ref));
+export function candidatesForward(index: IndexView, scope: Scope, range: Range): IteratorObject<Row, undefined> {
+  if (scope.object === undefined || scope.object.name === "") return index.forward(range.after, range.until);
+  return [...candidatesBackward(index, scope, range)].reverse().values();
+}
+
+/** The scope's rows in the range, oldest first. */
+export function rowsForward(index: IndexView, scope: Scope, range: Range): Iterable<Row> {
+  return candidatesForward(index, scope, range).filter(({ ref }) => isInScope(scope, ref));
 }

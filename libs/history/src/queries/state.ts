@@ -1,8 +1,10 @@
-// All objects at one revision, page by page: the input of `fork`, `export` and `replay`.
-import type { JsonObject } from "@keelson/api";
-import { keyOfRef, type ObjectRef } from "../object-ref.ts";
+// All objects at one revision, page by page: the input of `fork`, `export` and `replay`. It reads only the ranges of
+// keys that the caller may list, so neither its work nor its continue token depends on hidden objects.
+import { isStored, type JsonObject } from "@keelson/api";
+import { pageReadsMax } from "../limits.ts";
+import { keyOfRef, type ObjectRef, refOfKind } from "../object-ref.ts";
 import { mapSecretValues } from "../presentation.ts";
-import type { Reader } from "../reader.ts";
+import type { Found, Reader } from "../reader.ts";
 
 export type StoredObject = { readonly ref: ObjectRef; readonly object: JsonObject };
 
@@ -10,29 +12,71 @@ export type StateQuery = {
   readonly revision: number;
   /** With an empty name: only this resource. */
   readonly resource: ObjectRef | undefined;
+  /** Without `resource`: only the contents of this namespace. */
+  readonly namespace?: string;
   /** The `last` of the previous page, or empty. */
   readonly after: string;
   readonly limit: number;
 };
 
-/**
- * In key order. A Secret whose values the caller may not see has its keys, with empty values. `last` is the key of an
- * object that the caller may read, so a page goes on until it has one.
- */
+/** In key order. A Secret whose values the caller may not see has its keys, with empty values. */
 export async function state(
-  reader: Reader,
-  { revision, resource, after, limit }: StateQuery,
+  present: Reader,
+  query: StateQuery,
 ): Promise<{ readonly items: readonly StoredObject[]; readonly last: string | undefined }> {
-  const prefix = resource === undefined ? "/registry/" : keyOfRef(resource);
-  let page = await reader.page(prefix, { after, limit, revision });
-  while (page.found.length === 0 && page.last !== undefined)
-    page = await reader.page(prefix, { after: page.last, limit, revision });
-  const items = await Promise.all(page.found.map((found) => storedObject(reader, found)));
-  const last = items.at(-1);
-  return { items, last: page.last === undefined || last === undefined ? undefined : keyOfRef(last.ref) };
+  const reader = present.at(query.revision);
+  const { found, last } = await readPage(reader, query);
+  return { items: await Promise.all(found.map((one) => storedObject(reader, one))), last };
 }
 
-/** The whole object, in a form that an API server can serve. */
+/** The whole object of the reader's revision, in a form that an API server can serve. */
 export async function storedObject(reader: Reader, { ref, object }: StoredObject): Promise<StoredObject> {
   return { ref, object: (await reader.maySeeValues(ref)) ? object : mapSecretValues(object, () => "") };
+}
+
+async function readPage(
+  reader: Reader,
+  query: StateQuery,
+): Promise<{ readonly found: readonly Found[]; readonly last: string | undefined }> {
+  const { resource, namespace = "", after, limit } = query;
+  if (resource === undefined && namespace === "" && (await reader.mayReadEverything()))
+    return reader.page("/registry/", query);
+  const isLeft = (prefix: string): boolean => prefix > after || after.startsWith(prefix);
+  const found: Found[] = [];
+  let namespaces: Promise<readonly string[]> | undefined;
+  const allNamespaces = (): Promise<readonly string[]> => (namespaces ??= reader.namespaceNames());
+  for (const one of resource === undefined ? storedResources(reader, namespace) : [resource]) {
+    if (!isLeft(keyOfRef(one))) continue;
+    if (reader.work >= pageReadsMax && keyOfRef(one) > after) return { found, last: keyOfRef(one) };
+    for (const prefix of (await listablePrefixes(reader, one, allNamespaces)).filter(isLeft)) {
+      const page = await reader.page(prefix, { ...query, limit: limit - found.length });
+      found.push(...page.found);
+      const last = found.at(-1);
+      if (last !== undefined && (found.length >= limit || page.last !== undefined))
+        return { found, last: keyOfRef(last.ref) };
+    }
+  }
+  return { found, last: undefined };
+}
+
+/** The served resources in key order; with a namespace, only those that it can hold. */
+function storedResources(reader: Reader, namespace: string): readonly ObjectRef[] {
+  const kinds = reader.kinds.all.filter((kind) => isStored(kind) && (namespace === "" || kind.namespaced));
+  const byPrefix = new Map(kinds.map((kind) => refOfKind(kind, namespace, "")).map((ref) => [keyOfRef(ref), ref]));
+  return [...byPrefix].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, ref]) => ref);
+}
+
+/** The prefix of the whole resource, or else those of the namespaces in which the caller may list it. In key order. */
+async function listablePrefixes(
+  reader: Reader,
+  resource: ObjectRef,
+  allNamespaces: () => Promise<readonly string[]>,
+): Promise<readonly string[]> {
+  if (await reader.mayRead(resource)) return [keyOfRef(resource)];
+  const isClusterScoped = reader.kinds.preferred(resource.group, resource.resource)?.namespaced === false;
+  if (isClusterScoped || resource.namespace !== "") return [];
+  const prefixes: string[] = [];
+  for (const namespace of await allNamespaces())
+    if (await reader.mayRead({ ...resource, namespace })) prefixes.push(keyOfRef({ ...resource, namespace }));
+  return prefixes.toSorted();
 }

@@ -30,6 +30,8 @@ export type Attributes = {
   readonly name: string;
   /** Set if a list or watch selects only the pods of this node. */
   readonly nodeName?: string | undefined;
+  /** Set if the request reads the history, where a decision that depends on today's objects does not apply. */
+  readonly isHistory?: boolean;
   readonly path: string;
 };
 

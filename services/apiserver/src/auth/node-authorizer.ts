@@ -22,6 +22,8 @@ export function createNodeAuthorizer(cache: WatchCache): (attributes: Attributes
   return (attributes) => {
     const node = nodeNameOf(attributes.user);
     if (node === undefined) return noOpinion;
+    // Today's pods say nothing about earlier objects of the same names, so of the past a node gets only its own pods.
+    if (attributes.isHistory === true && attributes.nodeName !== node) return noOpinion;
     const refused = graphDenial(attributes, node, cache);
     if (refused !== undefined) return { allowed: false, reason: refused };
     return nodeRules.some((rule) => ruleAllows(rule, attributes)) ? { allowed: true, reason: "" } : noOpinion;

@@ -3,6 +3,7 @@ import type { KindTable } from "@keelson/api";
 import { AppError } from "@keelson/base";
 import type { EtcdClient } from "@keelson/feeds";
 import {
+  builtinRef,
   type History,
   keyOfRef,
   type ObjectRef,
@@ -16,7 +17,10 @@ import {
 } from "@keelson/history";
 import { first, flag } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
+import { nodeNameOf } from "../auth/node-authorizer.ts";
+import { requestTimeoutMs } from "../limits.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
+import type { ApiserverWorld } from "../world.ts";
 import { taggedRevision } from "./tags.ts";
 
 export type HistoryRequestParts = {
@@ -24,6 +28,7 @@ export type HistoryRequestParts = {
   readonly store: EtcdClient;
   readonly authorizer: Authorizer;
   readonly kinds: () => KindTable;
+  readonly world: Pick<ApiserverWorld, "clock">;
 };
 
 /** Parameters that cannot be parsed throw AppError `history.bad-request`. */
@@ -35,16 +40,18 @@ export class HistoryRequest {
   /** The request sees every revision that was committed before it arrived. */
   static async open(parts: HistoryRequestParts, context: RequestContext): Promise<HistoryRequest> {
     const asked = attributesOf(context.info, context.user);
+    const { clock } = parts.world;
+    const endMs = clock.monoMs() + requestTimeoutMs;
     const reader = new Reader({
       source: parts.history.source,
       index: await parts.history.catchUp(),
       kinds: parts.kinds(),
       showsSecrets: flag(context.query, "showSecrets"),
-      authorize: async (verb, { group, resource, namespace, name }) => {
-        // A request for a Namespace counts as one inside it.
-        const within = group === "" && resource === "namespaces" ? name : namespace;
-        const about = { verb, group, resource, namespace: within, name };
-        return (await parts.authorizer.ask({ ...asked, ...about, version: "*", nodeName: "", path: "" })).allowed;
+      nodeName: nodeNameOf(context.user),
+      isCancelled: () => context.response.closed || clock.monoMs() >= endMs,
+      authorize: async (verb, { group, resource, namespace, name }, nodeName = "") => {
+        const about = { verb, group, resource, namespace, name, nodeName };
+        return (await parts.authorizer.ask({ ...asked, ...about, version: "*", path: "", isHistory: true })).allowed;
       },
     });
     return new HistoryRequest(reader, context, parts.store);
@@ -78,13 +85,17 @@ export class HistoryRequest {
   /** `object` and `namespace`. An object with a name must be readable. */
   async scope(): Promise<Scope> {
     const [text, namespace] = [this.text("object"), this.text("namespace")];
-    if (text === "") return { object: undefined, namespace };
+    if (text === "") {
+      // The scope includes the Namespace itself, which the caller has named.
+      if (namespace !== "") await this.reader.mayGet(builtinRef("namespaces", "", namespace));
+      return { object: undefined, namespace };
+    }
     const object = parseObject(this.reader.kinds, text, namespace);
     if (object.name === "") return { object, namespace };
     // Only the history knows whether a kind that is no longer served was namespaced.
     const clusterScoped = { ...object, namespace: "" };
     const hasChanges = this.reader.index.changesOf(keyOfRef(clusterScoped)).next().done !== true;
-    if (hasChanges && (await this.reader.mayRead(clusterScoped))) return { object: clusterScoped, namespace };
+    if (hasChanges && (await this.reader.mayGet(clusterScoped))) return { object: clusterScoped, namespace };
     await this.reader.require(object);
     return { object, namespace };
   }

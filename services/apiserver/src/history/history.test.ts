@@ -187,7 +187,7 @@ describe("a user who may read only one namespace", () => {
     });
   beforeEach(async () => {
     await create("/api/v1/namespaces", "vault");
-    await grant(["get"]);
+    await grant(["get", "list"]);
     const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "r" };
     await create("/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", "r", {
       roleRef,
@@ -266,11 +266,12 @@ describe("a user who may read only one namespace", () => {
           JSON.stringify(await askHistory(test, target + suffix, bob)).includes(btoa("hunter")),
         ),
       );
-    expect(await shows("&showSecrets=true")).not.toContain(true);
-    expect((await log(about, bob))[0]?.did).toBe("changed data.password");
-    await grant(["get", "list"]);
     expect(await shows("")).not.toContain(true);
     expect(await shows("&showSecrets=true")).not.toContain(false);
+    await grant(["get"]);
+    for (const target of [`changes?${about}&patch=true`, `blames?${about}`, `records?${about}`])
+      expect(JSON.stringify(await askHistory(test, `${target}&showSecrets=true`, bob))).not.toContain(btoa("hunter"));
+    expect((await log(about, bob))[0]?.did).toBe("changed data.password");
   });
 
   it("may neither tag nor erase", async () => {

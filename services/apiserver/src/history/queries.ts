@@ -123,12 +123,13 @@ async function listEvents(request: HistoryRequest): Promise<object> {
 }
 
 async function listState(request: HistoryRequest): Promise<object> {
-  const { object: resource } = await request.scope();
+  const { object: resource, namespace } = await request.scope();
   if (resource !== undefined && resource.name !== "") throw badParameter("object must be a kind, without a name");
   const { until: revision } = await request.range();
   const { items, last } = await state(request.reader, {
     revision,
     resource,
+    namespace,
     after: request.text("continue"),
     limit: request.limit,
   });

@@ -25,6 +25,7 @@ const statuses: ReadonlyMap<string, readonly [number, StatusReason]> = new Map([
   ["history.compacted", [410, "Expired"]],
   ["store.compacted", [410, "Expired"]],
   ["history.too-large", [413, "RequestEntityTooLarge"]],
+  ["history.cancelled", [504, "Timeout"]],
   ["store.no-history", [503, "ServiceUnavailable"]],
 ]);
 

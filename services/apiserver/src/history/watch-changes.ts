@@ -1,17 +1,15 @@
 // Streams changes as they happen: `keelson log -f`. Each round is an ordinary query, so a revoked permission takes effect
 // at once.
-import { utf8 } from "@keelson/base";
+import { AppError, utf8 } from "@keelson/base";
 import { log } from "@keelson/history";
 import type { WatchCache } from "../cache/watch-cache.ts";
 import { historyWatchMs, historyWatchPauseMs, historyWatchPollMs } from "../limits.ts";
 import type { RequestContext } from "../request/request-context.ts";
-import type { ApiserverWorld } from "../world.ts";
 import { HistoryRequest, type HistoryRequestParts } from "./history-request.ts";
 import { logQueryOf } from "./queries.ts";
 
 export type WatchChangesParts = HistoryRequestParts & {
   readonly cache: WatchCache;
-  readonly world: Pick<ApiserverWorld, "clock">;
   readonly draining: () => boolean;
 };
 
@@ -28,18 +26,23 @@ export async function watchChanges(parts: WatchChangesParts, context: RequestCon
   };
   const endMs = clock.monoMs() + historyWatchMs;
   const isOpen = (): boolean => !response.closed && !parts.draining() && clock.monoMs() < endMs;
-  // A watch that falls behind compaction ends, and gets 410 when it resumes.
-  while (isOpen() && after >= request.reader.index.compacted) {
-    const until = request.reader.index.revision;
-    const { items, last } = await log(request.reader, { ...query, after, until });
-    for (const change of items) await send("ADDED", change);
-    after = last ?? until;
-    await send("BOOKMARK", { revision: after });
-    if (last === undefined) {
-      await new Promise<void>((resolve) => void clock.after(historyWatchPauseMs, resolve));
-      while (isOpen() && !(await parts.cache.reached(after + 1, historyWatchPollMs)));
+  try {
+    // A watch that falls behind compaction ends, and gets 410 when it resumes.
+    while (isOpen() && after >= request.reader.index.compacted) {
+      const until = request.reader.index.revision;
+      const { items, last } = await log(request.reader, { ...query, ...(await request.scope()), after, until });
+      for (const change of items) await send("ADDED", change);
+      after = last ?? until;
+      await send("BOOKMARK", { revision: after });
+      if (last === undefined) {
+        await new Promise<void>((resolve) => void clock.after(historyWatchPauseMs, resolve));
+        while (isOpen() && !(await parts.cache.reached(after + 1, historyWatchPollMs)));
+      }
+      if (isOpen()) request = await HistoryRequest.open(parts, context);
     }
-    if (isOpen()) request = await HistoryRequest.open(parts, context);
+  } catch (error) {
+    // The headers have been sent. The client gets the error when it resumes.
+    if (!(error instanceof AppError)) throw error;
   }
   response.end();
 }
