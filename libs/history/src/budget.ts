@@ -56,6 +56,7 @@ export class Budget {
       forward: (after, until) => index.forward(after, until).map(count),
       backward: (until, after) => index.backward(until, after).map(count),
       changesOf: (key) => index.changesOf(key).map(count),
+      lastChangesOf: (prefix) => index.lastChangesOf(prefix).map(count),
       childrenOf: (row) => index.childrenOf(row).map(count),
     };
   }

@@ -5,7 +5,7 @@ import { must, text } from "@keelson/base";
 import type { WriteCause } from "@keelson/feeds";
 import type { storepb } from "@keelson/wire";
 import { commandOf, isComponent, mayBeReaction, parseCause } from "./cause.ts";
-import { type ObjectRef, refOfKey } from "./object-ref.ts";
+import { type ObjectRef, refOfKey, resourceName } from "./object-ref.ts";
 
 export type ChangeType = "create" | "update" | "delete";
 
@@ -52,6 +52,8 @@ class Page {
 export class RevisionIndex {
   readonly #pages = new Map<number, Page>();
   readonly #objects = new Map<string, IndexedObject>();
+  /** The same objects, by resource and then by namespace. */
+  readonly #byResource = new Map<string, Map<string, Set<IndexedObject>>>();
   /** One copy of each user, namespace and resource name. */
   readonly #names = new Map<string, string>();
   #first = 0;
@@ -109,6 +111,20 @@ export class RevisionIndex {
   *changesOf(key: string): IteratorObject<Row, undefined> {
     for (let row = this.#row(this.#objects.get(key)?.last ?? -1); row !== undefined; row = this.previousOf(row))
       yield row;
+  }
+
+  /**
+   * The last change of each object of a resource in a namespace (empty: in all) whose name starts with `prefix.name`.
+   * Deleted objects are included.
+   */
+  *lastChangesOf(prefix: ObjectRef): IteratorObject<Row, undefined> {
+    const byNamespace = this.#byResource.get(resourceName(prefix));
+    const groups = prefix.namespace === "" ? byNamespace?.values() : [byNamespace?.get(prefix.namespace)];
+    for (const objects of groups ?? [])
+      for (const object of objects ?? []) {
+        const row = object.name.startsWith(prefix.name) ? this.#row(object.last) : undefined;
+        if (row !== undefined) yield row;
+      }
   }
 
   previousOf({ id }: Row): Row | undefined {
@@ -179,7 +195,19 @@ export class RevisionIndex {
       last: -1,
     };
     this.#objects.set(key, object);
+    const byNamespace = this.#byResource.get(resourceName(ref)) ?? new Map<string, Set<IndexedObject>>();
+    byNamespace.set(object.namespace, (byNamespace.get(object.namespace) ?? new Set<IndexedObject>()).add(object));
+    this.#byResource.set(resourceName(ref), byNamespace);
     return object;
+  }
+
+  #removeObject(object: IndexedObject): void {
+    this.#objects.delete(object.key);
+    const byNamespace = this.#byResource.get(resourceName(object));
+    const objects = byNamespace?.get(object.namespace);
+    objects?.delete(object);
+    if (objects?.size === 0) byNamespace?.delete(object.namespace);
+    if (byNamespace?.size === 0) this.#byResource.delete(resourceName(object));
   }
 
   #link(parent: number, child: number): void {
@@ -194,7 +222,7 @@ export class RevisionIndex {
   #dropThrough(compacted: number): void {
     for (const end = this.#firstAfter(compacted); this.#first < end; this.#first++) {
       const object = must(this.#pageWith(this.#first).objects[this.#first % pageRows], "a row has an object");
-      if (object.last === this.#first) this.#objects.delete(object.key);
+      if (object.last === this.#first) this.#removeObject(object);
       if ((this.#first + 1) % pageRows === 0) this.#pages.delete(Math.floor(this.#first / pageRows));
     }
     this.#names.clear();

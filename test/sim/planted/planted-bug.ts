@@ -37,7 +37,7 @@ export type PlantedBug = Edit & {
   );
 
 /** Each is a directory of `test/history` with a `main.ts` that calls `runModelSeeds`. */
-export const historyJudges = ["rights", "why", "undo"] as const;
+export const historyJudges = ["rights", "incidents", "twins"] as const;
 type HistoryJudge = (typeof historyJudges)[number];
 
 export function editsOf(bug: PlantedBug, control: boolean): readonly Edit[] {
