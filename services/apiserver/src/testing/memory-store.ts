@@ -1,6 +1,6 @@
 // The store in memory, for tests: revisions, history, compaction, watches. Written changes are handed to `onChange`, which
 // a test may delay to make the cache lag behind.
-import { AppError, compareBytes, must, utf8 } from "@keelson/base";
+import { AppError, compareBytes, must, text, utf8 } from "@keelson/base";
 import type {
   EtcdClient,
   StoreEntry,
@@ -11,32 +11,32 @@ import type {
 } from "@keelson/feeds";
 import type { mvccpb, RevisionRecord } from "@keelson/wire";
 
-type Version = { readonly entry: StoreEntry; readonly deletedAt: number | undefined };
+/** `entry` is undefined for a deletion. */
+type Version = { readonly revision: number; readonly entry: StoreEntry | undefined };
 
 export type MemoryStore = EtcdClient & {
   readonly causes: unknown[];
 };
 
+/** The revision of the first change. */
+const firstRevision = 2;
+
 export function createMemoryStore(onChange: (record: RevisionRecord) => void): MemoryStore {
   let revision = 1;
   let compacted = 0;
   const log: { readonly revision: number; readonly event: mvccpb.Event; readonly cause: Uint8Array }[] = [];
-  const versions: Version[] = [];
+  const versions = new Map<string, Version[]>();
+  /** Every key that was ever written, in order. */
+  const keys: Uint8Array[] = [];
   const causes: unknown[] = [];
   const waiting = new Set<() => void>();
 
-  const current = (key: Uint8Array, at = revision): StoreEntry | undefined => {
-    const found = versions.findLast(({ entry }) => entry.modRevision <= at && compareBytes(entry.key, key) === 0);
-    return found === undefined || (found.deletedAt !== undefined && found.deletedAt <= at) ? undefined : found.entry;
-  };
+  const current = (key: Uint8Array, at = revision): StoreEntry | undefined =>
+    versions.get(text(key))?.findLast((version) => version.revision <= at)?.entry;
 
   const change = (key: Uint8Array, value: Uint8Array | undefined): number => {
     const before = current(key);
     revision++;
-    if (before !== undefined) {
-      const at = versions.findLastIndex(({ entry }) => entry === before);
-      if (value === undefined) versions[at] = { entry: before, deletedAt: revision };
-    }
     const entry: StoreEntry = {
       key,
       value: value ?? new Uint8Array(0),
@@ -44,7 +44,10 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
       createRevision: before?.createRevision ?? revision,
       version: (before?.version ?? 0) + 1,
     };
-    if (value !== undefined) versions.push({ entry, deletedAt: undefined });
+    const earlier = versions.get(text(key)) ?? [];
+    if (earlier.length === 0) keys.splice(firstFrom(keys, key), 0, key);
+    earlier.push({ revision, entry: value === undefined ? undefined : entry });
+    versions.set(text(key), earlier);
     const kv = { ...entry, lease: 0n };
     log.push({
       revision,
@@ -65,16 +68,9 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     const at = options.revision === undefined || options.revision === 0 ? revision : options.revision;
     if (at < compacted) throw new AppError("store.compacted", "compacted");
     if (at > revision) throw new AppError("store.future", "future");
-    const inside = (key: Uint8Array): boolean =>
-      end.length === 0
-        ? compareBytes(key, from) === 0
-        : compareBytes(key, from) >= 0 && (end[0] === 0 || compareBytes(key, end) < 0);
-    const found = new Map<string, StoreEntry>();
-    for (const { entry } of versions) {
-      const now = inside(entry.key) ? current(entry.key, at) : undefined;
-      if (now !== undefined) found.set(now.key.join(), now);
-    }
-    const entries = [...found.values()].sort((a, b) => compareBytes(a.key, b.key));
+    const inside =
+      end.length === 0 ? [from] : keys.slice(firstFrom(keys, from), end[0] === 0 ? undefined : firstFrom(keys, end));
+    const entries = inside.flatMap((key) => current(key, at) ?? []);
     const limit = options.limit ?? 0;
     return {
       entries: options.countOnly === true ? [] : limit > 0 ? entries.slice(0, limit) : entries,
@@ -111,8 +107,9 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
         compactedRevision: compacted,
       }),
       revisions: async (wanted) =>
-        log
-          .filter((item) => item.revision > compacted && wanted.includes(item.revision))
+        wanted
+          .toSorted((a, b) => a - b)
+          .flatMap((at) => (at > compacted ? (log[at - firstRevision] ?? []) : []))
           .map(({ event, ...item }) => ({ ...item, events: [event] })),
       erase: () => Promise.reject(new AppError("store.no-history", "the memory store cannot erase")),
       createPlain: async (key, value, cause) => write(key, { value, expected: 0, how: { cause } }).ok,
@@ -158,4 +155,15 @@ export function createMemoryStore(onChange: (record: RevisionRecord) => void): M
     },
     close: () => undefined,
   };
+}
+
+/** The position of the first of the ordered keys that is not below `key`. */
+function firstFrom(keys: readonly Uint8Array[], key: Uint8Array): number {
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (compareBytes(must(keys[middle], "the position is in the list"), key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
