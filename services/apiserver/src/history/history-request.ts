@@ -19,6 +19,7 @@ import { first, flag } from "@keelson/rest";
 import type { Authorizer } from "../auth/authorizer.ts";
 import { nodeNameOf } from "../auth/node-authorizer.ts";
 import { requestTimeoutMs } from "../limits.ts";
+import { listsRedactedPods } from "../registry/core/pod/redaction.ts";
 import { attributesOf, type RequestContext } from "../request/request-context.ts";
 import type { ApiserverWorld } from "../world.ts";
 import { taggedRevision } from "./tags.ts";
@@ -50,6 +51,9 @@ export class HistoryRequest {
       nodeName: nodeNameOf(context.user),
       isCancelled: () => context.response.closed || clock.monoMs() >= endMs,
       authorize: async (verb, { group, resource, namespace, name }, nodeName = "") => {
+        // The history has whole pods only.
+        const isPodList = verb === "list" && group === "" && resource === "pods";
+        if (isPodList && listsRedactedPods(context.user, nodeName)) return false;
         const about = { verb, group, resource, namespace, name, nodeName };
         return (await parts.authorizer.ask({ ...asked, ...about, version: "*", path: "", isHistory: true })).allowed;
       },
