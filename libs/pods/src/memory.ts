@@ -59,6 +59,8 @@ export type Verdict = {
   readonly graceSeconds?: number;
   /** Whether this is a disruption rather than the pod's own failure, so that its controller may replace it. */
   readonly isDisruption?: boolean;
+  /** The node is shutting down. A static pod runs again afterwards, so its failure is not reported. */
+  readonly isShutdown?: boolean;
 };
 
 export type PostStartState = "running" | "failed";

@@ -2,7 +2,7 @@
 export type { CgroupDriver, Cgroups } from "./config/cgroup-parent.ts";
 export type { HostProcess } from "./component-pod.ts";
 export { componentPod, componentStatus, isComponentPod, parseHostProcesses } from "./component-pod.ts";
-export { cgroupName, cgroupParent, podCgroupPath } from "./config/cgroup-parent.ts";
+export { cgroupDirectory, cgroupName, cgroupParent, podCgroupPath } from "./config/cgroup-parent.ts";
 export type { ContainerUser, ImageUser } from "./config/container-user.ts";
 export { needsImageUser, containerUser } from "./config/container-user.ts";
 export type { Environment, EnvironmentInput, References } from "./config/environment.ts";
@@ -109,7 +109,17 @@ export type { ResourceAmounts } from "./resources/amounts.ts";
 export { amountsOfContainer, amountsOfPod } from "./resources/amounts.ts";
 export type { Allocation } from "./resources/allocation.ts";
 export { actualAllocation, reportedAllocation, wantedAllocation, withAllocation } from "./resources/allocation.ts";
-export { linuxResources } from "./resources/linux-resources.ts";
+export { type ContainerCgroupOptions, linuxResources } from "./resources/linux-resources.ts";
+export { hugePageCapacity, hugePageLimits, type HugePagePool, podHugePages } from "./resources/huge-pages.ts";
+export type { HostCapacity, Reservation } from "./resources/reservations.ts";
+export {
+  allocatableCgroupSettings,
+  parseReservation,
+  reservationProblem,
+  reservedCgroupSettings,
+  totalReservation,
+} from "./resources/reservations.ts";
+export { shutdownGroups, type ShutdownPeriod, shutdownRejection, shutdownVerdict } from "./node/shutdown.ts";
 export type { CgroupSettings } from "./resources/cgroup-settings.ts";
 export { qosCgroupSettings, cgroupFiles, podCgroupSettings, sliceProperties } from "./resources/cgroup-settings.ts";
 export type { PendingResize, ResizeVerdict } from "./resources/resize.ts";
@@ -161,7 +171,7 @@ export { statsSummary } from "./stats/summary.ts";
 export type { ContainerUsage, NodeUsage, FilesystemUsage, Usage, UsageReport } from "./stats/usage.ts";
 export type { PressureSignal, Shortage, Thresholds } from "./pressure/thresholds.ts";
 export { defaultThresholds, parseThresholds, shortages } from "./pressure/thresholds.ts";
-export { requested, rankForEviction } from "./pressure/eviction-order.ts";
+export { criticalPriority, requested, rankForEviction } from "./pressure/eviction-order.ts";
 export type { StorageUsage } from "./pressure/storage-limits.ts";
 export { diskEmptyDirs, hasStorageLimit, storageVerdict } from "./pressure/storage-limits.ts";
 export * from "./deprecated.ts";

@@ -4,6 +4,8 @@
 export interface Service {
   start(): Promise<void>;
   stop(): Promise<void>;
+  /** How much longer than that `stop` may take. */
+  readonly extraStopMs?: number;
   /** Reasons for not being ready to serve; empty when ready. Absent: ready once `start` resolved. */
   notReady?(): readonly string[];
 }

@@ -19,28 +19,38 @@ const flagOf: Readonly<Record<string, string>> = {
   containerLogMaxFiles: "container-log-max-files",
   containerLogMaxSize: "container-log-max-size",
   containerRuntimeEndpoint: "container-runtime-endpoint",
+  enforceNodeAllocatable: "enforce-node-allocatable",
+  failSwapOn: "fail-swap-on",
   healthzBindAddress: "healthz-bind-address",
   healthzPort: "healthz-port",
   imageGCHighThresholdPercent: "image-gc-high-threshold",
   imageGCLowThresholdPercent: "image-gc-low-threshold",
+  kubeReservedCgroup: "kube-reserved-cgroup",
   maxPods: "max-pods",
   nodeLeaseDurationSeconds: "node-lease-duration-seconds",
   nodeStatusUpdateFrequency: "node-status-update-frequency",
+  oomScoreAdj: "oom-score-adj",
   podCIDR: "pod-cidr",
   podLogsDir: "pod-logs-dir",
+  podPidsLimit: "pod-max-pids",
   port: "port",
+  protectKernelDefaults: "protect-kernel-defaults",
   providerID: "provider-id",
   readOnlyPort: "read-only-port",
   resolvConf: "resolv-conf",
   rotateCertificates: "rotate-certificates",
   serverTLSBootstrap: "rotate-server-certificates",
+  shutdownGracePeriod: "shutdown-grace-period",
+  shutdownGracePeriodCriticalPods: "shutdown-grace-period-critical-pods",
+  singleProcessOOMKill: "single-process-oom-kill",
   staticPodPath: "pod-manifest-path",
+  systemReservedCgroup: "system-reserved-cgroup",
   tlsCertFile: "tls-cert-file",
   tlsPrivateKeyFile: "tls-private-key-file",
 };
 
 /** For these fields zero is a real value; for the others it means "use the default". */
-const mayBeZero = ["healthzPort", "imageGCHighThresholdPercent", "imageGCLowThresholdPercent"];
+const mayBeZero = ["healthzPort", "imageGCHighThresholdPercent", "imageGCLowThresholdPercent", "oomScoreAdj"];
 
 /** Structured fields of which only some parts map to flags. */
 const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<string, string>>>> = {
@@ -52,6 +62,20 @@ const partOf: Readonly<Record<string, (value: JsonValue) => Readonly<Record<stri
   evictionHard: (value) => {
     const limits = isJsonObject(value) ? Object.entries(value) : [];
     return { "eviction-hard": limits.map(([signal, limit]) => `${signal}<${textOf(limit)}`).join(",") };
+  },
+  kubeReserved: (value) => ({ "kube-reserved": pairsOf(value) }),
+  systemReserved: (value) => ({ "system-reserved": pairsOf(value) }),
+  memorySwap: (value) => {
+    const behavior = textOf(isJsonObject(value) ? value["swapBehavior"] : value);
+    return behavior === "" ? {} : { "swap-behavior": behavior };
+  },
+  shutdownGracePeriodByPodPriority: (value) => {
+    const periods = (Array.isArray(value) ? value : [value]).map((period) =>
+      isJsonObject(period)
+        ? `${textOf(period["priority"] ?? 0)}=${textOf(period["shutdownGracePeriodSeconds"] ?? 0)}s`
+        : textOf(period),
+    );
+    return { "shutdown-grace-period-by-pod-priority": periods.join(",") };
   },
   registerWithTaints: (value) => {
     const taints = Array.isArray(value) ? value.filter(isJsonObject) : [];
@@ -80,6 +104,14 @@ export function readKubeletConfiguration(text: string): ConfigFileResult {
   }
   const warnings = ignored.length === 0 ? [] : [`--config: ignoring unsupported fields: ${ignored.join(", ")}`];
   return { settings, warnings, problems: [] };
+}
+
+/** A mapping as `name=value,…`. Anything else is passed on, for the flag to reject. */
+function pairsOf(value: JsonValue): string {
+  if (!isJsonObject(value)) return textOf(value);
+  return Object.entries(value)
+    .map(([name, amount]) => `${name}=${textOf(amount)}`)
+    .join(",");
 }
 
 function isUnset(name: string, value: JsonValue): boolean {

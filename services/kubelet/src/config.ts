@@ -6,12 +6,15 @@ import {
   parseThresholds,
   sysctlPatternProblem,
   type CgroupDriver,
+  type ShutdownPeriod,
   type Thresholds,
 } from "@keelson/pods";
 import { clientFlags, parseClientFlags } from "@keelson/control";
 import { flagsHelp, type FlagSpec, parseFlags } from "@keelson/process";
+import { type ResourceConfig, resourceConfigOf, resourceFlags } from "./cgroups/flags.ts";
 import { type ConfigFileResult, readKubeletConfiguration } from "./config-file.ts";
 import { type LogShippingConfig, logShippingFlags, logShippingOf } from "./logs/flags.ts";
+import { shutdownFlags, shutdownPeriodsOf } from "./shutdown/flags.ts";
 
 const spec = {
   ...clientFlags,
@@ -150,6 +153,8 @@ const spec = {
     help: "maximum number of log files per container, including the active one",
   },
   ...logShippingFlags,
+  ...resourceFlags,
+  ...shutdownFlags,
   "root-dir": {
     kind: "string",
     default: "/var/lib/kubelet",
@@ -226,6 +231,9 @@ export type KubeletConfig = {
   readonly imageDisk: { readonly high: number; readonly low: number };
   readonly containerLogs: { readonly sizeBytesMax: number; readonly filesMax: number };
   readonly logShipping: LogShippingConfig;
+  readonly resources?: ResourceConfig;
+  /** Empty: no graceful node shutdown. */
+  readonly shutdownPeriods?: readonly ShutdownPeriod[];
   readonly manifestFolder: string | undefined;
   readonly hostProcessesFile?: string | undefined;
   readonly showsSharedProcesses?: boolean;
@@ -280,6 +288,8 @@ export function parseKubeletConfig(
   for (const problem of values["allowed-unsafe-sysctls"].flatMap((pattern) => sysctlPatternProblem(pattern) ?? []))
     problems.push(`--allowed-unsafe-sysctls: ${problem}`);
   const logShipping = logShippingOf(values, problems);
+  const resources = resourceConfigOf(values, problems);
+  const shutdownPeriods = shutdownPeriodsOf(values, problems);
   const logSize = parseQuantity(values["container-log-max-size"]);
   if (logSize === undefined) problems.push("--container-log-max-size must be a size such as 10Mi");
   if (values["image-gc-low-threshold"] >= values["image-gc-high-threshold"])
@@ -322,6 +332,8 @@ export function parseKubeletConfig(
       imageDisk: { high: values["image-gc-high-threshold"] / 100, low: values["image-gc-low-threshold"] / 100 },
       containerLogs: { sizeBytesMax: quantityValue(logSize), filesMax: values["container-log-max-files"] },
       logShipping,
+      resources,
+      shutdownPeriods,
       rootDir: values["root-dir"].replace(/(?<=.)\/+$/, ""),
       cgroupDriver: values["cgroup-driver"] as CgroupDriver,
       cgroupRoot: values["cgroup-root"].replace(/\/+$/, ""),

@@ -83,6 +83,14 @@ export const terminationLogReadBytes = 16 * 1024;
 export const orphanedDirectoriesPollMs = 60_000;
 /** Interval between cleanups of orphaned pod cgroups. */
 export const podCgroupsEveryMs = 15_000;
+/** Interval between updates of `kubepods` and the QoS cgroups. */
+export const nodeCgroupsEveryMs = 15_000;
+/** How often a node shutdown checks whether pods have stopped. */
+export const shutdownPollMs = 100;
+/** How long a node shutdown waits at its end for the pods' last statuses and the unmounting of their volumes. */
+export const shutdownCleanupMs = 5_000;
+/** Timeout for asking systemd whether the host is shutting down. */
+export const systemStateTimeoutMs = 5_000;
 /** Interval between checks for local volumes whose data must be deleted. */
 export const localVolumePauseMs = 1_000;
 /** The local address of the node's proxy. */

@@ -15,6 +15,8 @@ import {
 } from "@keelson/adapters/node";
 import { createPrng, toHex } from "@keelson/base";
 import { openCredentials } from "./certificates/credentials.ts";
+import { defaultResourceConfig } from "./cgroups/flags.ts";
+import { prepareHost } from "./host/prepare-host.ts";
 import { kubeletHelp, parseKubeletConfig } from "./config.ts";
 import type { Machine } from "@keelson/pods";
 import { createKubeletService, nodeNameOf } from "./service.ts";
@@ -27,6 +29,10 @@ await runMain({
     const machine = thisMachine();
     const httpClient = createNodeHttpClient({ http2: true });
     const files = createNodeFileTree();
+    await prepareHost(
+      { ...world, files, machine, logger: world.telemetry.logger },
+      config.resources ?? defaultResourceConfig,
+    );
     const prng = createPrng(toHex(world.entropy.bytes(8)));
     const credentials = await openCredentials(
       {

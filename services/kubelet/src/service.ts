@@ -51,6 +51,7 @@ import { keepNodeLease } from "./node/node-lease.ts";
 import { NodeReporter } from "./node/node-reporter.ts";
 import { Semaphore } from "./pods/semaphore.ts";
 import { PodManager } from "./pods/pod-manager.ts";
+import { shutdownLimitMs, stopPodsIfHostStops } from "./shutdown/node-shutdown.ts";
 import { followStaticPods } from "./static/static-pods.ts";
 import { readTerminationMessage } from "./volumes/termination-message.ts";
 import { UsedObjects } from "./volumes/objects.ts";
@@ -88,7 +89,7 @@ export function nodeNameOf({ nodeName }: KubeletConfig, { hostname }: Machine): 
   return nodeName ?? hostname.toLowerCase();
 }
 
-/** A kubelet; its containers go on running when it stops. */
+/** A kubelet; its containers go on running when it stops, unless the host is shutting down. */
 export function createKubeletService(world: KubeletWorld, config: KubeletConfig): KubeletService {
   return new Kubelet(world, config);
 }
@@ -114,6 +115,7 @@ class Kubelet implements KubeletService {
   #node: Node | undefined;
   #health: RuntimeHealth = { name: "unknown", version: "", problem: "container runtime is down" };
   #podCidr = "";
+  #isShuttingDown = false;
 
   constructor(world: KubeletWorld, config: KubeletConfig) {
     const { clock, telemetry } = world;
@@ -167,13 +169,35 @@ class Kubelet implements KubeletService {
     return Promise.resolve();
   }
 
+  get extraStopMs(): number {
+    return shutdownLimitMs(this.#config.shutdownPeriods ?? []);
+  }
+
   async stop(): Promise<void> {
+    if (this.extraStopMs > 0) await this.#stopPodsIfHostStops();
     const stopped = this.#world.scope.stop();
     // Cancel calls in flight, which would delay shutdown. The runtime finishes what they started.
     this.#channel.close();
     await this.#api?.close(200);
     await stopped;
     this.#client.close();
+  }
+
+  async #stopPodsIfHostStops(): Promise<void> {
+    const manager = this.#manager;
+    if (manager === undefined) return;
+    const onShutdown = (): void => {
+      this.#isShuttingDown = true;
+      this.#reporter.wake();
+    };
+    const { logger } = this.#world.telemetry;
+    await stopPodsIfHostStops({
+      ...this.#world,
+      logger,
+      manager,
+      onShutdown,
+      periods: this.#config.shutdownPeriods ?? [],
+    });
   }
 
   notReady(): readonly string[] {
@@ -386,11 +410,12 @@ class Kubelet implements KubeletService {
       name: this.#nodeName,
       addresses: this.#hostIps,
       machine: this.#world.machine,
-      health: this.#health,
+      health: this.#isShuttingDown ? { ...this.#health, problem: "node is shutting down" } : this.#health,
       podsMax,
       capacity: { ...(await this.#parts?.capacity()), ...capacity },
       devices: await this.#parts?.devices.counts(),
       thresholds: this.#parts?.thresholds ?? {},
+      reserved: this.#config.resources?.reserved,
       labels,
       taints,
       podCidr,

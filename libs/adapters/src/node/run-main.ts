@@ -161,10 +161,11 @@ async function live<Config>(
       if (stopping !== undefined) return;
       logger.log("info", "stopping", { signal });
       systemd?.stopping();
+      const limitMs = stopLimitMs + (service.extraStopMs ?? 0);
       setTimeout(() => {
-        logger.log("error", "did not stop in time", { limitMs: stopLimitMs });
+        logger.log("error", "did not stop in time", { limitMs });
         process.exit(1);
-      }, stopLimitMs).unref();
+      }, limitMs).unref();
       stopping = service
         .stop()
         .then(() => scope.stop())

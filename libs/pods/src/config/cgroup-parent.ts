@@ -28,3 +28,10 @@ export function cgroupName(path: readonly string[], { driver, root }: Cgroups): 
   const names = [...root.split("/").filter((part) => part !== ""), ...path];
   return `${names.map((name) => name.replace(/\.slice$/, "").replaceAll("-", "_")).join("-")}.slice`;
 }
+
+/** The directory of a named cgroup below the mount point. systemd nests a slice in the slices that its name spells out. */
+export function cgroupDirectory(name: string, driver: CgroupDriver): string {
+  if (driver === "cgroupfs") return name;
+  const words = name.replace(/\.slice$/, "").split("-");
+  return words.map((_, last) => `/${words.slice(0, last + 1).join("-")}.slice`).join("");
+}

@@ -4,7 +4,7 @@ import type { Init } from "@keelson/base";
 import type { AppArmorProfile, Container, Pod, SELinuxOptions } from "@keelson/api";
 import { criv1 } from "@keelson/wire";
 import { graceSeconds, mainContainers, initContainers, runsToCompletion, specHash } from "../pod-spec.ts";
-import { linuxResources } from "../resources/linux-resources.ts";
+import { linuxResources, type ContainerCgroupOptions } from "../resources/linux-resources.ts";
 import { resourcesText } from "../resources/resize.ts";
 import { cgroupParent, type Cgroups } from "./cgroup-parent.ts";
 import { noDns, podDns, type DnsSettings, type PodDnsInput } from "./pod-dns.ts";
@@ -121,6 +121,7 @@ export type ContainerConfigInput = {
   readonly mounts: readonly Init<criv1.Mount>[];
   readonly devices?: readonly Init<criv1.Device>[] | undefined;
   readonly memoryCapacityBytes: number;
+  readonly cgroupOptions?: ContainerCgroupOptions | undefined;
   /** ID of the container whose PID namespace this one joins. */
   readonly targetId?: string | undefined;
   /** The image's UID, used if the pod sets no runAsUser. Runtimes reject a group without a user. */
@@ -162,7 +163,10 @@ export function containerConfig(input: ContainerConfigInput): Init<criv1.Contain
     stdin: container.stdin === true,
     stdinOnce: container.stdinOnce === true,
     tty: container.tty === true,
-    linux: { resources: linuxResources(container, input.memoryCapacityBytes, pod), securityContext: securityOf(input) },
+    linux: {
+      resources: linuxResources(container, input.memoryCapacityBytes, pod, input.cgroupOptions),
+      securityContext: securityOf(input),
+    },
   };
 }
 

@@ -9,6 +9,7 @@ import {
   type NodeStatus,
 } from "@keelson/api";
 import { allocatableOf, type Thresholds } from "../pressure/thresholds.ts";
+import type { Reservation } from "../resources/reservations.ts";
 
 /** Facts about the host. */
 export type Machine = {
@@ -45,6 +46,8 @@ export type NodeDescription = {
   readonly devices?: ReadonlyMap<string, { readonly total: number; readonly healthy: number }> | undefined;
   /** Hard eviction thresholds. What they keep free is not allocatable. */
   readonly thresholds?: Thresholds;
+  /** What is kept for the host's own processes. */
+  readonly reserved?: Reservation | undefined;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[];
   /** Directory of local-path volumes; undefined if the node has none. */
@@ -127,7 +130,10 @@ export function nodeStatus(description: NodeDescription, previous: Node | undefi
   };
   return {
     capacity,
-    allocatable: { ...allocatableOf(capacity, description.thresholds ?? {}), ...devices("healthy") },
+    allocatable: {
+      ...allocatableOf(capacity, description.thresholds ?? {}, description.reserved),
+      ...devices("healthy"),
+    },
     addresses: nodeAddresses(description, previous),
     conditions: conditions({ health, pressure }, previous, nowMs),
     daemonEndpoints: { kubeletEndpoint: { Port: description.port } },

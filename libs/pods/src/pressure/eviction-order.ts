@@ -5,7 +5,7 @@ import { isStatic } from "../static-pod.ts";
 import type { ContainerUsage } from "../stats/usage.ts";
 
 /** Priority of `system-cluster-critical`; upstream's kubelet never evicts pods at or above it. */
-const criticalPriority = 2_000_000_000;
+export const criticalPriority = 2_000_000_000;
 
 export type Resource = "memory" | "ephemeral-storage";
 

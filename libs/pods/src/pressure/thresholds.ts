@@ -1,6 +1,7 @@
 // Node-pressure eviction thresholds in upstream's syntax: `memory.available<100Mi`, `nodefs.available<10%`. Each signal
 // has one threshold and maps to one Node condition.
-import { parseQuantity, quantityValue } from "@keelson/api";
+import { parseQuantity, quantityMilliValue, quantityValue } from "@keelson/api";
+import type { Reservation } from "../resources/reservations.ts";
 import type { NodeUsage } from "../stats/usage.ts";
 
 export const pressureSignals = [
@@ -48,17 +49,30 @@ function thresholdIn(text: string): Threshold | undefined {
   return quantity === undefined ? undefined : { bytes: quantityValue(quantity) };
 }
 
-/** The capacity without the memory and storage that the thresholds keep free. */
-export function allocatableOf(capacity: Resources, thresholds: Thresholds): Resources {
-  const kept = { memory: thresholds["memory.available"], "ephemeral-storage": thresholds["nodefs.available"] };
-  const reduced = Object.entries(kept).flatMap(([name, threshold]) => {
-    const quantity = parseQuantity(capacity[name] ?? "");
-    if (threshold === undefined || quantity === undefined) return [];
-    const bytes = quantityValue(quantity);
-    const left = Math.max(0, bytes - ("bytes" in threshold ? threshold.bytes : threshold.share * bytes));
-    return [[name, left < 1_024 ? "0" : `${Math.floor(left / 1_024)}Ki`] as const];
-  });
-  return { ...capacity, ...Object.fromEntries(reduced) };
+/** The capacity without what is reserved, what the thresholds keep free, and the memory of huge pages. */
+export function allocatableOf(capacity: Resources, thresholds: Thresholds, reserved: Reservation = {}): Resources {
+  const amount = (name: string) => parseQuantity(capacity[name] ?? "") ?? { nanos: 0n, format: "DecimalSI" as const };
+  const hugeBytes = Object.keys(capacity)
+    .filter((name) => name.startsWith("hugepages-"))
+    .reduce((sum, name) => sum + quantityValue(amount(name)), 0);
+  const allocatable = { ...capacity };
+  const reduce = (name: string, reservedBytes: number, threshold: Threshold | undefined): void => {
+    if (capacity[name] === undefined || (threshold === undefined && reservedBytes === 0)) return;
+    const bytes = quantityValue(amount(name));
+    const left = bytes - reservedBytes - (threshold === undefined ? 0 : amountOf(threshold, bytes));
+    allocatable[name] = left < 1_024 ? "0" : `${Math.floor(left / 1_024)}Ki`;
+  };
+  reduce("memory", (reserved.memory ?? 0) + hugeBytes, thresholds["memory.available"]);
+  reduce("ephemeral-storage", reserved["ephemeral-storage"] ?? 0, thresholds["nodefs.available"]);
+  if (reserved.cpu !== undefined) {
+    const milli = Math.max(0, quantityMilliValue(amount("cpu")) - reserved.cpu);
+    allocatable["cpu"] = milli % 1000 === 0 ? String(milli / 1000) : `${milli}m`;
+  }
+  return allocatable;
+}
+
+function amountOf(threshold: Threshold, capacity: number): number {
+  return "bytes" in threshold ? threshold.bytes : threshold.share * capacity;
 }
 
 type Resources = Readonly<Record<string, string>>;
@@ -76,17 +90,20 @@ export function shortages(node: NodeUsage, thresholds: Thresholds): readonly Sho
     const [available, capacity] = measured(node, signal);
     // Some file systems report no inodes.
     if (threshold === undefined || capacity === 0) return [];
-    const least = "bytes" in threshold ? threshold.bytes : threshold.share * capacity;
+    const least = amountOf(threshold, capacity);
     return available < least ? [{ signal, available, threshold: least }] : [];
   });
 }
 
 function measured(
-  { availableBytes, workingSetBytes, disk, images }: NodeUsage,
+  { availableBytes, workingSetBytes, disk, images, podsMemory }: NodeUsage,
   signal: PressureSignal,
 ): [number, number] {
   switch (signal) {
     case "memory.available":
+      // With reservations, the pods run out of memory before the node does.
+      if (podsMemory !== undefined && podsMemory.limitBytes - podsMemory.workingSetBytes < availableBytes)
+        return [Math.max(0, podsMemory.limitBytes - podsMemory.workingSetBytes), podsMemory.limitBytes];
       return [availableBytes, availableBytes + workingSetBytes];
     case "nodefs.available":
       return [disk.availableBytes, disk.capacityBytes];

@@ -9,10 +9,20 @@ export type CgroupSettings = {
   readonly cpuLimit: number;
   /** 0: no limit. */
   readonly memoryLimitBytes: number;
+  /** 0: no limit. */
+  readonly pidsMax?: number | undefined;
+  /** Limits in bytes, by the kernel's name of the page size, such as `2MB`. */
+  readonly hugePages?: Readonly<Record<string, number>>;
 };
 
 /** A cgroup file. In cgroup v1 each controller has its own hierarchy. */
-export type CgroupFile = { readonly controller: "cpu" | "memory"; readonly name: string; readonly text: string };
+export type CgroupFile = {
+  readonly controller: "cpu" | "memory" | "pids" | "hugetlb";
+  readonly name: string;
+  readonly text: string;
+  /** Older kernels lack it. */
+  readonly isOptional?: boolean;
+};
 
 export const cpuSharesMin = 2;
 const sharesOfOneCpu = 1024;
@@ -42,32 +52,44 @@ export function qosCgroupSettings(pods: readonly Pod[]): Readonly<Record<"bursta
   return { burstable: shared(burstable.reduce((sum, milli) => sum + milli, 0)), besteffort: shared(0) };
 }
 
-/** The files to write for cgroup v1 or v2 (cgroups(7)). */
-export function cgroupFiles(version: 1 | 2, settings: CgroupSettings): readonly CgroupFile[] {
-  const { cpuLimit, memoryLimitBytes } = settings;
-  const quota = cpuLimit === 0 ? undefined : cpuQuotaUs(cpuLimit);
-  if (version === 2)
-    return [
-      { controller: "cpu", name: "cpu.weight", text: String(cpuWeight(settings.cpuShares)) },
-      { controller: "cpu", name: "cpu.max", text: `${quota ?? "max"} ${cpuPeriodUs}` },
-      { controller: "memory", name: "memory.max", text: memoryLimitBytes === 0 ? "max" : String(memoryLimitBytes) },
-    ];
-  const bytes = memoryLimitBytes === 0 ? -1 : memoryLimitBytes;
-  return [
-    { controller: "cpu", name: "cpu.shares", text: String(settings.cpuShares) },
-    { controller: "cpu", name: "cpu.cfs_period_us", text: String(cpuPeriodUs) },
-    { controller: "cpu", name: "cpu.cfs_quota_us", text: String(quota ?? -1) },
-    { controller: "memory", name: "memory.limit_in_bytes", text: String(bytes) },
-  ];
+/** The files to write for cgroup v1 or v2 (cgroups(7)). A setting that is left out stays as it is. */
+export function cgroupFiles(version: 1 | 2, settings: Partial<CgroupSettings>): readonly CgroupFile[] {
+  const { cpuShares: shares, cpuLimit, memoryLimitBytes, pidsMax, hugePages = {} } = settings;
+  const files: CgroupFile[] = [];
+  const add = (controller: CgroupFile["controller"], name: string, value: number | string): void =>
+    void files.push({ controller, name: `${controller}.${name}`, text: String(value) });
+  const [limit, unlimited] = version === 2 ? ["max", "max"] : ["limit_in_bytes", "-1"];
+  if (shares !== undefined && version === 2) add("cpu", "weight", cpuWeight(shares));
+  if (shares !== undefined && version === 1) add("cpu", "shares", shares);
+  if (cpuLimit !== undefined) {
+    const quota = cpuLimit === 0 ? unlimited : cpuQuotaUs(cpuLimit);
+    if (version === 2) add("cpu", "max", `${quota} ${cpuPeriodUs}`);
+    else {
+      add("cpu", "cfs_period_us", cpuPeriodUs);
+      add("cpu", "cfs_quota_us", quota);
+    }
+  }
+  if (memoryLimitBytes !== undefined) add("memory", limit, memoryLimitBytes || unlimited);
+  if (pidsMax !== undefined) add("pids", "max", pidsMax || "max");
+  for (const [size, bytes] of Object.entries(hugePages)) {
+    const text = BigInt(bytes).toString();
+    add("hugetlb", `${size}.${limit}`, text);
+    files.push({ controller: "hugetlb", name: `hugetlb.${size}.rsvd.${limit}`, text, isOptional: true });
+  }
+  return files;
 }
 
-/** Slice properties (systemd.resource-control(5)). systemd would overwrite direct writes to the cgroup files. */
-export function sliceProperties({ cpuLimit, cpuShares: shares, memoryLimitBytes }: CgroupSettings): readonly string[] {
-  return [
-    `CPUWeight=${cpuWeight(shares)}`,
-    `CPUQuota=${cpuLimit === 0 ? "" : `${Math.max(1, Math.ceil(cpuLimit / 10))}%`}`,
-    `MemoryMax=${memoryLimitBytes === 0 ? "infinity" : memoryLimitBytes}`,
-  ];
+/** Slice properties (systemd.resource-control(5)). Without them, systemd would overwrite the cgroup files when it reloads. */
+export function sliceProperties(settings: Partial<CgroupSettings>, version: 1 | 2 = 2): readonly string[] {
+  const { cpuShares: shares, cpuLimit, memoryLimitBytes, pidsMax } = settings;
+  const properties: string[] = [];
+  if (shares !== undefined) properties.push(version === 2 ? `CPUWeight=${cpuWeight(shares)}` : `CPUShares=${shares}`);
+  if (cpuLimit !== undefined)
+    properties.push(`CPUQuota=${cpuLimit === 0 ? "" : `${Math.max(1, Math.ceil(cpuLimit / 10))}%`}`);
+  if (memoryLimitBytes !== undefined)
+    properties.push(`${version === 2 ? "MemoryMax" : "MemoryLimit"}=${memoryLimitBytes || "infinity"}`);
+  if (pidsMax !== undefined) properties.push(`TasksMax=${pidsMax || "infinity"}`);
+  return properties;
 }
 
 /** Upstream's conversion from shares. */

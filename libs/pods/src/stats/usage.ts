@@ -32,6 +32,8 @@ export type NodeUsage = Usage & {
   readonly name: string;
   readonly startedMs: number;
   readonly availableBytes: number;
+  /** The memory of all pods together, where allocatable is enforced. */
+  readonly podsMemory?: { readonly limitBytes: number; readonly workingSetBytes: number } | undefined;
   /** The file system of pods and logs (nodefs). */
   readonly disk: FilesystemUsage;
   /** The file system of images (imagefs), and the space that they use. */

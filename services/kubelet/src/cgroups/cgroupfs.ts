@@ -1,97 +1,106 @@
-// The cgroupfs driver: one unified hierarchy (cgroup v2) or one per controller (cgroup v1).
-import type { Pod } from "@keelson/api";
-import { AppError, messageOf, utf8 } from "@keelson/base";
-import { qosCgroupSettings, cgroupFiles, podCgroupPath, podCgroupSettings, type CgroupSettings } from "@keelson/pods";
-import type { FileTree, Logger } from "@keelson/ports";
-import type { PodCgroups } from "./contract.ts";
-
-export type CgroupfsWorld = {
-  readonly files: FileTree;
-  readonly logger: Logger;
-  /** The root cgroup for pods, without a trailing slash. */
-  readonly cgroupRoot: string;
-  /** All pods of the node. */
-  readonly pods: () => readonly Pod[];
-};
+// The cgroupfs driver, and read access for both drivers: one unified hierarchy (cgroup v2) or one per controller (v1).
+import { AppError, text, utf8 } from "@keelson/base";
+import { cgroupFiles, type CgroupSettings } from "@keelson/pods";
+import type { FileTree } from "@keelson/ports";
+import { makeDirectories } from "../volumes/directories.ts";
+import type { CgroupManager } from "./contract.ts";
 
 const mountPoint = "/sys/fs/cgroup";
-const branches = [["kubepods"], ["kubepods", "burstable"], ["kubepods", "besteffort"]] as const;
+/** The controllers that the kubelet writes to. The runtime adds the others. */
+const limiting = ["cpu", "memory", "pids", "hugetlb"];
 
-export class Cgroupfs implements PodCgroups {
-  readonly #world: CgroupfsWorld;
+export class Cgroupfs implements CgroupManager {
+  readonly #files: FileTree;
 
-  constructor(world: CgroupfsWorld) {
-    this.#world = world;
+  constructor(files: FileTree) {
+    this.#files = files;
   }
 
-  async set(pod: Pod): Promise<void> {
-    const classes = qosCgroupSettings(this.#world.pods());
-    await this.#logged("set", async () => {
-      await this.#write(podCgroupPath(pod), podCgroupSettings(pod));
-      for (const name of ["burstable", "besteffort"] as const) await this.#write(["kubepods", name], classes[name]);
-    });
+  async version(): Promise<1 | 2> {
+    return (await this.#files.look(`${mountPoint}/cgroup.controllers`)) === undefined ? 1 : 2;
   }
 
-  async liftLimits(pod: Pod): Promise<void> {
-    const settings = { ...podCgroupSettings(pod), cpuLimit: 0, memoryLimitBytes: 0 };
-    await this.#logged("loosen", () => this.#write(podCgroupPath(pod), settings));
+  /** Those of cpu, memory, pids and hugetlb that the kernel offers. */
+  async controllers(): Promise<readonly string[]> {
+    const present =
+      (await this.version()) === 2
+        ? text(await this.#files.read(`${mountPoint}/cgroup.controllers`)).split(/\s+/)
+        : await this.#list(mountPoint);
+    return limiting.filter((name) => present.includes(name));
   }
 
-  async remove(uid: string): Promise<void> {
-    const { files } = this.#world;
-    await this.#logged("remove", async () => {
-      for (const tree of await this.#trees())
-        for (const branch of branches) {
-          const directory = `${this.#in(tree, branch)}/pod${uid}`;
-          if ((await files.look(directory)) !== undefined) await files.removeDirectory(directory);
-        }
-    });
-  }
-
-  async removeUnknown(isKnown: (uid: string) => boolean): Promise<void> {
-    const { files } = this.#world;
-    const unknown = new Set<string>();
-    await this.#logged("list", async () => {
-      for (const tree of await this.#trees())
-        for (const branch of branches) {
-          const directory = this.#in(tree, branch);
-          if ((await files.look(directory)) === undefined) continue;
-          for (const name of await files.list(directory))
-            if (name.startsWith("pod") && !isKnown(name.slice(3))) unknown.add(name.slice(3));
-        }
-    });
-    for (const uid of unknown) await this.remove(uid);
-  }
-
-  /** A QoS class without pods has no cgroup. */
-  async #write(path: readonly string[], settings: CgroupSettings): Promise<void> {
-    const { files } = this.#world;
-    const isUnified = await this.#isUnified();
-    for (const { controller, name, text } of cgroupFiles(isUnified ? 2 : 1, settings)) {
-      const directory = this.#in(isUnified ? mountPoint : `${mountPoint}/${controller}`, path);
-      if ((await files.look(directory)) !== undefined) await files.write(`${directory}/${name}`, utf8(text), 0o644);
+  async create(directories: readonly string[]): Promise<void> {
+    for (const directory of directories) {
+      for (const controller of await this.controllers())
+        await makeDirectories(this.#files, `${await this.#tree(controller)}${directory}`, 0o755);
+      if ((await this.version()) === 2) await this.#enableControllers(directory);
     }
   }
 
-  #in(tree: string, path: readonly string[]): string {
-    return `${tree}${this.#world.cgroupRoot}/${path.join("/")}`;
+  /** Writes every file that it can, and then throws the first failure. A missing cgroup is skipped. */
+  async update(directory: string, settings: Partial<CgroupSettings>): Promise<void> {
+    const controllers = await this.controllers();
+    let failure: AppError | undefined;
+    for (const { controller, name, text: value, isOptional } of cgroupFiles(await this.version(), settings)) {
+      if (!controllers.includes(controller)) continue;
+      const path = `${await this.#tree(controller)}${directory}`;
+      if ((await this.#files.look(isOptional === true ? `${path}/${name}` : path)) === undefined) continue;
+      try {
+        await this.#files.write(`${path}/${name}`, utf8(value), 0o644);
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        failure ??= new AppError("kubelet.cgroup", `cannot write ${value} to ${path}/${name}: ${error.message}`);
+      }
+    }
+    if (failure !== undefined) throw failure;
   }
 
-  async #isUnified(): Promise<boolean> {
-    return (await this.#world.files.look(`${mountPoint}/cgroup.controllers`)) !== undefined;
+  async remove(directory: string): Promise<void> {
+    for (const tree of await this.#trees())
+      if ((await this.#files.look(`${tree}${directory}`)) !== undefined)
+        await this.#files.removeDirectory(`${tree}${directory}`);
+  }
+
+  /** The names in a cgroup, in any hierarchy. */
+  async children(directory: string): Promise<readonly string[]> {
+    const lists = await Promise.all((await this.#trees()).map((tree) => this.#list(`${tree}${directory}`)));
+    return [...new Set(lists.flat())];
+  }
+
+  /** A file of the memory controller; undefined if it is missing. */
+  async readMemory(directory: string, name: string): Promise<string | undefined> {
+    const path = `${await this.#tree("memory")}${directory}/memory.${name}`;
+    return (await this.#files.look(path)) === undefined ? undefined : text(await this.#files.read(path));
+  }
+
+  /** The memory in use without the page cache that the kernel would drop first; 0 for a missing cgroup. */
+  async workingSetBytes(directory: string): Promise<number> {
+    const isUnified = (await this.version()) === 2;
+    const used = Number((await this.readMemory(directory, isUnified ? "current" : "usage_in_bytes")) ?? 0);
+    const inactive = isUnified ? /^inactive_file (\d+)$/m : /^total_inactive_file (\d+)$/m;
+    return Math.max(0, used - Number(inactive.exec((await this.readMemory(directory, "stat")) ?? "")?.[1] ?? 0));
+  }
+
+  /** A cgroup v2 has the controllers that all its ancestors pass on. */
+  async #enableControllers(directory: string): Promise<void> {
+    const wanted = utf8((await this.controllers()).map((name) => `+${name}`).join(" "));
+    let parent = mountPoint;
+    for (const name of directory.split("/").slice(1)) {
+      await this.#files.write(`${parent}/cgroup.subtree_control`, wanted, 0o644);
+      parent = `${parent}/${name}`;
+    }
+  }
+
+  async #tree(controller: string): Promise<string> {
+    return (await this.version()) === 2 ? mountPoint : `${mountPoint}/${controller}`;
   }
 
   async #trees(): Promise<readonly string[]> {
-    if (await this.#isUnified()) return [mountPoint];
-    return (await this.#world.files.list(mountPoint)).map((name) => `${mountPoint}/${name}`);
+    if ((await this.version()) === 2) return [mountPoint];
+    return (await this.#list(mountPoint)).map((name) => `${mountPoint}/${name}`);
   }
 
-  async #logged(what: string, step: () => Promise<void>): Promise<void> {
-    try {
-      await step();
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", `cannot ${what} cgroups`, { reason: messageOf(error) });
-    }
+  async #list(path: string): Promise<readonly string[]> {
+    return (await this.#files.look(path, { follow: true })) === undefined ? [] : await this.#files.list(path);
   }
 }

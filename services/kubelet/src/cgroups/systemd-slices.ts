@@ -1,82 +1,73 @@
-// The systemd cgroup driver. systemd owns the cgroup files, so limits are set as slice properties.
-import type { Pod } from "@keelson/api";
-import { AppError, messageOf } from "@keelson/base";
-import {
-  cgroupName,
-  cgroupParent,
-  qosCgroupSettings,
-  podCgroupSettings,
-  sliceProperties,
-  type CgroupSettings,
-} from "@keelson/pods";
-import type { Logger, Programs } from "@keelson/ports";
-import type { PodCgroups } from "./contract.ts";
+// The systemd cgroup driver. Limits are set as slice properties, which systemd restores whenever it reloads, and then in
+// the cgroup files, because systemd has no hugetlb limits and rounds CPU quotas.
+import { AppError, utf8 } from "@keelson/base";
+import { sliceProperties, type CgroupSettings } from "@keelson/pods";
+import type { FileTree, Programs } from "@keelson/ports";
+import { makeDirectories } from "../volumes/directories.ts";
+import type { Cgroupfs } from "./cgroupfs.ts";
+import type { CgroupManager } from "./contract.ts";
 
 export type SystemdSlicesWorld = {
   readonly programs: Programs;
-  readonly logger: Logger;
-  readonly cgroupRoot: string;
-  /** All pods of the node. */
-  readonly pods: () => readonly Pod[];
+  readonly files: FileTree;
+  readonly cgroupfs: Cgroupfs;
 };
 
-export class SystemdSlices implements PodCgroups {
+export class SystemdSlices implements CgroupManager {
   readonly #world: SystemdSlicesWorld;
-  readonly #cgroups: { readonly driver: "systemd"; readonly root: string };
 
   constructor(world: SystemdSlicesWorld) {
     this.#world = world;
-    this.#cgroups = { driver: "systemd", root: world.cgroupRoot };
   }
 
-  async set(pod: Pod): Promise<void> {
-    await this.#write(cgroupParent(pod, this.#cgroups), podCgroupSettings(pod));
-    const classes = qosCgroupSettings(this.#world.pods());
-    for (const name of ["burstable", "besteffort"] as const)
-      await this.#write(cgroupName(["kubepods", name], this.#cgroups), classes[name]);
+  async create(directories: readonly string[]): Promise<void> {
+    await this.#keepAtShutdown(directories[0] ?? "");
+    await this.#systemctl(["start", ...directories.map(sliceOf)]);
+    await this.#world.cgroupfs.create(directories);
   }
 
-  async liftLimits(pod: Pod): Promise<void> {
-    const settings = { ...podCgroupSettings(pod), cpuLimit: 0, memoryLimitBytes: 0 };
-    await this.#write(cgroupParent(pod, this.#cgroups), settings);
+  async update(directory: string, settings: Partial<CgroupSettings>): Promise<void> {
+    const { cgroupfs } = this.#world;
+    const properties = sliceProperties(settings, await cgroupfs.version());
+    if (properties.length > 0) await this.#systemctl(["set-property", "--runtime", sliceOf(directory), ...properties]);
+    await cgroupfs.update(directory, settings);
   }
 
-  async remove(uid: string): Promise<void> {
-    const slices = (await this.#slices()).filter((slice) => uidOf(slice) === uid);
-    if (slices.length === 0) return;
-    await this.#run(["stop", ...slices]);
-    await this.#run(["revert", ...slices]);
+  async remove(directory: string): Promise<void> {
+    const { cgroupfs } = this.#world;
+    const slice = sliceOf(directory);
+    if (!(await cgroupfs.children(directory.slice(0, -slice.length - 1))).includes(slice)) return;
+    await this.#systemctl(["stop", slice]);
+    await this.#systemctl(["revert", "--no-reload", slice]);
+    await cgroupfs.remove(directory);
   }
 
-  async removeUnknown(isKnown: (uid: string) => boolean): Promise<void> {
-    for (const uid of new Set((await this.#slices()).map(uidOf))) if (!isKnown(uid)) await this.remove(uid);
-  }
-
-  /** The slices of all pods under this kubelet's cgroup root. */
-  async #slices(): Promise<readonly string[]> {
-    const pattern = `${cgroupName(["kubepods"], this.#cgroups).replace(/\.slice$/, "")}-*pod*.slice`;
-    const listed = await this.#run(["list-units", "--all", "--plain", "--no-legend", pattern]);
-    return listed.split("\n").flatMap((line) => line.trim().split(/\s+/)[0] || []);
-  }
-
-  async #write(slice: string, settings: CgroupSettings): Promise<void> {
-    await this.#run(["set-property", "--runtime", slice, ...sliceProperties(settings)]);
-  }
-
-  async #run(args: readonly string[]): Promise<string> {
-    try {
-      const { code, stdout, stderr } = await this.#world.programs.run("systemctl", args);
-      if (code === 0) return stdout;
-      this.#world.logger.log("warn", "systemd rejected a cgroup change", { args, reason: stderr.trim() });
-    } catch (error) {
-      if (!(error instanceof AppError)) throw error;
-      this.#world.logger.log("warn", "cannot reach systemd", { reason: messageOf(error) });
+  /**
+   * By default systemd stops a slice, and the containers in it, as soon as the host begins to shut down. That would
+   * precede the preStop hooks. The drop-ins cover this slice, its parents and, by prefix, the slices below it.
+   */
+  async #keepAtShutdown(directory: string): Promise<void> {
+    const { files } = this.#world;
+    const slices = [...directory.split("/").slice(1), sliceOf(directory).replace(/\.slice$/, "-.slice")];
+    let isChanged = false;
+    for (const slice of slices) {
+      const folder = `/run/systemd/system/${slice}.d`;
+      if ((await files.look(`${folder}/${dropIn}`)) !== undefined) continue;
+      await makeDirectories(files, folder, 0o755);
+      await files.write(`${folder}/${dropIn}`, utf8("[Unit]\nDefaultDependencies=no\n"), 0o644);
+      isChanged = true;
     }
-    return "";
+    if (isChanged) await this.#systemctl(["daemon-reload"]);
+  }
+
+  async #systemctl(args: readonly string[]): Promise<void> {
+    const { code, stderr } = await this.#world.programs.run("systemctl", args);
+    if (code !== 0) throw new AppError("kubelet.cgroup", `systemctl ${args.join(" ")}: ${stderr.trim()}`);
   }
 }
 
-/** Slice names have underscores where pod UIDs have dashes. */
-function uidOf(slice: string): string {
-  return (/-pod([^-]+)\.slice$/.exec(slice)?.[1] ?? "").replaceAll("_", "-");
+const dropIn = "50-keelson-kubelet.conf";
+
+function sliceOf(directory: string): string {
+  return directory.slice(directory.lastIndexOf("/") + 1);
 }

@@ -3,6 +3,7 @@ import type { Pod } from "@keelson/api";
 import { AppError, text } from "@keelson/base";
 import {
   type CgroupDriver,
+  cgroupDirectory,
   cgroupParent,
   cgroupStatsFiles,
   type ContainerDetails,
@@ -38,7 +39,7 @@ export async function readPodDetails(
 type Host = PodDetailsWorld & { readonly version: 1 | 2; readonly devices: ReadonlyMap<string, string> };
 
 async function readPod(host: Host, pod: Pod): Promise<PodDetails> {
-  const id = cgroupDirectory(pod, host.cgroups);
+  const id = cgroupDirectory(cgroupParent(pod, host.cgroups), host.cgroups.driver);
   const tree = (controller: string): string => (host.version === 2 ? mountPoint : `${mountPoint}/${controller}`);
   const children = (await host.files?.list(`${tree("memory")}${id}`).catch(orNothing)) ?? [];
   const containers = new Map<string, ContainerDetails>();
@@ -60,14 +61,6 @@ async function readPod(host: Host, pod: Pod): Promise<PodDetails> {
   }
   const hasNetwork = pid !== "" && pod.spec?.hostNetwork !== true;
   return { id, containers, interfaces: hasNetwork ? parseNetDev(await read(host, `/proc/${pid}/net/dev`)) : [] };
-}
-
-/** systemd nests a slice in the slices that its name spells out. */
-function cgroupDirectory(pod: Pod, cgroups: PodDetailsWorld["cgroups"]): string {
-  const name = cgroupParent(pod, cgroups);
-  if (cgroups.driver === "cgroupfs") return name;
-  const words = name.replace(/\.slice$/, "").split("-");
-  return words.map((_, last) => `/${words.slice(0, last + 1).join("-")}.slice`).join("");
 }
 
 /** Empty if the file is missing: a container can end at any time. */

@@ -3,6 +3,7 @@
 import { resources, type Node, type Pod, type Service, type Sha256Hex } from "@keelson/api";
 import {
   activeContainers,
+  hugePageCapacity,
   imageNameProblem,
   isTerminalPhase,
   noDns,
@@ -19,6 +20,7 @@ import {
 } from "@keelson/pods";
 import type {
   Clock,
+  Disk,
   FileTree,
   HttpClient,
   NetProbe,
@@ -31,8 +33,8 @@ import type {
 } from "@keelson/ports";
 import type { ApiClient, EventRecorder, Informers } from "@keelson/control";
 import { noCgroups, type PodCgroups } from "../cgroups/contract.ts";
-import { Cgroupfs } from "../cgroups/cgroupfs.ts";
-import { SystemdSlices } from "../cgroups/systemd-slices.ts";
+import { defaultResourceConfig } from "../cgroups/flags.ts";
+import { NodeCgroups } from "../cgroups/node-cgroups.ts";
 import type { KubeletConfig } from "../config.ts";
 import type { RuntimeCache } from "../cri/runtime-cache.ts";
 import type { RuntimeClient } from "../cri/runtime-client.ts";
@@ -44,6 +46,8 @@ import { serveDeviceSockets } from "../devices/sockets.ts";
 import { ClaimManager } from "../dra/claim-manager.ts";
 import { type PodClaims, simulatedClaims } from "../dra/contract.ts";
 import { DraDrivers } from "../dra/drivers.ts";
+import { readHugePages } from "../host/host-facts.ts";
+import { setOwnOomScore } from "../host/prepare-host.ts";
 import { PluginRegistry, type PluginHandler } from "../plugins/plugin-registry.ts";
 import { note } from "../pods/pod-events.ts";
 import type { Prober } from "../prober/contract.ts";
@@ -165,6 +169,7 @@ export type RealNodeWorld = {
   readonly clock: Clock;
   readonly scope: Scope;
   readonly telemetry: Telemetry;
+  readonly disk: Disk;
   readonly files: FileTree;
   readonly programs: Programs;
   readonly newPodKey?: NewPodKey;
@@ -190,12 +195,22 @@ export function realNode(world: RealNodeWorld): NodeParts {
   const { logger } = telemetry;
   const services = informers.of<Service>(resources.services);
   const runtimePods = () => cache.uids().map((uid) => cache.get(uid));
+  const { resources: limits = defaultResourceConfig } = config;
+  const cgroups = new NodeCgroups({
+    ...world,
+    logger,
+    resources: limits,
+    cgroups: { driver: world.cgroupDriver, root: config.cgroupRoot },
+  });
   const containers = () => runtimePods().flatMap((pod) => pod.containers);
   const meter = new UsageMeter({
     runtime,
     clock,
     startedMs: startTimes(cache),
-    node: () => kernelUsage({ runtime, clock, files, nodeName, rootDir: config.rootDir }),
+    node: async () => ({
+      ...(await kernelUsage({ runtime, clock, files, nodeName, rootDir: config.rootDir })),
+      podsMemory: await cgroups.podsMemory(),
+    }),
   });
   const collector = new ImageCollector({
     runtime,
@@ -238,9 +253,9 @@ export function realNode(world: RealNodeWorld): NodeParts {
     ["DRAPlugin", drivers],
   ]);
   const plugins = new PluginRegistry({ ...world, logger, root: config.rootDir, handlers });
-  const groups = { files, logger, programs: world.programs, cgroupRoot: config.cgroupRoot, pods: world.pods };
+  const storageSize = storageCapacity(files, config.rootDir, logger);
   return {
-    cgroups: world.cgroupDriver === "systemd" ? new SystemdSlices(groups) : new Cgroupfs(groups),
+    cgroups,
     devices,
     claims,
     unsupportedReason,
@@ -265,12 +280,15 @@ export function realNode(world: RealNodeWorld): NodeParts {
       return services.list();
     },
     nodeDns: () => nodeDns(files, config.resolvConf),
-    capacity: storageCapacity(files, config.rootDir, logger),
+    capacity: async () => ({ ...(await storageSize()), ...hugePageCapacity(await readHugePages(files)) }),
     pressure: () => pressure.now,
     usage: async () => ({ ...(await meter.measure()), volumes: csi.usage() }),
     volumeUsage: () => csi.usage(),
     sharesMachine: false,
     start: (scope) => {
+      const { oomScoreAdj } = limits;
+      if (oomScoreAdj !== undefined) scope.run("oom score", () => setOwnOomScore({ ...world, logger }, oomScoreAdj));
+      scope.run("node cgroups", (own) => cgroups.follow(own));
       scope.run("plug-ins", (own) => plugins.follow(own));
       scope.run("csi", (own) => csi.follow(own));
       scope.run("resource claims", (own) => claims.follow(own));

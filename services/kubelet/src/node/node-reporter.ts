@@ -31,6 +31,7 @@ export class NodeReporter {
   readonly #options: NodeReporterOptions;
   #writtenMs = Number.NEGATIVE_INFINITY;
   #wake: (() => void) | undefined;
+  #isWoken = false;
   #registeredMs = 0;
   #complete = false;
   registered = false;
@@ -41,6 +42,7 @@ export class NodeReporter {
 
   /** The state changed: report it now. */
   wake(): void {
+    this.#isWoken = true;
     this.#wake?.();
   }
 
@@ -54,8 +56,10 @@ export class NodeReporter {
     while (!scope.stopped) {
       let pauseMs = frequencyMs;
       try {
+        this.#isWoken = false;
         await this.#report();
         waitMs = apiRetryMinMs;
+        if (this.#isWoken) continue;
         if (this.#isNewlyRegistered()) pauseMs = Math.min(pauseMs, newNodePollMs);
       } catch (error) {
         if (!(error instanceof AppError)) throw error;

@@ -2,7 +2,16 @@
 // pods that exist only in the runtime.
 import { changed, keyOf, resources, type Change, type Node, type Pod } from "@keelson/api";
 import { messageOf } from "@keelson/base";
-import { activeContainers, isMirror, isStatic, mirrors, type Verdict } from "@keelson/pods";
+import {
+  activeContainers,
+  isMirror,
+  isStatic,
+  isTerminalPhase,
+  isTerminating,
+  mirrors,
+  shutdownRejection,
+  type Verdict,
+} from "@keelson/pods";
 import type { Informer } from "@keelson/control";
 import type { Scope } from "@keelson/ports";
 import { orphanedDirectoriesPollMs, predecessorPollMs } from "../limits.ts";
@@ -22,6 +31,7 @@ export class PodManager {
   /** Static pods by UID. */
   #static: ReadonlyMap<string, Pod> = new Map();
   #synced = false;
+  #isShuttingDown = false;
 
   constructor(world: ManagerWorld, informer: Informer<Pod>) {
     this.#world = world;
@@ -92,6 +102,22 @@ export class PodManager {
     this.#workers.get(uid)?.evict(verdict);
   }
 
+  /** From now on, pods are rejected because the node is shutting down. */
+  rejectNewPods(): void {
+    this.#isShuttingDown = true;
+  }
+
+  /** Whether nothing of the pod runs any more, and nothing will. */
+  hasStopped(uid: string): boolean {
+    return this.#workers.get(uid)?.hasStopped ?? true;
+  }
+
+  /** Whether a stopped pod's last status is in the API, and its volumes are unmounted. */
+  isCleanedUp(uid: string): boolean {
+    const worker = this.#workers.get(uid);
+    return worker === undefined || (isStatic(worker.pod) ? worker.hasStopped : worker.isCleanedUp);
+  }
+
   /** Signals that something a pod's volumes were waiting for may now exist. */
   volumesChanged(uid: string): void {
     this.#workers.get(uid)?.startAgain();
@@ -124,6 +150,13 @@ export class PodManager {
     return this.#informer.list().find((mirror) => mirrors(mirror, pod));
   }
 
+  async #admit(pod: Pod): Promise<Verdict | undefined> {
+    // Static pods bypass admission.
+    if (this.#static.has(pod.metadata?.uid ?? "")) return await this.#awaitPredecessor(pod);
+    const isOver = isTerminating(pod) || isTerminalPhase(pod.status?.phase);
+    return this.#isShuttingDown && !isOver ? shutdownRejection : await this.#admission.ask(pod);
+  }
+
   /** Two versions of a static pod never run together, since they would share its host paths and ports. */
   async #awaitPredecessor(pod: Pod): Promise<undefined> {
     const { cache, executor } = this.#world;
@@ -144,8 +177,7 @@ export class PodManager {
     const { scope, telemetry } = this.#world.executor;
     const world = {
       ...this.#world,
-      // Static pods bypass admission.
-      admit: (own: Pod) => (this.#static.has(uid) ? this.#awaitPredecessor(own) : this.#admission.ask(own)),
+      admit: (own: Pod) => this.#admit(own),
       otherPods: () => this.pods().filter(({ metadata }) => metadata?.uid !== uid),
       apiPodOf: (own: Pod) => this.#apiPodOf(own),
     };

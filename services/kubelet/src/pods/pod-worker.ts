@@ -8,6 +8,7 @@ import {
   adoptedProbes,
   markedFailed,
   graceSeconds,
+  isStatic,
   isTerminalPhase,
   isTerminating,
   newMemory,
@@ -40,6 +41,7 @@ import { executeAction } from "./pod-executor.ts";
 import { note } from "./pod-events.ts";
 import type { ExecutorHost, ExecutorWorld } from "./executor-world.ts";
 import { ProbeRunner } from "./probe-runner.ts";
+import { limitPod } from "./steps/resize-container.ts";
 import { nodeVerdict } from "./steps/run-sandbox.ts";
 import { StatusEvents } from "./status-events.ts";
 import { ownConditions, StatusWriter } from "./status-writer.ts";
@@ -61,6 +63,10 @@ export class PodWorker implements ExecutorHost {
   readonly uid: string;
   /** Trace context of the change being acted on: the pod's binding, and later its deletion. */
   traceparent: string | undefined;
+  /** Nothing of the pod runs any more, and nothing will. */
+  hasStopped = false;
+  /** The pod has ended, and its cgroup and volumes are gone. */
+  isCleanedUp = false;
   readonly #world: WorkerWorld;
   #writer: StatusWriter;
   /** Uid of the object that the writer reports to. */
@@ -167,13 +173,19 @@ export class PodWorker implements ExecutorHost {
       const runtime = this.runtimePod();
       const seen = { pod: this.pod, runtime, nowMs: this.#nowMs(), wallMs: this.#world.executor.clock.wallMs() };
       this.#memory = timesObserved(settled(this.#memory, runtime), seen);
-      this.#adopt();
+      const isAdopted = this.#adopt();
       this.#allocate();
+      // The earlier kubelet may have had other settings.
+      if (isAdopted && this.#pod !== undefined && activeContainers(runtime).length > 0) {
+        await limitPod(this.#world.executor, this);
+        continue;
+      }
       const plan = this.#plan();
       if (plan === undefined) {
         await this.#cleanUp("release");
         return await this.#removeLogs();
       }
+      this.hasStopped = plan.finished;
       if (this.#pod !== undefined) {
         if (this.#adoptByMs === undefined) this.#probes.follow(scope);
         this.#report(this.#pod);
@@ -202,13 +214,17 @@ export class PodWorker implements ExecutorHost {
     return await nodeVerdict(this.#world.executor, pod).catch(() => undefined);
   }
 
-  /** Takes over an earlier kubelet's probe results. A static pod has them in its mirror pod, which is known only later. */
-  #adopt(): void {
-    if (this.#adoptByMs === undefined) return;
+  /**
+   * Takes over an earlier kubelet's probe results, and returns true when it does. A static pod has them in its mirror pod,
+   * which is known only later.
+   */
+  #adopt(): boolean {
+    if (this.#adoptByMs === undefined) return false;
     const reported = this.#world.apiPodOf(this.pod);
-    if (reported === undefined && this.#nowMs() < this.#adoptByMs) return;
+    if (reported === undefined && this.#nowMs() < this.#adoptByMs) return false;
     this.#memory = adoptedProbes(this.#memory, reported ?? this.pod, this.runtimePod());
     this.#adoptByMs = undefined;
+    return true;
   }
 
   /** Undefined: the worker is done. */
@@ -235,6 +251,7 @@ export class PodWorker implements ExecutorHost {
   }
 
   #report(pod: Pod): void {
+    if (this.#memory.verdict?.isShutdown === true && isStatic(pod)) return;
     const { runtimeName, hostIps } = this.#world;
     const current = this.#current(this.pod);
     const status = podStatus({
@@ -313,6 +330,7 @@ export class PodWorker implements ExecutorHost {
     await cgroups.remove(this.uid);
     try {
       await volumes[how](this.uid);
+      this.isCleanedUp = true;
       return true;
     } catch (error) {
       if (!(error instanceof AppError)) throw error;

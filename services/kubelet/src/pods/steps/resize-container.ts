@@ -23,7 +23,8 @@ export async function resizeContainer(world: ExecutorWorld, host: ExecutorHost, 
   try {
     await checkMemoryUsage(world, host, action);
     await cgroups.liftLimits(host.pod);
-    await runtime.resizeContainer(id, linuxResources(container, memoryCapacityBytes, host.pod));
+    const options = await cgroups.containerOptions();
+    await runtime.resizeContainer(id, linuxResources(container, memoryCapacityBytes, host.pod, options));
     host.setMemory(containerResized(host.memory(), { id, name }, resourcesText(container)));
     note(world, host, "Normal", "Resized", `Resized container ${name}`, container);
   } catch (error) {

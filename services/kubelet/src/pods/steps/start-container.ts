@@ -73,6 +73,7 @@ export async function startContainer(world: ExecutorWorld, host: ExecutorHost, a
     imageRef,
     ...inputs,
     memoryCapacityBytes: world.memoryCapacityBytes,
+    cgroupOptions: await world.cgroups.containerOptions(),
     imageUid: user.imageUid,
     imageUsername: user.imageUsername,
     targetId,

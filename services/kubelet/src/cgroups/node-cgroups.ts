@@ -1,0 +1,198 @@
+// The cgroups of a real node, with upstream's hierarchy and values: `kubepods`, which is limited to allocatable, one cgroup
+// for each of the Burstable and BestEffort classes, and one for each pod.
+import type { Pod } from "@keelson/api";
+import { AppError } from "@keelson/base";
+import {
+  allocatableCgroupSettings,
+  cgroupDirectory,
+  cgroupName,
+  hugePageLimits,
+  isTerminalPhase,
+  podCgroupPath,
+  podCgroupSettings,
+  podHugePages,
+  qosCgroupSettings,
+  reservedCgroupSettings,
+  type CgroupSettings,
+  type Cgroups,
+  type ContainerCgroupOptions,
+  type Machine,
+  type NodeUsage,
+} from "@keelson/pods";
+import type { FileTree, Logger, Programs, Scope } from "@keelson/ports";
+import { readHostCapacity, readSwapBytes } from "../host/host-facts.ts";
+import { nodeCgroupsEveryMs } from "../limits.ts";
+import { Semaphore } from "../pods/semaphore.ts";
+import { Cgroupfs } from "./cgroupfs.ts";
+import type { CgroupManager, PodCgroups } from "./contract.ts";
+import type { ResourceConfig } from "./flags.ts";
+import { SystemdSlices } from "./systemd-slices.ts";
+
+export type NodeCgroupsWorld = {
+  readonly files: FileTree;
+  readonly programs: Programs;
+  readonly logger: Logger;
+  readonly machine: Pick<Machine, "cpus" | "memoryBytes">;
+  readonly cgroups: Cgroups;
+  readonly resources: ResourceConfig;
+  /** All pods of the node. */
+  readonly pods: () => readonly Pod[];
+};
+
+const branches = [["kubepods"], ["kubepods", "burstable"], ["kubepods", "besteffort"]] as const;
+/** Upstream's value for the QoS cgroups, which do not limit huge pages. */
+const hugePagesUnlimited = 2 ** 62;
+
+export class NodeCgroups implements PodCgroups {
+  readonly #world: NodeCgroupsWorld;
+  readonly #cgroupfs: Cgroupfs;
+  readonly #manager: CgroupManager;
+  /** Serializes the updates of the cgroups that all pods share. */
+  readonly #turns = new Semaphore(1);
+  /** The settings last written to each shared cgroup, as JSON. */
+  readonly #written = new Map<string, string>();
+  /** The last failure of each step, so that it is logged once. */
+  readonly #failures = new Map<string, string>();
+  #isCreated = false;
+
+  constructor(world: NodeCgroupsWorld) {
+    this.#world = world;
+    this.#cgroupfs = new Cgroupfs(world.files);
+    this.#manager =
+      world.cgroups.driver === "systemd" ? new SystemdSlices({ ...world, cgroupfs: this.#cgroupfs }) : this.#cgroupfs;
+  }
+
+  /** Keeps the shared cgroups up to date as pods end, and retries what has failed. */
+  async follow(scope: Scope): Promise<void> {
+    while (!scope.stopped) {
+      await this.#updateShared();
+      await scope.sleep(nodeCgroupsEveryMs);
+      // systemd restores its slices, but nothing else would restore a cgroup that another program has removed.
+      if (this.#world.cgroups.driver === "systemd") continue;
+      this.#isCreated = false;
+      this.#written.clear();
+    }
+  }
+
+  async set(pod: Pod): Promise<void> {
+    await this.#updateShared();
+    await this.#logged("set a pod's cgroup", async () => {
+      const { hugePages } = await readHostCapacity(this.#world);
+      const pidsMax = this.#world.resources.podPidsMax;
+      const settings = { ...podCgroupSettings(pod), pidsMax, hugePages: podHugePages(hugePages, pod) };
+      await this.#manager.update(this.#directory(podCgroupPath(pod)), settings);
+    });
+  }
+
+  async liftLimits(pod: Pod): Promise<void> {
+    await this.#logged("lift a pod's limits", () =>
+      this.#manager.update(this.#directory(podCgroupPath(pod)), { cpuLimit: 0, memoryLimitBytes: 0 }),
+    );
+  }
+
+  async remove(uid: string): Promise<void> {
+    await this.#logged("remove a pod's cgroup", async () => {
+      for (const branch of branches) await this.#manager.remove(this.#directory([...branch, `pod${uid}`]));
+    });
+  }
+
+  async removeUnknown(isKnown: (uid: string) => boolean): Promise<void> {
+    await this.#logged("list the pods' cgroups", async () => {
+      for (const branch of branches)
+        for (const name of await this.#cgroupfs.children(this.#directory(branch))) {
+          // Slice names have underscores where pod UIDs have dashes.
+          const uid = /^pod(.+)$/.exec(name)?.[1] ?? /-pod([^-]+)\.slice$/.exec(name)?.[1]?.replaceAll("_", "-");
+          if (uid !== undefined && !isKnown(uid)) await this.remove(uid);
+        }
+    });
+  }
+
+  async containerOptions(): Promise<ContainerCgroupOptions> {
+    const { files, resources } = this.#world;
+    const version = await this.#cgroupfs.version();
+    const swapFile = version === 2 ? "swap.max" : "memsw.limit_in_bytes";
+    const limitsSwap = (await this.#cgroupfs.readMemory(this.#directory(["kubepods"]), swapFile)) !== undefined;
+    const sharedSwapBytes = resources.limitedSwap ? await readSwapBytes(files) : 0;
+    const limitsHugePages = (await this.#cgroupfs.controllers()).includes("hugetlb");
+    return {
+      version,
+      singleProcessOomKill: resources.singleProcessOomKill,
+      swapBytes: limitsSwap ? sharedSwapBytes : undefined,
+      hugePages: limitsHugePages ? (await readHostCapacity(this.#world)).hugePages : [],
+    };
+  }
+
+  /** For eviction; undefined unless allocatable is enforced. */
+  async podsMemory(): Promise<NodeUsage["podsMemory"]> {
+    const { enforcesPods, reserved } = this.#world.resources;
+    if (!enforcesPods) return undefined;
+    const { memoryLimitBytes: limitBytes } = allocatableCgroupSettings(await readHostCapacity(this.#world), reserved);
+    return { limitBytes, workingSetBytes: await this.#cgroupfs.workingSetBytes(this.#directory(["kubepods"])) };
+  }
+
+  #updateShared(): Promise<void> {
+    return this.#turns.withPermit(async () => {
+      await this.#logged("create kubepods", async () => {
+        if (!this.#isCreated) await this.#manager.create(branches.map((branch) => this.#directory(branch)));
+        this.#isCreated = true;
+      });
+      await this.#logged("enforce allocatable", () => this.#limitAllPods());
+      await this.#logged("set the QoS cgroups", () => this.#weighClasses());
+      for (const { path, reservation } of this.#world.resources.reservedCgroups)
+        await this.#logged(`limit ${path}`, () => this.#limitReserved(path, reservedCgroupSettings(reservation)));
+    });
+  }
+
+  async #limitAllPods(): Promise<void> {
+    const { enforcesPods, reserved } = this.#world.resources;
+    const directory = this.#directory(["kubepods"]);
+    const settings = allocatableCgroupSettings(await readHostCapacity(this.#world), enforcesPods ? reserved : {});
+    if (this.#written.get(directory) === JSON.stringify(settings)) return;
+    // The kernel would kill containers to meet a limit below the usage. Eviction lowers the usage first.
+    const { memoryLimitBytes, ...others } = settings;
+    const fits = (await this.#cgroupfs.workingSetBytes(directory)) < memoryLimitBytes;
+    await this.#update(directory, fits ? settings : others);
+  }
+
+  async #weighClasses(): Promise<void> {
+    const classes = qosCgroupSettings(this.#world.pods().filter(({ status }) => !isTerminalPhase(status?.phase)));
+    const hugePages = hugePageLimits((await readHostCapacity(this.#world)).hugePages, () => hugePagesUnlimited);
+    for (const name of ["burstable", "besteffort"] as const)
+      await this.#update(this.#directory(["kubepods", name]), { ...classes[name], hugePages });
+  }
+
+  async #limitReserved(path: string, settings: Partial<CgroupSettings>): Promise<void> {
+    const { driver } = this.#world.cgroups;
+    const isUnit = driver === "systemd" && /\.(slice|service|scope)$/.test(path);
+    const directory = isUnit
+      ? path
+      : cgroupDirectory(cgroupName(path.split("/").slice(1), { driver, root: "" }), driver);
+    if ((await this.#cgroupfs.children(directory)).length === 0)
+      throw new AppError("kubelet.cgroup", `the cgroup ${directory} does not exist`);
+    await this.#update(directory, settings);
+  }
+
+  async #update(directory: string, settings: Partial<CgroupSettings>): Promise<void> {
+    const wanted = JSON.stringify(settings);
+    if (this.#written.get(directory) === wanted) return;
+    await this.#manager.update(directory, settings);
+    if (this.#isCreated) this.#written.set(directory, wanted);
+  }
+
+  #directory(path: readonly string[]): string {
+    const { cgroups } = this.#world;
+    return cgroupDirectory(cgroupName(path, cgroups), cgroups.driver);
+  }
+
+  async #logged(what: string, step: () => Promise<void>): Promise<void> {
+    try {
+      await step();
+      this.#failures.delete(what);
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      if (this.#failures.get(what) !== error.message)
+        this.#world.logger.log("warn", `cannot ${what}`, { reason: error.message });
+      this.#failures.set(what, error.message);
+    }
+  }
+}
