@@ -93,6 +93,10 @@ export const shutdownCleanupMs = 5_000;
 export const systemStateTimeoutMs = 5_000;
 /** Interval between checks for local volumes whose data must be deleted. */
 export const localVolumePauseMs = 1_000;
+/** Interval between checks whether the kept data of deleted local volumes has expired. */
+export const keptVolumesEveryMs = 15_000;
+/** Deleted local volumes whose data a node keeps; beyond it the oldest is given up. Each takes 41 bytes of the Node. */
+export const keptVolumesMax = 500;
 /** The local address of the node's proxy. */
 export const proxyAddress = "127.0.0.1:10249";
 /** Longest delay of a deleted pod's stop while it still receives traffic; also capped at half its grace period. */

@@ -65,7 +65,7 @@ import { NodePressure, type Pressure } from "../upkeep/node-pressure.ts";
 import { enforceStorageLimits } from "../upkeep/storage-limits.ts";
 import type { PodVolumes } from "../volumes/contract.ts";
 import { DiskVolumes } from "../volumes/disk-volumes.ts";
-import { followLocalVolumes } from "../volumes/local-volumes.ts";
+import { LocalVolumes } from "../volumes/local-volumes.ts";
 import type { UsedObjects } from "../volumes/objects.ts";
 import { createSimulatedVolumes } from "../volumes/simulated-volumes.ts";
 import { nodeDns } from "./node-dns.ts";
@@ -212,9 +212,13 @@ export function realNode(world: RealNodeWorld): NodeParts {
       podsMemory: await cgroups.podsMemory(),
     }),
   });
+  const directory = `${config.rootDir}/local-volumes`;
+  const diskLimits = { thresholds: config.thresholds, diskUsageMax: config.imageDisk.high };
+  const localVolumes = new LocalVolumes({ ...world, ...diskLimits, logger, directory });
+  const reclaimingMeter = localVolumes.collector.reclaimingBefore(meter);
   const collector = new ImageCollector({
     runtime,
-    meter,
+    meter: reclaimingMeter,
     clock,
     logger,
     high: config.imageDisk.high,
@@ -222,7 +226,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     inUse: () => new Set(containers().flatMap(({ image, imageId }) => [image, imageId])),
   });
   const pressure = new NodePressure({
-    meter,
+    meter: reclaimingMeter,
     clock,
     logger,
     thresholds: config.thresholds,
@@ -232,7 +236,6 @@ export function realNode(world: RealNodeWorld): NodeParts {
     evictions: telemetry.metrics.counter("kubelet_evictions", "Pods evicted for node pressure, by signal."),
     onChange: world.statusChanged,
   });
-  const localVolumes = `${config.rootDir}/local-volumes`;
   const csi = new CsiVolumes({ sha256: withoutSha256, ...world, prng: world.randomness, logger, root: config.rootDir });
   const isActive = (uid: string): boolean =>
     activeContainers(cache.get(uid)).length > 0 ||
@@ -262,7 +265,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
     imageNameProblem,
     features: nodeFeatures(world),
     thresholds: config.thresholds,
-    localVolumes,
+    localVolumes: directory,
     volumes: new DiskVolumes({
       ...world,
       csi,
@@ -299,7 +302,7 @@ export function realNode(world: RealNodeWorld): NodeParts {
       scope.run("node pressure", (own) => pressure.follow(own));
       const storage = { ...world, meter, logger, rootDir: config.rootDir, logRoot: config.podLogsDir };
       scope.run("storage limits", (own) => enforceStorageLimits(storage, own));
-      scope.run("local volumes", (own) => followLocalVolumes({ ...world, logger, directory: localVolumes }, own));
+      scope.run("local volumes", (own) => localVolumes.follow(own));
       scope.run("image collector", (own) => collector.follow(own));
       const isKnown = (uid: string) =>
         cache.uids().includes(uid) || world.pods().some(({ metadata }) => metadata?.uid === uid);
