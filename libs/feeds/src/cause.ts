@@ -6,6 +6,8 @@ import type { TraceParent } from "@keelson/ports";
 export type WriteCause = {
   /** User name. */
   readonly actor?: string;
+  /** The authenticated user, if that one impersonated `actor`. */
+  readonly impersonator?: string;
   /** User agent of the client. */
   readonly agent?: string;
   /** Request id (Audit-ID). */
@@ -39,7 +41,12 @@ export function encodeCause(cause: WriteCause): string {
   if (whole.length * 3 <= causeBytesMax || utf8(whole).length <= causeBytesMax) return encodeURIComponent(whole);
   const { agent: _agent, trace: _trace, why: _why, ...short } = cause;
   return encodeURIComponent(
-    JSON.stringify({ ...short, actor: short.actor?.slice(0, 256), request: short.request?.slice(0, 128) }),
+    JSON.stringify({
+      ...short,
+      actor: short.actor?.slice(0, 256),
+      impersonator: short.impersonator?.slice(0, 256),
+      request: short.request?.slice(0, 128),
+    }),
   );
 }
 

@@ -2,7 +2,7 @@
 import { text } from "@keelson/base";
 import type { WriteCause } from "@keelson/feeds";
 
-const textFields = ["actor", "agent", "request", "why", "session", "command", "subresource"] as const;
+const textFields = ["actor", "impersonator", "agent", "request", "why", "session", "command", "subresource"] as const;
 
 export function parseCause(bytes: Uint8Array): WriteCause {
   const stored = parseFields(bytes);

@@ -3,6 +3,9 @@ import type { JsonObject } from "@keelson/api";
 import { toolOf } from "./cause.ts";
 import { describeChange } from "./describe-change.ts";
 import { fieldChanges } from "./diff/field-changes.ts";
+import { describeOrigin } from "./gitops/describe.ts";
+import { gitOpsOriginOf } from "./gitops/origin.ts";
+import type { GitOpsOrigin } from "./gitops/tool.ts";
 import { textAt } from "./json.ts";
 import { displayName, type ObjectRef } from "./object-ref.ts";
 import { type Versions, withoutBookkeeping } from "./presentation.ts";
@@ -21,8 +24,12 @@ export type Change = {
   readonly atMs: number | undefined;
   /** The authenticated user; empty for a write that did not come through an API server. */
   readonly user: string;
-  /** The user and their program: `ada (kubectl)`. */
+  /** The authenticated user, if that one only impersonated `user`. */
+  readonly impersonator?: string | undefined;
+  /** The user and their program, `ada (kubectl)`, or the GitOps application and revision in place of the program. */
   readonly who: string;
+  /** Set if Flux or Argo CD made the change, and the caller may read the application. */
+  readonly gitOps?: GitOpsOrigin | undefined;
   /** As the client named it: `kubectl set image`. */
   readonly command: string | undefined;
   /** Equal for the changes of one run of a command; 0 if unknown. */
@@ -59,14 +66,15 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
   const versions = await reader.present(row.ref, loaded);
   const { before, after } = tidy(versions, { hasStatus: row.type === "update" });
   const { text, isReport } = describeChange(versions.before, versions.after);
+  const fields = row.type === "update" ? fieldChanges(before, after).map(({ path }) => path) : [];
   const isEviction = cause.subresource === "eviction" && /^(?:deleted|requested its deletion)$/.test(text);
-  const tool = row.isByComponent ? "" : toolOf(cause);
+  const gitOps = await gitOpsOriginOf(reader, loaded);
+  const tool = gitOps !== undefined ? describeOrigin(gitOps) : row.isByComponent ? "" : toolOf(cause);
   const user = row.user === "" ? "(store)" : row.user;
   const parent = reader.index.parentOf(row);
   // A reason can name the object that the writer reacted to.
   const isCauseVisible =
-    cause.parent === undefined ||
-    (await (parent === undefined ? reader.mayReadEverything() : reader.mayRead(parent.ref)));
+    cause.parent === undefined || (await (parent === undefined ? reader.mayReadEverything() : reader.maySee(parent)));
   const stated = isCauseVisible && parent !== undefined ? parent.revision : undefined;
   const revision = stated ?? options.inferred;
   const link = stated === undefined ? "inferred" : row.isByComponent ? "recorded" : "claimed";
@@ -74,20 +82,18 @@ export async function changeOf(reader: Reader, loaded: LoadedChange, options: Ch
     revision: row.revision,
     atMs: cause.at,
     user: row.user,
+    impersonator: cause.impersonator,
     who: tool === "" ? user : `${user} (${tool})`,
+    gitOps,
     command: cause.command,
     commandId: row.command,
     object: displayName(row.ref),
     ref: plainRef(row.ref),
     type: row.type,
     did: isEviction ? "evicted it" : text,
-    isReport,
-    fields:
-      row.type === "update"
-        ? fieldChanges(before, after)
-            .slice(0, fieldsMax)
-            .map(({ path }) => path)
-        : [],
+    // Anybody can write the annotations in which controllers count.
+    isReport: isReport && (row.isByComponent || fields.every((path) => /^status\b/.test(path))),
+    fields: fields.slice(0, fieldsMax),
     because: isCauseVisible ? (cause.why ?? (isEviction ? (cause.command ?? "") : changeCauseOf(versions))) : "",
     cause: revision === undefined ? undefined : { revision, link },
     ...(options.hasPatch === true ? { before, after } : {}),

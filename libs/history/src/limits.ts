@@ -32,6 +32,13 @@ export const inferenceWindowMs = 5 * 60_000;
 export const inferenceRowsMax = 50_000;
 export const inferenceCandidatesMax = 100;
 
+/** A GitOps application's latest changes among which a change is placed, and how many of them one search reads. */
+export const gitOpsRowsMax = 50_000;
+export const gitOpsReadsMax = 64;
+/** Applications above the one that made a change, and those that are searched for one with a given name. */
+export const gitOpsDepthMax = 2;
+export const gitOpsApplicationsMax = 2_000;
+
 /** `blame` reads this many changes one by one, and bisects the older ones. */
 export const blameExactMax = 256;
 

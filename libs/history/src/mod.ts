@@ -6,6 +6,8 @@ export type { PatchLine } from "./diff/patch-lines.ts";
 export { patchLines } from "./diff/patch-lines.ts";
 export { yamlLines } from "./diff/yaml-lines.ts";
 export { revert } from "./diff/revert.ts";
+export { applicationName, describeOrigin } from "./gitops/describe.ts";
+export type { GitOpsApplication, GitOpsOrigin } from "./gitops/tool.ts";
 export type { HistorySource } from "./history.ts";
 export { History } from "./history.ts";
 export {

@@ -23,7 +23,7 @@ type Step = { readonly row: Row; readonly inferred: number | undefined };
 export async function chainOf(reader: Reader, row: Row): Promise<readonly Change[]> {
   const steps: Step[] = [];
   for (let next: Row | undefined = row; next !== undefined && steps.length < causeLinksMax;) {
-    if (!(await reader.mayRead(next.ref))) break;
+    if (!(await reader.maySee(next))) break;
     const [loaded]: readonly LoadedChange[] = next.mayBeReaction ? await reader.load([next]) : [];
     const inferred: Row | undefined = loaded && (await inferCause(reader, loaded));
     steps.push({ row: next, inferred: inferred?.revision });
@@ -44,7 +44,7 @@ export async function effectsOf(
   const steps: Step[] = [];
   const expand = async (parent: Row): Promise<void> => {
     for (const child of reader.index.childrenOf(parent))
-      if (child.revision <= reader.revision && !isRoutine(child.ref) && (await reader.mayRead(child.ref)))
+      if (child.revision <= reader.revision && !isRoutine(child.ref) && (await reader.maySee(child)))
         queue.push({ row: child, inferred: undefined });
     for (const child of await inferEffects(reader, parent)) queue.push({ row: child, inferred: parent.revision });
   };
@@ -81,12 +81,12 @@ async function changesOf(reader: Reader, steps: readonly Step[]): Promise<readon
  */
 async function inferCause(reader: Reader, { row, before, after }: LoadedChange): Promise<Row | undefined> {
   const subject = row.isStatus && isCustom(row.ref) ? row.ref : ownerOf(reader.kinds, row.ref, after ?? before);
-  if (subject === undefined || !isCustom(subject) || !(await reader.mayRead(subject))) return undefined;
+  if (subject === undefined || !isCustom(subject) || !(await reader.mayGet(subject))) return undefined;
   for (const earlier of reader.index.changesOf(keyOfRef(subject))) {
     if (earlier.revision >= row.revision) continue;
     if (earlier.timeMs < row.timeMs - inferenceWindowMs) break;
     if (!earlier.isStatus && (earlier.user !== row.user || !earlier.mayBeReaction || earlier.type === "create"))
-      return earlier;
+      return (await reader.maySee(earlier)) ? earlier : undefined;
   }
   return undefined;
 }
@@ -97,8 +97,8 @@ async function inferEffects(reader: Reader, cause: Row): Promise<readonly Row[]>
   const candidates: Row[] = [];
   for (const row of reader.index.forward(cause.revision, reader.revision).take(inferenceRowsMax)) {
     if (row.timeMs > cause.timeMs + inferenceWindowMs || candidates.length === inferenceCandidatesMax) break;
-    if (row.mayBeReaction && !isRoutine(row.ref) && (namespace === "" || row.ref.namespace === namespace))
-      candidates.push(row);
+    const isInScope = namespace === "" || row.ref.namespace === namespace;
+    if (row.mayBeReaction && !isRoutine(row.ref) && isInScope && (await reader.maySee(row))) candidates.push(row);
   }
   const effects: Row[] = [];
   for (const change of await reader.load(candidates))

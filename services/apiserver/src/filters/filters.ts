@@ -37,7 +37,7 @@ async function actAs(parts: FilterParts, context: RequestContext): Promise<Filte
   if (!acting.ok) return { context, refusal: acting.status };
   if (acting.value === context.user) return { context };
   context.trail?.impersonates(acting.value);
-  return { context: { ...context, user: acting.value } };
+  return { context: { ...context, user: acting.value, impersonator: context.user.name } };
 }
 
 /** A forbidden request also waits for a seat, so that Priority and Fairness limits those too. */

@@ -13,6 +13,8 @@ export type RequestContext = {
   readonly info: RequestInfo;
   readonly query: Query;
   readonly user: UserInfo;
+  /** The name of the authenticated user, if that one impersonates `user`. */
+  readonly impersonator?: string;
   /** Also returned in the Audit-ID response header. */
   readonly auditId: string;
   readonly span: Span;
@@ -45,6 +47,7 @@ export function causeOf(context: RequestContext): WriteCause {
   const { subresource } = context.info;
   return {
     actor: context.user.name,
+    ...(context.impersonator === undefined ? {} : { impersonator: context.impersonator }),
     ...(agent === undefined ? {} : { agent }),
     request: context.auditId,
     ...(trace === "" ? {} : { trace }),
